@@ -41,6 +41,7 @@ export {
   isClearlyAhead,
   isDueForGc,
   isLive,
+  restartGraceIfLate,
   stateForUpdate,
   TOMBSTONE_GRACE_MS,
 } from "./model/tombstone.ts";

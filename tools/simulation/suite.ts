@@ -1,10 +1,13 @@
+import { churnRun } from "./churn/churn_run.ts";
 import { randomRun } from "./random/random_run.ts";
 import { SCENARIOS } from "./scenarios/mod.ts";
 import { runScenario } from "./scenarios/scenario.ts";
 
-/** One scenario or random run. */
+const RANDOM_RUNS_PER_CHURN_RUN = 4;
+
+/** One scenario, random run or churn run. */
 export interface Simulation {
-  /** The id of the scenario, or `seed <number>`. */
+  /** The id of the scenario, `seed <number>` or `churn <number>`. */
   name: string;
   run(): Promise<unknown>;
 }
@@ -16,7 +19,7 @@ interface SuiteOptions {
   seedCount?: number | undefined;
 }
 
-/** Returns all scenarios, followed by random runs with consecutive seeds. */
+/** Returns all scenarios, followed by random runs and churn runs with consecutive seeds. */
 export function createSuite({ firstSeed = 1, seedCount = 100 }: SuiteOptions = {}): Simulation[] {
   const scenarios = SCENARIOS.map((scenario) => ({
     name: scenario.id,
@@ -25,6 +28,9 @@ export function createSuite({ firstSeed = 1, seedCount = 100 }: SuiteOptions = {
 
   const seeds = Array.from({ length: seedCount }, (_, index) => firstSeed + index);
   const randomRuns = seeds.map((seed) => ({ name: `seed ${seed}`, run: () => randomRun(seed) }));
+  const churnRuns = seeds
+    .slice(0, Math.ceil(seedCount / RANDOM_RUNS_PER_CHURN_RUN))
+    .map((seed) => ({ name: `churn ${seed}`, run: () => churnRun(seed) }));
 
-  return [...scenarios, ...randomRuns];
+  return [...scenarios, ...randomRuns, ...churnRuns];
 }

@@ -8,6 +8,7 @@
 import { DndError, hasCode } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
+import { restartGraceIfLate } from "@dnd/store/replica";
 import type { NodeContext } from "../peers/context.ts";
 import { gatherResponses } from "../peers/gather_responses.ts";
 import { isWritable } from "../replica/replica.ts";
@@ -17,10 +18,13 @@ import { HEDGE_DELAY_MS } from "./read.ts";
 /** Sends an entry to every replica, and waits until one node, ideally this one, has stored it. */
 export async function sloppyWrite(
   context: NodeContext,
-  entry: Entry,
+  written: Entry,
   signal: AbortSignal,
 ): Promise<void> {
   const { map, placement, rpc, hints } = context;
+  // An isolated node with a slow clock may date a delete before the purge horizon, and would purge
+  // it before any peer has it. The time of its last pass is known to have come.
+  const entry = map.clock.isUnsupported ? restartGraceIfLate(written, map.cleanAt) : written;
   const partition = partitionOf(entry.key);
   const isReplica = placement.states.acceptsWrites(partition);
   hints.addForDownReplicas(entry.key);

@@ -8,6 +8,12 @@ describe("HorizonState", () => {
 
   for (const [title, first, second, expected] of [
     ["keeps the later horizon", { timeMs: 10 }, { timeMs: 5 }, { timeMs: 10, holds: [] }],
+    [
+      "withdraws a horizon",
+      { timeMs: 10 },
+      { generation: 1 },
+      { generation: 1, timeMs: 0, holds: [] },
+    ],
     ["keeps a release", { holds: [hold] }, { holds: [released] }, { timeMs: 0, holds: [released] }],
     [
       "holds for a member that is replaced again",

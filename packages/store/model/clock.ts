@@ -143,6 +143,12 @@ export class Clock extends EventEmitter<ClockEvents> {
     return !this.isConfirmed && this.#samples.size === 0;
   }
 
+  /** Whether no second clock agrees with the time, even if this node has confirmed it by itself. */
+  get isUnsupported(): boolean {
+    this.#read();
+    return this.#verdict.supporterCount < 2;
+  }
+
   /** How far the local clock is ahead of the members' median, or 0 if that is within a second. */
   get skewMs(): number {
     this.#read();

@@ -65,13 +65,13 @@ export function isClearlyAhead(time: number, clock: Clock): boolean {
 }
 
 /**
- * Restarts the grace period of a delete that arrives late, or whose writer had a slow clock. The
- * delete has just replaced an older entry on this replica, so other replicas may still have that
- * entry too. If the tombstone were purged on its original schedule, they could bring it back.
+ * Restarts the grace period of a delete that arrives late, or whose writer had a slow clock. Other
+ * replicas may still have the entry that it replaces. If the tombstone were purged on its original
+ * schedule, they could bring that entry back.
  */
 export function restartGraceIfLate(entry: Entry, now: number): Entry {
   const isNeverPurged = entry.value !== undefined && entry.expiresAt === undefined;
-  const isLate = !isNeverPurged && now - graceStartOf(entry) > HOUR_MS;
+  const isLate = !isNeverPurged && now - graceStartOf(entry) >= HOUR_MS;
   return isLate && entry.shortTombstone !== true
     ? { ...entry, receivedAt: Math.floor(now) }
     : entry;

@@ -83,6 +83,20 @@ describe("Garbage collection", () => {
       expect(await indexedKeys(map)).to.deep.equal([]);
     });
 
+    it("purges an old tombstone that arrived while the horizon was not in force", async () => {
+      await using map = await openMap();
+      const tombstone = await map.delete("user1");
+      map.purgeHorizon = horizon;
+      await advanceClock(2 * HOUR_MS, [map]);
+      map.purgeHorizon = 0;
+      await map.merge([tombstone]);
+      await map.collectGarbage();
+
+      map.purgeHorizon = horizon;
+      await map.collectGarbage();
+      expect(await indexedKeys(map)).to.deep.equal([]);
+    });
+
     it("keeps a new tombstone although the horizon lies in the future", async () => {
       await using map = await openMap();
       map.purgeHorizon = horizon + DAY_MS;

@@ -120,7 +120,7 @@ export class SimulatedMembership {
     node.peers = peerIds.map((id) => ({
       id,
       address: id,
-      name: this.#nodes().find((peer) => peer.id === id)?.name,
+      name: this.#nodes().find((peer) => peer.id === id)?.name ?? id,
       zone: this.#zones.get(id),
       isAlive: this.#appearsAlive(node.id, id),
       isStopped: this.#stoppedLinks.has(linkKey(node.id, id)),

@@ -61,8 +61,8 @@ export class SimulatedNode {
   saveLatencyMs = 0;
   /** Whether the disk has no space for values. */
   isDiskFull = false;
-  /** The store that the latest quarantine has filled. */
-  quarantineDisk: SimulatedDisk | undefined;
+  /** The stores that its quarantines have filled, the oldest first. */
+  readonly quarantineDisks: SimulatedDisk[] = [];
   /** How many quarantined entries the node has reported. */
   quarantinedCount = 0;
 
@@ -76,6 +76,11 @@ export class SimulatedNode {
     this.clockOffsetMs = options.clockOffsetMs;
     this.#options = options;
     this.members.apply(id, { generation: 0, isRemoved: false });
+  }
+
+  /** The store that the latest quarantine has filled. */
+  get quarantineDisk(): SimulatedDisk | undefined {
+    return this.quarantineDisks.at(-1);
   }
 
   get isUp(): boolean {
@@ -156,7 +161,10 @@ export class SimulatedNode {
       lacksClusterId: !this.hasClusterId,
       saveSnapshot,
       lastInMajorityAt: this.#lastInMajorityAt,
-      quarantineLocation: () => (this.quarantineDisk = new SimulatedDisk()),
+      quarantineLocation: () => {
+        this.quarantineDisks.push(new SimulatedDisk());
+        return this.quarantineDisk;
+      },
       hasDeparted: (id) => this.members.isRemoved(id),
       transport: network.createTransport(this.id, assertRunning),
     });
@@ -211,17 +219,17 @@ export class SimulatedNode {
   }
 
   /** Copies the store and the placement. Returns a function that restarts the node on the copy. */
-  backUp(): () => Promise<void> {
+  backUp(): (options?: { keepsPlacement: boolean }) => Promise<void> {
     const { snapshot } = this;
     const disk = this.disk.copy();
     const lastInMajorityAt = this.#lastInMajorityAt;
 
-    return () => {
+    return ({ keepsPlacement } = { keepsPlacement: true }) => {
       if (this.isUp) {
         this.crash();
       }
       this.disk = disk.copy();
-      this.snapshot = snapshot;
+      this.snapshot = keepsPlacement ? snapshot : undefined;
       this.#lastInMajorityAt = lastInMajorityAt;
       return this.start();
     };

@@ -9,8 +9,14 @@ const MAX_UNKNOWN_CALLS = 8;
 
 /** Random quorum operations of every kind, which compete for one key at a time. */
 export class Race {
-  #current = new History("race/0", randomUpdateLevel);
-  readonly #histories = [this.#current];
+  readonly #prefix: string;
+  readonly #histories: History[] = [];
+  #current: History;
+
+  constructor(prefix = "race") {
+    this.#prefix = prefix;
+    this.#current = this.#addHistory();
+  }
 
   /** How many calls have this status, on all keys. */
   count(status: Outcome["status"]): number {
@@ -21,8 +27,7 @@ export class Race {
   call(node: SimulatedNode, timeoutMs?: number): Promise<Outcome> {
     const completed = this.#current.count("ok") + this.#current.count("refused");
     if (completed >= MAX_COMPLETED_CALLS || this.#current.count("unknown") >= MAX_UNKNOWN_CALLS) {
-      this.#current = new History(`race/${this.#histories.length}`, randomUpdateLevel);
-      this.#histories.push(this.#current);
+      this.#current = this.#addHistory();
     }
     return this.#current.call(node, randomOperation(this.#current), timeoutMs);
   }
@@ -30,6 +35,12 @@ export class Race {
   /** @throws {InvariantViolation} unless the history of every key is linearizable */
   async verify(node: SimulatedNode): Promise<void> {
     await Promise.all(this.#histories.map((history) => history.verify(node)));
+  }
+
+  #addHistory(): History {
+    const history = new History(`${this.#prefix}/${this.#histories.length}`, randomUpdateLevel);
+    this.#histories.push(history);
+    return history;
   }
 }
 

@@ -7,6 +7,7 @@
 import { CONSENSUS_MUTANTS } from "./consensus_mutants.ts";
 import { DAMAGE_MUTANTS } from "./damage_mutants.ts";
 import { FOUNDING_MUTANTS } from "./founding_mutants.ts";
+import { HORIZON_MUTANTS } from "./horizon_mutants.ts";
 import { LONG_WORK_MUTANTS } from "./long_work_mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { STORAGE_MUTANTS } from "./storage_mutants.ts";
@@ -502,6 +503,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
 
   ...CONSENSUS_MUTANTS,
   ...FOUNDING_MUTANTS,
+  ...HORIZON_MUTANTS,
   ...STORAGE_MUTANTS,
   ...DAMAGE_MUTANTS,
   ...LONG_WORK_MUTANTS,
@@ -888,7 +890,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "broken-links-12",
   },
   "heartbeats: members without shared partitions report sessions": {
-    file: "replication/heartbeat/heartbeats.ts",
+    file: "replication/anti_entropy/scheduler.ts",
     original: "!shared.isEmpty",
     replacement: "true",
     caughtBy: "stalled-anti-entropy",

@@ -75,7 +75,7 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
     size: 3,
     async run(cluster, [node, stale]) {
       await put(node, { key: KEY, w: "all" });
-      allowOnlyMetadata(cluster, stale);
+      allowOnlyMetadata(cluster, [stale]);
       await deleteKey(node);
       await assertHeldUntilHealed(cluster, node);
     },
@@ -87,7 +87,7 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
     replicationFactor: 3,
     async run(cluster) {
       const [node, , , fallback] = rankNodes(cluster, KEY);
-      allowOnlyMetadata(cluster, fallback);
+      allowOnlyMetadata(cluster, [fallback]);
       await fallback.map.set(KEY, VALUE);
       await deleteKey(node);
       await passHours(3);
@@ -97,6 +97,47 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
       fallback.crash();
       await sleep(10 * SECOND_MS);
       await assertHeldUntilHealed(cluster, node);
+    },
+  },
+  {
+    id: "late-handoffs",
+    title: "keeps a tombstone that a fallback hands off after the replicas have made their passes",
+    size: 5,
+    replicationFactor: 3,
+    async run(cluster) {
+      const [node, other, stale, withValue, withTombstone] = rankNodes(cluster, KEY);
+      allowOnlyMetadata(cluster, [withValue, withTombstone]);
+      await withValue.map.set(KEY, VALUE);
+      await withTombstone.map.merge([{ key: KEY, version: nextVersion(Date.now()) }]);
+      await skipHours(3);
+
+      stale.crash();
+      allowOnlyMetadata(cluster, [withValue]);
+      await sleep(15 * SECOND_MS);
+      assertPurged([withTombstone]);
+
+      allowOnlyMetadata(cluster, [stale], [node, other]);
+      await stale.start();
+      await sleep(15 * SECOND_MS);
+      await assertHeldUntilHealed(cluster, node);
+    },
+  },
+  {
+    id: "delete-behind-horizon",
+    title: "delivers a delete that an isolated node with a slow clock has dated before the horizon",
+    size: 3,
+    async run(cluster, [slow]) {
+      await put(slow, { key: KEY, w: "all" });
+      await skipHours(6);
+      slow.crash();
+      slow.clockOffsetMs = -5 * HOUR_MS;
+      cluster.network.isolate([slow]);
+      await slow.start();
+      await sleep(10 * SECOND_MS);
+      await slow.replicator.execute({ op: "delete", key: KEY }, { w: "one" });
+
+      slow.clockOffsetMs = 0;
+      await assertHeldUntilHealed(cluster, slow);
     },
   },
   {
@@ -239,11 +280,17 @@ async function replace(cluster: SimulatedCluster, node: SimulatedNode): Promise<
   await assertBecomesHealthy(cluster.nodes.filter(({ isUp }) => isUp));
 }
 
-function allowOnlyMetadata({ network }: SimulatedCluster, { id }: SimulatedNode): void {
+/** Keeps entries from moving between some nodes and others, by default all. */
+function allowOnlyMetadata(
+  { network, nodes }: SimulatedCluster,
+  some: readonly SimulatedNode[],
+  others = nodes,
+): void {
   const allowed = ["Heartbeat", "GetTime", "SyncRoutingTable", "GetDigests"];
   // Unlike a lost request, a refused one does not open the circuit for the heartbeats.
   network.shouldDrop = ({ name, from, to }) => {
-    if ([from, to].includes(id) && !allowed.includes(name)) {
+    const isEnd = ({ id }: SimulatedNode) => id === from || id === to;
+    if (some.some(isEnd) && others.some(isEnd) && !allowed.includes(name)) {
       throw new DndError("overloaded", "The peer is busy");
     }
     return false;

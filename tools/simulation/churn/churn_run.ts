@@ -1,0 +1,86 @@
+// Days in the life of a cluster, to test the purge horizon. A random run has many requests in one
+// minute. A churn run has few, so that keys stay deleted for hours, and it skips the idle time.
+import { BUCKET_COUNT } from "@dnd/protocol";
+import { hasValue, versionTime } from "@dnd/store/replica";
+import { SimulatedCluster } from "../cluster/cluster.ts";
+import { assertBecomesHealthy } from "../cluster/health.ts";
+import { passHours, skipHours } from "../cluster/hours.ts";
+import type { SimulatedNode } from "../cluster/node.ts";
+import { invariant } from "../invariant_violation.ts";
+import { pick, randomInt } from "../prng.ts";
+import { randomClockOffsetMs } from "../random/nemesis.ts";
+import { assertNoQuarantine } from "../scenarios/assertions.ts";
+import { HOUR_MS, inVirtualTime, MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
+import { Clients } from "./clients.ts";
+import { Outages } from "./outages.ts";
+
+const EPISODES = 3;
+const FAULTS_PER_EPISODE = 6;
+
+/** A summary of a successful run. */
+export interface ChurnSummary {
+  hours: number;
+  replacedMembers: number;
+  quarantinedEntries: number;
+}
+
+/**
+ * Alternates between most of a day with faults, and three healthy hours that must purge that day's
+ * tombstones.
+ *
+ * @throws {InvariantViolation} if the cluster breaks a guarantee
+ */
+export function churnRun(seed: number): Promise<ChurnSummary> {
+  return inVirtualTime(seed, async () => {
+    const startedAt = Date.now();
+    const size = pick([4, 5]);
+    const cluster = new SimulatedCluster({
+      size,
+      replicationFactor: 3,
+      clockOffsetsMs: Array.from({ length: size }, randomClockOffsetMs),
+      replaceAfterMs: pick([undefined, 5 * SECOND_MS]),
+    });
+    await cluster.startAll();
+    await assertBecomesHealthy(cluster.nodes);
+
+    const clients = new Clients(cluster);
+    const outages = new Outages(cluster, (disk) => clients.forgiveLoss(disk));
+    for (let episode = 0; episode < EPISODES; episode++) {
+      for (let count = 0; count < FAULTS_PER_EPISODE; count++) {
+        await outages.injectFault();
+        await sleep(randomInt(5 * SECOND_MS));
+        await clients.sendRequests();
+        await skipHours(1 + randomInt(4));
+      }
+
+      await outages.recover();
+      await clients.sendRequests();
+      await assertBecomesHealthy(cluster.nodes, { timeoutMs: 5 * MINUTE_MS });
+      const healthyAt = Date.now();
+      for (let hour = 0; hour < 3; hour++) {
+        await Promise.all([passHours(1), clients.sendRequests()]);
+      }
+
+      await Promise.all(cluster.nodes.map((node) => assertNoTombstoneBefore(healthyAt, node)));
+      assertNoQuarantine(cluster.nodes.filter((node) => !outages.victims.has(node)));
+      await clients.verify();
+    }
+    await cluster.close();
+
+    return {
+      hours: Math.floor((Date.now() - startedAt) / HOUR_MS),
+      replacedMembers: cluster.replacedIds.size,
+      quarantinedEntries: cluster.nodes.reduce((sum, node) => sum + node.quarantinedCount, 0),
+    };
+  });
+}
+
+async function assertNoTombstoneBefore(time: number, { id, map }: SimulatedNode): Promise<void> {
+  for await (const header of map.reader.scanHeaders(0, BUCKET_COUNT)) {
+    const deletedAt = header.receivedAt ?? header.expiresAt ?? versionTime(header.version);
+    invariant(
+      hasValue(header) || deletedAt > time,
+      `${id} keeps the tombstone of "${header.key}" after three healthy hours`,
+    );
+  }
+}
