@@ -32,7 +32,7 @@ import type { HintDelivery } from "../peers/hint_delivery.ts";
 import { inSyncPartitionsOf } from "../peers/peer_channel.ts";
 import { ALL_PARTITIONS, type PartitionSet } from "../placement/partition_set.ts";
 import { decodeDigests, EMPTY_DIGEST, requireDigests, waitForDigests } from "../replica/digests.ts";
-import { readBatch } from "../replica/read.ts";
+import { readBatch, withHandoffGrace } from "../replica/read.ts";
 import { isSweeping } from "../replica/registers.ts";
 import { trackSuspects } from "../replica/suspect_values.ts";
 import {
@@ -514,7 +514,9 @@ async function storePulled(session: Session, entries: Entry[]): Promise<void> {
 }
 
 async function push(session: Session, headers: EntryHeader[]): Promise<void> {
-  const tombstones = headers.filter((header) => !hasValue(header)).map(tombstoneOf);
+  const tombstones = headers
+    .filter((header) => !hasValue(header))
+    .map((header) => withHandoffGrace(session, tombstoneOf(header)));
   for (const slice of chunksOf(tombstones, MAX_MESSAGE_ENTRIES)) {
     await sendRepair(session, slice);
   }

@@ -1,8 +1,9 @@
 import { DndError } from "@dnd/api";
 import { type Entry, type Messages, partitionOf, type RpcResponse } from "@dnd/protocol";
+import { applyExpiry, isDueForGc, restartGraceIfLate } from "@dnd/store/replica";
 import { PartitionSet } from "../placement/partition_set.ts";
 import { MAX_MESSAGE_BYTES, MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
-import { type ReplicaContext, replicaStatus, trackCoverage } from "./replica.ts";
+import { purgeHorizonOf, type ReplicaContext, replicaStatus, trackCoverage } from "./replica.ts";
 import { trackSuspects } from "./suspect_values.ts";
 
 /** Value sizes are unknown before the first read, so it covers only a few keys. */
@@ -58,7 +59,7 @@ export async function readBatch(
         return toBatch();
       }
       if (entry !== undefined) {
-        entries.push(entry);
+        entries.push(withHandoffGrace(context, entry));
       }
       keysRead++;
     }
@@ -70,6 +71,24 @@ export async function readBatch(
     expectedBytes = Math.ceil(expectedBytes / 2);
   }
   return toBatch();
+}
+
+/**
+ * Restarts the grace of an old tombstone that this node has kept without being an in-sync replica.
+ * The replicas may have made their passes without it, so the purge horizon could pass it right
+ * after the handoff, which needs to reach only a majority of them.
+ */
+export function withHandoffGrace(
+  context: Pick<ReplicaContext, "map" | "placement">,
+  entry: Entry,
+): Entry {
+  if (context.placement.states.isInSync(partitionOf(entry.key))) {
+    return entry;
+  }
+
+  const now = context.map.clock.earliest();
+  const isPurged = isDueForGc(applyExpiry(entry, now), now, purgeHorizonOf(context));
+  return isPurged ? entry : restartGraceIfLate(entry, now);
 }
 
 export async function handleRead(

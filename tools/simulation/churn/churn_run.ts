@@ -38,7 +38,7 @@ export function churnRun(seed: number): Promise<ChurnSummary> {
       size,
       replicationFactor: 3,
       clockOffsetsMs: Array.from({ length: size }, randomClockOffsetMs),
-      replaceAfterMs: pick([undefined, 5 * SECOND_MS]),
+      replaceAfterMs: seed % 3 === 0 ? undefined : 3 * SECOND_MS,
     });
     await cluster.startAll();
     await assertBecomesHealthy(cluster.nodes);

@@ -22,6 +22,8 @@ export class Outages {
   readonly #beforeLoss: (disk: SimulatedDisk) => void;
   readonly #clockVictim: SimulatedNode;
   readonly #backups: Backup[] = [];
+  /** Every key that a disk has had, including those that are purged by now. */
+  readonly #keys = new Set<string>();
   #hasLostStore = false;
 
   constructor(cluster: SimulatedCluster, beforeLoss: (disk: SimulatedDisk) => void) {
@@ -33,6 +35,7 @@ export class Outages {
   async injectFault(): Promise<void> {
     const { network, nodes } = this.#cluster;
     const node = pick(nodes);
+    node.disk.keys.forEach((key) => this.#keys.add(key));
     if (node.isUp && node.hasClusterId) {
       this.#backups.push({ node, cleanAt: node.map.cleanAt, restore: node.backUp() });
     }
@@ -106,11 +109,17 @@ export class Outages {
     }
   }
 
+  /** The node loses its store, or a table, which reveals the values that its rows had replaced. */
   async #damage(node: SimulatedNode): Promise<void> {
     if (node.isUp && this.#tryToSacrifice(node)) {
       node.crash();
       this.#beforeLoss(node.disk);
-      node.disk = new SimulatedDisk();
+      if (chance(1 / 4)) {
+        node.disk = new SimulatedDisk();
+      } else {
+        [...this.#keys].filter(() => chance(1 / 2)).forEach((key) => node.disk.revealValue(key));
+        node.disk.loseCommitRecord();
+      }
       await node.start();
     }
   }

@@ -123,13 +123,19 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     file: "replication/horizon/purge_horizon.ts",
     original: "isClearlyAhead(cleanAt, map.clock)",
     replacement: "false",
-    caughtBy: "horizon-in-future",
+    caughtBy: "passes-in-future",
   },
   "horizon: a slow clock dates a delete before the horizon": {
     file: "replication/coordinator/sloppy_write.ts",
     original: "map.clock.isUnsupported",
     replacement: "false",
     caughtBy: "delete-behind-horizon",
+  },
+  "horizon: a fallback hands off an old tombstone without a new grace": {
+    file: "replication/replica/read.ts",
+    original: "restartGraceIfLate(entry, now)",
+    replacement: "entry",
+    caughtBy: "late-handoffs",
   },
 
   // Holds
@@ -143,7 +149,7 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     file: "replication/horizon/purge_horizon.ts",
     original: "!isMember(memberId)",
     replacement: "true",
-    caughtBy: "replaced-member-holds-horizon",
+    caughtBy: "hold-before-removal",
   },
   "horizon: reaching a member releases its hold": {
     file: "replication/horizon/purge_horizon.ts",

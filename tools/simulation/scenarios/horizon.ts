@@ -75,7 +75,9 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
     size: 3,
     async run(cluster, [node, stale]) {
       await put(node, { key: KEY, w: "all" });
-      allowOnlyMetadata(cluster, [stale]);
+      await stale.stop();
+      stale.disk.shouldFailRead = (kind, row) => kind === "get" && row.endsWith(KEY);
+      await stale.start();
       await deleteKey(node);
       await assertHeldUntilHealed(cluster, node);
     },
@@ -147,10 +149,8 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
     async run(cluster, [node]) {
       await node.replicator.execute({ op: "increment", key: KEY, by: 1 });
       await deleteKey(node);
-      const endsAt = Date.now() + 4 * HOUR_MS;
       for (const { disk } of cluster.nodes) {
-        disk.shouldFailRead = (kind, row) =>
-          kind === "scan" && row.startsWith("h/") && Date.now() < endsAt;
+        disk.shouldFailRead = (kind, row) => kind === "scan" && row.startsWith("h/");
       }
       await assertHeldUntilHealed(cluster, node);
     },
@@ -196,6 +196,7 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
     async run(cluster) {
       const [node, absent] = rankNodes(cluster, KEY);
       await put(node, { key: KEY, w: "all" });
+      await skipHours(2);
       await replace(cluster, absent);
       await absent.start();
       await assertBecomesHealthy(cluster.nodes);
@@ -234,6 +235,19 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
     await assertBecomesHealthy(cluster.nodes);
     await cluster.decommission(replaced);
   }),
+  {
+    id: "passes-in-future",
+    title: "does not renew a withdrawn horizon from the passes that wrong clocks have dated",
+    size: 3,
+    clockOffsetsMs: [YEAR_MS, YEAR_MS, YEAR_MS],
+    async run(cluster, [node]) {
+      cluster.advanceClocks(-YEAR_MS);
+      await sleep(10 * SECOND_MS);
+      const { generation, timeMs } = node.replicator.routingTable.horizon ?? {};
+      invariant(generation === 1, `The horizon was withdrawn ${generation} times`);
+      invariant(Number(timeMs) < Date.now(), "The horizon is still in the future");
+    },
+  },
   {
     id: "horizon-in-future",
     title: "purges neither early nor late after all clocks have been a year ahead",
@@ -308,6 +322,7 @@ async function assertHeldUntilHealed(cluster: SimulatedCluster, node: SimulatedN
   assertKept(node);
 
   cluster.network.heal();
+  cluster.nodes.forEach(({ disk }) => (disk.shouldFailRead = () => false));
   await cluster.startAll();
   await assertBecomesHealthy(cluster.nodes);
   await passHours(3);

@@ -9,7 +9,7 @@ import { assertBecomesHealthy } from "../cluster/health.ts";
 import { passHours, skipHours } from "../cluster/hours.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
-import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
+import { SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertFails, assertNoStaleQuorumRead, assertPurged, assertStored } from "./assertions.ts";
 import {
   deleteKey,
@@ -26,27 +26,23 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
   {
     id: "return-after-grace-period",
     title: "does not let a member resurrect a key whose tombstone was purged in its absence",
-    size: 3,
-    async run(cluster, [absent, first, second]) {
+    size: 4,
+    async run(cluster, [absent, first, second, down]) {
       await put(first, { key: KEY, w: "all" });
+      // This member holds the purge horizon, so only the length of the absence tells.
+      await down.stop();
       await absent.stop();
       cluster.removeNode(absent);
       await sleep(10 * SECOND_MS);
-      await first.replicator.execute({ op: "delete", key: KEY }, { w: "all" });
+      await deleteKey(first);
 
-      // Eight days pass in one step of all clocks. Tombstones are purged on the next full hour
-      // that is at least an hour after the step.
-      for (const node of [absent, first, second]) {
-        node.clockOffsetMs = 8 * DAY_MS - MINUTE_MS;
-      }
-      await sleep(HOUR_MS + MINUTE_MS);
-      const tombstone = await first.map.reader.read(KEY, "header");
-      invariant(tombstone === undefined, "The tombstone was not purged");
+      await skipHours(8 * 24);
+      assertPurged([first, second]);
 
       // Anti-entropy starts before the member hears of its removal.
       await cluster.rejoin([absent]);
       await sleep(30 * SECOND_MS);
-      assertStored(cluster.nodes, { key: KEY, value: undefined });
+      assertStored([absent, first, second], { key: KEY, value: undefined });
 
       invariant(absent.quarantineDisk !== undefined, `${absent.id} has no quarantine`);
       await using quarantined = await VersionedMap.open(absent.quarantineDisk);
@@ -96,10 +92,14 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
       const entry = await put(node, { key: KEY, w: "all" });
       const restore = await backUpAndPurge(restored);
       other.crash();
+      delayHeartbeats(cluster);
+      await sleep(SECOND_MS / 4);
       cluster.network.shouldDrop = ({ name, from, to }) =>
         from === restored.id || (to === restored.id && name === "GetDigests");
       await restore();
 
+      const table = encode("SyncRoutingTableRequest", { table: restored.replicator.routingTable });
+      await node.replicator.handleRpc("SyncRoutingTable", table);
       const push = { update: { entries: [entry] }, cleanAtMs: restored.map.cleanAt };
       const body = encode("RepairRequest", push);
       await assertFails(node.replicator.handleRpc("Repair", body), "unavailable");
@@ -120,7 +120,8 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
     async run(cluster, [restored]) {
       await put(restored, { key: KEY, w: "all" });
       const restore = await backUpAndPurge(restored);
-      cluster.network.serviceDelayMs = ({ name }) => (name === "Heartbeat" ? SECOND_MS / 2 : 0);
+      delayHeartbeats(cluster);
+      await sleep(SECOND_MS / 4);
       await restore();
       await assertNotRead(restored, "quorum");
       await assertQuarantines(cluster, restored);
@@ -180,9 +181,17 @@ async function backUpAndPurge(node: SimulatedNode): Promise<() => Promise<void>>
   return restore;
 }
 
+/** Gives a request the time to arrive before a restored node learns the horizon. */
+function delayHeartbeats({ network }: SimulatedCluster): void {
+  network.serviceDelayMs = ({ name }) => (name === "Heartbeat" ? 0.9 * SECOND_MS : 0);
+}
+
 async function assertNotRead({ id, replicator }: SimulatedNode, r: "one" | "quorum") {
-  const entry = await replicator.execute({ op: "get", key: KEY }, { r }).catch(tolerateFault);
-  invariant(entry === undefined, `${id} has read the deleted value`);
+  const [entry, page] = await Promise.all([
+    replicator.execute({ op: "get", key: KEY }, { r }).catch(tolerateFault),
+    replicator.list({ prefix: KEY, limit: 1, r }).catch(tolerateFault),
+  ]);
+  invariant((entry ?? page?.entries[0]) === undefined, `${id} has read the deleted value`);
 }
 
 /** Ends all faults, and checks that `KEY` is then only in a quarantine, which was reported. */
