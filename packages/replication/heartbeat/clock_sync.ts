@@ -3,7 +3,7 @@
 // Heartbeats keep a confirmed time up to date, but cannot be relied on to confirm it. They reach
 // only a few peers per second, and none while the cluster has forgotten this node, which is when it
 // needs the time to decide on a quarantine. A node therefore calls `GetTime` on its peers while its
-// time is unconfirmed.
+// time is unconfirmed, or confirmed only by itself.
 import type { Issue } from "@dnd/api";
 import type { Clock } from "@dnd/store/replica";
 import pLimit from "p-limit";
@@ -108,6 +108,10 @@ export class ClockSync {
     this.#clock.off("step", this.#onClockStep);
   }
 
+  get #needsSamples(): boolean {
+    return !this.#clock.isConfirmed || this.#clock.isUnsupported;
+  }
+
   #updateVoters(): void {
     const { peers, isSoleMember } = this.#components.placement;
     const expectsPeers = peers.length === 0 && !isSoleMember;
@@ -118,7 +122,7 @@ export class ClockSync {
     // This node can become the sole member through its routing table, and no member changes then.
     this.#updateVoters();
 
-    if (!this.#clock.isConfirmed) {
+    if (this.#needsSamples) {
       // A forgotten node gets no gossip, so the peers that it considers down may well be running.
       for (const peer of this.#components.placement.peers) {
         void this.#sample(peer);
@@ -141,15 +145,15 @@ export class ClockSync {
     }
 
     this.#askedIds.add(peer.id);
-    await this.#limit(() => this.#askIfUnconfirmed(peer));
+    await this.#limit(() => this.#askIfNeeded(peer));
     this.#askedIds.delete(peer.id);
     if (this.#contacts.has(peer.id)) {
       this.#contacts.set(peer.id, "known");
     }
   }
 
-  async #askIfUnconfirmed(peer: Peer): Promise<void> {
-    if (this.#isClosed || this.#clock.isConfirmed) {
+  async #askIfNeeded(peer: Peer): Promise<void> {
+    if (this.#isClosed || !this.#needsSamples) {
       return;
     }
 

@@ -128,9 +128,11 @@ export class Clock extends EventEmitter<ClockEvents> {
     return this.#verdict.isConfirmed;
   }
 
-  /** Whether the time is confirmed, or at least shared by two clocks and disputed by none. */
+  /** Whether the time is shared by two clocks, and either confirmed or disputed by none. */
   get isCorroborated(): boolean {
-    return this.isConfirmed || (this.#verdict.supporterCount >= 2 && !this.#verdict.isDisputed);
+    return this.isConfirmed
+      ? !this.isUnsupported
+      : this.#verdict.supporterCount >= 2 && !this.#verdict.isDisputed;
   }
 
   /** Whether the time is unconfirmed because of a step or a peer, and not merely after a start. */
@@ -143,10 +145,10 @@ export class Clock extends EventEmitter<ClockEvents> {
     return !this.isConfirmed && this.#samples.size === 0;
   }
 
-  /** Whether no second clock agrees with the time, even if this node has confirmed it by itself. */
+  /** Whether this node has peers, but none shares its time. It may have confirmed that alone. */
   get isUnsupported(): boolean {
     this.#read();
-    return this.#verdict.supporterCount < 2;
+    return !this.#isTrusted && this.#peerIds?.size !== 0 && this.#verdict.supporterCount < 2;
   }
 
   /** How far the local clock is ahead of the members' median, or 0 if that is within a second. */

@@ -120,7 +120,9 @@ export class SimulatedNode {
       if (this.#process?.map === map) {
         // A handoff passes the headers that it has scanned.
         (headers as EntryHeader[])
-          .filter(({ key, version }) => this.quarantineDisk?.has(key, version) !== true)
+          .filter(
+            ({ key, version }) => !this.quarantineDisks.some((disk) => disk.has(key, version)),
+          )
           .forEach(this.#options.onPurge);
       }
       return purge(headers);

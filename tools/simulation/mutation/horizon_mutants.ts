@@ -181,6 +181,12 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     replacement: "",
     caughtBy: "hold-left",
   },
+  "horizon: a replaced member measures its absence by its own clock": {
+    file: "store/model/clock.ts",
+    original: "!this.isUnsupported",
+    replacement: "true",
+    caughtBy: "replaced-with-fast-clock",
+  },
 
   // Outdated stores
   "horizon: a store at the horizon is not outdated": {

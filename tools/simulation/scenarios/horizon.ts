@@ -12,7 +12,7 @@ import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { HOUR_MS, SECOND_MS, sleep, YEAR_MS } from "../virtual_time.ts";
 import { assertNoQuarantine, assertPurged, assertStored } from "./assertions.ts";
-import { deleteKey, KEY, put, rankNodes, textEntry, VALUE } from "./fixtures.ts";
+import { deleteKey, KEY, keyRankedFirstOn, put, rankNodes, textEntry, VALUE } from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
 
 const REPLACING = { size: 4, replicationFactor: 3, replaceAfterMs: 5 * SECOND_MS };
@@ -208,6 +208,23 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
         await other.start();
       }
       await assertHeldUntilHealed(cluster, node);
+    },
+  },
+  {
+    id: "replaced-with-fast-clock",
+    title: "does not measure a member's absence by a wrong time that it has confirmed alone",
+    ...REPLACING,
+    async run(cluster, [absent]) {
+      await put(absent, { key: keyRankedFirstOn(cluster, absent), w: "all" });
+      await replace(cluster, absent);
+      absent.clockOffsetMs = YEAR_MS;
+      cluster.network.isolate([absent]);
+      await absent.start();
+      await skipHours(2);
+
+      cluster.network.heal();
+      await assertBecomesHealthy(cluster.nodes);
+      assertNoQuarantine(cluster.nodes);
     },
   },
   {

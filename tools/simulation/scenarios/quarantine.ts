@@ -189,7 +189,9 @@ function delayHeartbeats({ network }: SimulatedCluster): void {
 async function assertNotRead({ id, replicator }: SimulatedNode, r: "one" | "quorum") {
   const [entry, page] = await Promise.all([
     replicator.execute({ op: "get", key: KEY }, { r }).catch(tolerateFault),
-    replicator.list({ prefix: KEY, limit: 1, r }).catch(tolerateFault),
+    replicator
+      .list({ prefix: KEY, after: "", limit: 1, includeValues: false, r })
+      .catch(tolerateFault),
   ]);
   invariant((entry ?? page?.entries[0]) === undefined, `${id} has read the deleted value`);
 }
