@@ -1,9 +1,10 @@
 import { type Entry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
-import { TOMBSTONE_GRACE_MS, versionTime, withoutBallot } from "@dnd/store/replica";
+import { isDueForGc, withoutBallot } from "@dnd/store/replica";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedDisk } from "../cluster/disk.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { assertBecomesHealthy } from "../cluster/health.ts";
+import { skipHours } from "../cluster/hours.ts";
 import { assertRegistersDisappear } from "../cluster/registers.ts";
 import { Race } from "../history/race.ts";
 import { invariant } from "../invariant_violation.ts";
@@ -109,6 +110,12 @@ export class Checker {
     const hasConverged = () => divergent().length === 0 && pending().every((count) => count === 0);
 
     await waitUntil(hasConverged, { timeoutMs: CONVERGENCE_TIMEOUT_MS, intervalMs: SECOND_MS });
+    // Without a purge horizon, a replica keeps an overdue tombstone for an hour or two after its
+    // start, and the others store it only where it removes something.
+    const hasHorizon = this.#cluster.nodes.some(({ map }) => map.purgeHorizon > 0);
+    if (divergent().length > 0 && !hasHorizon) {
+      await skipHours(2);
+    }
     invariant(
       hasConverged(),
       `The replicas did not converge: ${divergent().length} partitions differ, ` +
@@ -146,7 +153,8 @@ export class Checker {
       const isNewer = storedVersion > version;
       // A slow clock can date a delete back so far that it is kept only where it removes something.
       const isPurged =
-        value === undefined && versionTime(version) < Date.now() - TOMBSTONE_GRACE_MS;
+        value === undefined &&
+        isDueForGc({ key, version }, map.clock.confirmed(), map.purgeHorizon);
 
       const operation = value === undefined ? "delete" : "write";
       invariant(

@@ -49,7 +49,7 @@ export class Workload {
       this.#checker.recordQuorumWrite(entry);
     }
     for (const key of EXPIRING_KEYS) {
-      const options = { w: "all", ttlMs: HOUR_MS } as const;
+      const options = { w: "all", ttlMs: 3 * HOUR_MS } as const;
       await this.#randomCoordinator().execute({ op: "increment", key, by: INITIAL_COUNT }, options);
     }
     this.#hasCreatedPermanentKeys = true;
