@@ -217,8 +217,14 @@ export class PurgeHorizon {
     const cleanTimes = memberIds
       .map((id) => (id === self.id ? map.cleanAt : (this.#heartbeats.get(id)?.cleanAt ?? 0)))
       .map((cleanAt) => (isClearlyAhead(cleanAt, map.clock) ? 0 : cleanAt));
-    if (this.holds.length === 0) {
-      const timeMs = Math.min(...cleanTimes) - HORIZON_MARGIN_MS;
+    // Since its last pass, a new replica may have received an old value without its tombstone.
+    const isBootstrapping = (id: string) => {
+      const registered = routingTable.partitionsOf(id);
+      const inSync = id === self.id ? placement.states.inSync : this.#heartbeats.get(id)?.inSync;
+      return inSync !== undefined && registered.intersection(inSync).size < registered.size;
+    };
+    const timeMs = Math.min(...cleanTimes) - HORIZON_MARGIN_MS;
+    if (timeMs > time && this.holds.length === 0 && !memberIds.some(isBootstrapping)) {
       await placement.mergeHorizon({ generation, timeMs });
     }
   }

@@ -6,7 +6,8 @@ import {
   partitionOf,
   type RpcResponse,
 } from "@dnd/protocol";
-import { diskFullError } from "@dnd/store/replica";
+import { baseTime, diskFullError } from "@dnd/store/replica";
+import { HORIZON_MARGIN_MS } from "../placement/horizon_state.ts";
 import { unreadableError } from "./read.ts";
 import { withoutObsoleteRegisters } from "./registers.ts";
 import { isWritable, type ReplicaContext, replicaStatus } from "./replica.ts";
@@ -68,6 +69,27 @@ export async function mergeReplicated(
     throw unreadable.length > 0 ? unreadableError() : diskFullError();
   }
   return stored;
+}
+
+export async function handleRepair(
+  context: ReplicaContext,
+  { update }: Messages["RepairRequest"],
+): Promise<RpcResponse<"Repair">> {
+  const { map, placement } = context;
+  const entries = update?.entries ?? [];
+
+  // A push can arrive after this node has released its partition, and with it the tombstones. The
+  // node's last pass would not cover an old value that it stored now, and handed off later.
+  const oldUpTo = map.clock.now() - HORIZON_MARGIN_MS;
+  for (const { key, version } of entries) {
+    const partition = partitionOf(key);
+    if (placement.states.stateOf(partition) === "absent" && baseTime(version) <= oldUpTo) {
+      throw new DndError("unavailable", `Cannot repair partition ${partition}: it was handed off`);
+    }
+  }
+
+  const stored = await mergeReplicated(context, entries);
+  return { storedCount: stored.length, status: replicaStatus(placement) };
 }
 
 export async function handleReplicate(

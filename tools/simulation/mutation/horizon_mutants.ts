@@ -137,6 +137,18 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     replacement: "entry",
     caughtBy: "late-handoffs",
   },
+  "horizon: a former replica accepts the push of an old value": {
+    file: "replication/replica/write.ts",
+    original: "baseTime(version) <= oldUpTo",
+    replacement: "false",
+    caughtBy: "old-value-after-pass",
+  },
+  "horizon: it advances during a bootstrap": {
+    file: "replication/horizon/purge_horizon.ts",
+    original: "memberIds.some(isBootstrapping)",
+    replacement: "false",
+    caughtBy: "old-value-after-pass",
+  },
 
   // Holds
   "horizon: a replaced member has no hold": {

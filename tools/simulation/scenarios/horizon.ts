@@ -11,8 +11,17 @@ import { passHours, skipHours } from "../cluster/hours.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { HOUR_MS, SECOND_MS, sleep, YEAR_MS } from "../virtual_time.ts";
-import { assertNoQuarantine, assertPurged, assertStored } from "./assertions.ts";
-import { deleteKey, KEY, keyRankedFirstOn, put, rankNodes, textEntry, VALUE } from "./fixtures.ts";
+import { assertFails, assertNoQuarantine, assertPurged, assertStored } from "./assertions.ts";
+import {
+  deleteKey,
+  KEY,
+  keyRankedFirstOn,
+  put,
+  rankNodes,
+  rebalanceTo,
+  textEntry,
+  VALUE,
+} from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
 
 const REPLACING = { size: 4, replicationFactor: 3, replaceAfterMs: 5 * SECOND_MS };
@@ -121,6 +130,29 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
       allowOnlyMetadata(cluster, [stale], [node, other]);
       await stale.start();
       await sleep(15 * SECOND_MS);
+      await assertHeldUntilHealed(cluster, node);
+    },
+  },
+  {
+    id: "old-value-after-pass",
+    title: "does not let an old value escape to a node that has already made its pass",
+    size: 4,
+    replicationFactor: 3,
+    async run(cluster) {
+      const [node, , , spare] = rankNodes(cluster, KEY);
+      const entry = await put(node, { key: KEY, w: "all" });
+      await deleteKey(node);
+      await node.replicator.holdHorizon({ id: "away", address: "away", isAlive: false });
+      await skipHours(3);
+
+      const push = encode("RepairRequest", { update: { entries: [entry] } });
+      await assertFails(spare.replicator.handleRpc("Repair", push), "unavailable");
+
+      // A replica that is bootstrapping takes the value, and so has to hold the horizon.
+      allowOnlyMetadata(cluster, [spare]);
+      await rebalanceTo(node, 4);
+      await spare.replicator.handleRpc("Repair", push);
+      await node.replicator.releaseHorizon("away");
       await assertHeldUntilHealed(cluster, node);
     },
   },

@@ -40,6 +40,7 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
       assertPurged([first, second]);
 
       // Anti-entropy starts before the member hears of its removal.
+      await sleep(SECOND_MS / 4);
       await cluster.rejoin([absent]);
       await sleep(30 * SECOND_MS);
       assertStored([absent, first, second], { key: KEY, value: undefined });
@@ -121,8 +122,11 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
       await put(restored, { key: KEY, w: "all" });
       const restore = await backUpAndPurge(restored);
       delayHeartbeats(cluster);
-      await sleep(SECOND_MS / 4);
+      cluster.network.isolate([restored]);
       await restore();
+      await sleep(15.5 * SECOND_MS);
+      cluster.network.heal();
+      await sleep(0.6 * SECOND_MS);
       await assertNotRead(restored, "quorum");
       await assertQuarantines(cluster, restored);
     },
@@ -183,7 +187,8 @@ async function backUpAndPurge(node: SimulatedNode): Promise<() => Promise<void>>
 
 /** Gives a request the time to arrive before a restored node learns the horizon. */
 function delayHeartbeats({ network }: SimulatedCluster): void {
-  network.serviceDelayMs = ({ name }) => (name === "Heartbeat" ? 0.9 * SECOND_MS : 0);
+  network.serviceDelayMs = ({ name }) =>
+    name === "Heartbeat" || name === "GetDigests" ? 0.9 * SECOND_MS : 0;
 }
 
 async function assertNotRead({ id, replicator }: SimulatedNode, r: "one" | "quorum") {
