@@ -60,7 +60,7 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
     replicationFactor: 3,
     async run(cluster, [node]) {
       const disk = new SimulatedDisk();
-      const imported = await VersionedMap.open(disk);
+      const imported = await VersionedMap.open(disk, { witness: disk.witness });
       await imported.set("imported", VALUE);
       await imported.close();
       await skipHours(3);

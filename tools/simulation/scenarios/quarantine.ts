@@ -26,17 +26,20 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
   {
     id: "return-after-grace-period",
     title: "does not let a member resurrect a key whose tombstone was purged in its absence",
-    size: 4,
-    async run(cluster, [absent, first, second, down]) {
+    size: 3,
+    async run(cluster, [absent, first, second]) {
       await put(first, { key: KEY, w: "all" });
-      // This member holds the purge horizon, so only the length of the absence tells.
-      await down.stop();
       await absent.stop();
       cluster.removeNode(absent);
       await sleep(10 * SECOND_MS);
       await deleteKey(first);
 
-      await skipHours(8 * 24);
+      // Other members hold the purge horizon, so only the length of the absence tells.
+      for (const id of ["replaced1", "replaced2"]) {
+        await first.replicator.holdHorizon({ id, address: id, isAlive: false });
+        await sleep(2 * SECOND_MS);
+        await skipHours(4 * 24);
+      }
       assertPurged([first, second]);
 
       // Anti-entropy starts before the member hears of its removal.
@@ -116,18 +119,15 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
   },
   {
     id: "outdated-coordinator",
-    title: "does not let a restored copy complete a quorum read with its own deleted value",
+    title: "does not let a restored copy answer a read with its own deleted value",
     size: 3,
     async run(cluster, [restored]) {
       await put(restored, { key: KEY, w: "all" });
       const restore = await backUpAndPurge(restored);
       delayHeartbeats(cluster);
-      cluster.network.isolate([restored]);
+      await sleep(SECOND_MS / 4);
       await restore();
-      await sleep(15.5 * SECOND_MS);
-      cluster.network.heal();
-      await sleep(0.6 * SECOND_MS);
-      await assertNotRead(restored, "quorum");
+      await Promise.all([assertNotRead(restored, "one"), assertNotRead(restored, "quorum")]);
       await assertQuarantines(cluster, restored);
     },
   },
