@@ -656,8 +656,10 @@ export class Replicator {
     callerSignal: AbortSignal | undefined,
     writesTo?: number,
   ): Promise<T> {
+    const { quarantine } = this.#context;
+    const isReadOnly = writesTo === undefined;
     const run = (signal: AbortSignal) =>
-      this.#startupGate.run(() => this.#context.quarantine.guard(() => request(signal)), {
+      this.#startupGate.run(() => quarantine.guard(() => request(signal), { isReadOnly }), {
         signal,
         writesTo,
       });

@@ -179,14 +179,22 @@ export class Quarantine {
    *
    * @throws {DndError} `not-ready` if the store is outdated
    */
-  async guard<T>(read: () => Promise<T>): Promise<T> {
+  async guard<T>(
+    read: () => Promise<T>,
+    { isReadOnly = false }: { isReadOnly?: boolean } = {},
+  ): Promise<T> {
     if (this.isOutdated) {
       throw new DndError("not-ready", OUTDATED_MESSAGE);
     }
 
     this.#readersInFlight++;
     try {
-      return await read();
+      const result = await read();
+      // A plain read may have learned the horizon from its peers, and fallen back to this store.
+      if (isReadOnly && this.isOutdated) {
+        throw new DndError("not-ready", OUTDATED_MESSAGE);
+      }
+      return result;
     } finally {
       this.#readersInFlight--;
     }

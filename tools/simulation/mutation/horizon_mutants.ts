@@ -219,10 +219,10 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     replacement: "Infinity",
     caughtBy: "outdated-store-unaware",
   },
-  "horizon: an outdated coordinator completes its quorum": {
-    file: "replication/peers/peer_channel.ts",
-    original: "Math.min(message.cleanAtMs,",
-    replacement: "Math.min(",
+  "horizon: a read that learns the horizon returns the local value": {
+    file: "replication/replica/quarantine.ts",
+    original: "isReadOnly && this.isOutdated",
+    replacement: "false",
     caughtBy: "outdated-coordinator",
   },
   "horizon: an outdated node serves its peers": {
@@ -231,7 +231,7 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     replacement: "false",
     caughtBy: "outdated-store-unaware",
   },
-  "horizon: an outdated node serves clients": {
+  "horizon: an outdated node accepts writes": {
     file: "replication/replica/quarantine.ts",
     original: "if (this.isOutdated)",
     replacement: "if (false)",

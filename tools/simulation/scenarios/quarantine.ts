@@ -111,6 +111,8 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
 
       // By now it knows, but cannot ask who would refill it.
       await assertNotRead(restored, "one");
+      await put(restored, { key: "refused", w: "one" }).catch(tolerateFault);
+      assertStored([restored], { key: "refused", value: undefined });
       const read = encode("ReadRequest", { keys: [KEY] });
       await assertFails(restored.replicator.handleRpc("Read", read), "unavailable");
       await sleep(15 * SECOND_MS);
