@@ -20,7 +20,7 @@ describe("Checker, after an isolated node has dated a delete eight days back", (
       await slow.stop();
       slow.clockOffsetMs = -8 * DAY_MS;
       await slow.start();
-      await slow.map.delete(KEY);
+      await slow.replicator.execute({ op: "delete", key: KEY }, { w: "one" });
       await injectFault?.(other);
       slow.clockOffsetMs = 0;
       cluster.network.heal();
@@ -31,7 +31,7 @@ describe("Checker, after an isolated node has dated a delete eight days back", (
     });
   }
 
-  it("accepts that only this node keeps the tombstone until it may purge it", async () => {
+  it("finds no violation once the tombstone has spread", async () => {
     expect(await verify()).to.equal(undefined);
   });
 
