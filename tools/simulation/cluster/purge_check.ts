@@ -23,9 +23,14 @@ export function assertSafeToPurge(
   const otherDisks = members.filter((member) => member !== node).map(({ disk }) => disk);
   const hasOtherCopy = otherDisks.some((disk) => (disk.versionOf(key) ?? "") >= version);
   const hasCopyRotted = otherDisks.some((disk) => disk.rottedKeys.has(key));
+  // A tombstone that has reached this node late has a longer grace than the others' copies had.
+  const isPurgedElsewhere =
+    !hasValue(header) &&
+    isDueForGc({ ...header, receivedAt: undefined }, now, horizon) &&
+    !otherDisks.some((disk) => disk.has(key));
 
   assertInvariant(
-    isObsolete || hasOtherCopy || hasCopyRotted,
+    isObsolete || hasOtherCopy || hasCopyRotted || isPurgedElsewhere,
     `another node has "${key}" at ${version} when ${node.id} purges it`,
   );
 }
