@@ -96,6 +96,11 @@ export class Pacer {
     return this.#share;
   }
 
+  /** Whether there has been no request for half a second. */
+  get isIdle(): boolean {
+    return performance.now() - this.#lastRequestAt >= WINDOW_MS;
+  }
+
   /** Records a request of a client, or of a peer on its behalf. Without any, nothing is paced. */
   recordRequest(): void {
     this.#adjustIfDue();
@@ -152,8 +157,7 @@ export class Pacer {
 
   /** Returns the pause in milliseconds after a step of housekeeping: 0 without requests. */
   pauseAfterHousekeeping(durationMs: number): number {
-    const isIdle = performance.now() - this.#lastRequestAt >= WINDOW_MS;
-    return isIdle ? 0 : durationMs * (1 / MIN_SHARE - 1);
+    return this.isIdle ? 0 : durationMs * (1 / MIN_SHARE - 1);
   }
 
   async #take(turn: object, { signal, overdueMs = 0 }: SliceOptions): Promise<void> {

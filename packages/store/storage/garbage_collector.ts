@@ -4,15 +4,19 @@
 // A tombstone's GC row is dated to the end of its week, on a full hour. When the purge horizon
 // advances, the collector visits only those full hours, and skips the expiries between them.
 //
+// A whole hour's tombstones become due at once, and nobody waits for their purge. It therefore runs
+// beside expiry, in small commits at a fixed rate. The pacer alone would let it run until requests
+// are slow, and at another speed on each replica, so that anti-entropy would scan the difference.
+//
 // Both steps are irreversible, so they go by the confirmed time (see `model/clock.ts`).
-import { SLICE_ENTRIES, type Task, type WorkContext } from "@dnd/async";
+import { sleep, SLICE_ENTRIES, type Task, type WorkContext } from "@dnd/async";
 import type { EntryHeader } from "@dnd/protocol";
 import type { Database, Row, RowRange } from "../database.ts";
 import type { Clock } from "../model/clock.ts";
 import { hasValue, tombstoneOf } from "../model/header.ts";
 import { HOUR_MS, isBehindHorizon, isDueForGc, TOMBSTONE_GRACE_MS } from "../model/tombstone.ts";
 import type { GroupCommit } from "./group_commit.ts";
-import { dueTimeOf, gcRange, keyOfRow } from "./row_layout.ts";
+import { dueTimeOf, gcRange, isMarkedAsTombstone, keyOfRow } from "./row_layout.ts";
 import type { Decision, Mutation } from "./write_group.ts";
 
 /**
@@ -27,8 +31,13 @@ const PURGE_DELAY_MS = HOUR_MS;
  */
 const LOOKAHEAD_MS = 10_000;
 
-/** The purge of an hour's tombstones yields to clients for this long, and then speeds up. */
-const PURGE_TIME_MS = 5 * 60_000;
+/** While there are requests, a purge takes this long per tombstone, or less to end in time. */
+const PURGE_MS_PER_KEY = 2;
+const PURGE_TIME_MS = 20 * 60_000;
+
+/** Clients' writes wait for each commit of a purge, so it is small unless the purge lags. */
+const PURGE_SLICE_ENTRIES = 16;
+const MAX_PURGE_LAG_MS = 5_000;
 
 /** A run with fewer keys is routine, and is not shown as a task. */
 const MIN_TASK_KEYS = 1_000;
@@ -41,12 +50,13 @@ export interface GarbageCollectorOptions extends WorkContext {
   signal: AbortSignal;
 }
 
-/** Removes expired values and old tombstones. Runs must not overlap. */
+/** Removes expired values and old tombstones. Two runs of the same method must not overlap. */
 export class GarbageCollector {
   readonly #options: GarbageCollectorOptions;
   /** The time up to which the last successful run read the GC rows. */
   #collectedUpTo = 0;
-  /** The horizon up to which all tombstones have been purged. */
+  /** The full hour and the horizon of the latest purge, which may still be running. */
+  #purgedHour = 0;
   #purgedHorizon = 0;
   /** Unless there has been a commit, no GC row is due before this time. */
   #nothingDueBefore = 0;
@@ -62,13 +72,8 @@ export class GarbageCollector {
     this.#hasCommitted = true;
   }
 
-  /** Handles every key that is due by now. */
-  async run(): Promise<void> {
-    await this.#collectByTime();
-    await this.#purgeToHorizon();
-  }
-
-  async #collectByTime(): Promise<void> {
+  /** Turns the values that have expired by now into tombstones. */
+  async expire(): Promise<void> {
     const { database, writer, clock } = this.#options;
 
     // Expired values are normally kept until the time is confirmed. On a full disk that would block
@@ -90,7 +95,13 @@ export class GarbageCollector {
     await writer.flush();
 
     const decide = (current: EntryHeader | undefined) => this.#decide(current, upTo, confirmedTime);
-    await this.#collect(gcRange(scanStart, upTo), decide);
+    const isWanted = (row: Row) => !isMarkedAsTombstone(row);
+    await this.#forEachPage(gcRange(scanStart, upTo), isWanted, async (rows, task) => {
+      const dueAt = dueTimeOf((rows[0] as Row)[0]);
+      while (rows.length > 0) {
+        await this.#commit(rows.splice(0, SLICE_ENTRIES), decide, clock.now() - dueAt, task);
+      }
+    });
     this.#collectedUpTo = upTo;
 
     if (isIdle && (await this.#firstDueTime(upTo, upTo + LOOKAHEAD_MS)) === undefined) {
@@ -98,84 +109,124 @@ export class GarbageCollector {
     }
   }
 
-  async #purgeToHorizon(): Promise<void> {
+  /** Purges the tombstones that are due by now, which can take many minutes. */
+  async purge(): Promise<void> {
     const { writer, clock } = this.#options;
-    const { purgeHorizon } = writer;
-    const now = clock.confirmed();
-    if (purgeHorizon === 0 || purgeHorizon + HOUR_MS > now) {
-      // While no horizon is in force, commits store tombstones from the hours that were finished.
+    const hour = Math.floor(clock.confirmed() / HOUR_MS) * HOUR_MS;
+    // While no horizon is in force, commits store tombstones from the hours that were finished.
+    const horizon = writer.purgeHorizon + HOUR_MS > clock.confirmed() ? 0 : writer.purgeHorizon;
+    if (hour === this.#purgedHour && horizon === this.#purgedHorizon) {
+      return;
+    }
+
+    const finishedHorizon = this.#purgedHorizon <= horizon ? this.#purgedHorizon : 0;
+    const deadline = performance.now() + PURGE_TIME_MS;
+    this.#purgedHour = hour;
+    this.#purgedHorizon = horizon;
+    try {
+      // Later commits store no tombstone behind this horizon, but a running one may.
+      await writer.flush();
+      await this.#purgeRange(gcRange(0, hour), deadline);
+      const finishedHour = Math.max(hour, finishedHorizon + TOMBSTONE_GRACE_MS);
+      await this.#purgeFullHours(finishedHour, horizon + TOMBSTONE_GRACE_MS, deadline);
+    } catch (error) {
+      this.#purgedHour = 0;
       this.#purgedHorizon = 0;
-      return;
+      throw error;
     }
-    if (purgeHorizon === this.#purgedHorizon) {
-      return;
-    }
+  }
 
-    // Later commits store no tombstone behind this horizon, but a running one may.
-    await writer.flush();
-    const decide = (current: EntryHeader | undefined) => this.#decide(current, now, now);
-    // These rows are those of the tombstones that were left because of `PURGE_DELAY_MS`.
-    await this.#collect(gcRange(0, now), decide);
-
-    const lastHour = purgeHorizon + TOMBSTONE_GRACE_MS;
-    const canResume = this.#purgedHorizon < purgeHorizon;
-    let hour = Math.max(now, canResume ? this.#purgedHorizon + TOMBSTONE_GRACE_MS : 0);
+  async #purgeFullHours(finishedHour: number, lastHour: number, deadline: number): Promise<void> {
+    let hour = finishedHour;
     while (hour < lastHour) {
       const nextRowAt = (await this.#firstDueTime(hour + 1, lastHour)) ?? lastHour;
       // A corrupted row name can yield any time, or none.
       hour = Math.ceil((nextRowAt > hour ? nextRowAt : hour + 1) / HOUR_MS) * HOUR_MS;
-      await this.#collect(gcRange(hour, hour), decide, now + PURGE_TIME_MS);
+      await this.#purgeRange(gcRange(hour, hour), deadline);
     }
-    this.#purgedHorizon = purgeHorizon;
   }
 
-  /** @param overdueAt when the work becomes urgent. Default: the time in the name of each row. */
-  async #collect(
+  /** @param deadline a `performance.now()` */
+  async #purgeRange(range: RowRange, deadline: number): Promise<void> {
+    const { database, clock, pacer } = this.#options;
+    const decide = (current: EntryHeader | undefined) =>
+      this.#decide(current, clock.confirmed(), clock.confirmed());
+    let dueAt = performance.now();
+    const availableMs = Math.max(deadline - dueAt, 0);
+
+    // Tombstones from earlier releases are not marked, but all are dated to a full hour.
+    const isWanted = ([name]: Row) => dueTimeOf(name) % HOUR_MS === 0;
+    await this.#forEachPage(range, isWanted, async (rows, task) => {
+      const msPerKey = Math.min(PURGE_MS_PER_KEY, availableMs / Math.max(task?.total ?? 0, 1));
+      while (rows.length > 0) {
+        const lagMs = performance.now() - dueAt;
+        const shouldYield = lagMs < MAX_PURGE_LAG_MS && !pacer.isIdle && !(await database.isFull());
+        if (shouldYield && lagMs < 0) {
+          await sleep(-lagMs);
+        }
+
+        const slice = rows.splice(0, shouldYield ? PURGE_SLICE_ENTRIES : SLICE_ENTRIES);
+        dueAt = Math.min(dueAt, performance.now()) + slice.length * msPerKey;
+        await this.#commit(slice, decide, lagMs, task);
+      }
+    });
+  }
+
+  /** Passes the wanted GC rows of a range to `handle`, with a task once there have been many. */
+  async #forEachPage(
     { gte, lt }: RowRange,
-    decide: Mutation["decide"],
-    overdueAt?: number,
+    isWanted: (row: Row) => boolean,
+    handle: (rows: Row[], task: Task | undefined) => Promise<void>,
   ): Promise<void> {
-    const { database, writer, tasks } = this.#options;
+    const { database, tasks } = this.#options;
     let handledCount = 0;
     let task: Task | undefined;
 
     try {
-      for await (const page of database.scan({ gte, lt, values: false })) {
-        const [oldestName] = page[0] as Row;
-        const dueAt = overdueAt ?? dueTimeOf(oldestName);
+      for await (const page of database.scan({ gte, lt })) {
+        const rows = page.filter(isWanted);
+        if (rows[0] === undefined) {
+          continue;
+        }
         if (handledCount >= MIN_TASK_KEYS) {
-          task ??= tasks.start("expiry", await this.#countRows({ gte: oldestName, lt }, dueAt));
+          task ??= tasks.start("expiry", await this.#countRows({ gte: rows[0][0], lt }, isWanted));
         }
-
-        const mutations = page.map(([name]) => ({ key: keyOfRow(name), decide }));
-        while (mutations.length > 0) {
-          const slice = mutations.splice(0, SLICE_ENTRIES);
-          await this.#pace(() => writer.applyAllOrThrow(slice), dueAt);
-          task?.advance(slice.length);
-        }
-        handledCount += page.length;
+        handledCount += rows.length;
+        await handle(rows, task);
       }
     } finally {
       task?.end();
     }
   }
 
-  async #countRows({ gte, lt }: RowRange, dueAt: number): Promise<number> {
-    const pages = this.#options.database.scan({ gte, lt, values: false });
+  async #countRows(range: RowRange, isWanted: (row: Row) => boolean): Promise<number> {
+    const { database, clock } = this.#options;
+    const pages = database.scan(range);
     for (let count = 0; ;) {
-      const page = await this.#pace(() => pages.next(), dueAt);
+      const page = await this.#pace(() => pages.next(), clock.now() - dueTimeOf(range.gte));
       if (page.done === true) {
         return count;
       }
-      count += page.value.length;
+      count += page.value.filter(isWanted).length;
     }
   }
 
+  async #commit(
+    rows: Row[],
+    decide: Mutation["decide"],
+    overdueMs: number,
+    task: Task | undefined,
+  ): Promise<void> {
+    const mutations = rows.map(([name]) => ({ key: keyOfRow(name), decide }));
+    await this.#pace(() => this.#options.writer.applyAllOrThrow(mutations), overdueMs);
+    task?.advance(rows.length);
+  }
+
   /** Expiry must keep up with the writes, and on a full disk the writes are waiting for it. */
-  async #pace<T>(slice: () => Promise<T>, dueAt: number): Promise<T> {
-    const { database, clock, pacer, signal } = this.#options;
+  async #pace<T>(slice: () => Promise<T>, overdueMs: number): Promise<T> {
+    const { database, pacer, signal } = this.#options;
     const priority = (await database.isFull()) ? "unpaced" : "paced";
-    return pacer.run(slice, { priority, signal, overdueMs: clock.now() - dueAt });
+    return pacer.run(slice, { priority, signal, overdueMs });
   }
 
   async #firstDueTime(fromMs: number, toMs: number): Promise<number | undefined> {
@@ -188,7 +239,7 @@ export class GarbageCollector {
 
   /**
    * Returns the time from which to read the GC rows. A run normally resumes where the previous one
-   * ended. The first run of each hour starts from the beginning, to pick up the tombstones that
+   * ended. The first run of each hour starts from the beginning, to pick up any rows that
    * were skipped, and so does the first run after the clock has stepped back.
    */
   #scanStart(upTo: number): number {

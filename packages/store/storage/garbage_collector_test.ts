@@ -1,7 +1,9 @@
 import { mock } from "node:test";
-import { Pacer, TaskList } from "@dnd/async";
+import { Pacer, sleep, TaskList } from "@dnd/async";
 import { PARTITION_COUNT } from "@dnd/protocol";
+import FakeTimers from "@sinonjs/fake-timers";
 import { expect } from "chai";
+import { MemoryLevel } from "memory-level";
 import {
   createDirectory,
   DAY_MS,
@@ -121,6 +123,88 @@ describe("Garbage collection", () => {
 
       const visited = applied.calls.flatMap((call) => call.arguments[0].map(({ key }) => key));
       expect(visited).to.deep.equal(["user1"]);
+    });
+  });
+
+  describe("during a purge", () => {
+    const purgeAt = Date.UTC(2026, 0, 1, 2);
+    let timers: ReturnType<typeof FakeTimers.install>;
+    let pacer: Pacer;
+    let tasks: TaskList;
+    let map: VersionedMap;
+
+    beforeEach(async () => {
+      timers = FakeTimers.install({
+        toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "performance"],
+      });
+      [pacer, tasks] = [new Pacer(), new TaskList()];
+      map = await VersionedMap.open(new MemoryLevel(), { now: () => now, pacer, tasks });
+      await map.collectGarbage();
+    });
+
+    afterEach(() => map.close().finally(() => timers.uninstall()));
+
+    async function deleteKeys(): Promise<void> {
+      await Promise.all(numberedKeys(3_000).map((key) => map.delete(key)));
+      map.purgeHorizon = purgeAt - HOUR_MS;
+    }
+
+    async function expireKeys(): Promise<void> {
+      await Promise.all(numberedKeys(3_000).map((key) => map.set(key, 1, { ttlMs: 1_000 })));
+      await advanceClock(1_000, [map]);
+    }
+
+    async function serveRequests(durationMs: number): Promise<void> {
+      for (let elapsedMs = 0; elapsedMs < durationMs; elapsedMs += 10) {
+        pacer.recordRequest();
+        now += 10;
+        await timers.tickAsync(10);
+      }
+    }
+
+    for (const [kind, leaveTombstones] of [
+      ["tombstones behind the horizon", deleteKeys],
+      ["short tombstones", expireKeys],
+    ] as const) {
+      it(`of ${kind}, expires values on time`, async () => {
+        await leaveTombstones();
+        await map.set("~on the hour", 1, { ttlMs: purgeAt - now });
+        await map.set("~later", 1, { ttlMs: purgeAt - now + 1_500 });
+        mock.method(pacer, "run", async (slice: () => Promise<unknown>) => {
+          await sleep(300);
+          return slice();
+        });
+
+        now = purgeAt;
+        await serveRequests(4_000);
+
+        expect(map.size).to.equal(0);
+        expect(map.tombstoneCount).to.be.within(100, 2_999);
+      });
+    }
+
+    it("keeps a fixed rate until the requests stop", async () => {
+      await deleteKeys();
+      now = purgeAt;
+
+      await serveRequests(3_000);
+      expect(map.tombstoneCount).to.be.closeTo(2_000, 100);
+
+      for (let step = 0; step < 100; step++) {
+        await timers.tickAsync(10);
+      }
+      expect(map.tombstoneCount).to.equal(0);
+    });
+
+    it("outpaces 1,000 new tombstones a second", async () => {
+      const start = tasks.start.bind(tasks);
+      tasks.start = (kind) => start(kind, 3_600 * 1_000);
+      await deleteKeys();
+      now = purgeAt;
+
+      // The rate rises when the rows are counted, after the first 1,500.
+      await serveRequests(4_000 + 750);
+      expect(map.tombstoneCount).to.equal(0);
     });
   });
 

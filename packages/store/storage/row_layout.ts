@@ -5,7 +5,7 @@
 //     value    e/<key>          the Entry                  reads and lists, in key order
 //     value    h/<key>          the Entry                  internal keys, which lists never reach
 //     index    i/<bucket><key>  the EntryHeader            writes and anti-entropy, in bucket order
-//     GC       d/<time><key>    empty                      expiry and tombstone purging, by time
+//     GC       d/<time><key>    empty, or a tombstone mark expiry and tombstone purging, by time
 //     size     c/size           the RecordCounts           `size` without a scan
 //     clean    c/clean          a time                     `cleanAt`, once it has been saved
 //
@@ -22,7 +22,7 @@ import { MAX_KEY_BYTES } from "@dnd/api";
 import { BUCKET_COUNT, bucketOf, decode, encode, isInternalKey } from "@dnd/protocol";
 import type { Entry, EntryHeader } from "@dnd/protocol";
 import { prependChecksum, verifyChecksum } from "../checksum.ts";
-import { type RowRange, type RowWrite, sortsBefore, successorOf } from "../database.ts";
+import { type Row, type RowRange, type RowWrite, sortsBefore, successorOf } from "../database.ts";
 import { hasValue, type Records, tombstoneOf } from "../model/header.ts";
 import { nextGcAt } from "../model/tombstone.ts";
 import { toSortableDigits } from "../model/version.ts";
@@ -38,6 +38,7 @@ const BUCKET_DIGITS = 4;
 const GC_TIME_DIGITS = 9;
 const VALUE_SIZE_BYTES = 4;
 const EMPTY = Buffer.alloc(0);
+const TOMBSTONE_MARK = Buffer.from("t");
 
 /** Where the map's key starts in a row name, by the name's first character. */
 const KEY_OFFSETS: Record<string, number> = {
@@ -109,6 +110,11 @@ export function dueTimeOf(gcRowName: string): number {
   return parseInt(gcRowName.slice(GC_PREFIX.length, GC_PREFIX.length + GC_TIME_DIGITS), 36);
 }
 
+/** The mark only saves expiry a lookup. Earlier releases neither write nor read it. */
+export function isMarkedAsTombstone([, gcRowContent]: Row): boolean {
+  return gcRowContent.length > 0;
+}
+
 /** A key's entry or tombstone before and after a write. Undefined means that it has neither. */
 export interface KeyChange {
   key: string;
@@ -139,7 +145,8 @@ export function rowWritesFor({ key, before, after }: KeyChange): RowWrite[] {
   }
   const newGcAt = after && nextGcAt(after);
   if (newGcAt !== undefined) {
-    writes.push({ type: "put", name: gcPrefix(newGcAt) + key, content: EMPTY });
+    const content = after?.value === undefined ? TOMBSTONE_MARK : EMPTY;
+    writes.push({ type: "put", name: gcPrefix(newGcAt) + key, content });
   }
 
   return writes;

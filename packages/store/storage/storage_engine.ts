@@ -24,6 +24,8 @@ import { Scrubber } from "./scrubber.ts";
 
 const MAINTENANCE_INTERVAL_MS = 1000;
 
+type CollectorStep = "expire" | "purge";
+
 /** Stores versioned records in an open database. */
 export class StorageEngine {
   readonly database: Database;
@@ -37,9 +39,9 @@ export class StorageEngine {
   readonly #events: EventEmitter<MapEvents>;
   readonly #work: WorkContext;
   readonly #closing = new AbortController();
-  readonly #runningJobs = new Set<BackgroundTask>();
+  readonly #runningJobs = new Set<BackgroundTask | CollectorStep>();
+  readonly #lastCollection = { expire: Promise.resolve(), purge: Promise.resolve() };
   #maintenanceTimer: NodeJS.Timeout | undefined;
-  #lastCollection = Promise.resolve();
   #closed: Promise<void> | undefined;
 
   constructor(
@@ -120,8 +122,11 @@ export class StorageEngine {
     this.#maintenanceTimer = setInterval(() => {
       this.digestTracker.retry();
       this.#startJob("recovery", () => this.#runTask("recovery", () => this.#checkRecentWrites()));
-      // Each of these can take minutes, so none waits for another.
-      this.#startJob("garbage-collection", () => this.#collectGarbage());
+      // Each of these can take minutes, so they run side by side.
+      this.#startJob("expire", async () => {
+        await this.#collectGarbage("expire");
+        this.#startJob("purge", () => this.#collectGarbage("purge"));
+      });
       this.#startJob("scrub", () => this.#scrubInBackground());
       this.#startJob("compaction", () =>
         this.#runTask("compaction", () => this.database.reclaimSpace(this.#work)),
@@ -142,7 +147,8 @@ export class StorageEngine {
 
   /** Collects garbage, and completes the scrub if one is due. */
   async runMaintenance(): Promise<void> {
-    await this.#collectGarbage();
+    await this.#collectGarbage("expire");
+    await this.#collectGarbage("purge");
     await this.#runTask("scrub", async () => {
       while (await this.#scrubber.runSliceIfDue()) {
         await new Promise((resolve) => setImmediate(resolve));
@@ -163,7 +169,7 @@ export class StorageEngine {
   }
 
   /** Starts a periodic job, unless its previous run is still going on. */
-  #startJob(name: BackgroundTask, run: () => Promise<void>): void {
+  #startJob(name: BackgroundTask | CollectorStep, run: () => Promise<void>): void {
     if (!this.#runningJobs.has(name)) {
       this.#runningJobs.add(name);
       // A failure has been emitted as an event, and the next run repeats the work.
@@ -172,19 +178,19 @@ export class StorageEngine {
     }
   }
 
-  #collectGarbage(): Promise<void> {
+  #collectGarbage(step: CollectorStep): Promise<void> {
     // A failure of the previous run has been reported to that run's caller.
-    const previousRun = this.#lastCollection.catch(() => undefined);
+    const previousRun = this.#lastCollection[step].catch(() => undefined);
 
-    this.#lastCollection = previousRun.then(async () => {
+    this.#lastCollection[step] = previousRun.then(async () => {
       // Recovery runs at the start of a commit. A node that is not ready receives no writes, so
       // without this empty commit it would never recover.
       if (this.database.recovery.isNeeded) {
         await this.#runTask("recovery", () => this.writer.flush());
       }
-      await this.#runTask("garbage-collection", () => this.#garbageCollector.run());
+      await this.#runTask("garbage-collection", () => this.#garbageCollector[step]());
     });
-    return this.#lastCollection;
+    return this.#lastCollection[step];
   }
 
   async #scrubInBackground(): Promise<void> {

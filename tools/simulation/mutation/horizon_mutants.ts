@@ -97,7 +97,7 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
   },
   "horizon: tombstones stay for their week": {
     file: "store/storage/garbage_collector.ts",
-    original: "await this.#purgeToHorizon();",
+    original: "await this.#purgeFullHours(finishedHour, horizon + TOMBSTONE_GRACE_MS, deadline);",
     replacement: "",
     caughtBy: "purge-under-writes",
   },
