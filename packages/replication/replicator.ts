@@ -23,6 +23,7 @@ import {
   type RpcResponse,
 } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
+import { HOUR_MS, TOMBSTONE_GRACE_MS } from "@dnd/store/replica";
 import { update } from "./atomic/update.ts";
 import { UpdateQueue } from "./atomic/update_queue.ts";
 import { ChangeFeed } from "./change_feed.ts";
@@ -446,10 +447,20 @@ export class Replicator {
     { isMoving = false }: { isMoving?: boolean } = {},
   ): Promise<void> {
     const { map } = this.#context;
-    const cleanAt = requiredCleanAt(table.horizon?.timeMs ?? 0);
+    // The horizon may advance before the members know this node, and must not pass the entries that
+    // it brings. A time in the future counts as no pass, and the first pass replaces it.
+    const cleanAt =
+      map.size > 0
+        ? Math.floor(map.clock.now() / HOUR_MS) * HOUR_MS + TOMBSTONE_GRACE_MS
+        : requiredCleanAt(table.horizon?.timeMs ?? 0);
     const isNew = map.cleanAt === 0 && map.size === 0;
     if ((isNew || isMoving) && map.cleanAt !== cleanAt) {
       await map.saveCleanAt(cleanAt);
+    }
+
+    if (isMoving) {
+      // The new replicas lack all old values, which must not count as proof that they were deleted.
+      this.#context.placement.states.clearDamaged(ALL_PARTITIONS);
     }
 
     map.purgeHorizon = 0;

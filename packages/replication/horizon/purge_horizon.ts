@@ -31,9 +31,13 @@ const HELD_AFTER_MS = 6 * HOUR_MS;
 /** After an outage, a pass gets this long before it is blamed for the horizon's age. */
 const SLOW_PASS_MS = HOUR_MS / 2;
 
+/** How long a restarted sole member gives unknown members to contact it. */
+const SOLE_MEMBER_WAIT_MS = 10 * 60_000;
+
 export class PurgeHorizon {
   readonly #context: NodeContext;
   readonly #startedAt = performance.now();
+  readonly #isNewStore: boolean;
   /** The latest heartbeat of each live peer, if it was sent after the members last changed. */
   readonly #heartbeats = new Map<string, HeartbeatResult>();
   #members = { ids: "", changedAt: -Infinity };
@@ -42,6 +46,7 @@ export class PurgeHorizon {
 
   constructor(context: NodeContext, heartbeats: Heartbeats) {
     this.#context = context;
+    this.#isNewStore = context.map.cleanAt === 0 && context.map.size === 0;
     heartbeats.on("response", (result) => this.#recordHeartbeat(result));
     heartbeats.on("failure", ({ id }) => this.#heartbeats.delete(id));
   }
@@ -185,8 +190,24 @@ export class PurgeHorizon {
   /** A `cleanAt` from the future is replaced too, once that would not make the store outdated. */
   #needsPass(hour: number): boolean {
     const { map, placement } = this.#context;
+    if (this.#mayBeCutOff) {
+      return false;
+    }
+
     const mayFall = hour >= requiredCleanAt(placement.routingTable.horizon.time);
     return hour > map.cleanAt || (isClearlyAhead(map.cleanAt, map.clock) && mayFall);
+  }
+
+  /**
+   * Whether the cluster may be running without this node, although it reaches all its peers: it has
+   * removed half of the members, or may be a copy from before they joined. After a pass, its old
+   * values would look current, and its horizon could make the others look outdated.
+   */
+  get #mayBeCutOff(): boolean {
+    const { peers } = this.#context.placement;
+    const mayBeCopy =
+      !this.#isNewStore && performance.now() - this.#startedAt < SOLE_MEMBER_WAIT_MS;
+    return this.holds.length > peers.length || (peers.length === 0 && mayBeCopy);
   }
 
   /** A replaced member needs no hold once a successor has taken its name. */

@@ -55,10 +55,10 @@ describe("a replica that has lost a LevelDB table", () => {
     await using original = await start("damaged");
     const tables = readdirSync(directory).filter((name) => name.endsWith(".ldb"));
     await original.replicator.found();
-    await until("there is a horizon", () => original.replicator.purgeHorizon !== undefined);
     await using peer = await start("peer");
     await peer.replicator.join(original.replicator.routingTable);
     await until("the peer is in sync", () => peer.replicator.pendingPartitions === 0);
+    await until("there is a horizon", () => original.replicator.purgeHorizon !== undefined);
     await original[Symbol.asyncDispose]();
 
     rmSync(join(directory, tables.sort().at(-1) as string));

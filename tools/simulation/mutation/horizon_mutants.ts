@@ -45,6 +45,18 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     replacement: "false",
     caughtBy: "outdated-sole-replica",
   },
+  "horizon: the copy of a sole member makes a pass at once": {
+    file: "replication/horizon/purge_horizon.ts",
+    original: "peers.length === 0 && mayBeCopy",
+    replacement: "false",
+    caughtBy: "snapshot-of-sole-member",
+  },
+  "horizon: a minority that has removed the others makes a pass": {
+    file: "replication/horizon/purge_horizon.ts",
+    original: "this.holds.length > peers.length",
+    replacement: "false",
+    caughtBy: "minority-without-members",
+  },
   "horizon: a restart forgets the last pass": {
     file: "store/storage/storage_engine.ts",
     original: "await this.writer.loadCleanAt();",
@@ -94,6 +106,12 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     original: "isNew || isMoving",
     replacement: "isNew",
     caughtBy: "join-after-horizon",
+  },
+  "horizon: a moving node adopts a horizon that is about to advance": {
+    file: "replication/replicator.ts",
+    original: "map.size > 0",
+    replacement: "false",
+    caughtBy: "move-while-horizon-advances",
   },
   "horizon: tombstones stay for their week": {
     file: "store/storage/garbage_collector.ts",

@@ -4,13 +4,21 @@ import { encode } from "@dnd/protocol";
 import { VersionedMap } from "@dnd/store";
 import { nextVersion } from "@dnd/store/replica";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
+import { SimulatedDisk } from "../cluster/disk.ts";
 import { tolerateFault } from "../cluster/errors.ts";
 import { assertBecomesHealthy } from "../cluster/health.ts";
 import { passHours, skipHours } from "../cluster/hours.ts";
+import { MemberTable } from "../cluster/member_table.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { SECOND_MS, sleep } from "../virtual_time.ts";
-import { assertFails, assertNoStaleQuorumRead, assertPurged, assertStored } from "./assertions.ts";
+import {
+  assertFails,
+  assertNoQuarantine,
+  assertNoStaleQuorumRead,
+  assertPurged,
+  assertStored,
+} from "./assertions.ts";
 import {
   deleteKey,
   KEY,
@@ -174,6 +182,77 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
       await restore();
       await passHours(3);
       await assertQuarantines(cluster, restored);
+    },
+  },
+  {
+    id: "snapshot-of-sole-member",
+    title: "quarantines a copy from the time when its node was the only member",
+    size: 1,
+    replicationFactor: 3,
+    async run(cluster, [restored]) {
+      await put(restored, { key: KEY });
+      const restore = restored.backUp();
+      const joiners = [cluster.addNode(), cluster.addNode()];
+      await cluster.startAll();
+      await assertBecomesHealthy(cluster.nodes);
+      await put(restored, { key: "new", w: "all" });
+      await deleteKey(restored);
+      await sleep(5 * SECOND_MS);
+      await skipHours(3);
+      assertPurged(cluster.nodes);
+      restored.crash();
+      await skipHours(1);
+
+      // The copy knows of no peer until one contacts it.
+      cluster.network.isolate([restored]);
+      Object.assign(restored, { members: new MemberTable(() => {}), peers: [] });
+      await restore();
+      await sleep(5 * SECOND_MS);
+      await assertQuarantines(cluster, restored);
+      assertNoQuarantine(joiners);
+      assertStored(cluster.nodes, { key: "new", value: VALUE });
+    },
+  },
+  {
+    id: "minority-without-members",
+    title: "makes no pass on a node that has removed most members, as if they were ephemeral",
+    size: 3,
+    async run(cluster, [alone, node]) {
+      await put(node, { key: KEY, w: "all" });
+      cluster.network.isolate([alone]);
+      node.members.remove(alone.id);
+      for (const peer of alone.peers) {
+        await alone.replicator.holdHorizon(peer);
+        alone.members.remove(peer.id);
+      }
+      await backUpAndPurge(node);
+      await assertQuarantines(cluster, alone);
+    },
+  },
+  {
+    id: "move-while-horizon-advances",
+    title: "merges another cluster's data if the horizon advances before its node is known",
+    size: 2,
+    async run(cluster, [node]) {
+      // Without its witness, the store also counts as damaged.
+      const disk = new SimulatedDisk();
+      const imported = await VersionedMap.open(disk);
+      await imported.set(KEY, VALUE);
+      await imported.close();
+      await skipHours(3);
+
+      const moving = Object.assign(cluster.addNode(), { disk, isMoving: true });
+      cluster.network.isolate([moving]);
+      await moving.start();
+      await moving.joinThrough(node);
+      // Like the server, it saves the member through which it has joined.
+      moving.members.apply(node.id, node.members.recordOf(node.id));
+      await sleep(5 * SECOND_MS);
+      await passHours(1);
+
+      cluster.network.heal();
+      await assertBecomesHealthy(cluster.nodes);
+      assertStored(cluster.nodes, { key: KEY, value: VALUE });
     },
   },
 ];
