@@ -101,7 +101,9 @@ export class NodeMembership {
 
       const wasRemoved = !member.self && !isPeer(member);
       if (wasRemoved) {
-        replicator.memberRemoved(member.id).catch((error: unknown) => {
+        const cutOff = member.state === "dead" ? findPossiblyCutOff(gossip, replicator) : [];
+        const holds = cutOff.map((peer) => replicator.holdHorizon(peer));
+        Promise.all([...holds, replicator.memberRemoved(member.id)]).catch((error: unknown) => {
           this.#logger.warn({ err: error, id: member.id }, "cannot save the removal of a member");
         });
       }
@@ -158,6 +160,20 @@ export function checkRuntimeSupportsPeers(
         "seeds. Run this node on Node.js",
     );
   }
+}
+
+/**
+ * Returns the dead ephemeral members that must hold the purge horizon. In a network partition, each
+ * side removes the other, and the first to advance the horizon would make the other discard its
+ * data. That is safe only for a majority that has a replica of every partition. A persistent member
+ * stays a peer of both sides, and so already stops the one that cannot reach it.
+ */
+function findPossiblyCutOff(gossip: GossipNode, { replicationFactor }: Replicator): Peer[] {
+  const members = gossip.members();
+  const dead = members.filter(({ state }) => state === "dead");
+  const replicaCount = typeof replicationFactor === "number" ? replicationFactor : Infinity;
+  const areFew = dead.length < Math.min(members.length / 2, replicaCount);
+  return areFew || members.some(({ ephemeral }) => !ephemeral) ? [] : dead.map(toPeer);
 }
 
 function isPeer({ self, state, ephemeral }: GossipMember | DepartedMember): boolean {

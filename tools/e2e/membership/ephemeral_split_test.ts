@@ -1,0 +1,46 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { eventually, NodeProcess, startCluster, waitUntil, waitUntilSettled } from "@dnd/harness";
+import { expectKeys, generateKeys, populate } from "../support/steps.ts";
+
+const HOUR_MS = 3_600_000;
+/** Enough for a pass and for the horizon to advance, if nothing prevents that. */
+const PASS_MS = 8_000;
+
+describe("A cluster of ephemeral nodes", function () {
+  this.timeout(180_000);
+  const define = (name: string) =>
+    new NodeProcess(name, { flags: ["--replicas=2", "--log-level=error"] });
+  const alone = define("a");
+  const others = [define("b"), define("c")];
+  const nodes = [alone, ...others];
+
+  after(async () => {
+    others.forEach((node) => node.resume());
+    await Promise.all(nodes.map((node) => node.stop()));
+  });
+
+  it("keeps its keys if one node takes the others for dead on the full hour", async () => {
+    const keys = generateKeys(100);
+    await startCluster(nodes);
+    await populate(alone, keys);
+
+    const fullHour = (Math.floor(Date.now() / HOUR_MS) + 3) * HOUR_MS;
+    const offsetMs = fullHour - PASS_MS - Date.now();
+    await Promise.all(nodes.map((node) => node.stepClock(offsetMs)));
+    await waitUntil(
+      "the horizon has followed the clocks",
+      async () => Number((await alone.client.ring()).purgeHorizon) >= fullHour - 2 * HOUR_MS,
+    );
+
+    others.forEach((node) => node.pause());
+    await waitUntil("the others are dead", async () => {
+      const { members } = await alone.client.cluster();
+      return members.filter(({ state }) => state === "dead").length === others.length;
+    });
+    await sleep(PASS_MS);
+    others.forEach((node) => node.resume());
+
+    await waitUntilSettled(nodes);
+    await eventually(() => expectKeys(nodes, keys));
+  });
+});
