@@ -50,6 +50,9 @@ const SLOTS_PER_OPERATION = 1 / 8;
  */
 const MAX_SLOTS_PER_RUN = 16;
 
+/** The updates of a run enter the queue of their key all at once, and must not overflow it. */
+const MAX_UPDATE_BYTES_PER_RUN = 16 * MIB;
+
 const KEYS_PER_TICK = 50;
 
 /** The result of one operation. Exactly one of `entry`, `write` and `error` is set. */
@@ -348,7 +351,11 @@ class Batch {
 /** Removes the next run. */
 function takeRun(steps: Step[]): Step[] {
   const kind = kindOf((steps[0] as Step).operation);
-  const end = steps.findIndex(({ operation }) => kindOf(operation) !== kind);
+  let bytes = 0;
+  const end = steps.findIndex(({ operation }, position) => {
+    bytes += kind === "update" ? valueBytesOf(operation) : 0;
+    return kindOf(operation) !== kind || (position > 0 && bytes > MAX_UPDATE_BYTES_PER_RUN);
+  });
   return steps.splice(0, end === -1 ? steps.length : end);
 }
 

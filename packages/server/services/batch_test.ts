@@ -192,6 +192,16 @@ describe("DndNode.batch", () => {
     assert.deepEqual(results.at(-1)?.value, { text: 1 });
   });
 
+  it("applies more bytes of patches than the queue of their key holds", async () => {
+    await using node = await createNode();
+    const patch = { op: "patch", key: "a", value: { text: "x".repeat(1_000_000) } } as const;
+    const patches = Array.from({ length: 80 }, () => patch);
+
+    const results = await node.batch(patches, { timeoutMs: 60_000 });
+
+    assert.deepEqual(new Set(results.map(({ status }) => status)), new Set([200]));
+  });
+
   it("reports malformed operations as not applied, and runs the rest", async () => {
     await using node = await createNode();
     const operations = [
