@@ -449,10 +449,9 @@ export class Replicator {
     const { map } = this.#context;
     // The horizon may advance before the members know this node, and must not pass the entries that
     // it brings. A time in the future counts as no pass, and the first pass replaces it.
-    const cleanAt =
-      map.size > 0
-        ? Math.floor(map.clock.now() / HOUR_MS) * HOUR_MS + TOMBSTONE_GRACE_MS
-        : requiredCleanAt(table.horizon?.timeMs ?? 0);
+    const required = requiredCleanAt(table.horizon?.timeMs ?? 0);
+    const hour = Math.floor(map.clock.now() / HOUR_MS) * HOUR_MS;
+    const cleanAt = map.size > 0 ? Math.max(hour, required) + TOMBSTONE_GRACE_MS : required;
     const isNew = map.cleanAt === 0 && map.size === 0;
     if ((isNew || isMoving) && map.cleanAt !== cleanAt) {
       await map.saveCleanAt(cleanAt);

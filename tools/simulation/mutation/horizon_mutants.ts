@@ -113,6 +113,12 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     replacement: "false",
     caughtBy: "move-while-horizon-advances",
   },
+  "horizon: a moving node trusts its slow clock": {
+    file: "replication/replicator.ts",
+    original: "Math.max(hour, required)",
+    replacement: "hour",
+    caughtBy: "move-with-slow-clock",
+  },
   "horizon: tombstones stay for their week": {
     file: "store/storage/garbage_collector.ts",
     original: "await this.#purgeFullHours(finishedHour, horizon + TOMBSTONE_GRACE_MS, deadline);",

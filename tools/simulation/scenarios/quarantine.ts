@@ -11,7 +11,7 @@ import { passHours, skipHours } from "../cluster/hours.ts";
 import { MemberTable } from "../cluster/member_table.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
-import { SECOND_MS, sleep } from "../virtual_time.ts";
+import { SECOND_MS, sleep, YEAR_MS } from "../virtual_time.ts";
 import {
   assertFails,
   assertNoQuarantine,
@@ -229,9 +229,14 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
       await assertQuarantines(cluster, alone);
     },
   },
-  {
-    id: "move-while-horizon-advances",
-    title: "merges another cluster's data if the horizon advances before its node is known",
+  moveScenario("move-while-horizon-advances", "the horizon advances before its node is known", 0),
+  moveScenario("move-with-slow-clock", "the clock of its node is a year behind", -YEAR_MS),
+];
+
+function moveScenario(id: string, condition: string, clockOffsetMs: number): Scenario {
+  return {
+    id,
+    title: `merges another cluster's data if ${condition}`,
     size: 2,
     async run(cluster, [node]) {
       // Without its witness, the store also counts as damaged.
@@ -241,7 +246,7 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
       await imported.close();
       await skipHours(3);
 
-      const moving = Object.assign(cluster.addNode(), { disk, isMoving: true });
+      const moving = Object.assign(cluster.addNode(), { disk, isMoving: true, clockOffsetMs });
       cluster.network.isolate([moving]);
       await moving.start();
       await moving.joinThrough(node);
@@ -254,8 +259,8 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
       await assertBecomesHealthy(cluster.nodes);
       assertStored(cluster.nodes, { key: KEY, value: VALUE });
     },
-  },
-];
+  };
+}
 
 /** Copies a node's directory, and has `KEY` deleted and purged. The result restores the copy. */
 async function backUpAndPurge(node: SimulatedNode): Promise<() => Promise<void>> {
