@@ -79,9 +79,13 @@ export class SimulatedDisk implements Level {
 
   /** Returns the version in a key's index row, if that is intact. It works while a node is down. */
   versionOf(key: string): string | undefined {
-    const row = this.#rows.get(rowNameOf(key, "index"));
-    const payload = row && verifyChecksum(row);
-    return payload && decode("Entry", payload).version;
+    return versionIn(this.#rows.get(rowNameOf(key, "index")));
+  }
+
+  /** Whether the index has had a key at this version or a later one, even if it was purged. */
+  hasEverStored(key: string, version: string): boolean {
+    const name = rowNameOf(key, "index");
+    return this.#log.some((changes) => (versionIn(changes.get(name)) ?? "") >= version);
   }
 
   /** Whether the index has a key at this version or a later one. Default: at any version. */
@@ -204,6 +208,11 @@ export class SimulatedDisk implements Level {
       throw new InjectedFault(`Cannot access the simulated disk: its state is "${this.#state}"`);
     }
   }
+}
+
+function versionIn(indexRow: Buffer | undefined): string | undefined {
+  const payload = indexRow && verifyChecksum(indexRow);
+  return payload && decode("Entry", payload).version;
 }
 
 function rowNameOf(key: string, kind: RowKind): string {

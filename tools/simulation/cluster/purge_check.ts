@@ -27,6 +27,7 @@ export function assertSafeToPurge(
   const isPurgedElsewhere =
     !hasValue(header) &&
     isDueForGc({ ...header, receivedAt: undefined }, now, horizon) &&
+    otherDisks.some((disk) => disk.hasEverStored(key, version)) &&
     !otherDisks.some((disk) => disk.has(key));
 
   assertInvariant(
