@@ -21,7 +21,7 @@ import { handleCopy, handleRead } from "./replica/read.ts";
 import { type ReplicaContext, replicaStatus } from "./replica/replica.ts";
 import { scanLocal } from "./replica/scan_page.ts";
 import { listVersions } from "./replica/version_pages.ts";
-import { handleRepair, handleReplicate } from "./replica/write.ts";
+import { handleReplicate, mergeReplicated } from "./replica/write.ts";
 import { decodeRequest } from "./request_limits.ts";
 import { isOverload, priorityOf, type RpcHandler } from "./rpc/transport.ts";
 
@@ -63,7 +63,10 @@ const handlers: Handlers = {
     return { table: placement.routingTable.toMessage() };
   },
 
-  Repair: handleRepair,
+  async Repair(context, { update }) {
+    const stored = await mergeReplicated(context, update?.entries ?? []);
+    return { storedCount: stored.length, status: replicaStatus(context.placement) };
+  },
 
   async List(context, request) {
     const partitions = PartitionSet.fromBytes(request.partitions);

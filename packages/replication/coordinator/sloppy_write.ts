@@ -128,7 +128,9 @@ async function writeToFallback(
         await context.localReplica.replicate(entry);
         return;
       } catch (error) {
-        throw withUnknownOutcome(error);
+        if (!hasCode(error, "unavailable")) {
+          throw withUnknownOutcome(error);
+        }
       }
     }
   }

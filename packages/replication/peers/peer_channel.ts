@@ -214,9 +214,8 @@ export class PeerChannel {
       await withTimeout(this.#enqueueTableSync(status.routingDigest, { signal }), { signal });
     }
 
-    // Either side may have learned the purge horizon only now. If this node is outdated, it must
-    // not complete a quorum with an entry of its own.
-    quarantine.checkSource(name, Math.min(message.cleanAtMs, status?.cleanAtMs ?? Infinity));
+    // This follows the exchange, because this node may have learned the purge horizon only now.
+    quarantine.checkSource(name, status?.cleanAtMs);
     return response;
   }
 

@@ -200,6 +200,14 @@ export class Quarantine {
     }
   }
 
+  /** Resolves once no work is running under {@linkcode guard}. */
+  async awaitReaders(signal: AbortSignal): Promise<void> {
+    while (this.#readersInFlight > 0) {
+      signal.throwIfAborted();
+      await sleepInBackground(POLL_INTERVAL_MS);
+    }
+  }
+
   /**
    * Quarantines the entries from before the horizon, after which the store is no longer outdated.
    *
@@ -207,11 +215,6 @@ export class Quarantine {
    */
   async moveOutdated(restorable: PartitionSet, signal: AbortSignal): Promise<void> {
     const horizon = purgeHorizonOf(this.#replica);
-    while (this.#readersInFlight > 0) {
-      signal.throwIfAborted();
-      await sleepInBackground(POLL_INTERVAL_MS);
-    }
-
     await this.#moveEntriesBefore(horizon, { partitions: restorable, signal });
     await this.#map.saveCleanAt(requiredCleanAt(horizon));
   }

@@ -19,6 +19,8 @@ interface MergeResult {
   refused: Entry[];
   /** Those of `refused` whose keys cannot be read. For the others, the disk had no space. */
   unreadable: Entry[];
+  /** The writes to draining partitions, and the old entries of which this node is no replica. */
+  dropped: Entry[];
 }
 
 /**
@@ -29,12 +31,18 @@ interface MergeResult {
  * @throws {DndError} if the entries are invalid, or the store fails
  */
 export async function mergeWhatFits(
-  { map, placement, publish }: ReplicaContext,
+  context: ReplicaContext,
   received: readonly Entry[],
   origin: "write" | "repair" = "repair",
 ): Promise<MergeResult> {
-  const isAccepted = ({ key }: Entry) => isWritable(placement, key);
-  const entries = origin === "write" ? received.filter(isAccepted) : received;
+  const { map, placement, publish } = context;
+  // Nearly always there are none, and the write is then queued without a wait.
+  const candidates = received.filter((entry) => isOldAndForeign(context, entry));
+  const strays = candidates.length > 0 ? await withoutStoredKeys(context, candidates) : [];
+  const isDropped = (entry: Entry) =>
+    strays.includes(entry) || (origin === "write" && !isWritable(placement, entry.key));
+  const dropped = received.filter(isDropped);
+  const entries = dropped.length > 0 ? received.filter((entry) => !isDropped(entry)) : received;
   const refused: Entry[] = [];
   const unreadable: Entry[] = [];
   try {
@@ -49,7 +57,7 @@ export async function mergeWhatFits(
     if (origin === "write") {
       publish(stored);
     }
-    return { stored, refused, unreadable };
+    return { stored, refused, unreadable, dropped };
   } catch (error) {
     if (isDiskError(error)) {
       placement.markMissed(entries);
@@ -58,38 +66,41 @@ export async function mergeWhatFits(
   }
 }
 
-/** Like {@linkcode mergeWhatFits}, but fails if the disk refuses any entry. */
+/**
+ * A push or a read repair can arrive after this node has released its partition, and with it the
+ * tombstones. The node's last pass would not cover an old value that it stored now, so the replicas
+ * could purge that value's tombstone before the handoff.
+ */
+function isOldAndForeign({ map, placement }: ReplicaContext, { key, version }: Entry): boolean {
+  return (
+    placement.states.stateOf(partitionOf(key)) === "absent" &&
+    baseTime(version) <= map.clock.now() - HORIZON_MARGIN_MS
+  );
+}
+
+/** A key that a fallback already keeps holds up its pass, and may be updated at any age. */
+async function withoutStoredKeys({ map }: ReplicaContext, entries: Entry[]): Promise<Entry[]> {
+  const keys = entries.map(({ key }) => key);
+  // An unreadable key counts as absent, which only refuses its entry.
+  const headers = await map.reader.readAll(keys, "header", () => {});
+  return entries.filter((_, position) => headers[position] === undefined);
+}
+
+/** Like {@linkcode mergeWhatFits}, but fails if any entry is refused or dropped. */
 export async function mergeReplicated(
   context: ReplicaContext,
   entries: readonly Entry[],
   origin: "write" | "repair" = "repair",
 ): Promise<Entry[]> {
-  const { stored, refused, unreadable } = await mergeWhatFits(context, entries, origin);
+  const { stored, refused, unreadable, dropped } = await mergeWhatFits(context, entries, origin);
+  if (dropped[0] !== undefined) {
+    const partition = partitionOf(dropped[0].key);
+    throw new DndError("unavailable", `This node no longer replicates partition ${partition}`);
+  }
   if (refused.length > 0) {
     throw unreadable.length > 0 ? unreadableError() : diskFullError();
   }
   return stored;
-}
-
-export async function handleRepair(
-  context: ReplicaContext,
-  { update }: Messages["RepairRequest"],
-): Promise<RpcResponse<"Repair">> {
-  const { map, placement } = context;
-  const entries = update?.entries ?? [];
-
-  // A push can arrive after this node has released its partition, and with it the tombstones. The
-  // node's last pass would not cover an old value that it stored now, and handed off later.
-  const oldUpTo = map.clock.now() - HORIZON_MARGIN_MS;
-  for (const { key, version } of entries) {
-    const partition = partitionOf(key);
-    if (placement.states.stateOf(partition) === "absent" && baseTime(version) <= oldUpTo) {
-      throw new DndError("unavailable", `Cannot repair partition ${partition}: it was handed off`);
-    }
-  }
-
-  const stored = await mergeReplicated(context, entries);
-  return { storedCount: stored.length, status: replicaStatus(placement) };
 }
 
 export async function handleReplicate(
@@ -98,12 +109,7 @@ export async function handleReplicate(
 ): Promise<RpcResponse<"Replicate">> {
   const { placement } = context;
   const entries = update?.entries ?? [];
-  // The response must list the partitions whose entries were dropped, even if they stop draining
-  // before it is sent, or the coordinator would count an acknowledgement.
-  const findDraining = () =>
-    entries.filter(({ key }) => !isWritable(placement, key)).map(({ key }) => partitionOf(key));
-  const wereDraining = findDraining();
-  const { stored, refused, unreadable } = await mergeWhatFits(context, entries, "write");
+  const { stored, refused, unreadable, dropped } = await mergeWhatFits(context, entries, "write");
 
   for (const entry of stored) {
     // While this node hands a partition off, the coordinator may not know the new replicas yet. If
@@ -116,7 +122,11 @@ export async function handleReplicate(
     }
   }
 
-  const drainingPartitions = [...new Set([...wereDraining, ...findDraining()])];
+  // The response must list the partitions whose entries were dropped, even if they have stopped
+  // draining by now, or the coordinator would count an acknowledgement.
+  const draining = entries.filter(({ key }) => !isWritable(placement, key));
+  const unacknowledged = [...dropped, ...draining].map(({ key }) => partitionOf(key));
+  const drainingPartitions = [...new Set(unacknowledged)];
   const refusedEntries = refused.map((entry) => entries.indexOf(entry));
   const unreadableEntries = unreadable.map((entry) => entries.indexOf(entry));
   const backgroundShare = context.pacer.share;

@@ -12,6 +12,18 @@ export async function skipHours(count: number): Promise<void> {
   await sleep(RUNNING_MS);
 }
 
+/** Skips to shortly before the next full hour, and returns that hour. */
+export function approachHour(leadMs: number): number {
+  const hour = Math.ceil(Date.now() / HOUR_MS) * HOUR_MS;
+  skipTime(hour - leadMs - Date.now());
+  return hour;
+}
+
+/** Skips the time for which the passes that began on the full hour wait for the sweep. */
+export function skipToSweep(): Promise<void> {
+  return skipHours(0);
+}
+
 /** Lets the nodes run in each of the next hours. */
 export async function passHours(count: number): Promise<void> {
   for (let hour = 0; hour < count; hour++) {

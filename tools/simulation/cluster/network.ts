@@ -42,6 +42,8 @@ export class SimulatedNetwork {
   executionDelayMs: (name: RpcName) => number | undefined = () => undefined;
   /** Returns how long the receiver takes to get to a request, as on a slow or busy machine. */
   serviceDelayMs: (rpc: Rpc) => number = () => 0;
+  /** Returns how long a finished response waits before it is sent. */
+  responseDelayMs: (rpc: Rpc) => number = () => 0;
   /** Chooses requests to drop while gossip still works, like a firewall that blocks only TCP. */
   shouldDrop: (rpc: Rpc) => boolean = () => false;
   /** Observes each encoded response before it is sent. */
@@ -144,6 +146,11 @@ export class SimulatedNetwork {
       handling.catch(assertNoProgrammingError);
       const response = await Promise.race([handling, rejectOnAbort(signal)]);
       this.onResponse(rpc, response);
+
+      const responseDelayMs = this.responseDelayMs(rpc);
+      if (responseDelayMs > 0) {
+        await sleep(responseDelayMs);
+      }
 
       await this.#transmit({ from: peer.id, to: senderId, signal });
       return response;

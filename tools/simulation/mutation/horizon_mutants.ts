@@ -57,6 +57,18 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     replacement: "false",
     caughtBy: "minority-without-members",
   },
+  "horizon: a pass counts an earlier heartbeat": {
+    file: "replication/horizon/pass.ts",
+    original: "comparedAt >= this.startedAt",
+    replacement: "true",
+    caughtBy: "heartbeat-before-pass",
+  },
+  "horizon: a pass outlasts a loss of data": {
+    file: "replication/horizon/purge_horizon.ts",
+    original: "pass?.epoch !== map.epoch",
+    replacement: "pass === undefined",
+    caughtBy: "damage-during-pass",
+  },
   "horizon: a restart forgets the last pass": {
     file: "store/storage/storage_engine.ts",
     original: "await this.writer.loadCleanAt();",
@@ -163,9 +175,21 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
   },
   "horizon: a former replica accepts the push of an old value": {
     file: "replication/replica/write.ts",
-    original: "baseTime(version) <= oldUpTo",
+    original: "candidates.length > 0",
     replacement: "false",
     caughtBy: "old-value-after-pass",
+  },
+  "horizon: a former replica accepts the read repair of an old value": {
+    file: "replication/replica/write.ts",
+    original: "candidates.length > 0",
+    replacement: 'origin === "repair"',
+    caughtBy: "read-repair-after-pass",
+  },
+  "horizon: a fallback refuses to update its own old value": {
+    file: "replication/replica/write.ts",
+    original: "headers[position] === undefined",
+    replacement: "true",
+    caughtBy: "fallback-updates-old-value",
   },
   "horizon: it advances during a bootstrap": {
     file: "replication/horizon/purge_horizon.ts",
@@ -192,6 +216,12 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     original: "of this.holds",
     replacement: "of this.#context.placement.routingTable.horizon.holds",
     caughtBy: "hold-before-removal",
+  },
+  "horizon: heartbeats from before a removal count": {
+    file: "replication/horizon/purge_horizon.ts",
+    original: "this.#heartbeats.clear();",
+    replacement: "",
+    caughtBy: "removal-before-hold",
   },
   "horizon: a hold cannot be released": {
     file: "replication/horizon/purge_horizon.ts",
@@ -239,9 +269,15 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
   },
   "horizon: an outdated response is used": {
     file: "replication/peers/peer_channel.ts",
-    original: "status?.cleanAtMs ?? Infinity",
+    original: "status?.cleanAtMs",
     replacement: "Infinity",
     caughtBy: "outdated-store-unaware",
+  },
+  "horizon: a quarantine does not wait for the send queues": {
+    file: "replication/maintenance.ts",
+    original: "await rpc.to(peer).awaitPendingWrites(undefined, signal);",
+    replacement: "",
+    caughtBy: "write-outlasts-quarantine",
   },
   "horizon: a read that learns the horizon returns the local value": {
     file: "replication/replica/quarantine.ts",
@@ -266,6 +302,12 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     original: "responses.length < otherIds.length",
     replacement: "false",
     caughtBy: "outdated-store-unaware",
+  },
+  "horizon: a quarantine does not wait for readers": {
+    file: "replication/replica/quarantine.ts",
+    original: "this.#readersInFlight > 0",
+    replacement: "false",
+    caughtBy: "read-outlasts-quarantine",
   },
   "horizon: a quarantined replica stays in sync": {
     file: "replication/maintenance.ts",
@@ -293,7 +335,7 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
   },
   "horizon: a quarantine is not reported": {
     file: "replication/replica/quarantine.ts",
-    original: "task.done > 0",
+    original: "movedCount > 0",
     replacement: "false",
     caughtBy: "forgotten-behind-horizon",
   },

@@ -633,8 +633,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "a refused entry is acknowledged if its partition stops draining": {
     file: "replication/replica/write.ts",
-    original: "[...wereDraining, ...findDraining()]",
-    replacement: "findDraining()",
+    original: "[...dropped, ...draining]",
+    replacement: "draining",
     caughtBy: "refusal-while-draining",
   },
 

@@ -7,7 +7,7 @@ import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { SimulatedDisk } from "../cluster/disk.ts";
 import { tolerateFault } from "../cluster/errors.ts";
 import { assertBecomesHealthy } from "../cluster/health.ts";
-import { passHours, skipHours } from "../cluster/hours.ts";
+import { approachHour, passHours, skipHours, skipToSweep } from "../cluster/hours.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { HOUR_MS, SECOND_MS, sleep, YEAR_MS } from "../virtual_time.ts";
@@ -19,6 +19,7 @@ import {
   put,
   rankNodes,
   rebalanceTo,
+  sendReplicate,
   textEntry,
   VALUE,
 } from "./fixtures.ts";
@@ -153,6 +154,99 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
       await rebalanceTo(node, 4);
       await spare.replicator.handleRpc("Repair", push);
       await node.replicator.releaseHorizon("away");
+      await assertHeldUntilHealed(cluster, node);
+    },
+  },
+  {
+    id: "read-repair-after-pass",
+    title: "does not let a late read repair leave an old value on a former replica",
+    size: 4,
+    async run(cluster) {
+      const [node, , , former] = rankNodes(cluster, KEY);
+      const entry = await put(node, { key: KEY, w: "all" });
+      await deleteKey(node);
+      await node.replicator.holdHorizon({ id: "away", address: "away", isAlive: false });
+      await skipHours(3);
+      await rebalanceTo(node, 3);
+
+      allowOnlyMetadata(cluster, [former]);
+      const unacknowledged = await sendReplicate(former, [entry]);
+      await node.replicator.releaseHorizon("away");
+      await sleep(10 * SECOND_MS);
+      assertPurged([node]);
+
+      cluster.network.heal();
+      await sleep(20 * SECOND_MS);
+      assertStored(cluster.nodes, { key: KEY, value: undefined });
+      invariant(unacknowledged.length === 1, `${former.id} has acknowledged a dropped entry`);
+    },
+  },
+  {
+    id: "fallback-updates-old-value",
+    title: "lets an isolated fallback update a value that it has kept for hours",
+    size: 4,
+    replicationFactor: 3,
+    async run(cluster) {
+      const [, , , fallback] = rankNodes(cluster, KEY);
+      cluster.network.isolate([fallback]);
+      await sleep(10 * SECOND_MS);
+      await put(fallback, { key: KEY, w: "one" });
+      await skipHours(3);
+      await fallback.replicator.execute({ op: "touch", key: KEY }, { w: "one" });
+    },
+  },
+  {
+    id: "heartbeat-before-pass",
+    title: "does not count a heartbeat towards a pass that began after it was sent",
+    size: 2,
+    async run({ network }, [node, peer]) {
+      await put(node, { key: KEY, w: "all" });
+      const hour = approachHour(12 * SECOND_MS);
+      await sleep(10 * SECOND_MS);
+      network.responseDelayMs = ({ name }) => (name === "Heartbeat" ? 4.5 * SECOND_MS : 0);
+      await sleep(1.5 * SECOND_MS);
+
+      network.shouldDrop = ({ name }) => name !== "GetTime" && refuse();
+      await peer.map.merge([{ key: KEY, version: nextVersion(Date.now()) }]);
+      await sleep(5 * SECOND_MS);
+      await skipToSweep();
+      invariant(node.map.cleanAt < hour, `${node.id} has made a pass that missed a delete`);
+    },
+  },
+  {
+    id: "damage-during-pass",
+    title: "begins a pass again if the store loses data that it has reconciled",
+    size: 4,
+    async run(_, [damaged, intact, absent]) {
+      await put(damaged, { key: KEY, w: "all" });
+      const hour = await beginPasses(damaged);
+
+      absent.crash();
+      damaged.disk.corrupt(KEY, "index");
+      await damaged.findCorruption();
+      await sleep(20 * SECOND_MS);
+      await skipToSweep();
+      invariant(intact.map.cleanAt === hour, `${intact.id} has not finished its pass`);
+      invariant(damaged.map.cleanAt < hour, `${damaged.id} has finished a void pass`);
+    },
+  },
+  {
+    id: "removal-before-hold",
+    title: "keeps a tombstone if a node hears of a replacement before it has the hold",
+    size: 3,
+    async run(cluster, [node, replacer, absent]) {
+      await deleteKey(node);
+      await passHours(1);
+      // The others have reconciled with this member, so only its report is missing.
+      await beginPasses(node);
+      absent.crash();
+      await skipToSweep();
+
+      const release = cluster.network.hold(({ name }) => name === "SyncRoutingTable");
+      await replacer.replicator.holdHorizon({ id: absent.id, address: absent.id, isAlive: false });
+      node.members.remove(absent.id);
+      await sleep(3 * SECOND_MS);
+      release();
       await assertHeldUntilHealed(cluster, node);
     },
   },
@@ -338,6 +432,15 @@ function holdEnds(
   };
 }
 
+/** Returns an hour whose passes have reconciled everything, but wait for a register to expire. */
+async function beginPasses({ replicator }: SimulatedNode): Promise<number> {
+  const hour = approachHour(10 * SECOND_MS);
+  await sleep(5 * SECOND_MS);
+  await replicator.execute({ op: "increment", key: "counter", by: 1 });
+  await sleep(15 * SECOND_MS);
+  return hour;
+}
+
 async function replace(cluster: SimulatedCluster, node: SimulatedNode): Promise<void> {
   node.crash();
   await assertBecomesHealthy(cluster.nodes.filter(({ isUp }) => isUp));
@@ -350,14 +453,15 @@ function allowOnlyMetadata(
   others = nodes,
 ): void {
   const allowed = ["Heartbeat", "GetTime", "SyncRoutingTable", "GetDigests"];
-  // Unlike a lost request, a refused one does not open the circuit for the heartbeats.
   network.shouldDrop = ({ name, from, to }) => {
     const isEnd = ({ id }: SimulatedNode) => id === from || id === to;
-    if (some.some(isEnd) && others.some(isEnd) && !allowed.includes(name)) {
-      throw new DndError("overloaded", "The peer is busy");
-    }
-    return false;
+    return some.some(isEnd) && others.some(isEnd) && !allowed.includes(name) && refuse();
   };
+}
+
+/** Unlike a lost request, a refused one does not open the circuit for the other RPCs. */
+function refuse(): never {
+  throw new DndError("overloaded", "The peer is busy");
 }
 
 function assertKept({ id, disk }: SimulatedNode): void {

@@ -11,7 +11,7 @@ import { passHours, skipHours } from "../cluster/hours.ts";
 import { MemberTable } from "../cluster/member_table.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
-import { SECOND_MS, sleep, YEAR_MS } from "../virtual_time.ts";
+import { abortAfter, SECOND_MS, sleep, YEAR_MS } from "../virtual_time.ts";
 import {
   assertFails,
   assertNoQuarantine,
@@ -26,6 +26,7 @@ import {
   put,
   rankNodes,
   rebalanceTo,
+  sendReplicate,
   VALUE,
 } from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
@@ -139,6 +140,62 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
       await restore();
       await Promise.all([assertNotRead(restored, "one"), assertNotRead(restored, "quorum")]);
       await assertQuarantines(cluster, restored);
+    },
+  },
+  {
+    id: "read-outlasts-quarantine",
+    title: "does not end a quarantine while a slow read holds a deleted value",
+    size: 3,
+    async run(cluster, [restored]) {
+      await put(restored, { key: KEY, w: "all" });
+      const restore = await backUpAndPurge(restored);
+      delayHeartbeats(cluster);
+      cluster.network.responseDelayMs = ({ name }) =>
+        name === "Read" || name === "List" ? 4.5 * SECOND_MS : 0;
+      await sleep(SECOND_MS / 4);
+      await restore();
+      await Promise.all([assertNotRead(restored, "one"), assertNotRead(restored, "quorum")]);
+      await assertQuarantines(cluster, restored);
+    },
+  },
+  {
+    id: "write-outlasts-quarantine",
+    title: "does not end a quarantine while a deleted value waits in a send queue",
+    size: 3,
+    async run(cluster, [restored]) {
+      await put(restored, { key: KEY, w: "all" });
+      const restore = await backUpAndPurge(restored);
+      const release = cluster.network.hold(({ name }) =>
+        ["SyncRoutingTable", "GetDigests", "Read"].includes(name),
+      );
+      cluster.network.serviceDelayMs = ({ name }) => (name === "Replicate" ? 4.8 * SECOND_MS : 0);
+      await sleep(SECOND_MS / 4);
+      await restore();
+
+      // The read repair is queued behind a slow write, and stays there when its client gives up.
+      await put(restored, { key: "slow", w: "one" });
+      const options = { r: "quorum", signal: abortAfter(SECOND_MS) } as const;
+      const read = restored.replicator.execute({ op: "get", key: KEY }, options);
+      await Promise.all([read.catch(tolerateFault), sleep(SECOND_MS / 4).then(release)]);
+
+      cluster.network.serviceDelayMs = () => 0;
+      await assertQuarantines(cluster, restored);
+    },
+  },
+  {
+    id: "old-value-without-placement",
+    title: "takes no old value while it has lost its placement, and with it the horizon",
+    size: 3,
+    async run(cluster, [node]) {
+      const entry = await put(node, { key: KEY, w: "all" });
+      await backUpAndPurge(node);
+      cluster.network.isolate([node]);
+      await node.backUp()({ keepsPlacement: false });
+      await sendReplicate(node, [entry]);
+
+      cluster.network.heal();
+      await assertBecomesHealthy(cluster.nodes);
+      assertStored(cluster.nodes, { key: KEY, value: undefined });
     },
   },
   {
