@@ -12,6 +12,10 @@ RUN npm ci && npx nx run docs:api && npx nx run server:build && npm prune --omit
     && rm -rf .nx tools
 
 FROM node:24-slim
+# glibc's allocator keeps much of the memory that LevelDB's threads have freed.
+RUN apt-get update && apt-get install -y --no-install-recommends libjemalloc2 \
+    && rm -rf /var/lib/apt/lists/*
+ENV LD_PRELOAD=libjemalloc.so.2
 COPY --from=build /dnd /dnd
 RUN ln -s /dnd/packages/server/bin/dnd.js /usr/local/bin/dnd && install -d -o 1000 -m 700 /data
 # The container's IP address is not known in advance, so the node listens on all IPv4 and IPv6

@@ -17,7 +17,8 @@
 // Contents start with a CRC-32, because LevelDB does not verify its own checksums on reads. An
 // entry includes its key, so a corrupted row name is detected as well.
 //
-// Any change to this layout requires a new version in `directory/format_version.ts`.
+// A change that earlier releases would misread needs a new version in
+// `directory/format_version.ts`.
 import { MAX_KEY_BYTES } from "@dnd/api";
 import { BUCKET_COUNT, bucketOf, decode, encode, isInternalKey } from "@dnd/protocol";
 import type { Entry, EntryHeader } from "@dnd/protocol";

@@ -36,7 +36,7 @@ extraEnv: []
 
 # There is no CPU limit, because a throttled node answers the failure detector late.
 resources:
-  requests: { cpu: 500m, memory: 512Mi }
+  requests: { cpu: 500m, memory: 1Gi }
   limits: { memory: 1Gi }
 
 # The volume of each node. Kubernetes does not let an upgrade change these values.
