@@ -255,7 +255,7 @@ export class PurgeHorizon {
     const remedy = (name: string) => `Bring it back, or run \`dnd forget ${name}\` if it is gone`;
     const replaced = this.holds.map(({ memberId, name }) => ({
       member: memberId,
-      reason: `${name} was replaced, and may return with old values. ${remedy(name)}`,
+      reason: `${name} was removed, and may return with old values. ${remedy(name)}`,
     }));
     const down = placement.peers
       .filter(({ isAlive }) => !isAlive)
