@@ -299,7 +299,8 @@ export const BULK_COPY_SCENARIOS: readonly Scenario[] = [
 
       // A routing table can name a member before gossip does.
       coordinator.peers = coordinator.peers.filter(({ id }) => id !== receiver.id);
-      await countWrites();
+      // A session may deliver the key as well, so the receiver's disk alone proves nothing.
+      invariant(((await countWrites()) ?? 0) > 2, "The write was not forwarded");
       invariant(
         receiver.disk.versionOf(key) === coordinator.disk.versionOf(key),
         "The new replica missed a write",
