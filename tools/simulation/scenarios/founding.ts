@@ -135,6 +135,8 @@ export const FOUNDING_SCENARIOS: readonly Scenario[] = [
       await standalone.found();
       await put(standalone, { key: "other", w: "quorum" });
 
+      // Otherwise the purge horizon could make it refuse the read for another reason.
+      standalone.isMoving = true;
       await standalone.joinThrough(member);
       await assertNotReportedAbsent(standalone, { key: KEY });
       cluster.network.heal();
