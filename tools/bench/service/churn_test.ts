@@ -2,7 +2,7 @@ import FakeTimers from "@sinonjs/fake-timers";
 import { expect } from "chai";
 import type { Send } from "./checked_commands.ts";
 import { Churn } from "./churn.ts";
-import { TOMBSTONES_PER_COMMAND } from "./tombstones.ts";
+import { TOMBSTONES_PER_COMMAND } from "./options.ts";
 import { CHURN_SHARE } from "./workload.ts";
 
 const STEP_COUNT = 10_000;

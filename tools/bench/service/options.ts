@@ -2,7 +2,9 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { parsePositive } from "@dnd/harness";
-import { TOMBSTONES_PER_COMMAND } from "./tombstones.ts";
+
+/** About how many keys the realistic workload creates, each of which ends as a tombstone. */
+export const TOMBSTONES_PER_COMMAND = 0.25;
 
 export type Options = ReturnType<typeof parseOptions>;
 

@@ -1,9 +1,18 @@
 // The JSON report, and its rows on the terminal. A command belongs to the phase and the second in
 // which it was due. Latencies include those of failed commands, and are null without commands.
+import type { Levels } from "./levels.ts";
 import type { Outcome } from "./load.ts";
 import type { Options } from "./options.ts";
-import type { Sample } from "./samples.ts";
 import type { Usage } from "./usage.ts";
+
+/** The summary and the failures are of the replies since the previous sample. */
+export interface Sample extends Summary {
+  time: string;
+  second: number;
+  phase: string;
+  failures: Outcome[];
+  nodes: Record<string, Levels>;
+}
 
 export interface Summary {
   commands: number;

@@ -1,17 +1,7 @@
 // What a run records every few seconds, and the figures that follow from consecutive samples.
 import { median } from "@dnd/harness";
 import type { Levels } from "./levels.ts";
-import type { Outcome } from "./load.ts";
-import { countErrors, type Summary } from "./report.ts";
-
-/** The summary and the failures are of the replies since the previous sample. */
-export interface Sample extends Summary {
-  time: string;
-  second: number;
-  phase: string;
-  failures: Outcome[];
-  nodes: Record<string, Levels>;
-}
+import { countErrors, type Sample } from "./report.ts";
 
 /** Returns one line, in which each figure has a value for each node. */
 export function formatSample(sample: Sample, previous: Sample | undefined): string {

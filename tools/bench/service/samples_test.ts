@@ -1,6 +1,7 @@
 import { expect } from "chai";
 import { summarize } from "./report.ts";
-import { formatPurgeLatency, type Sample } from "./samples.ts";
+import type { Sample } from "./report.ts";
+import { formatPurgeLatency } from "./samples.ts";
 
 function sample(tombstones: number | undefined, latencyMs: number, phase = "steady"): Sample {
   const nodes = { node1: { privateMegabytes: 0, tasks: {}, tombstones } };

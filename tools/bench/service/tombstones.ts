@@ -7,9 +7,6 @@ import { createEntry } from "@dnd/store/replica";
 import { DATABASES } from "./data_set.ts";
 import type { Deployment } from "./deployment.ts";
 
-/** About how many keys the realistic workload creates, each of which ends as a tombstone. */
-export const TOMBSTONES_PER_COMMAND = 0.25;
-
 const BATCH_SIZE = 1000;
 const HOUR_MS = 3_600_000;
 
