@@ -143,7 +143,9 @@ export const UPDATE_SCENARIOS: readonly Scenario[] = [
     id: "rate-limiter-tombstones",
     title: "purges an expired counter early that competing nodes have incremented at the level one",
     size: 3,
-    async run(cluster) {
+    async run(cluster, [node]) {
+      // Without an outage, the purge horizon would remove a long tombstone almost as soon.
+      await node.replicator.holdHorizon({ id: "away", address: "away", isAlive: false });
       const clients = cluster.nodes.map(async ({ replicator }) => {
         for (let hit = 0; hit < 40; hit++) {
           await replicator.execute({ op: "increment", key: KEY, ttlMs: MINUTE_MS }, { w: "one" });
