@@ -4,7 +4,6 @@ import {
   InFlightMap,
   type ItemResult,
   type Priority,
-  SharedDeadlines,
   withTimeout,
 } from "@dnd/async";
 import {
@@ -34,7 +33,9 @@ import { type PeerTransport, priorityOf } from "../rpc/transport.ts";
 import { CircuitBreaker, type ProbeLimit } from "./circuit_breaker.ts";
 import type { HintStore } from "./hint_store.ts";
 import type { LatencyTracker } from "./latency_tracker.ts";
+import { SilenceTimeouts } from "./silence_timeouts.ts";
 
+/** How long an RPC may be silent. One whose bytes keep moving can take much longer. */
 export const RPC_TIMEOUT_MS = 5_000;
 
 /** A slower response would say too little about the peer's time. */
@@ -104,7 +105,7 @@ export class PeerChannel {
   #peer: Peer;
   readonly #node: ChannelOptions;
   readonly #breaker: CircuitBreaker;
-  readonly #deadlines = new SharedDeadlines({ timeoutMs: RPC_TIMEOUT_MS, graceMs: 0 });
+  readonly #timeouts = new SilenceTimeouts();
   readonly #enqueueWrite = batched((writes: PendingWrite[]) => this.#sendWrites(writes), {
     sizeOf: ({ entry }) => entryBytes(entry),
   });
@@ -182,7 +183,7 @@ export class PeerChannel {
    * include.
    *
    * @throws {DndError} `unreachable` at once while the circuit breaker is open
-   * @throws {DndError} `timeout`, by default after 5 s; otherwise whatever the transport throws
+   * @throws {DndError} `timeout`, by default after 5 s of silence; or what the transport throws
    */
   async call<Name extends RpcName>(
     name: Name,
@@ -441,8 +442,14 @@ export class PeerChannel {
 
     try {
       quarantine.checkRpc(name);
-      const send = (timeout: AbortSignal) => transport(peer, { name, body, signal: timeout });
-      const response = await this.#deadlines.run(send, { timeoutMs, signal });
+      const send = (timeout: AbortSignal, restartTimeout: () => void) => {
+        const onProgress = () => {
+          restartTimeout();
+          this.#breaker.reset();
+        };
+        return transport(peer, { name, body, signal: timeout, onProgress });
+      };
+      const response = await this.#timeouts.run(send, timeoutMs, signal);
       // Other RPCs wait for an fsync, a scan or the pacer, so their durations are not comparable.
       if ((name === "Read" && !isPaced) || name === "Heartbeat") {
         this.latency.record(name, startedAt, performance.now());

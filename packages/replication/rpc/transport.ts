@@ -55,6 +55,11 @@ export interface TransportRequest {
   body: Uint8Array;
   /** The transport must abandon the request when this aborts. */
   signal: AbortSignal;
+  /**
+   * Restarts the RPC's timeout. The transport calls it when a part of the request has reached the
+   * peer, or a part of the response has arrived, but not for a message that arrives in one piece.
+   */
+  onProgress?: () => void;
 }
 
 /**

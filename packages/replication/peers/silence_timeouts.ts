@@ -1,0 +1,84 @@
+// The timeout of an RPC measures silence, not duration. No duration suits both a vote on a local
+// network and a large value on a narrow link, and a transfer that is cut off only starts over.
+//
+// RPCs are too frequent to afford a timer and a signal each, but cannot share a deadline that one
+// of them may extend. Instead, an RPC that ends in time leaves both to the next one.
+import { DndError } from "@dnd/api";
+import { Deadline, offAbort, onAbort } from "@dnd/async";
+
+/** The signal may abort after the operation has ended. `onProgress` restarts the timeout. */
+type Operation<T> = (signal: AbortSignal, onProgress: () => void) => Promise<T>;
+
+/** Runs operations for as long as they report progress. */
+export class SilenceTimeouts {
+  readonly #spares: Watchdog[] = [];
+
+  /** @throws {DndError} `timeout` after `timeoutMs` without progress; or the signal's reason */
+  async run<T>(operation: Operation<T>, timeoutMs: number, signal?: AbortSignal): Promise<T> {
+    signal?.throwIfAborted();
+    const watchdog = this.#spares.pop() ?? new Watchdog();
+    const { deadline } = watchdog;
+    const cancel = () => deadline.abort(signal?.reason);
+    if (signal !== undefined) {
+      onAbort(signal, cancel);
+    }
+
+    watchdog.start(timeoutMs);
+    try {
+      return await deadline.wait(operation(deadline.signal, watchdog.onProgress));
+    } finally {
+      watchdog.stop();
+      if (signal !== undefined) {
+        offAbort(signal, cancel);
+      }
+      if (!deadline.signal.aborted) {
+        this.#spares.push(watchdog);
+      }
+    }
+  }
+}
+
+/** Aborts its deadline after a silence. Its timer is left running, and checks when it fires. */
+class Watchdog {
+  readonly deadline = new Deadline({});
+  #timeoutMs = 0;
+  #progressAt = 0;
+  #isWatching = false;
+  #timer: NodeJS.Timeout | undefined;
+
+  readonly onProgress = (): void => {
+    this.#progressAt = performance.now();
+  };
+
+  start(timeoutMs: number): void {
+    if (this.#timer === undefined || timeoutMs < this.#timeoutMs) {
+      clearTimeout(this.#timer);
+      this.#timer = setTimeout(this.#check, timeoutMs);
+    }
+    this.#timer.ref();
+    this.#timeoutMs = timeoutMs;
+    this.#isWatching = true;
+    this.onProgress();
+  }
+
+  stop(): void {
+    this.#isWatching = false;
+    this.#timer?.unref();
+  }
+
+  readonly #check = (): void => {
+    this.#timer = undefined;
+    if (!this.#isWatching) {
+      return;
+    }
+
+    const remainingMs = this.#progressAt + this.#timeoutMs - performance.now();
+    if (remainingMs > 0) {
+      this.#timer = setTimeout(this.#check, Math.ceil(remainingMs));
+    } else {
+      this.deadline.abort(
+        new DndError("timeout", `Timed out after ${this.#timeoutMs} ms of silence`),
+      );
+    }
+  };
+}
