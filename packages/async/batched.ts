@@ -7,6 +7,9 @@ import { offAbort, onAbort } from "./abort.ts";
 const MAX_BATCH_ITEMS = 500;
 const MAX_BATCH_BYTES = 4 * 1024 * 1024;
 
+/** The most batches that run at once, if they spend their time in transit. */
+const PIPELINE_DEPTH = 4;
+
 /** Far above an ordinary burst, so that only a lasting backlog fills a queue. */
 export const MAX_QUEUED_ITEMS = 100_000;
 const DEFAULT_MAX_QUEUED_BYTES = 64 * 1024 * 1024;
@@ -28,6 +31,13 @@ export interface BatchedOptions<Item> {
   maxQueuedBytes?: number;
   /** Called after each batch, with the `performance.now()` since which its items have waited. */
   onWait?: (startedAt: number) => void;
+  /**
+   * The round trip to the consumer, while that and not its work makes batches slow. Up to four
+   * batches then run at once, spread evenly over this time. Default: undefined, for one at a time.
+   */
+  transitMs?: () => number | undefined;
+  /** Items with the same key never run in overlapping batches, and so keep their order. */
+  keyOf?: (item: Item) => string;
 }
 
 export interface EnqueueOptions {
@@ -55,6 +65,8 @@ export interface BatchQueue<Item, Result> {
   all(items: readonly Item[]): Promise<(Result | Error)[]>;
   /** Whether an item of this size would be accepted now. */
   hasRoomFor(bytes: number): boolean;
+  /** The size of the items that are waiting or running. */
+  queuedBytes(): number;
 }
 
 interface Waiter<Item, Result> {
@@ -71,9 +83,10 @@ interface Waiter<Item, Result> {
 const NO_OPTIONS: EnqueueOptions = {};
 
 /**
- * Turns a function that processes a batch into a function that takes one item. Batches run one at a
- * time, in order, and the items that arrive in the meantime form the next batch. Concurrent callers
- * therefore share one fsync or one RPC, while a single caller never waits for a batch to fill.
+ * Turns a function that processes a batch into a function that takes one item. By default, batches
+ * run one at a time, in order, and the items that arrive in the meantime form the next batch.
+ * Concurrent callers therefore share one fsync or one RPC, while a single caller never waits for a
+ * batch to fill.
  *
  * @param run returns one result per item, in order, and must not defer all of them. A thrown error
  *   rejects the whole batch.
@@ -82,15 +95,17 @@ export function batched<Item, Result>(
   run: (items: Item[]) => Promise<ItemResult<Result>[]>,
   options: BatchedOptions<Item> = {},
 ): BatchQueue<Item, Result> {
-  const { name = "the queue", sizeOf, maxQueuedBytes = DEFAULT_MAX_QUEUED_BYTES } = options;
-  /** In order of arrival, without the running batch. Removed waiters may linger here. */
+  const { name = "the queue", sizeOf, keyOf, maxQueuedBytes = DEFAULT_MAX_QUEUED_BYTES } = options;
+  /** In order of arrival, without the running batches. Removed waiters may linger here. */
   let queue: Waiter<Item, Result>[] = [];
   /** The number of items that are waiting or running. */
   let queuedCount = 0;
   let queuedBytes = 0;
   /** An upper bound on the size of the removed waiters that are still in `queue`. */
   let droppedBytes = 0;
-  let isDraining = false;
+  const running: Waiter<Item, Result>[][] = [];
+  /** Whether a batch is about to start, or the latest one still holds back the next. */
+  let isBusy = false;
   /** When the first item was added since a batch has last started. */
   let firstAddedAt: number | undefined;
 
@@ -128,8 +143,13 @@ export function batched<Item, Result>(
       onAbort(options.signal, waiter.drop);
     }
 
-    if (!isDraining) {
-      isDraining = true;
+    scheduleBatch();
+  }
+
+  /** Yields once, so that the other callers of this turn of the event loop can join the batch. */
+  function scheduleBatch(): void {
+    if (!isBusy && queue.length > 0 && running.length < PIPELINE_DEPTH) {
+      isBusy = true;
       setImmediate(runNextBatch);
     }
   }
@@ -162,6 +182,8 @@ export function batched<Item, Result>(
 
   function startBatch(): Waiter<Item, Result>[] {
     const batch: Waiter<Item, Result>[] = [];
+    const runningKeys = findRunningKeys();
+    const heldBack: Waiter<Item, Result>[] = [];
     let bytes = 0;
     let takenCount = 0;
     for (const waiter of queue) {
@@ -169,7 +191,9 @@ export function batched<Item, Result>(
         remove(waiter);
         waiter.reject(NOT_NEEDED);
       }
-      if (waiter.state === "waiting") {
+      if (waiter.state === "waiting" && runningKeys?.has(keyOf?.(waiter.item)) === true) {
+        heldBack.push(waiter);
+      } else if (waiter.state === "waiting") {
         bytes += waiter.bytes;
         if (batch.length === MAX_BATCH_ITEMS || (bytes > MAX_BATCH_BYTES && batch.length > 0)) {
           break;
@@ -180,13 +204,35 @@ export function batched<Item, Result>(
       takenCount++;
     }
 
-    queue = queue.slice(takenCount);
+    queue = heldBack.concat(queue.slice(takenCount));
     return batch;
+  }
+
+  function findRunningKeys(): Set<unknown> | undefined {
+    if (keyOf === undefined || running.length === 0) {
+      return undefined;
+    }
+    return new Set(running.flat().map(({ item }) => keyOf(item)));
   }
 
   async function runBatch(batch: Waiter<Item, Result>[]): Promise<void> {
     const waitingSince = firstAddedAt ?? performance.now();
     firstAddedAt = undefined;
+    running.push(batch);
+
+    // Without the spacing, a burst would fill the pipeline at once, and the items after it would
+    // wait for a whole round trip again.
+    let holdsBackNext = true;
+    const allowNext = () => {
+      if (holdsBackNext) {
+        holdsBackNext = false;
+        isBusy = false;
+      }
+      scheduleBatch();
+    };
+    const transitMs = options.transitMs?.();
+    const spacing = transitMs && setTimeout(allowNext, transitMs / PIPELINE_DEPTH);
+
     try {
       settle(batch, await run(batch.map(({ item }) => item)));
     } catch (error) {
@@ -197,17 +243,15 @@ export function batched<Item, Result>(
     }
     options.onWait?.(waitingSince);
 
-    // Yield once, so that the callers that this batch has released can join the next one.
-    isDraining = queuedCount > 0;
-    if (isDraining) {
-      setImmediate(runNextBatch);
-    }
+    running.splice(running.indexOf(batch), 1);
+    clearTimeout(spacing);
+    allowNext();
   }
 
   function runNextBatch(): void {
     const batch = startBatch();
-    isDraining = batch.length > 0;
-    if (isDraining) {
+    isBusy = batch.length > 0;
+    if (isBusy) {
       void runBatch(batch);
     } else {
       firstAddedAt = undefined;
@@ -263,7 +307,7 @@ export function batched<Item, Result>(
     });
   }
 
-  return Object.assign(enqueue, { all, hasRoomFor });
+  return Object.assign(enqueue, { all, hasRoomFor, queuedBytes: () => queuedBytes });
 }
 
 function toError(cause: unknown): Error {

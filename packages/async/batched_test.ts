@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { install } from "@sinonjs/fake-timers";
 import { expect } from "chai";
 import { batched, DEFERRED, MAX_QUEUED_ITEMS } from "./batched.ts";
 
@@ -20,6 +21,36 @@ describe("batched", () => {
     expect(results).to.deep.equal([1, 2, 9, 0, 1]);
     expect(batches).to.deep.equal([[1, 2], [9], [0, 1]]);
   });
+
+  for (const [name, transitMs, durationMs, expected] of [
+    ["runs one batch at a time by default", undefined, 60, [0, 60, 120]],
+    ["spreads batches over their time in transit", 60, 60, [0, 15, 30, 45, 60, 75, 90]],
+    ["runs at most four batches at once", 60, 200, [0, 15, 30, 45, 200]],
+  ] as const) {
+    it(name, async () => {
+      const clock = install({ toFake: ["setTimeout", "clearTimeout"] });
+      const startTimes: number[] = [];
+      const run = (items: number[]) => {
+        startTimes.push(clock.now);
+        return new Promise<number[]>((resolve) => setTimeout(resolve, durationMs, items));
+      };
+      const submit = batched(run, { transitMs: () => transitMs });
+
+      try {
+        while (clock.now < 500) {
+          if (clock.now < 90) {
+            void submit(clock.now);
+          }
+          await new Promise((resolve) => setImmediate(resolve));
+          await clock.tickAsync(5);
+        }
+      } finally {
+        clock.uninstall();
+      }
+
+      expect(startTimes).to.deep.equal(expected);
+    });
+  }
 
   it("rejects only the item whose result is an error", async () => {
     const submit = batched(async (items: number[]) =>

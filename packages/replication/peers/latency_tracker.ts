@@ -26,6 +26,12 @@ const SLOW_SHARE = { enter: 0.4, remain: 0.15 };
 const REPORT_SHARE = { enter: 0.55, remain: 0.3 };
 const HEARTBEAT_WEIGHT = 0.1;
 
+/** The lowest round trip is that of the current period and the previous one. */
+const ROUND_TRIP_PERIOD_MS = 10_000;
+
+/** A shorter round trip may be only the work of two busy processes. */
+const MIN_DISTANCE_MS = 4;
+
 /** The recent latency of one peer. */
 export class LatencyTracker {
   /** Undefined until the first response. */
@@ -37,10 +43,22 @@ export class LatencyTracker {
   #lateShare = 0;
   #lateHeartbeatShare = 0;
   #lastResponseAt = -Infinity;
+  #lowest = { since: -Infinity, currentMs: Infinity, previousMs: Infinity };
 
   /** @param othersMs returns the typical latency of the other peers, or `Infinity` without any */
   constructor(othersMs: () => number) {
     this.#othersMs = othersMs;
+  }
+
+  /** The lowest recent round trip, or `Infinity` until the first response. */
+  get lowestMs(): number {
+    return Math.min(this.#lowest.currentMs, this.#lowest.previousMs);
+  }
+
+  /** The link's round trip, if it is most of the latency: the peer is distant rather than busy. */
+  get transitMs(): number | undefined {
+    const { lowestMs, averageMs = Infinity } = this;
+    return lowestMs >= MIN_DISTANCE_MS && lowestMs > averageMs / 2 ? lowestMs : undefined;
   }
 
   /** Records a response. The times are those of the monotonic clock. */
@@ -49,6 +67,11 @@ export class LatencyTracker {
     const weight = Math.min((receivedAt - this.#lastResponseAt) / WINDOW_MS, MAX_WEIGHT);
     this.#lastResponseAt = receivedAt;
     this.averageMs = blend(this.averageMs ?? durationMs, durationMs, weight);
+
+    if (receivedAt - this.#lowest.since > ROUND_TRIP_PERIOD_MS) {
+      this.#lowest = { since: receivedAt, currentMs: Infinity, previousMs: this.#lowest.currentMs };
+    }
+    this.#lowest.currentMs = Math.min(this.#lowest.currentMs, durationMs);
 
     const excessMs = durationMs - LATE_MARGIN_MS;
     const isLate = excessMs > 0 && excessMs > LATE_FACTOR * this.#othersMs();

@@ -1,7 +1,7 @@
 import {
   batched,
+  type BatchQueue,
   DEFERRED,
-  InFlightMap,
   type ItemResult,
   type Priority,
   withTimeout,
@@ -33,6 +33,13 @@ import { type PeerTransport, priorityOf } from "../rpc/transport.ts";
 import { CircuitBreaker, type ProbeLimit } from "./circuit_breaker.ts";
 import type { HintStore } from "./hint_store.ts";
 import type { LatencyTracker } from "./latency_tracker.ts";
+import {
+  ENTRY_OVERHEAD_BYTES,
+  entryBytes,
+  LARGE_REQUEST_BYTES,
+  type Write,
+  WriteQueue,
+} from "./write_queue.ts";
 import { SilenceTimeouts } from "./silence_timeouts.ts";
 
 /** How long an RPC may be silent. One whose bytes keep moving can take much longer. */
@@ -51,20 +58,9 @@ const OUTAGE_CONFIRMATION_MS = 750;
 /** The RPCs that a healthy peer completes within milliseconds. */
 const FAST_RPCS: ReadonlySet<RpcName> = new Set(["Read", "Replicate", "Paxos", "Heartbeat"]);
 
-/** The approximate memory use of an entry, apart from its key and value. */
-const ENTRY_OVERHEAD_BYTES = 200;
-
 interface Origin {
   /** Default: `client`. */
   priority?: Priority | undefined;
-}
-
-interface PendingWrite extends Origin {
-  entry: Entry;
-  /** The routing table to all of whose replicas the write was sent, if there is one. */
-  routingDigest: number | undefined;
-  /** Set as soon as the write is queued. */
-  response: Promise<ReplicaResponse> | undefined;
 }
 
 interface KeyRequest extends Origin {
@@ -96,7 +92,8 @@ export function inSyncPartitionsOf({ status }: { status?: ReplicaStatus }): Part
 
 /**
  * Sends RPCs to one peer. Single-key requests are batched: those that arrive while an RPC of their
- * kind is in flight share the next one. Each kind has a queue of 100,000 requests or 64 MiB.
+ * kind is in flight share the next one, which for a distant peer starts before the response. Each
+ * kind has a queue of 100,000 requests or 64 MiB.
  */
 export class PeerChannel {
   readonly latency: LatencyTracker;
@@ -106,26 +103,19 @@ export class PeerChannel {
   readonly #node: ChannelOptions;
   readonly #breaker: CircuitBreaker;
   readonly #timeouts = new SilenceTimeouts();
-  readonly #enqueueWrite = batched((writes: PendingWrite[]) => this.#sendWrites(writes), {
-    sizeOf: ({ entry }) => entryBytes(entry),
-  });
+  readonly #transitMs = () => this.latency.transitMs;
+  readonly #writes = new WriteQueue((writes) => this.#sendWrites(writes), this.#transitMs);
   readonly #enqueueQuorumRead = batched<KeyRequest, ReadResponse>(
     (requests) => this.#sendReads(requests, { requireCaughtUp: false }),
-    { sizeOf: ({ key }) => key.length },
+    { sizeOf: ({ key }) => key.length, transitMs: this.#transitMs },
   );
   readonly #enqueuePlainRead = batched<KeyRequest, ReadResponse>(
     (requests) => this.#sendReads(requests, { requireCaughtUp: true }),
-    { sizeOf: ({ key }) => key.length },
+    { sizeOf: ({ key }) => key.length, transitMs: this.#transitMs },
   );
-  readonly #enqueuePaxos = batched<PaxosMessage, VoteResponse>(
-    (messages) => this.#sendPaxos(messages),
-    { sizeOf: paxosBytes },
-  );
+  readonly #enqueuePaxos = this.#createPaxosQueue();
+  readonly #enqueueLargePaxos = this.#createPaxosQueue();
   readonly #enqueueTableSync = batched((digests: number[]) => this.#syncIfDifferent(digests));
-  /** The latest unacknowledged write of each key. */
-  readonly #pendingWrites = new InFlightMap<string, PendingWrite>();
-  /** The newest unacknowledged write. Writes complete in order, so waiting for it waits for all. */
-  #lastWrite: PendingWrite | undefined;
   /** When gossip reported the peer as down. */
   #downAt: number | undefined;
 
@@ -239,7 +229,7 @@ export class PeerChannel {
 
   /** Whether the send queue would accept this write now. */
   hasRoomFor(entry: Entry): boolean {
-    return this.#enqueueWrite.hasRoomFor(entryBytes(entry));
+    return this.#writes.hasRoomFor(entry);
   }
 
   /**
@@ -249,7 +239,7 @@ export class PeerChannel {
    * @throws {DndError} `storage-full`, or `storage-failed` if the peer cannot read the key
    * @throws {Error} if the RPC fails, the partition is draining on the peer, or the queue is full
    */
-  replicate(entry: Entry, { priority }: Origin = {}): Promise<ReplicaResponse> {
+  replicate(entry: Entry, { priority = "client" }: Origin = {}): Promise<ReplicaResponse> {
     if (!this.hasRoomFor(entry)) {
       this.#node.events.emit("rejection", "send-queue-full");
       this.#node.hints.add(this.#peer.id, entry.key);
@@ -257,12 +247,7 @@ export class PeerChannel {
       return Promise.reject(new Error(message));
     }
 
-    const routingDigest = this.#routingDigestFor(entry);
-    const write: PendingWrite = { entry, priority, routingDigest, response: undefined };
-    write.response = this.#enqueueWrite(write);
-    this.#lastWrite = write;
-    this.#pendingWrites.set(entry.key, write);
-    return write.response;
+    return this.#writes.add({ entry, priority, routingDigest: this.#routingDigestFor(entry) });
   }
 
   /**
@@ -273,14 +258,7 @@ export class PeerChannel {
    * @throws the reason of the signal, if it aborts first
    */
   async awaitPendingWrites(key?: string, signal?: AbortSignal): Promise<void> {
-    const write = key === undefined ? this.#lastWrite : this.#pendingWrites.get(key);
-    if (write?.response !== undefined) {
-      // A failed write is reported to its own caller.
-      await withTimeout(
-        write.response.catch(() => undefined),
-        { signal },
-      );
-    }
+    await withTimeout(this.#writes.settled(key), { signal });
   }
 
   /** Reads the peer's record of a key. */
@@ -299,19 +277,25 @@ export class PeerChannel {
     }
 
     const enqueue = () => this.#enqueuePlainRead({ key, form, priority }, { signal, isNeeded });
-    return this.#pendingWrites.has(key)
-      ? this.awaitPendingWrites(key, signal).then(enqueue)
-      : enqueue();
+    return this.#writes.has(key) ? this.awaitPendingWrites(key, signal).then(enqueue) : enqueue();
   }
 
   /** Sends a Prepare or an Accept. One that fails leaves a hint for its register. */
   async vote(message: PaxosMessage): Promise<VoteResponse> {
+    const isLarge = paxosBytes(message) > LARGE_REQUEST_BYTES;
     try {
-      return await this.#enqueuePaxos(message);
+      return await (isLarge ? this.#enqueueLargePaxos(message) : this.#enqueuePaxos(message));
     } catch (error) {
       this.#node.hints.add(this.#peer.id, registerKey(message));
       throw error;
     }
+  }
+
+  #createPaxosQueue(): BatchQueue<PaxosMessage, VoteResponse> {
+    return batched((messages: PaxosMessage[]) => this.#sendPaxos(messages), {
+      sizeOf: paxosBytes,
+      transitMs: this.#transitMs,
+    });
   }
 
   /** Writes go only to live peers, and the routing table can name a member before gossip does. */
@@ -322,7 +306,7 @@ export class PeerChannel {
     return replicaIds.every(isLive) ? placement.routingTable.digest : undefined;
   }
 
-  async #sendWrites(writes: PendingWrite[]): Promise<(ReplicaResponse | Error)[]> {
+  async #sendWrites(writes: Write[]): Promise<(ReplicaResponse | Error)[]> {
     const entries = writes.map(({ entry }) => entry);
     let response: RpcResponse<"Replicate">;
     try {
@@ -339,8 +323,6 @@ export class PeerChannel {
     } catch (error) {
       entries.forEach(({ key }) => this.#node.hints.add(this.#peer.id, key));
       throw error;
-    } finally {
-      writes.forEach((write) => this.#forget(write));
     }
 
     this.backgroundShare = response.backgroundShare;
@@ -359,16 +341,6 @@ export class PeerChannel {
       }
       return { isInSync: inSync.has(partition) };
     });
-  }
-
-  #forget(write: PendingWrite): void {
-    const { key } = write.entry;
-    if (this.#lastWrite === write) {
-      this.#lastWrite = undefined;
-    }
-    if (this.#pendingWrites.get(key) === write) {
-      this.#pendingWrites.delete(key);
-    }
   }
 
   /** Sends one RPC. The keys whose values do not fit into its response join the next one. */
@@ -467,10 +439,6 @@ export class PeerChannel {
 /** A batch is never `paced`, because the clients' requests in its queue would wait behind it. */
 function batchPriority(requests: readonly Origin[]): Priority {
   return requests.some(({ priority = "client" }) => priority === "client") ? "client" : "unpaced";
-}
-
-function entryBytes({ key, value }: Entry): number {
-  return ENTRY_OVERHEAD_BYTES + key.length + (value?.length ?? 0);
 }
 
 function paxosBytes({ key, proposal }: PaxosMessage): number {

@@ -1,0 +1,126 @@
+// The writes that are on their way to one peer.
+//
+// They travel in two lanes, so that a client's small write does not wait for the megabytes of a
+// large value or an import. On a distant link, each lane also has several batches in flight. Writes
+// therefore overtake each other, except for those of one key: a replica ignores a version that
+// arrives after a later one, and its watchers would never see it.
+import { batched, type BatchQueue, InFlightMap, type Priority } from "@dnd/async";
+import type { Entry } from "@dnd/protocol";
+import type { ReplicaResponse } from "../replica/replica.ts";
+
+/** The approximate memory use of an entry, apart from its key and value. */
+export const ENTRY_OVERHEAD_BYTES = 200;
+
+/** A request above this size does not share a queue with the smaller ones. */
+export const LARGE_REQUEST_BYTES: number = 16 * 1024;
+
+export interface Write {
+  entry: Entry;
+  priority: Priority;
+  /** The routing table to all of whose replicas the write was sent, if there is one. */
+  routingDigest: number | undefined;
+}
+
+type SendWrites = (writes: Write[]) => Promise<(ReplicaResponse | Error)[]>;
+type Lane = BatchQueue<QueuedWrite, ReplicaResponse>;
+
+/** The writes that were queued between two calls of {@linkcode WriteQueue.settled}. */
+interface Generation {
+  pendingCount: number;
+  onSettled?: () => void;
+}
+
+interface QueuedWrite extends Write {
+  lane: Lane;
+  generation: Generation;
+  /** Set as soon as the write is queued. */
+  response: Promise<ReplicaResponse> | undefined;
+}
+
+export class WriteQueue {
+  readonly #smallLane: Lane;
+  readonly #bulkLane: Lane;
+  /** The latest unacknowledged write of each key. */
+  readonly #latest = new InFlightMap<string, QueuedWrite>();
+  #generation: Generation = { pendingCount: 0 };
+  #earlierGenerations = Promise.resolve();
+
+  /** @param transitMs is the option of {@linkcode batched} */
+  constructor(send: SendWrites, transitMs: () => number | undefined) {
+    const createLane = (): Lane =>
+      batched((writes: QueuedWrite[]) => send(writes).finally(() => this.#forget(writes)), {
+        sizeOf: ({ entry }) => entryBytes(entry),
+        keyOf: ({ entry }) => entry.key,
+        transitMs,
+      });
+    this.#smallLane = createLane();
+    this.#bulkLane = createLane();
+  }
+
+  /** Whether the write would be accepted now. The lanes share their limit in bytes. */
+  hasRoomFor(entry: Entry): boolean {
+    const bytes = entryBytes(entry);
+    return (
+      this.#smallLane.hasRoomFor(bytes + this.#bulkLane.queuedBytes()) &&
+      this.#bulkLane.hasRoomFor(bytes)
+    );
+  }
+
+  /** Queues a write. The caller has checked {@linkcode hasRoomFor}. */
+  add({ entry, priority, routingDigest }: Write): Promise<ReplicaResponse> {
+    const isBulk = priority !== "client" || entryBytes(entry) > LARGE_REQUEST_BYTES;
+    const lane = this.#latest.get(entry.key)?.lane ?? (isBulk ? this.#bulkLane : this.#smallLane);
+    const write: QueuedWrite = {
+      entry,
+      priority,
+      routingDigest,
+      lane,
+      generation: this.#generation,
+      response: undefined,
+    };
+
+    write.response = lane(write);
+    write.generation.pendingCount++;
+    this.#latest.set(entry.key, write);
+    return write.response;
+  }
+
+  /** Whether a write of this key is queued or in flight. */
+  has(key: string): boolean {
+    return this.#latest.has(key);
+  }
+
+  /** Resolves once the writes queued so far, of one key or of all, have succeeded or failed. */
+  async settled(key?: string): Promise<void> {
+    if (key !== undefined) {
+      // A failed write is reported to its own caller.
+      await this.#latest.get(key)?.response?.catch(() => undefined);
+      return;
+    }
+
+    const generation = this.#generation;
+    if (generation.pendingCount > 0) {
+      const ended = new Promise<void>((resolve) => (generation.onSettled = resolve));
+      this.#earlierGenerations = this.#earlierGenerations.then(() => ended);
+      this.#generation = { pendingCount: 0 };
+    }
+    await this.#earlierGenerations;
+  }
+
+  #forget(writes: readonly QueuedWrite[]): void {
+    for (const write of writes) {
+      const { entry, generation } = write;
+      if (this.#latest.get(entry.key) === write) {
+        this.#latest.delete(entry.key);
+      }
+      if (--generation.pendingCount === 0) {
+        generation.onSettled?.();
+      }
+    }
+  }
+}
+
+/** The approximate memory use of an entry. */
+export function entryBytes({ key, value }: Entry): number {
+  return ENTRY_OVERHEAD_BYTES + key.length + (value?.length ?? 0);
+}
