@@ -1,8 +1,11 @@
+import { hasCode } from "@dnd/api";
+import { withTimeout } from "@dnd/async";
 import type { RpcName } from "@dnd/protocol";
 import type { Replicator, PeerTransport, TransportRequest } from "@dnd/replication";
 import { chance, randomInt } from "../prng.ts";
 import { sleep } from "../virtual_time.ts";
 import { assertNoProgrammingError } from "./errors.ts";
+import { Links } from "./links.ts";
 
 /** A node, as the network sees it. */
 export interface Endpoint {
@@ -24,7 +27,14 @@ export interface Rpc {
 interface Hop {
   from: string;
   to: string;
-  signal: AbortSignal;
+  bytes: number;
+}
+
+/** A call in flight. */
+interface Call {
+  request: TransportRequest;
+  /** Whether its connection is dead, so that no more bytes move. */
+  isDead: () => boolean;
 }
 
 /**
@@ -32,6 +42,8 @@ interface Hop {
  * is never told that a message was lost: it waits until its own timeout aborts the request.
  */
 export class SimulatedNetwork {
+  /** The delay, bandwidth, packet loss and size limit of each node's link. */
+  readonly links: Links = new Links();
   /** The probability that a request or a response is lost. */
   lossRate = 0;
   maxLatencyMs = 20;
@@ -52,6 +64,8 @@ export class SimulatedNetwork {
   readonly #findEndpoint: (id: string) => Endpoint | undefined;
   #isolatedIds = new Set<string>();
   readonly #stalledUntil = new Map<string, number>();
+  /** How often each node's connections have been dropped. */
+  readonly #dropCounts = new Map<string, number>();
   readonly #holds = new Set<{ matches: (rpc: Rpc) => boolean; released: Promise<void> }>();
 
   constructor(findEndpoint: (id: string) => Endpoint | undefined) {
@@ -91,8 +105,14 @@ export class SimulatedNetwork {
     };
   }
 
-  /** Ends the network partition, the message loss and the dropping of RPCs. */
+  /** Silently drops a node's open connections, as a restarted firewall does. New ones work. */
+  dropConnections({ id }: Endpoint): void {
+    this.#dropCounts.set(id, (this.#dropCounts.get(id) ?? 0) + 1);
+  }
+
+  /** Ends the network partition, the message loss and the dropping of RPCs, and heals the links. */
   heal(): void {
+    this.links.heal();
     this.isolate([]);
     this.lossRate = 0;
     this.shouldDrop = () => false;
@@ -116,6 +136,9 @@ export class SimulatedNetwork {
    * @param assertRunning throws once that process has ended, which drops its requests in flight
    */
   createTransport(senderId: string, assertRunning: () => void): PeerTransport {
+    // The idle connections to each peer, each as the epoch in which it was opened.
+    const pools = new Map<string, number[]>();
+
     return async (peer, request) => {
       const { name, signal } = request;
       const rpc = { name, from: senderId, to: peer.id, body: request.body };
@@ -130,7 +153,7 @@ export class SimulatedNetwork {
       }
 
       for (const { released } of [...this.#holds].filter(({ matches }) => matches(rpc))) {
-        await Promise.race([released, rejectOnAbort(signal)]);
+        await withTimeout(released, { signal });
       }
 
       const serviceDelayMs = this.serviceDelayMs(rpc);
@@ -138,13 +161,31 @@ export class SimulatedNetwork {
         await sleep(serviceDelayMs);
       }
 
-      const receiver = await this.#transmit({ from: senderId, to: peer.id, signal });
+      const pool = pools.get(peer.id) ?? [];
+      pools.set(peer.id, pool);
+      const epoch = pool.shift() ?? this.#epochOf(rpc);
+      const isDead = () => epoch !== this.#epochOf(rpc);
+      if (isDead()) {
+        // As in the real transport, a timeout closes the idle connections too.
+        return rejectOnAbort(signal).finally(() => {
+          if (hasCode(signal.reason, "timeout")) {
+            pool.length = 0;
+          }
+        });
+      }
+
+      const call = { request, isDead };
+      const receiver = await this.#transmit(call, {
+        from: senderId,
+        to: peer.id,
+        bytes: request.body.length,
+      });
       assertRunning();
 
       // If the receiver crashes, its handler may never settle.
       const handling = receiver.replicator.handleRpc(name, request.body, senderId);
       handling.catch(assertNoProgrammingError);
-      const response = await Promise.race([handling, rejectOnAbort(signal)]);
+      const response = await withTimeout(handling, { signal });
       this.onResponse(rpc, response);
 
       const responseDelayMs = this.responseDelayMs(rpc);
@@ -152,13 +193,22 @@ export class SimulatedNetwork {
         await sleep(responseDelayMs);
       }
 
-      await this.#transmit({ from: peer.id, to: senderId, signal });
+      await this.#transmit(call, { from: peer.id, to: senderId, bytes: response.length });
+      pool.push(epoch);
       return response;
     };
   }
 
   /** Resolves to the receiver when a message arrives. If it is lost, rejects at the timeout. */
-  async #transmit({ from, to, signal }: Hop): Promise<Endpoint> {
+  async #transmit({ request, isDead }: Call, { from, to, bytes }: Hop): Promise<Endpoint> {
+    const { signal, onProgress } = request;
+    const canMove = () =>
+      !isDead() && this.canReach(from, to) && this.#findEndpoint(from)?.isUp === true;
+    const arrival = this.links.carry({ from, to, bytes, signal, canMove, onProgress });
+    if (arrival !== true && !(await arrival)) {
+      return rejectOnAbort(signal);
+    }
+
     await sleep(randomInt(this.maxLatencyMs + 1));
 
     const stallMs = this.#remainingStallMs(from, to);
@@ -167,7 +217,7 @@ export class SimulatedNetwork {
     }
 
     const receiver = this.#findEndpoint(to);
-    if (receiver === undefined || !this.canReach(from, to) || chance(this.lossRate)) {
+    if (receiver === undefined || isDead() || !this.canReach(from, to) || chance(this.lossRate)) {
       return rejectOnAbort(signal);
     }
     return receiver;
@@ -184,6 +234,11 @@ export class SimulatedNetwork {
       // The receiver is down or refuses the sender, so the request is lost.
       assertNoProgrammingError(error);
     }
+  }
+
+  /** Returns a number that changes whenever the connections between two nodes are dropped. */
+  #epochOf({ from, to }: Rpc): number {
+    return (this.#dropCounts.get(from) ?? 0) + (this.#dropCounts.get(to) ?? 0);
   }
 
   #remainingStallMs(from: string, to: string): number {

@@ -8,6 +8,7 @@ import { CONSENSUS_MUTANTS } from "./consensus_mutants.ts";
 import { DAMAGE_MUTANTS } from "./damage_mutants.ts";
 import { FOUNDING_MUTANTS } from "./founding_mutants.ts";
 import { HORIZON_MUTANTS } from "./horizon_mutants.ts";
+import { LINK_MUTANTS } from "./link_mutants.ts";
 import { LONG_WORK_MUTANTS } from "./long_work_mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { STORAGE_MUTANTS } from "./storage_mutants.ts";
@@ -507,6 +508,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   ...STORAGE_MUTANTS,
   ...DAMAGE_MUTANTS,
   ...LONG_WORK_MUTANTS,
+  ...LINK_MUTANTS,
 
   // Startup
   "a lagging replica serves plain reads alone": {
