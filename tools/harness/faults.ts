@@ -1,5 +1,6 @@
 import { randomInt } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
+import type { LinkConditions } from "./bridge_port.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Link, NamespaceNetwork } from "./network.ts";
 import type { NodeProcess } from "./node_process.ts";
@@ -30,6 +31,10 @@ export const FAULTS: readonly Fault[] = [
   { name: "one-link", needsNetwork: true, inject: cutOneLink },
   { name: "flap", needsNetwork: true, inject: flap },
   { name: "mtu", needsNetwork: true, inject: mtuBlackHole },
+  { name: "delay", needsNetwork: true, inject: delay },
+  { name: "bandwidth", needsNetwork: true, inject: limitBandwidth },
+  { name: "loss", needsNetwork: true, inject: losePackets },
+  { name: "dead-connections", needsNetwork: true, inject: dropConnections },
 ];
 
 /** Crashes nodes with SIGKILL, then restarts them on their data directories. */
@@ -146,13 +151,59 @@ async function flap(cluster: Cluster, durationMs: number): Promise<string> {
  * work, but large values are not replicated, so a write stays on its coordinator alone.
  */
 async function mtuBlackHole(cluster: Cluster, durationMs: number): Promise<string> {
+  await degradeLinks(cluster, { victims: cluster.nodes, maxPacketBytes: 1450, durationMs });
+  return "dropped large packets between nodes";
+}
+
+/** Makes nodes distant, so that their votes and writes arrive after later ones of other nodes. */
+async function delay(cluster: Cluster, durationMs: number): Promise<string> {
+  const victims = randomSubset(cluster);
+  const delayMs = sample([10, 30, 100, 300]);
+
+  await degradeLinks(cluster, { victims, delayMs, durationMs });
+  return `delayed the packets of ${names(victims)} by ${delayMs} ms`;
+}
+
+async function limitBandwidth(cluster: Cluster, durationMs: number): Promise<string> {
+  const victims = randomSubset(cluster);
+  const bitsPerSecond = sample([256_000, 1_000_000, 5_000_000]);
+
+  await degradeLinks(cluster, { victims, bitsPerSecond, durationMs });
+  return `limited ${names(victims)} to ${bitsPerSecond / 1000} kbit/s`;
+}
+
+/** A retransmission stalls one connection, while the others overtake it. */
+async function losePackets(cluster: Cluster, durationMs: number): Promise<string> {
+  const victims = randomSubset(cluster);
+  const percent = sample([1, 5, 20]);
+
+  await degradeLinks(cluster, { victims, lossRate: percent / 100, durationMs });
+  return `dropped ${percent}% of the packets of ${names(victims)}`;
+}
+
+/** Nothing undoes this fault: the nodes have to notice it, and open new connections. */
+async function dropConnections(cluster: Cluster, durationMs: number): Promise<string> {
+  const victims = randomSubset(cluster);
+
+  await Promise.all(victims.map(({ host }) => networkOf(cluster).dropConnections(host)));
+  await setTimeout(RPC_TIMEOUT_MS + durationMs);
+
+  return `silently dropped the open connections of ${names(victims)}`;
+}
+
+async function degradeLinks(
+  cluster: Cluster,
+  {
+    victims,
+    durationMs,
+    ...conditions
+  }: LinkConditions & { victims: NodeProcess[]; durationMs: number },
+): Promise<void> {
   const network = networkOf(cluster);
 
-  await network.setJumboFrames(false);
+  await Promise.all(victims.map(({ host }) => network.degrade(host, conditions)));
   await setTimeout(durationMs);
-  await network.setJumboFrames(true);
-
-  return "dropped large packets between nodes";
+  await Promise.all(victims.map(({ host }) => network.restore(host)));
 }
 
 async function cutLinks(
@@ -182,6 +233,10 @@ function allLinks({ nodes }: Cluster): Link[] {
 /** A minority of the nodes can still be a majority of a key's replicas. */
 function randomMinority({ nodes }: Cluster): NodeProcess[] {
   return shuffle(nodes).slice(0, randomInt(1, Math.ceil(nodes.length / 2)));
+}
+
+function randomSubset({ nodes }: Cluster): NodeProcess[] {
+  return shuffle(nodes).slice(0, randomInt(1, nodes.length + 1));
 }
 
 function names(nodes: readonly NodeProcess[]): string {

@@ -17,6 +17,7 @@
  *
  * @module
  */
+export { canDegradeLinks, type LinkConditions, type Traffic } from "./bridge_port.ts";
 export {
   Cluster,
   type ClusterOptions,
@@ -27,15 +28,13 @@ export {
 export { Disk, type DiskOptions } from "./disk.ts";
 export { DND_BIN, readReadyLine, runDnd, storePath } from "./dnd_command.ts";
 export { type Fault, FAULTS } from "./faults.ts";
+export { type Host, localHost, randomLoopbackAddress } from "./host.ts";
 export {
   canCreateNamespaces,
   canFilterPackets,
-  type Host,
   type IpFamily,
   isIsolated,
-  localHost,
   NamespaceNetwork,
-  randomLoopbackAddress,
   rerunIsolated,
   type TcpBlock,
 } from "./network.ts";

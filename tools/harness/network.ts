@@ -1,4 +1,4 @@
-// A network that can be partitioned: one Linux network namespace per host, joined by a bridge.
+// A network with faults: one Linux network namespace per host, joined by a bridge.
 //
 // The bridge lives in a private namespace together with the calling program, so the machine's own
 // network is never modified and clients can reach both sides of a network partition. No namespace
@@ -6,11 +6,11 @@
 //
 // A link is cut by a static ARP entry for a MAC address that no host has. Packets then vanish
 // silently, as with a failed switch. A blackhole route would give the sender an immediate error.
-import { type ChildProcess, execFile, spawn, spawnSync } from "node:child_process";
-import { randomInt } from "node:crypto";
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import process from "node:process";
-import { promisify } from "node:util";
+import { BridgePort, type LinkConditions, type Traffic } from "./bridge_port.ts";
+import { type Host, ip, localHost, nft, run } from "./host.ts";
 
 const ISOLATED_VARIABLE = "HARNESS_ISOLATED";
 const SUBNETS = {
@@ -19,20 +19,9 @@ const SUBNETS = {
   IPv6: { prefix: "fd00::", length: 64, flags: "nodad" },
 };
 const UNUSED_MAC_ADDRESS = "02:00:00:00:00:01";
-const STANDARD_MTU = 1500;
-const JUMBO_MTU = 9000;
-/** The interface group of the bridge's ports, by which one command configures them all. */
-const PORT_GROUP = 1;
 const SETUP_TIMEOUT_MS = 30_000;
 
 export type IpFamily = keyof typeof SUBNETS;
-
-/** Where a node runs. */
-export interface Host {
-  address: string;
-  /** Wraps a command so that it runs on this host, with the same process id. */
-  command(program: string, args: string[]): [program: string, args: string[]];
-}
 
 /** One direction of the connection between two hosts. */
 export interface Link {
@@ -46,21 +35,6 @@ export interface TcpBlock {
   port: number;
   /** `inbound` blocks connections to that port, and `outbound` those that the host opens. */
   direction: "inbound" | "outbound" | "both";
-}
-
-/** A host in the calling process's own network namespace. */
-export function localHost(address: string): Host {
-  return { address, command: (program, args) => [program, args] };
-}
-
-/** With an address of its own, a node that is down cannot lose its ports to another socket. */
-export function randomLoopbackAddress(): string {
-  // Other systems have only one loopback address.
-  if (process.platform !== "linux") {
-    return "127.0.0.1";
-  }
-
-  return `127.${randomInt(1, 255)}.${randomInt(1, 255)}.${randomInt(1, 255)}`;
 }
 
 /** Whether this process can build a network. That requires root, util-linux and iproute2. */
@@ -89,12 +63,12 @@ export async function rerunIsolated(): Promise<number> {
   return child.exitCode ?? 1;
 }
 
-/** Hosts whose links can be cut. The calling process can always reach all of them. */
+/** Hosts whose links can be cut or degraded. By default, faults spare the calling process. */
 export class NamespaceNetwork {
   readonly #family: IpFamily;
   readonly #bridge: Host;
   readonly #namespaceOwners: ChildProcess[] = [];
-  readonly #hosts: Host[] = [];
+  readonly #ports = new Map<Host, BridgePort>();
 
   private constructor(family: IpFamily) {
     this.#family = family;
@@ -112,14 +86,12 @@ export class NamespaceNetwork {
     }
 
     const network = new NamespaceNetwork(family);
-    const { prefix, length, flags } = SUBNETS[family];
+    const { length, flags } = SUBNETS[family];
     await ip(network.#bridge, [
       "link add name bridge0 address 02:00:00:00:00:fe type bridge",
-      `address add ${network.address}/${length} dev bridge0 noprefixroute ${flags}`,
-      "link set dev bridge0 up",
+      `address add ${network.address}/${length} dev bridge0 ${flags}`,
+      "link set dev bridge0 gso_max_segs 1 up",
       "link set dev lo up",
-      // Clients never use jumbo frames.
-      `route replace ${prefix}0/${length} dev bridge0 mtu ${STANDARD_MTU}`,
     ]);
 
     return network;
@@ -143,17 +115,17 @@ export class NamespaceNetwork {
     };
     await ip(this.#bridge, [
       `link add name veth${number} type veth peer name eth0 netns ${owner.pid}`,
-      `link set dev veth${number} master bridge0 group ${PORT_GROUP} mtu ${JUMBO_MTU} up`,
+      `link set dev veth${number} master bridge0 up`,
     ]);
     await ip(host, [
       `address add ${host.address}/${length} dev eth0 ${flags}`,
-      // Segmentation offload would let oversized packets bypass the MTU of the bridge.
-      `link set dev eth0 mtu ${JUMBO_MTU} gso_max_segs 1 up`,
+      // Segmentation offload would make the bridge treat many packets as a single large one.
+      `link set dev eth0 gso_max_segs 1 up`,
       "link set dev lo up",
       ...(this.#family === "IPv6" ? ["address delete 127.0.0.1/8 dev lo"] : []),
     ]);
 
-    this.#hosts.push(host);
+    this.#ports.set(host, new BridgePort(`veth${number}`, { host, bridge: this.#bridge }));
     return host;
   }
 
@@ -166,12 +138,12 @@ export class NamespaceNetwork {
       return ip(host, commands);
     };
 
-    await Promise.all(this.#hosts.map(cutFrom));
+    await Promise.all([...this.#ports.keys()].map(cutFrom));
   }
 
   async heal(): Promise<void> {
     const commands = ["neighbour flush dev eth0 nud permanent"];
-    await Promise.all(this.#hosts.map((host) => ip(host, commands)));
+    await Promise.all([...this.#ports.keys()].map((host) => ip(host, commands)));
   }
 
   /** Silently drops a host's TCP packets (IPv4 only), until {@linkcode unblockTcp} is called. */
@@ -195,31 +167,47 @@ export class NamespaceNetwork {
     await nft(host, ["delete table ip chaos"]);
   }
 
-  /** While jumbo frames are disabled, packets between hosts vanish if they exceed 1,500 bytes. */
-  async setJumboFrames(enabled: boolean): Promise<void> {
-    const mtu = enabled ? JUMBO_MTU : STANDARD_MTU;
-    await ip(this.#bridge, [`link set group ${PORT_GROUP} mtu ${mtu}`]);
+  /** Replaces the conditions of a host's link (IPv4 only), until {@linkcode restore} is called. */
+  async degrade(host: Host, conditions: LinkConditions): Promise<void> {
+    await this.#portOf(host).degrade(conditions);
+  }
+
+  /** Undoes {@linkcode degrade}. The packets that are queued or delayed on the link are lost. */
+  async restore(host: Host): Promise<void> {
+    await this.#portOf(host).restore();
+  }
+
+  /**
+   * Silently drops all further packets of a host's established TCP connections (IPv4 only), as a
+   * restarted firewall does. New connections work.
+   */
+  async dropConnections(host: Host, traffic: Traffic = "peers"): Promise<void> {
+    await this.#portOf(host).dropConnections(traffic);
+  }
+
+  /** The bytes that a host has received and sent so far, with packet headers and client traffic. */
+  async byteCounts(host: Host): Promise<{ received: number; sent: number }> {
+    const json = await run(host, ["ip", "-json", "-statistics", "link", "show", "dev", "eth0"]);
+    const [{ stats64 }] = JSON.parse(json) as [{ stats64: Record<"rx" | "tx", { bytes: number }> }];
+    return { received: stats64.rx.bytes, sent: stats64.tx.bytes };
   }
 
   async close(): Promise<void> {
+    for (const port of this.#ports.values()) {
+      await port.restore();
+    }
     for (const owner of this.#namespaceOwners) {
       owner.kill();
     }
 
     await ip(this.#bridge, ["link delete dev bridge0"]);
   }
-}
 
-async function nft(host: Host, commands: readonly string[]): Promise<void> {
-  await promisify(execFile)(...host.command("nft", [commands.join("; ")]));
-}
-
-async function ip(host: Host, commands: readonly string[]): Promise<void> {
-  if (commands.length === 0) {
-    return;
+  #portOf(host: Host): BridgePort {
+    const port = this.#ports.get(host);
+    if (port === undefined) {
+      throw new RangeError(`Host ${host.address} is not in this network: create it with addHost()`);
+    }
+    return port;
   }
-
-  const running = promisify(execFile)(...host.command("ip", ["-batch", "-"]));
-  running.child.stdin?.end(`${commands.join("\n")}\n`);
-  await running;
 }

@@ -8,7 +8,7 @@ import { type Client, createClient } from "@dnd/client";
 import { parseHostPort } from "@dnd/gossip";
 import type { AgentMessage } from "./agent.ts";
 import { DND_BIN, readReadyLine } from "./dnd_command.ts";
-import { type Host, localHost, randomLoopbackAddress } from "./network.ts";
+import { type Host, localHost, randomLoopbackAddress } from "./host.ts";
 import { DEADLINE_MS } from "./wait.ts";
 
 const AGENT_URL = new URL("agent.js", import.meta.url);

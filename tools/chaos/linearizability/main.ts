@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import {
-  canCreateNamespaces,
+  canDegradeLinks,
   type Cluster,
   type Fault,
   FAULTS,
@@ -67,7 +67,9 @@ async function injectFaults(
   for (let round = 0; round < rounds; round++) {
     for (const fault of shuffle(faults)) {
       if (fault.needsNetwork && cluster.network === undefined) {
-        console.log(`skipped: the ${fault.name} fault needs root on Linux, with iproute2`);
+        console.log(
+          `skipped: the ${fault.name} fault needs root on Linux, iproute2, nftables and Python`,
+        );
         continue;
       }
 
@@ -104,7 +106,7 @@ async function main(): Promise<number> {
   if (!isIsolated()) {
     prepareChecker();
 
-    if (canCreateNamespaces()) {
+    if (canDegradeLinks()) {
       return rerunIsolated();
     }
   }
