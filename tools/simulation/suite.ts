@@ -1,13 +1,15 @@
+import { backlogRun } from "./backlog/backlog_run.ts";
 import { churnRun } from "./churn/churn_run.ts";
 import { randomRun } from "./random/random_run.ts";
 import { SCENARIOS } from "./scenarios/mod.ts";
 import { runScenario } from "./scenarios/scenario.ts";
 
 const RANDOM_RUNS_PER_CHURN_RUN = 4;
+const RANDOM_RUNS_PER_BACKLOG_RUN = 7;
 
-/** One scenario, random run or churn run. */
+/** One scenario, random run, churn run or backlog run. */
 export interface Simulation {
-  /** The id of the scenario, `seed <number>` or `churn <number>`. */
+  /** The id of the scenario, `seed <number>`, `churn <number>` or `backlog <number>`. */
   name: string;
   run(): Promise<unknown>;
 }
@@ -19,7 +21,7 @@ interface SuiteOptions {
   seedCount?: number | undefined;
 }
 
-/** Returns all scenarios, followed by random runs and churn runs with consecutive seeds. */
+/** Returns all scenarios, followed by random, churn and backlog runs with consecutive seeds. */
 export function createSuite({ firstSeed = 1, seedCount = 100 }: SuiteOptions = {}): Simulation[] {
   const scenarios = SCENARIOS.map((scenario) => ({
     name: scenario.id,
@@ -31,6 +33,9 @@ export function createSuite({ firstSeed = 1, seedCount = 100 }: SuiteOptions = {
   const churnRuns = seeds
     .slice(0, Math.ceil(seedCount / RANDOM_RUNS_PER_CHURN_RUN))
     .map((seed) => ({ name: `churn ${seed}`, run: () => churnRun(seed) }));
+  const backlogRuns = seeds
+    .slice(0, Math.ceil(seedCount / RANDOM_RUNS_PER_BACKLOG_RUN))
+    .map((seed) => ({ name: `backlog ${seed}`, run: () => backlogRun(seed) }));
 
-  return [...scenarios, ...randomRuns, ...churnRuns];
+  return [...scenarios, ...randomRuns, ...churnRuns, ...backlogRuns];
 }

@@ -1,6 +1,7 @@
 // The faults of a churn run. Each lasts for hours, until a later one or `recover` ends it.
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { SimulatedDisk } from "../cluster/disk.ts";
+import { randomLinkShape } from "../cluster/links.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { chance, pick } from "../prng.ts";
 import { isRedundant } from "../random/redundancy.ts";
@@ -45,6 +46,7 @@ export class Outages {
       () => network.isolate([node]),
       () => network.isolate([node, pick(nodes)]),
       () => network.cutLink(node, pick(nodes)),
+      () => network.links.shape(node, pick([randomLinkShape(), { maxMessageBytes: 1_450 }])),
       () => this.#stepClock(),
       () => this.#addNode(),
       () => this.#forget(node),

@@ -2,7 +2,7 @@
 //
 // Simulating packets would take a timer for each. This is a fluid model instead: a transfer moves
 // at a constant rate until another one starts or ends, and a single timer serves them all.
-import { chance } from "../prng.ts";
+import { chance, pick } from "../prng.ts";
 import { SECOND_MS, sleep } from "../virtual_time.ts";
 
 /** Bandwidths, in bits per second. */
@@ -171,11 +171,7 @@ export class Links {
     const uploads = moving.filter((other) => other.message.from === message.from).length;
     const downloads = moving.filter((other) => other.message.to === message.to).length;
     const share = Math.min(upload / uploads, download / downloads) / 8 / SECOND_MS;
-
-    // Loss limits TCP's window. See Mathis et al., "The Macroscopic Behavior of the TCP Congestion
-    // Avoidance Algorithm".
-    const windowBytes = PACKET_BYTES * Math.sqrt(1.5 / packetLossRate);
-    return Math.min(share, windowBytes / Math.max(1, 2 * delayMs));
+    return Math.min(share, maxBytesPerMs({ delayMs, packetLossRate }));
   }
 
   /** Combines the two links that a message crosses. */
@@ -207,4 +203,27 @@ export class Links {
     }
     return link;
   }
+}
+
+/** Returns a link that is narrow, and perhaps distant or lossy, but carries every message. */
+export function randomLinkShape(): LinkShape {
+  const bandwidth = pick([256 * KBIT, MBIT, 5 * MBIT]);
+  return {
+    bandwidth,
+    uploadBandwidth: pick([bandwidth, bandwidth, 256 * KBIT]),
+    delayMs: pick([0, 30, 150]),
+    packetLossRate: pick([0, 0, 0.02]),
+  };
+}
+
+/** Returns the rate of a single transfer in the slower direction of a link. */
+export function bytesPerSecondOf(shape: LinkShape): number {
+  const { bandwidth = Infinity, uploadBandwidth = bandwidth } = shape;
+  return Math.min(bandwidth / 8, uploadBandwidth / 8, maxBytesPerMs(shape) * SECOND_MS);
+}
+
+/** See Mathis et al., "The Macroscopic Behavior of the TCP Congestion Avoidance Algorithm". */
+function maxBytesPerMs({ delayMs = 0, packetLossRate = 0 }: LinkShape): number {
+  const windowBytes = PACKET_BYTES * Math.sqrt(1.5 / packetLossRate);
+  return windowBytes / Math.max(1, 2 * delayMs);
 }

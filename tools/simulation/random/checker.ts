@@ -98,7 +98,9 @@ export class Checker {
       await this.#verifyDurability(entry);
     }
 
-    // This finishes the abandoned proposals, whose effects the final reads then include.
+    // This finishes the abandoned proposals, whose effects the final reads then include. It
+    // allows only seconds for a sweep, in which a narrow link could not carry a large proposal.
+    this.#cluster.network.links.heal();
     await assertRegistersDisappear(this.#cluster);
     await this.race.verify(pick(this.#cluster.nodes));
   }

@@ -7,6 +7,7 @@ import type { ReplicationFactor } from "@dnd/replication";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { SimulatedDisk } from "../cluster/disk.ts";
 import { tolerateFault } from "../cluster/errors.ts";
+import { randomLinkShape } from "../cluster/links.ts";
 import type { Rpc } from "../cluster/network.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { REGISTER_EXPIRY_MS } from "../cluster/registers.ts";
@@ -26,6 +27,7 @@ const MAX_FAULT_INTERVAL_MS = 5 * SECOND_MS;
 const MAX_STALL_MS = 20 * SECOND_MS;
 const MAX_EXECUTION_DELAY_MS = 15 * SECOND_MS;
 const MAX_LOSS_RATE = 0.3;
+const MESSAGE_SIZE_LIMITS = [1_450, 9_000];
 const ROTTING_ROWS = 4;
 const MAX_SHORT_LIFETIME_MS = 3 * SECOND_MS;
 
@@ -75,11 +77,17 @@ export class Nemesis {
     }
   }
 
-  /** Repairs the network, waits for the messages that were held back, and starts all nodes. */
+  /**
+   * Repairs the network, waits for the messages that were held back, and starts all nodes. One link
+   * may stay bad: it carries bytes, so the cluster must recover over it.
+   */
   async recover(): Promise<void> {
     const { network } = this.#cluster;
     network.executionDelayMs = () => undefined;
     network.heal();
+    if (chance(1 / 3)) {
+      network.links.shape(pick(this.#cluster.nodes), randomLinkShape());
+    }
     if (this.#clockVictim !== undefined) {
       this.#clockVictim.clockOffsetMs = 0;
     }
@@ -108,6 +116,9 @@ export class Nemesis {
       () => network.heal(),
       () => network.cutLink(node, pick(nodes)),
       () => network.stall(node, randomInt(MAX_STALL_MS)),
+      () => network.links.shape(node, randomLinkShape()),
+      () => network.links.shape(node, { maxMessageBytes: pick(MESSAGE_SIZE_LIMITS) }),
+      () => network.dropConnections(node),
       () => this.#changeLossRate(),
       () => this.#dropRpcs(node),
       () => this.#stepClock(node),

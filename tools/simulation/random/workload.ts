@@ -25,6 +25,9 @@ const INITIAL_COUNT = 1_000;
 /** Some clients give up in the middle of a consensus round. */
 const RACE_TIMEOUTS_MS = [60, 150, 1_000, 1_000, 1_000, 7_000];
 
+/** Above the usual MTU, and up to more than the narrowest link carries within an RPC timeout. */
+const LARGE_VALUE_SIZES = [3_000, 3_000, 3_000, 20_000, 200_000];
+
 const MAX_THINK_TIME_MS = 100;
 const HOT_KEY_INTERVAL_MS = 10;
 const REBALANCE_TIMEOUT_MS = 5 * MINUTE_MS;
@@ -111,7 +114,7 @@ export class Workload {
 
   async #plainWrite({ replicator }: SimulatedNode, key: string): Promise<void> {
     const isDelete = !PERMANENT_KEYS.includes(key) && chance(1 / 3);
-    const value = isDelete ? undefined : randomValue();
+    const value = isDelete ? undefined : skewedValue();
     await this.#checker.trackPlainWrite(replicator.execute(putOrDelete(key, value)));
   }
 
@@ -169,11 +172,11 @@ export class Workload {
     const key = `session/${randomInt(2 ** 32)}`;
     const write = (value: Uint8Array | undefined) =>
       this.#randomCoordinator().execute(putOrDelete(key, value), { w: "quorum" });
-    const { entry } = await write(randomValue());
+    const { entry } = await write(skewedValue());
 
     const refresh = async () => {
       await sleep(randomInt(50));
-      const update = { key, value: randomValue() };
+      const update = { key, value: skewedValue() };
       await this.#randomCoordinator().execute(
         { op: "put", ...update, ifMatch: entry.version },
         { w: "one" },
@@ -207,4 +210,9 @@ function numberedKeys(prefix: string, count: number): string[] {
 
 function randomValue(): Uint8Array {
   return Buffer.from(`value ${randomInt(1_000_000)}`);
+}
+
+/** Returns a value that is usually tiny, and sometimes large. */
+function skewedValue(): Uint8Array {
+  return chance(1 / 8) ? Buffer.alloc(pick(LARGE_VALUE_SIZES), randomValue()) : randomValue();
 }
