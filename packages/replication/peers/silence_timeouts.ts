@@ -19,19 +19,15 @@ export class SilenceTimeouts {
     const watchdog = this.#spares.pop() ?? new Watchdog();
     const { deadline } = watchdog;
     const cancel = () => deadline.abort(signal?.reason);
-    if (signal !== undefined) {
-      onAbort(signal, cancel);
-    }
+    onAbort(signal, cancel);
 
     watchdog.start(timeoutMs);
     try {
       return await deadline.wait(operation(deadline.signal, watchdog.onProgress));
     } finally {
       watchdog.stop();
-      if (signal !== undefined) {
-        offAbort(signal, cancel);
-      }
-      if (!deadline.signal.aborted) {
+      offAbort(signal, cancel);
+      if (watchdog.isReusable) {
         this.#spares.push(watchdog);
       }
     }
@@ -44,11 +40,17 @@ class Watchdog {
   #timeoutMs = 0;
   #progressAt = 0;
   #isWatching = false;
+  #hasFired = false;
   #timer: NodeJS.Timeout | undefined;
 
   readonly onProgress = (): void => {
     this.#progressAt = performance.now();
   };
+
+  /** Reuse ends with the first timer, so that listeners cannot pile up on the signal. */
+  get isReusable(): boolean {
+    return !this.#hasFired && !this.deadline.signal.aborted;
+  }
 
   start(timeoutMs: number): void {
     if (this.#timer === undefined || timeoutMs < this.#timeoutMs) {
@@ -68,6 +70,7 @@ class Watchdog {
 
   readonly #check = (): void => {
     this.#timer = undefined;
+    this.#hasFired = true;
     if (!this.#isWatching) {
       return;
     }
