@@ -9,3 +9,12 @@ export const PACED_TIMEOUT_MS = 30_000;
 
 /** The `Priority` header (RFC 9218) that gives a batch of deletes the priority `paced`. */
 export const PACED_PRIORITY = "u=7";
+
+/**
+ * With this option in its `Connection` header, a client asks for `102 Processing` while bytes of
+ * its request move. Proxies do not forward that header, and some cannot handle such a response.
+ */
+export const PROGRESS_CONNECTION_OPTION = "dnd-progress";
+
+/** The request header that makes each get of a batch fail if its value has more bytes. */
+export const MAX_VALUE_BYTES_HEADER = "Dnd-Max-Value-Bytes";

@@ -95,7 +95,14 @@ export {
 } from "./operations.ts";
 export { BulkWrite } from "./bulk_write.ts";
 export { addImportFailure } from "./import_failures.ts";
-export { DEFAULT_TIMEOUT_MS, MAX_KEY_BYTES, PACED_PRIORITY, PACED_TIMEOUT_MS } from "./limits.ts";
+export {
+  DEFAULT_TIMEOUT_MS,
+  MAX_KEY_BYTES,
+  MAX_VALUE_BYTES_HEADER,
+  PACED_PRIORITY,
+  PACED_TIMEOUT_MS,
+  PROGRESS_CONNECTION_OPTION,
+} from "./limits.ts";
 export {
   checkAmount,
   checkIncrementOptions,

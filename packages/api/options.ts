@@ -9,7 +9,10 @@ export type ConsistencyLevel = number | "one" | "quorum" | "all";
 export interface CallOptions {
   /** Cancels the call, which rejects with the signal's reason. A write may still be applied. */
   signal?: AbortSignal;
-  /** Milliseconds after which the call rejects with the code `timeout`. Default: 10,000. */
+  /**
+   * Milliseconds after which the call rejects with the code `timeout`. They start again whenever a
+   * part of a large transfer has arrived, so use `signal` for a hard deadline. Default: 10,000.
+   */
   timeoutMs?: number;
 }
 

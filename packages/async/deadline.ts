@@ -37,6 +37,7 @@ export class Deadline {
   #controller: AbortController | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #hasExpired = false;
+  #progressAt = -Infinity;
   /** Why all waits fail. Set by an abort, or once the timeout and its grace period have passed. */
   #end: { reason: unknown } | undefined;
 
@@ -60,6 +61,16 @@ export class Deadline {
   /** Whether the timeout has passed. An abort does not count. */
   get hasExpired(): boolean {
     return this.#hasExpired;
+  }
+
+  /** The time of the latest progress, by the monotonic clock, or `-Infinity`. */
+  get progressAt(): number {
+    return this.#progressAt;
+  }
+
+  /** Makes the timeout count from this moment, so that it measures silence. It sets no timer. */
+  recordProgress(at: number = performance.now()): void {
+    this.#progressAt = at;
   }
 
   /**
@@ -140,6 +151,12 @@ export class Deadline {
   };
 
   #expire(timeoutMs: number): void {
+    const remainingMs = Math.min(this.#progressAt + timeoutMs - performance.now(), MAX_TIMEOUT_MS);
+    if (remainingMs > 0) {
+      this.#timer = setTimeout(() => this.#expire(timeoutMs), Math.ceil(remainingMs));
+      return;
+    }
+
     this.#hasExpired = true;
     const error = timeoutError(timeoutMs);
 

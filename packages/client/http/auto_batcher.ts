@@ -8,8 +8,15 @@
 //
 // The requests in flight are limited by a window, and excess calls wait in the client. A call that
 // times out while it waits here is known not to have been applied, whereas one that times out in
-// the queues of a node has an unknown outcome.
-import { type ConsistencyLevel, DndError, type WireOperation, type WireResult } from "@dnd/api";
+// the queues of a node has an unknown outcome. While a transfer moves, the calls that wait for it
+// do not time out.
+import {
+  type ConsistencyLevel,
+  DndError,
+  MAX_VALUE_BYTES_HEADER,
+  type WireOperation,
+  type WireResult,
+} from "@dnd/api";
 import { Deadline, InFlightMap } from "@dnd/async";
 import { batchRequest } from "./batch.ts";
 import { decodeResults } from "./decode.ts";
@@ -20,6 +27,16 @@ import type { RequestAttempt, Transport } from "./transport.ts";
 
 /** A larger call would delay the others while it is uploaded, and gains little from a batch. */
 const MAX_CALL_BYTES = 16 * 1024;
+
+/** A larger value would delay the other results of a batch, so its get is repeated alone. */
+const MAX_RESULT_BYTES = 64 * 1024;
+const BATCH_HEADERS = { [MAX_VALUE_BYTES_HEADER]: String(MAX_RESULT_BYTES) };
+
+/** The size that such a get is presumed to have, which limits how many run at once. */
+const LARGE_RESULT_BYTES = 512 * 1024;
+
+/** How often a transfer extends the timeouts of the calls that wait for it, which may be many. */
+const EXTENSION_INTERVAL_MS = 100;
 
 /** A node treats a batch within these limits as a small request. */
 const MAX_BATCH_CALLS = 250;
@@ -65,7 +82,7 @@ type KeyQueue = Set<QueuedCall>;
 /**
  * Limits the requests in flight. Reads and writes have separate windows for each consistency level.
  * A hung replica therefore blocks only the calls that wait for it, and reads can still detect a
- * hung node and fail over while writes are stuck on it.
+ * hung node and fail over while writes are stuck on it. Large calls have their own windows too.
  */
 interface Window {
   /** Identifies the consistency level. The calls of one group may share a batch. */
@@ -76,12 +93,15 @@ interface Window {
   weights: Map<string, number>;
   /** The queues that wait for room, the oldest first. */
   blocked: Set<KeyQueue>;
+  /** When a transfer has last extended the timeouts of those queues. */
+  extendedAt: number;
 }
 
 interface QueuedCall {
   call: KeyCall<unknown>;
   queue: KeyQueue;
   window: Window;
+  weight: number;
   /** Whether the call needs a request of its own. */
   isAlone: boolean;
   isSettled: boolean;
@@ -93,10 +113,11 @@ interface QueuedCall {
   leaveBatch?: (() => void) | undefined;
 }
 
-interface PendingAttempt {
+/** An attempt keeps the window and the weight that it was sent with, even if its call changes. */
+interface PendingAttempt extends Pick<QueuedCall, "window" | "weight"> {
   queued: QueuedCall;
   attempt: RequestAttempt;
-  endsAt: number;
+  startedAt: number;
   resolve: (result: unknown) => void;
   reject: (error: unknown) => void;
 }
@@ -133,7 +154,8 @@ export class AutoBatcher {
     const queued: QueuedCall = {
       call,
       queue,
-      window: this.#windowOf(call),
+      window: this.#windowOf(call, sizeBytes),
+      weight: weightOf(sizeBytes),
       isAlone: !this.#autoBatch || toOperation === undefined || sizeBytes > MAX_CALL_BYTES,
       isSettled: false,
       mayStillRun: false,
@@ -145,15 +167,17 @@ export class AutoBatcher {
 
     try {
       return await this.#transport.retry(request, async (attempt) => {
-        const endsAt = performance.now() + attempt.timeoutMs;
+        const startedAt = performance.now();
+        const { window, weight } = queued;
         const result = await new Promise((resolve, reject) =>
-          this.#enqueue({ queued, attempt, endsAt, resolve, reject }),
+          this.#enqueue({ queued, window, weight, attempt, startedAt, resolve, reject }),
         );
         if (!(result instanceof OwnRequest)) {
           return result as T;
         }
         // The request starts here, so that a custom `fetch` sees the context of its caller.
-        const response = sendAlone(this.#transport, call, attempt, endsAt - performance.now());
+        const remainingMs = endOf({ attempt, startedAt }) - performance.now();
+        const response = sendAlone(this.#transport, call, attempt, remainingMs);
         return attempt.deadline.wait(response).finally(result.end);
       });
     } finally {
@@ -163,17 +187,19 @@ export class AutoBatcher {
     }
   }
 
-  #windowOf({ level, request, isUpdate }: KeyCall<unknown>): Window {
+  #windowOf({ level, request, isUpdate }: KeyCall<unknown>, sizeBytes: number): Window {
     // An explicit `one` is the default for a read or a plain write, so it is dropped to let those
     // calls share batches. An update keeps it, because the default for an update is a majority.
     const sentLevel = level === "one" && !isUpdate ? undefined : level;
     const group = sentLevel === undefined ? `default ${isUpdate}` : `level ${sentLevel}`;
-    const name = `${request.isWrite ? "write" : "read"} ${group}`;
+    const size = sizeBytes > MAX_CALL_BYTES ? "large" : "small";
+    const name = `${size} ${request.isWrite ? "write" : "read"} ${group}`;
     const window = this.#windows.get(name) ?? {
       group,
       level: sentLevel,
       weights: new Map(),
       blocked: new Set(),
+      extendedAt: -Infinity,
     };
     this.#windows.set(name, window);
     return window;
@@ -235,17 +261,19 @@ export class AutoBatcher {
       const [
         {
           queued: { window, queue },
+          attempt,
           resolve,
         },
       ] = members;
       const end = () => {
         addWeight(window, url, -REQUEST_WEIGHT);
-        members.forEach(({ queued }) => addWeight(queued.window, url, -weightOf(queued.call)));
-        if (members.some(({ queued }) => queued.window.blocked.size > 0)) {
+        members.forEach(({ window, weight }) => addWeight(window, url, -weight));
+        if (members.some(({ window }) => window.blocked.size > 0)) {
           this.#schedule(queue);
         }
       };
       if (members.length === 1) {
+        attempt.onProgress = shareProgress(members);
         resolve(new OwnRequest(end));
       } else {
         void this.#sendBatch(members, window.level).then(end);
@@ -295,7 +323,7 @@ export class AutoBatcher {
       }
 
       batch.bytes += call.sizeBytes;
-      addWeight(window, url, weightOf(call));
+      addWeight(window, url, unsent.weight);
       queued.unsent = undefined;
       if (isWrite) {
         batchOfWrite = batch;
@@ -324,12 +352,17 @@ export class AutoBatcher {
     try {
       // Give the node a shorter timeout than the calls have, so that it reports a result for each
       // operation in time. Otherwise one hung key would leave the outcome of every write unknown.
-      const remainingMs = Math.min(...members.map(({ endsAt }) => endsAt)) - performance.now();
+      const remainingMs = Math.min(...members.map(endOf)) - performance.now();
       const timeoutMs = Math.max(remainingMs - NODE_GRACE_MS, remainingMs * 0.75, 1);
       const operations = members.map(({ queued }) => queued.call.toOperation?.() as WireOperation);
-      const request = batchRequest(operations, { r: level, w: level }, timeoutMs);
+      const request = batchRequest(
+        operations,
+        { r: level, w: level, headers: BATCH_HEADERS },
+        timeoutMs,
+      );
 
-      const response = await deadline.wait(transport.open(request, { deadline, timeoutMs }));
+      const attempt = { deadline, timeoutMs, onProgress: shareProgress(members) };
+      const response = await deadline.wait(transport.open(request, attempt));
       const body = await deadline.wait(response.bytes());
       // The response is complete, so keep `leaveBatch` from aborting the request, which would close
       // a connection that can be reused.
@@ -361,7 +394,7 @@ export class AutoBatcher {
         member.resolve(member.queued.call.decodeResult(result));
       } else if (result.code === "body-too-large") {
         // The value that was read did not fit into the response.
-        this.#resendAlone(member);
+        this.#resendAlone(member, LARGE_RESULT_BYTES);
       } else {
         member.reject(resultError(result, headers));
       }
@@ -392,11 +425,14 @@ export class AutoBatcher {
     }
   }
 
-  #resendAlone(member: PendingAttempt): void {
+  #resendAlone(member: PendingAttempt, sizeBytes = member.queued.call.sizeBytes): void {
     // A read may have timed out and begun another attempt in the meantime.
     if (!member.attempt.deadline.hasExpired) {
-      member.queued.isAlone = true;
-      this.#enqueue(member);
+      const { queued } = member;
+      queued.isAlone = true;
+      queued.window = this.#windowOf(queued.call, sizeBytes);
+      queued.weight = weightOf(sizeBytes);
+      this.#enqueue({ ...member, window: queued.window, weight: queued.weight });
     }
   }
 }
@@ -410,7 +446,37 @@ class OwnRequest {
   }
 }
 
-function weightOf({ sizeBytes }: KeyCall<unknown>): number {
+/** Returns a listener that credits a request's progress to its calls, and to those behind them. */
+function shareProgress(members: readonly PendingAttempt[]): () => void {
+  let extendedAt: number | undefined;
+
+  return () => {
+    const now = performance.now();
+    members.forEach(({ attempt }) => attempt.deadline.recordProgress(now));
+    extendedAt ??= now;
+    if (now - extendedAt < EXTENSION_INTERVAL_MS) {
+      return;
+    }
+
+    extendedAt = now;
+    const extend = (queue: KeyQueue) =>
+      queue.forEach(({ unsent }) => unsent?.attempt.deadline.recordProgress(now));
+    new Set(members.map(({ queued }) => queued.queue)).forEach(extend);
+    for (const { window } of members) {
+      if (now - window.extendedAt >= EXTENSION_INTERVAL_MS) {
+        window.extendedAt = now;
+        window.blocked.forEach(extend);
+      }
+    }
+  };
+}
+
+/** When an attempt will time out, unless there is further progress. */
+function endOf({ attempt, startedAt }: Pick<PendingAttempt, "attempt" | "startedAt">): number {
+  return Math.max(startedAt, attempt.deadline.progressAt) + attempt.timeoutMs;
+}
+
+function weightOf(sizeBytes: number): number {
   return 1 + Math.floor(sizeBytes / BYTES_PER_UNIT);
 }
 
@@ -418,16 +484,17 @@ function addWeight({ weights }: Window, url: string, weight: number): void {
   weights.set(url, (weights.get(url) ?? 0) + weight);
 }
 
-function isWorthSending({ queued, attempt, endsAt }: PendingAttempt, now: number): boolean {
+function isWorthSending(pending: PendingAttempt, now: number): boolean {
+  const { queued, attempt } = pending;
   const { signal, isWrite } = queued.call.request;
-  const isTooLate = isWrite && endsAt - now < attempt.timeoutMs * MIN_REMAINING_SHARE;
+  const isTooLate = isWrite && endOf(pending) - now < attempt.timeoutMs * MIN_REMAINING_SHARE;
   return signal?.aborted !== true && !attempt.deadline.hasExpired && !isTooLate;
 }
 
 function mayJoin({ members, bytes }: Batch, next: PendingAttempt, now: number): boolean {
   const [first] = members;
   const hasRoom = members.length < MAX_BATCH_CALLS && bytes < MAX_BATCH_BYTES;
-  const ratio = (first.endsAt - now) / (next.endsAt - now);
+  const ratio = (endOf(first) - now) / (endOf(next) - now);
   const hasSimilarTimeout = ratio < MAX_TIMEOUT_RATIO && ratio > 1 / MAX_TIMEOUT_RATIO;
   const { isAlone, window } = first.queued;
   return !isAlone && window.group === next.queued.window.group && hasSimilarTimeout && hasRoom;

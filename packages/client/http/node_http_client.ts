@@ -4,14 +4,17 @@
 import type { Agent, ClientRequest, IncomingMessage } from "node:http";
 import type { AgentOptions } from "node:https";
 import type { Duplex, Readable } from "node:stream";
-import { DndError, invalidArgument } from "@dnd/api";
-import type { HttpClient, HttpResponse } from "./http_client.ts";
+import { DndError, invalidArgument, PROGRESS_CONNECTION_OPTION } from "@dnd/api";
+import type { HttpClient, HttpRequest, HttpResponse } from "./http_client.ts";
 
 /** Shorter than the keep-alive timeout of common proxies, which close without a response. */
 const IDLE_TIMEOUT_MS = 4_000;
 
 /** Includes the TLS handshake. It leaves a call with the default timeout time to fail over. */
 const CONNECT_TIMEOUT_MS = 5_000;
+
+/** A larger body is written in parts of this size. */
+const PART_BYTES = 64 * 1024;
 
 const DECOMPRESSORS = new Map<string, "createUnzip" | "createBrotliDecompress">([
   ["gzip", "createUnzip"],
@@ -51,9 +54,10 @@ export function createNodeHttpClient(
   checkClientCertificate({ cert, key });
   const agents = new Map<string, Agent>();
   const agentOptions = { ca, cert, key, keepAlive: true, timeout: IDLE_TIMEOUT_MS } as AgentOptions;
+  const connection = isNodeJs() ? `keep-alive, ${PROGRESS_CONNECTION_OPTION}` : "keep-alive";
 
   return {
-    request(url, { method, headers, body, signal }) {
+    request(url, { method, headers, body, signal, onProgress = () => {} }) {
       const moduleName = url.startsWith("https:") ? "node:https" : "node:http";
       const http = process.getBuiltinModule(moduleName as "node:https");
       const agent = agents.get(moduleName) ?? discardUnsolicited(new http.Agent(agentOptions));
@@ -61,19 +65,71 @@ export function createNodeHttpClient(
 
       return new Promise((resolve, reject) => {
         const request = http.request(url, { method, headers, agent });
+        request.setHeader("connection", connection);
         // The option `signal` does the same, at the cost of several more listeners.
-        signal.addEventListener("abort", () => request.destroy());
+        signal.addEventListener("abort", () => {
+          if (!request.destroyed) {
+            closeIdleConnections(agent);
+            request.destroy();
+          }
+        });
         if (!request.reusedSocket) {
           limitConnectTime(request, connectTimeoutMs);
         }
-        request.on("response", (response) => resolve(toHttpResponse(response)));
-        request.on("error", reject).end(body);
+        request.on("response", (response) => resolve(toHttpResponse(response, onProgress)));
+        request.on("information", onProgress).on("error", (error) => {
+          closeIdleConnections(agent);
+          reject(error);
+        });
+        writeBody(request, body, onProgress);
       });
     },
     close() {
       agents.forEach((agent) => agent.destroy());
     },
   };
+}
+
+/**
+ * Whatever has broken or silenced one connection, such as a restarted firewall, has probably done
+ * the same to the idle ones. Each of them would fail another call.
+ */
+function closeIdleConnections({ freeSockets }: Agent): void {
+  for (const socket of Object.values(freeSockets).flat()) {
+    socket?.destroy();
+  }
+}
+
+/**
+ * Behind a proxy, the node sends no `102 Processing`. The only sign that an upload is moving is
+ * then that the system accepts its next part.
+ */
+function writeBody(
+  request: ClientRequest,
+  body: HttpRequest["body"],
+  onProgress: () => void,
+): void {
+  if (body === undefined || body.length <= PART_BYTES) {
+    request.end(body);
+    return;
+  }
+
+  const writeNextPart = (rest: Uint8Array) => {
+    if (rest.length <= PART_BYTES) {
+      request.end(rest, onProgress);
+      return;
+    }
+    request.write(rest.subarray(0, PART_BYTES), (error) => {
+      // The request also emits the error.
+      if (!error) {
+        onProgress();
+        writeNextPart(rest.subarray(PART_BYTES));
+      }
+    });
+  };
+  const bytes = typeof body === "string" ? Buffer.from(body) : body;
+  request.setHeader("content-length", bytes.length);
+  writeNextPart(bytes);
 }
 
 /**
@@ -135,7 +191,7 @@ function destroySocket(this: Duplex): void {
   this.destroy();
 }
 
-function toHttpResponse(response: IncomingMessage): HttpResponse {
+function toHttpResponse(response: IncomingMessage, onProgress: () => void): HttpResponse {
   return {
     status: response.statusCode ?? 0,
     headers: { get: (name) => response.headers[name]?.toString() ?? null },
@@ -143,7 +199,12 @@ function toHttpResponse(response: IncomingMessage): HttpResponse {
       new Promise((resolve, reject) => {
         const chunks: Buffer[] = [];
         const body = decodedBody(response);
-        body.on("data", (chunk: Buffer) => chunks.push(chunk)).on("error", reject);
+        body.on("error", reject).on("data", (chunk: Buffer) => {
+          // A response that arrives in one piece, as an error does, gives a retry no extra time.
+          if (chunks.push(chunk) > 1) {
+            onProgress();
+          }
+        });
         // The copy has its own memory, whereas a `Buffer` may be part of a shared pool.
         body.on("end", () => resolve(new Uint8Array(Buffer.concat(chunks))));
       }),

@@ -2,7 +2,7 @@
 // until that node fails, then moves to the next URL. It tries the URLs in rotations, with
 // exponential backoff and jitter between rotations, and all attempts of a request share one
 // deadline. Failures end a request after a few rotations. Overload (429) is expected to pass, so
-// only the deadline ends it.
+// only the deadline ends it. The deadline measures silence: it moves with every part of a transfer.
 import { DndError } from "@dnd/api";
 import { Backoff, Deadline, sleep } from "@dnd/async";
 import type { HttpClient, HttpResponse } from "./http_client.ts";
@@ -28,6 +28,8 @@ export interface RequestAttempt {
   timeoutMs: number;
   /** The node that the request has been sent to. Until then, it cannot have had any effect. */
   url?: string | undefined;
+  /** Called when bytes of the request or its response have moved. */
+  onProgress?: () => void;
 }
 
 /** Sends requests to the nodes of a cluster. */
@@ -150,7 +152,8 @@ export class Transport {
         throw requestError(request, { code: "closed", reason, outcome: "not-applied" });
       }
 
-      const remainingMs = endsAt - performance.now();
+      const startedAt = performance.now();
+      const remainingMs = endsAt - startedAt;
       const timeoutMs = reservesTimeForFailover ? remainingMs / 2 : remainingMs;
       const deadline = new Deadline({ timeoutMs, signal: request.signal });
       deadline.abortWith(this.#closing.signal);
@@ -167,6 +170,7 @@ export class Transport {
           throw error;
         }
         this.#failOver(attempt);
+        endsAt += Math.max(0, deadline.progressAt - startedAt);
 
         const isSafeToRetry = !request.isWrite || error.outcome === "not-applied";
         const isOutOfTime = deadline.hasExpired && !reservesTimeForFailover;
@@ -213,7 +217,11 @@ export class Transport {
     const url = this.currentUrl;
     const { signal } = attempt.deadline;
     attempt.url = url;
-    const response = await http.request(url + path, { method, headers, body, signal });
+    const onProgress = () => {
+      attempt.deadline.recordProgress();
+      attempt.onProgress?.();
+    };
+    const response = await http.request(url + path, { method, headers, body, signal, onProgress });
     signal.throwIfAborted();
 
     const isSuccess = response.status >= 200 && response.status < 300;

@@ -78,7 +78,7 @@ export const amountField = z.int({
 export const timeoutParam = durationMs
   .transform((ms) => Math.min(ms, MAX_TIMEOUT_MS))
   .optional()
-  .describe("Time limit, from the arrival of the request. Default: 10s after its body");
+  .describe("Time limit. Of an upload, only the longest pause counts. Default: 10s after the body");
 
 export const writeConsistencyParam = consistencyLevel
   .optional()

@@ -72,6 +72,8 @@ export interface ClientLimits {
   admission: Admission;
   /** Reserves memory for a result. */
   tryReserve: (bytes: number) => boolean;
+  /** A get of a larger value fails, because the client prefers to fetch that alone. */
+  maxResultBytes?: number;
   /** Whether the client has left. No further run starts then. */
   isAbandoned: () => boolean;
   /** Receives the error of each run that fails as a whole, and of each value that is dropped. */
@@ -306,6 +308,17 @@ class Batch {
   }
 
   #toReadResult(get: Operation, entry: Entry | undefined): OperationResult {
+    const maxResultBytes = this.#options.limits?.maxResultBytes ?? Infinity;
+    if (entry?.value !== undefined && entry.value.length > maxResultBytes) {
+      // The value counts although it is dropped, which limits what a batch reads in vain.
+      this.#responseBytes += entry.value.length;
+      if (this.#responseBytes > MAX_RESPONSE_BYTES) {
+        this.#stopReading(responseFullError());
+      }
+      const message = `The value has more than ${maxResultBytes} bytes: read it separately`;
+      return toFailedResult(get, new DndError("body-too-large", message));
+    }
+
     const error = entry?.value === undefined ? keyNotFoundError(get.key) : this.#keep(entry.value);
     return error === undefined ? { status: 200, entry } : toFailedResult(get, error);
   }

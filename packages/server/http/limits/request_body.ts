@@ -3,16 +3,20 @@
 import { isUtf8 } from "node:buffer";
 import { DndError, invalidArgument, isJsonType } from "@dnd/api";
 import type { MemoryLease } from "../../limits/byte_budget.ts";
+import { STALL_TIMEOUT_MS } from "../../limits/client_port.ts";
 import { parseBoundedJson, validate } from "../../services/validation.ts";
-import type { RequestContext } from "../request_context.ts";
+import { type RequestContext, sendProcessing } from "../request_context.ts";
 import { bodyContentType, type Route } from "../route.ts";
 import { REJECTIONS } from "../../limits/admission.ts";
 
 const DEFAULT_MAX_BODY_BYTES = 64 * 1024;
 const NO_BYTES = Buffer.alloc(0);
 
-/** Limits the total time for a body that is buffered rather than streamed. */
-const BODY_TIMEOUT_MS = 30_000;
+/**
+ * A body that is buffered rather than streamed must grow by this much within each stall timeout. A
+ * client could otherwise hold its memory forever, by sending a byte now and then.
+ */
+const MIN_PROGRESS_BYTES = 8 * 1024;
 
 /** Each chunk is charged this much extra, because a client can make the chunks one byte long. */
 const CHUNK_OVERHEAD_BYTES = 256;
@@ -107,17 +111,31 @@ function receiveBody(ctx: RequestContext, lease: MemoryLease, limit: BodyLimit):
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     let receivedBytes = 0;
+    let bytesAtRefresh = 0;
+    let receivedAt = performance.now();
 
     const timer = setTimeout(() => {
-      const message = `Timed out after ${BODY_TIMEOUT_MS} ms reading the request body`;
+      const message = `Timed out reading the request body: less than ${MIN_PROGRESS_BYTES} bytes arrived in ${STALL_TIMEOUT_MS} ms`;
       finish(new DndError("timeout", message, { outcome: "not-applied" }));
-    }, BODY_TIMEOUT_MS);
+    }, STALL_TIMEOUT_MS);
     const onClose = () => finish(connectionClosedError());
     req.on("data", onData).on("end", finish).on("close", onClose);
 
     function onData(chunk: Buffer): void {
+      const now = performance.now();
+      ctx.state.uploadPauseMs = Math.max(ctx.state.uploadPauseMs ?? 0, now - receivedAt);
+      receivedAt = now;
+
       chunks.push(chunk);
       receivedBytes += chunk.length;
+      if (chunks.length > 1) {
+        sendProcessing(ctx);
+      }
+      if (receivedBytes - bytesAtRefresh >= MIN_PROGRESS_BYTES) {
+        bytesAtRefresh = receivedBytes;
+        timer.refresh();
+      }
+
       if (receivedBytes > limit.maxBytes) {
         finish(tooLargeError(receivedBytes, limit));
       } else if (!lease.tryResize(lease.bytes + chunk.length + CHUNK_OVERHEAD_BYTES)) {
@@ -165,9 +183,10 @@ export async function* readLines(
   yield line.flush();
 }
 
-async function* receiveChunks({ req }: RequestContext): AsyncGenerator<Buffer, void> {
+async function* receiveChunks(ctx: RequestContext): AsyncGenerator<Buffer, void> {
   try {
-    for await (const chunk of req.iterator({ destroyOnReturn: false })) {
+    for await (const chunk of ctx.req.iterator({ destroyOnReturn: false })) {
+      sendProcessing(ctx);
       yield chunk as Buffer;
     }
   } catch {

@@ -97,6 +97,8 @@ export class ResourceLimits {
     const isSmallBatch = op === "batch" && ctx.request.length <= LARGE_REQUEST_BYTES;
     const lease = this.budget.lease(isSmallBatch ? SMALL_BATCH_LEASE_BYTES : undefined);
 
+    const queuedMs = performance.now() - ctx.state.arrivedAt;
+
     try {
       // The body is read before admission, so that a slow client cannot occupy a slot.
       const { body, bytes } = await readBody(route, ctx, lease);
@@ -123,10 +125,9 @@ export class ResourceLimits {
         }
       };
 
-      // A timeout that the client has set counts from the arrival of the request, as it does on the
-      // client. The default starts only now, or it would fail a slow upload that the longer timeout
-      // for bodies allows.
-      const elapsedMs = performance.now() - ctx.state.arrivedAt;
+      // A timeout that the client has set measures silence, as it does on the client. A slow upload
+      // is not charged, but after a long pause, the client has given up on the request.
+      const elapsedMs = queuedMs + (ctx.state.uploadPauseMs ?? 0);
       const timeoutMs =
         query.timeout === undefined ? DEFAULT_TIMEOUT_MS : query.timeout - elapsedMs;
       const queue = queueOf(op, ctx, query, bytes.length);

@@ -189,7 +189,7 @@ describe("a node with abusive clients", () => {
     expect(await metric('dnd_http_rejections_total{reason="memory"}')).to.equal(0);
   });
 
-  it("counts the upload of a body against an explicit timeout", async () => {
+  it("counts a pause in an upload against an explicit timeout", async () => {
     const socket = openSocket(api.address);
     sockets.push(socket);
     socket.write(

@@ -1,4 +1,4 @@
-import { DndError } from "@dnd/api";
+import { DndError, MAX_VALUE_BYTES_HEADER } from "@dnd/api";
 import type { NodeSettings } from "../../options.ts";
 import type { RequestContext } from "../request_context.ts";
 
@@ -7,6 +7,7 @@ const ALLOWED_METHODS = "GET, HEAD, PUT, POST, PATCH, DELETE";
 const ALLOWED_HEADERS = [
   "Authorization",
   "Content-Type",
+  MAX_VALUE_BYTES_HEADER,
   "If-Match",
   "If-None-Match",
   "Last-Event-ID",

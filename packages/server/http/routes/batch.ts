@@ -10,6 +10,7 @@ import {
   kindOf,
   MAX_KEY_BYTES,
   type OperationName,
+  MAX_VALUE_BYTES_HEADER,
   PACED_PRIORITY,
   type StoredValue,
   TEXT_TYPE,
@@ -177,7 +178,8 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
       "If an operation fails with status 429 or 5xx, the later ones on its key that have not " +
       "started fail as `not-applied`, so that a retry keeps their order. Operations that have " +
       "not started when the client disconnects are skipped. With the header `Priority: u=7`, " +
-      "a batch of unconditional deletes instead yields to other requests, like a prefix delete.",
+      "a batch of unconditional deletes instead yields to other requests, like a prefix delete. " +
+      "With the header `Dnd-Max-Value-Bytes`, a `get` of a larger value fails with `body-too-large`.",
     op: "batch",
     role: "read",
     scope: "operations",
@@ -206,6 +208,7 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
       const limits = {
         admission: resources.admission,
         tryReserve,
+        maxResultBytes: Number(ctx.get(MAX_VALUE_BYTES_HEADER)) || Infinity,
         isAbandoned: () => !ctx.response.writable,
         onFailure: (error: unknown) => resources.countIfRejection(error),
       };
