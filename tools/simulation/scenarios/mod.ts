@@ -13,6 +13,7 @@ import { HINT_SCENARIOS } from "./hints.ts";
 import { HORIZON_SCENARIOS } from "./horizon.ts";
 import { NODE_REMOVAL_SCENARIOS } from "./node_removal.ts";
 import { PACING_SCENARIOS } from "./pacing.ts";
+import { PIPELINING_SCENARIOS } from "./pipelining.ts";
 import { PURGE_SCENARIOS } from "./purges.ts";
 import { QUARANTINE_SCENARIOS } from "./quarantine.ts";
 import { QUORUM_LIST_SCENARIOS } from "./quorum_lists.ts";
@@ -47,6 +48,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...TOMBSTONE_TRANSFER_SCENARIOS,
   ...PURGE_SCENARIOS,
   ...PACING_SCENARIOS,
+  ...PIPELINING_SCENARIOS,
   ...GROWTH_SCENARIOS,
   ...NODE_REMOVAL_SCENARIOS,
   ...REPLACEMENT_SCENARIOS,
