@@ -7,6 +7,7 @@
 // once, and only a background probe is sent until the peer responds again.
 //
 // Both stages depend on silence, not on latency. A busy peer is slow, but it keeps responding.
+// The progress of a large message counts as a response.
 import { hasCode } from "@dnd/api";
 import { resultWithin, sleep } from "@dnd/async";
 import { isRpcError, notDeliveredError } from "../rpc/transport.ts";

@@ -411,19 +411,22 @@ export class PeerChannel {
     const peer = this.#peer;
     const startedAt = performance.now();
     let error: Error | undefined;
+    let isTransfer = false as boolean;
 
     try {
       quarantine.checkRpc(name);
       const send = (timeout: AbortSignal, restartTimeout: () => void) => {
         const onProgress = () => {
+          isTransfer = true;
           restartTimeout();
           this.#breaker.reset();
         };
-        return transport(peer, { name, body, signal: timeout, onProgress });
+        return transport(peer, { name, body, signal: timeout, onProgress, isPaced });
       };
       const response = await this.#timeouts.run(send, timeoutMs, signal);
       // Other RPCs wait for an fsync, a scan or the pacer, so their durations are not comparable.
-      if ((name === "Read" && !isPaced) || name === "Heartbeat") {
+      // Nor is that of a large transfer, which measures its size.
+      if ((name === "Read" && !isPaced && !isTransfer) || name === "Heartbeat") {
         this.latency.record(name, startedAt, performance.now());
       }
       return response;

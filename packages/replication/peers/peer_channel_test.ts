@@ -42,6 +42,20 @@ describe("PeerChannel", () => {
     expect(channel.latency.averageMs).to.equal(undefined);
   });
 
+  it("takes a transfer that moves neither for silence nor for latency", async () => {
+    const { outsider, first } = cluster.rolesFor("key");
+    const channel = outsider.rpc.to(outsider.placement.findPeer(first.id) as Peer);
+    cluster.network.intercept = async ({ onProgress }) => {
+      await until("the peer counts as silent", () => !channel.isResponsive);
+      onProgress?.();
+      expect(channel.isResponsive).to.equal(true);
+    };
+
+    await channel.read("key", "entry");
+
+    expect(channel.latency.averageMs).to.equal(undefined);
+  });
+
   it("omits the routing digest if the table has changed since a write was queued", async () => {
     const { outsider, first, second } = cluster.rolesFor("key");
     const channel = outsider.rpc.to(outsider.placement.findPeer(first.id) as Peer);

@@ -5,18 +5,22 @@
 // milliseconds, and it reconnects if an idle connection was closed. Connections that have not sent
 // a valid RPC yet are *on probation*. They have a limit of their own, so they never displace an
 // established connection.
+//
+// The time limits measure silence, so a large message can cross a narrow link. A caller gains
+// little by being slow on purpose, because its bytes and its socket are taken when they are needed.
 import type { Socket } from "node:net";
 import { DndError } from "@dnd/api";
 import { InFlightMap } from "@dnd/async";
 import type { RejectionReason } from "../events.ts";
+import { type Notice, PROGRESS_BYTES, PROGRESS_INTERVAL_MS } from "./websocket.ts";
 
 export interface ConnectionLimits {
   /** How many connections may be on probation. */
   maxOnProbation: number;
   maxEstablished: number;
-  /** The time for the TLS handshake and the first complete request. */
+  /** The time for the TLS handshake and the first request, unless that keeps arriving. */
   probationMs: number;
-  /** The time from a request's headers or a message's first byte until its response is flushed. */
+  /** How long a handler may run, and how long a request or a response may make no progress. */
   requestMs: number;
   /** The time from a response until the headers of the next request are complete. */
   idleMs: number;
@@ -39,11 +43,21 @@ const MAX_EXCHANGES_PER_CONNECTION = 2;
 /** Charged for each request, so that the budget also bounds the number of small ones. */
 const EXCHANGE_OVERHEAD_BYTES = 16 * 1024;
 
+/** How often the caller is told that a handler is still running. */
+const EXECUTING_NOTICE_MS = 150;
+
 interface Connection {
   readonly id: string;
   readonly socket: Socket;
   exchanges: Exchange[];
-  deadline?: NodeJS.Timeout;
+  /** When the connection is closed, by the monotonic clock. */
+  expiresAt: number;
+  /** The socket's `bytesRead` at the last progress. */
+  countedBytes: number;
+  /** When the running handler began, or was last reported to the caller. */
+  notifiedAt: number;
+  /** Only a WebSocket can carry notices. */
+  notify: ((notice: Notice) => void) | undefined;
 }
 
 /** One request and its response. */
@@ -62,9 +76,10 @@ export class ConnectionTable {
   readonly #onProbation = new Map<string, Connection>();
   /** Least recently used first. */
   readonly #established = new Map<string, Connection>();
-  /** Oldest first. */
+  /** Longest without progress first. */
   readonly #exchanges = new InFlightMap<Exchange, Connection>();
   #bytes = 0;
+  #sweepTimer: NodeJS.Timeout | undefined;
 
   constructor(limits: ConnectionLimits, onRejection: (reason: RejectionReason) => void) {
     this.#limits = limits;
@@ -73,7 +88,15 @@ export class ConnectionTable {
 
   /** Registers a new TCP connection, before its TLS handshake. */
   add(socket: Socket): void {
-    const connection: Connection = { id: idOf(socket), socket, exchanges: [] };
+    const connection: Connection = {
+      id: idOf(socket),
+      socket,
+      exchanges: [],
+      expiresAt: performance.now() + this.#limits.probationMs,
+      countedBytes: 0,
+      notifiedAt: 0,
+      notify: undefined,
+    };
     // The caller may have reused the port of a connection whose end has not been noticed yet.
     const previous = this.#find(connection.id);
     if (previous !== undefined) {
@@ -82,8 +105,30 @@ export class ConnectionTable {
 
     this.#onProbation.set(connection.id, connection);
     this.#evictExcess(this.#onProbation, this.#limits.maxOnProbation);
-    this.#setDeadline(connection, this.#limits.probationMs, "timeout");
+    this.#sweepTimer ??= setInterval(() => this.#sweep(), PROGRESS_INTERVAL_MS).unref();
     socket.once("close", () => this.#close(connection));
+  }
+
+  /** Registers how to tell the caller about a slow call on a connection that is now a WebSocket. */
+  upgrade(socket: Socket, notify: (notice: Notice) => void): void {
+    const connection = this.#find(idOf(socket));
+    if (connection !== undefined) {
+      connection.notify = notify;
+      connection.countedBytes = connection.socket.bytesRead;
+    }
+  }
+
+  /** Restarts a connection's time limit, and makes it the last to be closed at another limit. */
+  recordProgress(connection: Connection): void {
+    connection.countedBytes = connection.socket.bytesRead;
+    connection.expiresAt = performance.now() + this.#limits.requestMs;
+    if (this.#established.delete(connection.id)) {
+      this.#established.set(connection.id, connection);
+    }
+    for (const exchange of connection.exchanges) {
+      this.#exchanges.delete(exchange);
+      this.#exchanges.set(exchange, connection);
+    }
   }
 
   /** Starts an exchange. Returns undefined if its connection has been closed instead. */
@@ -99,7 +144,7 @@ export class ConnectionTable {
     }
 
     if (this.#established.has(connection.id)) {
-      this.#setDeadline(connection, this.#limits.requestMs, "timeout");
+      connection.expiresAt = performance.now() + this.#limits.requestMs;
     }
     const exchange = { connection, bytes: 0, isExecuting: false };
     connection.exchanges.push(exchange);
@@ -109,7 +154,7 @@ export class ConnectionTable {
 
   /**
    * Counts bytes against the budget, until the exchange ends. To make room, it closes the
-   * connections that have been sending a request or reading a response for the longest time.
+   * connections whose request or response has made no progress for the longest time.
    *
    * @returns false if the exchange has ended, or running handlers hold the budget
    */
@@ -147,9 +192,10 @@ export class ConnectionTable {
       throw overloadedError();
     }
 
-    if (this.#onProbation.delete(connection.id)) {
-      this.#setDeadline(connection, this.#limits.requestMs, "timeout");
-    }
+    connection.countedBytes = connection.socket.bytesRead;
+    connection.notifiedAt = performance.now();
+    connection.expiresAt = connection.notifiedAt + this.#limits.requestMs;
+    this.#onProbation.delete(connection.id);
     this.#established.delete(connection.id);
     this.#established.set(connection.id, connection);
     this.#evictExcess(this.#established, this.#limits.maxEstablished);
@@ -159,6 +205,7 @@ export class ConnectionTable {
       return await handler();
     } finally {
       exchange.isExecuting = false;
+      connection.expiresAt = performance.now() + this.#limits.requestMs;
       if (connection.socket.destroyed) {
         this.end(exchange);
       }
@@ -175,7 +222,7 @@ export class ConnectionTable {
     this.#bytes -= exchange.bytes;
     connection.exchanges = connection.exchanges.filter((other) => other !== exchange);
     if (connection.exchanges.length === 0 && this.#established.get(connection.id) === connection) {
-      this.#setDeadline(connection, this.#limits.idleMs);
+      connection.expiresAt = performance.now() + this.#limits.idleMs;
     }
   }
 
@@ -206,9 +253,26 @@ export class ConnectionTable {
     }
   }
 
-  #setDeadline(connection: Connection, delayMs: number, reason?: RejectionReason): void {
-    clearTimeout(connection.deadline);
-    connection.deadline = setTimeout(() => this.#close(connection, reason), delayMs).unref();
+  /** Reports on slow calls, and enforces the time limits. */
+  #sweep(): void {
+    const now = performance.now();
+    for (const connection of [...this.#onProbation.values(), ...this.#established.values()]) {
+      const { id, socket, exchanges, notify } = connection;
+      const isExecuting = exchanges.some((exchange) => exchange.isExecuting);
+      // Headers and handshakes are small, so they get no more time for arriving slowly.
+      const awaitsBody = !isExecuting && (notify !== undefined || exchanges.length > 0);
+
+      if (awaitsBody && socket.bytesRead - connection.countedBytes >= PROGRESS_BYTES) {
+        this.recordProgress(connection);
+        notify?.("receiving");
+      } else if (now >= connection.expiresAt) {
+        const isIdle = exchanges.length === 0 && this.#established.has(id);
+        this.#close(connection, isIdle ? undefined : "timeout");
+      } else if (isExecuting && now - connection.notifiedAt >= EXECUTING_NOTICE_MS) {
+        connection.notifiedAt = now;
+        notify?.("executing");
+      }
+    }
   }
 
   #close(connection: Connection, reason?: RejectionReason): void {
@@ -218,8 +282,11 @@ export class ConnectionTable {
 
     this.#onProbation.delete(connection.id);
     this.#established.delete(connection.id);
-    clearTimeout(connection.deadline);
     connection.socket.destroy();
+    if (this.#onProbation.size + this.#established.size === 0) {
+      clearInterval(this.#sweepTimer);
+      this.#sweepTimer = undefined;
+    }
 
     for (const exchange of connection.exchanges) {
       if (!exchange.isExecuting) {

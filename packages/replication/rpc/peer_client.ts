@@ -1,15 +1,20 @@
-import { DndError, hasCode } from "@dnd/api";
+import { DndError } from "@dnd/api";
+import { Semaphore } from "@dnd/async";
 import { decode, type Psk, RPC_ERROR_STATUS, RPC_HEADERS, type RpcErrorCode } from "@dnd/protocol";
 import { displayName, type Peer } from "../peer.ts";
 import type { PeerIdentity } from "./http.ts";
 import { notDeliveredError, type PeerTransport } from "./transport.ts";
 import { MAX_BODY_BYTES, supportsWebSockets, unsupportedRuntimeError } from "./websocket.ts";
-import { ReusedConnectionError, WebSocketPool } from "./websocket_client.ts";
+import { WebSocketPool } from "./websocket_pool.ts";
+
+/** In an overloaded cluster all peers fall silent at once, and handshakes would add to the load. */
+const MAX_CONCURRENT_CHECKS = 4;
 
 /** Sends peer RPCs over WebSockets. */
 export class PeerClient {
   readonly #identity: PeerIdentity;
   readonly #pools = new Map<string, { pool: WebSocketPool; keyId: string | undefined }>();
+  readonly #checks = new Semaphore(MAX_CONCURRENT_CHECKS);
   #activeKey: Psk | undefined;
   #isClosed = false;
 
@@ -38,14 +43,6 @@ export class PeerClient {
       }
       return reply.body;
     } catch (error) {
-      if (error instanceof ReusedConnectionError) {
-        // All RPCs are idempotent, so the request can be sent again. The peer may also have applied
-        // it and crashed, so a failure to reconnect must not report it as undelivered.
-        return await this.send(peer, request).catch((retryError: unknown) => {
-          throw hasCode(retryError, "unreachable") ? error : retryError;
-        });
-      }
-
       const { syscall, message } = error as NodeJS.ErrnoException;
       throw syscall === "connect" ? notDeliveredError(message, error) : error;
     }
@@ -101,7 +98,7 @@ export class PeerClient {
         this.#pools.delete(otherId);
       }
     }
-    const pool = new WebSocketPool({ address, headers: this.#headersFor(peer), key });
+    const pool = new WebSocketPool({ address, headers: this.#headersFor(peer), key }, this.#checks);
     this.#pools.set(poolId, { pool, keyId: key?.identity });
     return pool;
   }

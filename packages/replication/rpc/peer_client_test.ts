@@ -9,7 +9,7 @@ import { WebSocketServer } from "ws";
 import { patiently, until } from "../_test_utils.ts";
 import { PeerClient } from "./peer_client.ts";
 import { decodeCall, encodeReply } from "./websocket.ts";
-import { MAX_CONNECTIONS_PER_PEER } from "./websocket_client.ts";
+import { MAX_CONNECTIONS } from "./websocket_pool.ts";
 
 describe("PeerClient", () => {
   let server: Server;
@@ -85,7 +85,7 @@ describe("PeerClient", () => {
     acceptUpgrades();
     const texts = Array.from({ length: 100 }, (_, index) => String(index));
     expect(await Promise.all(texts.map((text) => send(text)))).to.deep.equal(texts);
-    expect(sockets).to.have.length(MAX_CONNECTIONS_PER_PEER);
+    expect(sockets).to.have.length(MAX_CONNECTIONS.prompt);
   });
 
   it("abandons a handshake that gets no response", async () => {
@@ -130,7 +130,7 @@ describe("PeerClient", () => {
 
     it("fails running and waiting calls when it is closed", async () => {
       handle = () => client.close();
-      await Promise.all(Array.from({ length: 20 }, () => assert.rejects(send())));
+      await Promise.all(Array.from({ length: 100 }, () => assert.rejects(send())));
     });
   });
 });

@@ -60,6 +60,8 @@ export interface TransportRequest {
    * peer, or a part of the response has arrived, but not for a message that arrives in one piece.
    */
   onProgress?: () => void;
+  /** Whether the peer may delay the request for its pacer. It must not hold up other requests. */
+  isPaced?: boolean;
 }
 
 /**

@@ -3,6 +3,11 @@
 // An HTTP request costs more CPU than the small RPC inside it. A WebSocket pays for the headers
 // once. It carries one call at a time, so there are no request ids, a large page delays no vote,
 // and a caller cancels by closing the connection.
+//
+// A sender cannot see its message move, because the kernel or a proxy takes megabytes at once. So
+// the receiver of a slow message reports its progress, in unsolicited pongs (RFC 6455, section
+// 5.5.3). Both ends poll the byte count of the TCP socket: that costs a quick call nothing, and
+// does not wait for a whole TLS record.
 import process from "node:process";
 import { DndError } from "@dnd/api";
 import { MAX_REQUEST_BYTES } from "./transport.ts";
@@ -29,6 +34,18 @@ export const WEBSOCKET_OPTIONS = {
 export const MAX_BODY_BYTES: number = Math.max(...Object.values(MAX_REQUEST_BYTES));
 /** The most bytes that precede the body in a message. */
 export const MAX_PREFIX_BYTES = 256;
+
+/** How often both ends look for progress. It is well below the circuit breaker's patience. */
+export const PROGRESS_INTERVAL_MS = 100;
+/** Fewer bytes are not progress, or a caller could hold a connection with a trickle. */
+export const PROGRESS_BYTES = 1024;
+
+/** The payloads of the pongs: more of a message has arrived, or its handler is still running. */
+export const NOTICES: Record<Notice, Uint8Array> = {
+  receiving: Uint8Array.of(),
+  executing: Uint8Array.of(1),
+};
+export type Notice = "receiving" | "executing";
 
 const SUCCESS = Uint8Array.of(0);
 const FAILURE = Uint8Array.of(1);

@@ -1,115 +1,66 @@
-// Sends RPCs to one peer over a few WebSockets. The peer closes those that stay idle.
+// The caller's end of one WebSocket to a peer.
 // A cluster with keys uses TLS 1.3 with a pre-shared key: knowing it is what makes a node a member.
 import type { IncomingMessage } from "node:http";
 import net, { type Socket } from "node:net";
 import tls, { type ConnectionOptions } from "node:tls";
-import { offAbort, onAbort, Semaphore } from "@dnd/async";
 import { type Psk, RPC_CONTENT_TYPE, RPC_WEBSOCKET_PATH } from "@dnd/protocol";
 import { WebSocket } from "ws";
 import { readBody, TLS_OPTIONS } from "./http.ts";
-import { notDeliveredError, type TransportRequest } from "./transport.ts";
+import type { TransportRequest } from "./transport.ts";
 import {
   decodeReply,
   encodeCall,
   MAX_PREFIX_BYTES,
+  NOTICES,
+  PROGRESS_BYTES,
   type Reply,
   WEBSOCKET_OPTIONS,
 } from "./websocket.ts";
 
-export const MAX_CONNECTIONS_PER_PEER = 8;
 const MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
 const MAX_REFUSAL_BYTES = 64 * 1024;
-/** As in `http.Agent`. It finds the idle connections to a host that has vanished. */
-const TCP_KEEP_ALIVE_MS = 1_000;
+/** It finds the idle connections to a host that has vanished. More probes would tax a thin link. */
+const TCP_KEEP_ALIVE_MS = 10_000;
+/** A handshake takes several round trips. One that took this long counts as progress. */
+const SLOW_HANDSHAKE_MS = 1_000;
 
-interface Destination {
+export interface Destination {
   address: string;
   /** The headers of the handshake, which apply to every call. */
   headers: Record<string, string>;
   key: Psk | undefined;
 }
 
-/** A reused connection ended without a response. The peer has probably closed it as idle. */
-export class ReusedConnectionError extends Error {
-  constructor(cause: unknown) {
-    super("The peer closed the connection", { cause });
-  }
-}
+/** A reused connection gave no response: the peer has closed it as idle, or it is dead. */
+export class ReusedConnectionError extends Error {}
 
-export class WebSocketPool {
-  readonly #destination: Destination;
-  readonly #slots = new Semaphore(MAX_CONNECTIONS_PER_PEER);
-  /** The first idle connection is used, so that the others expire after a burst. */
-  #connections: Connection[] = [];
-  #callCount = 0;
-  #isClosed = false;
-
-  constructor(destination: Destination) {
-    this.#destination = destination;
-  }
-
-  /** Whether the pool can be dropped: it has no call and no connection. */
-  get isUnused(): boolean {
-    return this.#callCount === 0 && this.#connections.every(({ isClosed }) => isClosed);
-  }
-
-  /** Sends a request. If the peer refuses the handshake, its error is the reply. */
-  async call(request: TransportRequest): Promise<Reply> {
-    this.#callCount++;
-    try {
-      return await this.#slots.run(1, () => this.#callNow(request), request.signal);
-    } finally {
-      this.#callCount--;
-    }
-  }
-
-  /** Fails the calls that are in flight or waiting. */
-  close(): void {
-    this.#isClosed = true;
-    for (const connection of this.#connections) {
-      connection.close(new Error("The RPC was abandoned: its connection pool was closed"));
-    }
-  }
-
-  async #callNow({ name, body, signal }: TransportRequest): Promise<Reply> {
-    signal.throwIfAborted();
-    if (this.#isClosed) {
-      throw notDeliveredError("Cannot send an RPC: its connection pool was closed");
-    }
-
-    const connection = this.#connections.find(({ isIdle }) => isIdle) ?? this.#connect();
-    const cancel = () => connection.close(signal.reason as Error);
-    onAbort(signal, cancel);
-    try {
-      return await connection.call(encodeCall(name, body));
-    } finally {
-      offAbort(signal, cancel);
-    }
-  }
-
-  #connect(): Connection {
-    const connection = new Connection(this.#destination);
-    this.#connections = [...this.#connections.filter(({ isClosed }) => !isClosed), connection];
-    return connection;
-  }
+interface PendingCall {
+  resolve(reply: Reply): void;
+  reject(error: Error): void;
+  onProgress: TransportRequest["onProgress"];
 }
 
 /** A WebSocket with at most one call in flight. It keeps the process alive only during a call. */
-class Connection {
+export class Connection {
+  /** When the peer was last heard on this connection, by the monotonic clock. */
+  heardAt: number = performance.now();
+  /** For how many polls the call has been silent. Unlike time, they stop while this node stalls. */
+  silentPolls = 0;
   readonly #webSocket: WebSocket;
-  #socket: Socket | undefined;
-  #pending: { resolve(reply: Reply): void; reject(error: Error): void } | undefined;
+  /** The TCP socket, also beneath TLS. */
+  readonly #socket: Socket;
+  /** The socket's `bytesRead` at `heardAt`. */
+  #countedBytes = 0;
+  #pending: PendingCall | undefined;
   #isReused = false;
+  #hasProgressed = false;
 
   constructor({ address, headers, key }: Destination) {
     const endpoint = splitAddress(address);
-    const createConnection = () => {
-      this.#socket =
-        key === undefined
-          ? net.connect(endpoint)
-          : tls.connect({ ...endpoint, ...clientTlsOptions(key) });
-      return this.#socket.setNoDelay().setKeepAlive(true, TCP_KEEP_ALIVE_MS);
-    };
+    const socket = net.connect(endpoint).setNoDelay().setKeepAlive(true, TCP_KEEP_ALIVE_MS);
+    const createConnection = () =>
+      key === undefined ? socket : tls.connect({ ...endpoint, socket, ...clientTlsOptions(key) });
+    this.#socket = socket;
 
     // The URL's host is not used. It could not hold an IPv6 address with a zone.
     this.#webSocket = new WebSocket(`ws://peer${RPC_WEBSOCKET_PATH}`, {
@@ -122,6 +73,13 @@ class Connection {
     });
 
     this.#webSocket.on("message", (message: Buffer) => this.#resolve(decodeReply(message)));
+    this.#webSocket.on("pong", (payload) => {
+      this.#recordHeard();
+      // A running handler proves the connection, but may be stuck on a disk, and must time out.
+      if (payload.equals(NOTICES.receiving)) {
+        this.#recordProgress();
+      }
+    });
     this.#webSocket.on("unexpected-response", (_request, response) => {
       readRefusal(response, address).then(
         (body) => {
@@ -136,7 +94,9 @@ class Connection {
       const error = Object.assign(new Error("The peer closed the connection"), {
         code: "ECONNRESET",
       });
-      this.close(this.#isReused ? new ReusedConnectionError(error) : error);
+      this.close(
+        this.#isReused ? new ReusedConnectionError(error.message, { cause: error }) : error,
+      );
     });
   }
 
@@ -148,18 +108,49 @@ class Connection {
     return this.#webSocket.readyState === WebSocket.CLOSED;
   }
 
-  call(message: Buffer): Promise<Reply> {
+  /**
+   * Whether there is a call that a new connection might serve better. A transfer that has begun is
+   * left to its timeout, because a few lost packets must not make it start over.
+   */
+  get hasMovableCall(): boolean {
+    return this.#pending !== undefined && this.#isReused && !this.#hasProgressed;
+  }
+
+  call({ name, body, onProgress }: Omit<TransportRequest, "signal">): Promise<Reply> {
+    const message = encodeCall(name, body);
     this.#isReused = this.isIdle;
+    this.#hasProgressed = false;
     if (this.#isReused) {
-      this.#socket?.ref();
+      this.#socket.ref();
       this.#webSocket.send(message);
     } else {
-      this.#webSocket.once("open", () => this.#webSocket.send(message));
+      this.#webSocket.once("open", () => {
+        if (performance.now() - this.heardAt > SLOW_HANDSHAKE_MS) {
+          this.#recordProgress();
+        }
+        this.#recordHeard();
+        this.#webSocket.send(message);
+      });
     }
 
     return new Promise((resolve, reject) => {
-      this.#pending = { resolve, reject };
+      this.#pending = { resolve, reject, onProgress };
     });
+  }
+
+  /** Tells the caller and the peer if more of a response has arrived. */
+  poll(): void {
+    if (this.#pending === undefined || this.#webSocket.readyState !== WebSocket.OPEN) {
+      return;
+    }
+
+    if (this.#socket.bytesRead - this.#countedBytes >= PROGRESS_BYTES) {
+      this.#recordHeard();
+      this.#recordProgress();
+      this.#webSocket.pong(NOTICES.receiving);
+    } else {
+      this.silentPolls++;
+    }
   }
 
   /** Fails the call in flight, if there is one. */
@@ -169,6 +160,17 @@ class Connection {
     this.#webSocket.terminate();
   }
 
+  #recordHeard(): void {
+    this.heardAt = performance.now();
+    this.silentPolls = 0;
+    this.#countedBytes = this.#socket.bytesRead;
+  }
+
+  #recordProgress(): void {
+    this.#hasProgressed = true;
+    this.#pending?.onProgress?.();
+  }
+
   #resolve(reply: Reply): void {
     if (this.#pending === undefined) {
       // After a message that answers no call, replies can no longer be matched by their order.
@@ -176,9 +178,10 @@ class Connection {
       return;
     }
 
+    this.#recordHeard();
     this.#pending.resolve(reply);
     this.#pending = undefined;
-    this.#socket?.unref();
+    this.#socket.unref();
   }
 }
 

@@ -11,12 +11,15 @@ import {
   encodeReply,
   MAX_BODY_BYTES,
   MAX_PREFIX_BYTES,
+  NOTICES,
+  PROGRESS_BYTES,
   type Reply,
   WEBSOCKET_OPTIONS,
 } from "./websocket.ts";
 
 /** RFC 6455, section 5.2. */
 const MAX_FRAME_HEADER_BYTES = 14;
+const EMPTY_FRAME_BYTES = 6;
 
 interface Service {
   connections: ConnectionTable;
@@ -59,6 +62,10 @@ function serve(webSocket: WebSocket, socket: Socket, service: Service): void {
   const { connections } = service;
   /** The exchange whose request is arriving. */
   let arriving: Exchange | undefined;
+  /** How many bytes of that exchange were notices about the previous response. */
+  let noticeBytes = 0;
+  /** How many more notices the size of the previous response can justify. */
+  let noticesLeft = 0;
   let isExecuting = false;
 
   const isClosing = () => socket.destroyed || webSocket.isPaused;
@@ -82,16 +89,38 @@ function serve(webSocket: WebSocket, socket: Socket, service: Service): void {
     }
   }
 
+  function receiveNotice(payload: Buffer): void {
+    if (isClosing()) {
+      return;
+    }
+    if (arriving === undefined || payload.length > 0 || noticesLeft < 1) {
+      closeAsInvalid();
+      return;
+    }
+
+    noticesLeft--;
+    noticeBytes += EMPTY_FRAME_BYTES;
+    connections.recordProgress(arriving.connection);
+    // Otherwise the same chunk also holds the start of another notice or of the next call.
+    if (arriving.bytes === noticeBytes) {
+      connections.end(arriving);
+      arriving = undefined;
+      noticeBytes = 0;
+    }
+  }
+
   function receive(message: Buffer, isBinary: boolean): void {
     const exchange = arriving;
+    const maxBytes = noticeBytes + MAX_FRAME_HEADER_BYTES + message.length;
     arriving = undefined;
+    noticeBytes = 0;
     if (isClosing()) {
       return;
     }
 
     if (!isBinary) {
       closeAsInvalid();
-    } else if (exchange === undefined || exchange.bytes > message.length + MAX_FRAME_HEADER_BYTES) {
+    } else if (exchange === undefined || exchange.bytes > maxBytes) {
       // The start of a further message would stay in memory after this exchange released its bytes.
       connections.reject(socket, "pipelining");
     } else {
@@ -108,10 +137,18 @@ function serve(webSocket: WebSocket, socket: Socket, service: Service): void {
       reply = { isError: true, body: service.refuse(error) };
     }
     isExecuting = false;
+    // The factor leaves room for the framing, which the caller counts too.
+    noticesLeft = (2 * reply.body.length) / PROGRESS_BYTES;
     webSocket.send(encodeReply(reply), () => connections.end(exchange));
   }
 
+  connections.upgrade(socket, (notice) => {
+    // Notices must not pile up for a caller that does not read them.
+    if (webSocket.bufferedAmount === 0) {
+      webSocket.pong(NOTICES[notice]);
+    }
+  });
   socket.prependListener("data", chargeChunk);
-  webSocket.on("message", receive);
-  webSocket.on("error", closeAsInvalid).on("ping", closeAsInvalid).on("pong", closeAsInvalid);
+  webSocket.on("message", receive).on("pong", receiveNotice);
+  webSocket.on("error", closeAsInvalid).on("ping", closeAsInvalid);
 }

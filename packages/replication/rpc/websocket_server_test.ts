@@ -178,6 +178,28 @@ for (const [mode, psks] of Object.entries({ "with keys": generateKeys(), "withou
       await untilRejected("timeout");
     });
 
+    it("closes a connection whose request only trickles", async () => {
+      await start({ probationMs: 300 });
+      const socket = await upgrade(frame(0, MIB));
+      await until("the connection is closed", () => {
+        socket.write("x");
+        return rejections.includes("timeout");
+      });
+    });
+
+    it("accepts notices before the next call, but no more than the response justifies", async () => {
+      await start();
+      const notices = (count: number) => hex("8a80 00000000".repeat(count));
+      const socket = await upgrade(frame(4_096));
+      await once(socket, "data");
+      socket.write(Buffer.concat([notices(4), frame(4_096)]));
+      await until("the second call has run", () => senders.length === 2);
+      expect(rejections).to.deep.equal([]);
+
+      socket.write(notices(9));
+      await untilRejected("invalid-request");
+    });
+
     it("takes the byte budget from an unfinished message", async () => {
       await start({ maxBytes: MIB });
       await upgrade(frame(0.75 * MIB, 1));

@@ -1,0 +1,228 @@
+// Sends RPCs to one peer over a few WebSockets. The peer closes those that stay idle.
+//
+// A connection carries one call at a time, so RPCs that wait or take long have *lanes* of their
+// own. A vote then neither queues behind them, nor finds that they have taken its open connection.
+//
+// A restarted firewall drops all open connections without a word, and finding them one by one would
+// take a timeout each. The peer reports on every slow call, so silence means that either the
+// connection is dead, or the peer or the link is stalled. One new connection tells which: if that
+// works and the old one stays silent, the pool is replaced and its calls are repeated. Repeating
+// them without this check would double the load of a peer that is already overloaded.
+import { offAbort, onAbort, Semaphore, withTimeout } from "@dnd/async";
+import type { RpcName } from "@dnd/protocol";
+import { notDeliveredError, type TransportRequest } from "./transport.ts";
+import { PROGRESS_INTERVAL_MS, type Reply } from "./websocket.ts";
+import { Connection, type Destination, ReusedConnectionError } from "./websocket_client.ts";
+
+/** By lane. `prompt` has room for all the batches that a `PeerChannel` can have in flight. */
+export const MAX_CONNECTIONS = { prompt: 48, pages: 8, paced: 8, longPolls: 8 } as const;
+type LaneName = keyof typeof MAX_CONNECTIONS;
+
+/** The lanes of requests that are not paced. Default: `prompt`. */
+const LANE_BY_RPC: Partial<Record<RpcName, LaneName>> = {
+  Copy: "pages",
+  Count: "pages",
+  GetDigests: "pages",
+  List: "pages",
+  ListVersions: "pages",
+  Repair: "pages",
+  Scan: "pages",
+  AwaitHints: "longPolls",
+  PollChanges: "longPolls",
+};
+
+/** A working connection is heard within this many polls, plus a round trip. */
+const SUSPICIOUS_POLLS = 5;
+/** A call that is abandoned after this much silence has timed out, and was not just cancelled. */
+const TIMED_OUT_POLLS = 30;
+const CHECK_TIMEOUT_MS = 4_000;
+/** The least time between two checks of a peer that was only slow. */
+const CHECK_PAUSE_MS = 5_000;
+
+interface Lane {
+  readonly slots: Semaphore;
+  /** The first idle connection is used, so that the others expire after a burst. */
+  connections: Connection[];
+}
+
+/** An attempt to reach the peer on a new connection, because an old one is silent. */
+interface Check {
+  readonly suspect: Connection;
+  readonly startedAt: number;
+  polls: number;
+  /** The value of `polls` when the peer answered. */
+  answeredAfter?: number;
+}
+
+export class WebSocketPool {
+  readonly #destination: Destination;
+  readonly #checkSlots: Semaphore;
+  readonly #lanes: Partial<Record<LaneName, Lane>> = {};
+  readonly #closing = new AbortController();
+  #callCount = 0;
+  #pollTimer: NodeJS.Timeout | undefined;
+  #check: Check | undefined;
+  #nextCheckAt = 0;
+
+  /** @param checkSlots is shared by the pools of a node */
+  constructor(destination: Destination, checkSlots: Semaphore) {
+    this.#destination = destination;
+    this.#checkSlots = checkSlots;
+  }
+
+  /** Whether the pool can be dropped: it has no call and no connection. */
+  get isUnused(): boolean {
+    return this.#callCount === 0 && this.#connections.every(({ isClosed }) => isClosed);
+  }
+
+  get #connections(): Connection[] {
+    return Object.values(this.#lanes).flatMap(({ connections }) => connections);
+  }
+
+  /** Sends a request. If the peer refuses the handshake, its error is the reply. */
+  async call(request: TransportRequest): Promise<Reply> {
+    const name = request.isPaced === true ? "paced" : (LANE_BY_RPC[request.name] ?? "prompt");
+    const lane = (this.#lanes[name] ??= {
+      slots: new Semaphore(MAX_CONNECTIONS[name]),
+      connections: [],
+    });
+
+    this.#pollTimer ??= setInterval(() => this.#poll(), PROGRESS_INTERVAL_MS).unref();
+    this.#callCount++;
+    try {
+      const callNow = () =>
+        this.#callOn(
+          lane.connections.find(({ isIdle }) => isIdle),
+          lane,
+          request,
+        );
+      return await lane.slots.run(1, callNow, request.signal);
+    } finally {
+      this.#callCount--;
+    }
+  }
+
+  /** Fails the calls that are in flight or waiting. */
+  close(): void {
+    this.#closing.abort();
+    clearInterval(this.#pollTimer);
+    for (const connection of this.#connections) {
+      connection.close(new Error("The RPC was abandoned: its connection pool was closed"));
+    }
+  }
+
+  /** Without an idle connection, it opens one. */
+  async #callOn(
+    idle: Connection | undefined,
+    lane: Lane,
+    request: TransportRequest,
+  ): Promise<Reply> {
+    const { signal } = request;
+    signal.throwIfAborted();
+    if (this.#closing.signal.aborted) {
+      throw notDeliveredError("Cannot send an RPC: its connection pool was closed");
+    }
+
+    const connection = idle ?? this.#connect(lane);
+    const cancel = () => this.#abandon(connection, signal.reason as Error);
+    onAbort(signal, cancel);
+    try {
+      return await connection.call(request);
+    } catch (error) {
+      if (!(error instanceof ReusedConnectionError)) {
+        throw error;
+      }
+      // All RPCs are idempotent, so the request can be sent again. The peer may also have applied
+      // it and crashed, so a failure to reconnect must not report it as undelivered.
+      return await this.#callOn(undefined, lane, request).catch((retryError: unknown) => {
+        const { syscall, code } = retryError as NodeJS.ErrnoException;
+        throw syscall === "connect" || code === "unreachable" ? error : retryError;
+      });
+    } finally {
+      offAbort(signal, cancel);
+    }
+  }
+
+  #connect(lane: Lane): Connection {
+    const connection = new Connection(this.#destination);
+    lane.connections = [...lane.connections.filter(({ isClosed }) => !isClosed), connection];
+    return connection;
+  }
+
+  /** After a timeout, a retry or a probe must not get another connection that may be dead. */
+  #abandon(connection: Connection, reason: Error): void {
+    connection.close(reason);
+    if (connection.silentPolls >= TIMED_OUT_POLLS) {
+      const since = performance.now() - TIMED_OUT_POLLS * PROGRESS_INTERVAL_MS;
+      const unproven = this.#connections.filter(({ isIdle, heardAt }) => isIdle && heardAt < since);
+      unproven.forEach((other) => other.close(reason));
+    }
+  }
+
+  #poll(): void {
+    const connections = this.#connections;
+    connections.forEach((connection) => connection.poll());
+
+    if (this.#check !== undefined) {
+      this.#advanceCheck(this.#check);
+    } else if (this.#callCount === 0) {
+      clearInterval(this.#pollTimer);
+      this.#pollTimer = undefined;
+    } else if (performance.now() >= this.#nextCheckAt) {
+      const suspect = this.#findSilent(SUSPICIOUS_POLLS);
+      if (suspect !== undefined) {
+        void this.#startCheck(suspect);
+      }
+    }
+  }
+
+  #findSilent(polls: number): Connection | undefined {
+    return this.#connections.find(
+      ({ hasMovableCall, silentPolls }) => hasMovableCall && silentPolls >= polls,
+    );
+  }
+
+  async #startCheck(suspect: Connection): Promise<void> {
+    const check: Check = { suspect, startedAt: performance.now(), polls: 0 };
+    this.#check = check;
+    try {
+      await withTimeout((signal) => this.#checkSlots.run(1, () => this.#probe(signal), signal), {
+        timeoutMs: CHECK_TIMEOUT_MS,
+        signal: this.#closing.signal,
+      });
+      check.answeredAfter = check.polls;
+    } catch {
+      // New connections are no better, so the calls are left to their timeouts.
+      this.#check = undefined;
+      this.#nextCheckAt = check.startedAt + CHECK_PAUSE_MS;
+    }
+  }
+
+  /** Sends a read of no keys on a connection of its own. */
+  async #probe(signal: AbortSignal): Promise<void> {
+    const connection = new Connection(this.#destination);
+    try {
+      await withTimeout(connection.call({ name: "Read", body: Buffer.of() }), { signal });
+    } finally {
+      connection.close(new Error("The probe has ended"));
+    }
+  }
+
+  #advanceCheck(check: Check): void {
+    // A peer that has just woken up needs a moment to report on the calls that were waiting.
+    if (++check.polls < (check.answeredAfter ?? Infinity) + SUSPICIOUS_POLLS) {
+      return;
+    }
+
+    this.#check = undefined;
+    if (this.#findSilent(check.polls) !== undefined) {
+      const error = new ReusedConnectionError("The network has dropped the connection");
+      this.#connections
+        .filter(({ heardAt }) => heardAt < check.startedAt)
+        .filter(({ isIdle, hasMovableCall }) => isIdle || hasMovableCall)
+        .forEach((connection) => connection.close(error));
+    } else if (check.suspect.heardAt > check.startedAt) {
+      this.#nextCheckAt = check.startedAt + CHECK_PAUSE_MS;
+    }
+  }
+}
