@@ -29,6 +29,7 @@ jobs:
           - target: chaos:linearizability
             args: --rounds 5
           - target: chaos:availability
+          - target: chaos:links
           - target: chaos:upgrade
           - target: bench:soak
           - target: e2e:openapi-check

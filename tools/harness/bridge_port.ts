@@ -88,6 +88,12 @@ export class BridgePort {
     }
   }
 
+  /** A namespace outlives its processes while sockets linger, and would keep the name in use. */
+  async close(): Promise<void> {
+    await this.restore();
+    await ip(this.#bridge, [`link delete dev ${this.#device}`]);
+  }
+
   async dropConnections(traffic: Traffic): Promise<void> {
     const sockets = await run(this.#host, ["ss", "-Htn", "state", "established"]);
     const flows = [...sockets.matchAll(/([\d.]+)\]?:(\d+) +\S*?([\d.]+)\]?:(\d+)/g)].flatMap(

@@ -194,7 +194,7 @@ export class NamespaceNetwork {
 
   async close(): Promise<void> {
     for (const port of this.#ports.values()) {
-      await port.restore();
+      await port.close();
     }
     for (const owner of this.#namespaceOwners) {
       owner.kill();
