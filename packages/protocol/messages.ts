@@ -68,8 +68,8 @@ export type Entry = WithOptional<PlainMessage<dnd.v1.Entry>, "shortTombstone"> &
   size?: never;
 };
 
-/** An entry without its value and content type. */
-export type EntryHeader = Omit<Entry, "value" | "contentType" | "size"> & {
+/** An entry without its value. A header from the store's index also lacks the content type. */
+export type EntryHeader = Omit<Entry, "value" | "size"> & {
   /** The size of the value in bytes, or undefined for a tombstone. */
   size: number | undefined;
 };

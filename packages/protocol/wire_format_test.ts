@@ -123,7 +123,13 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
   },
   {
     name: "ReadRequest",
-    message: { keys: ["a", "b"], requireCaughtUp: true, headerKeys: ["c"], salvagedPartitions: [] },
+    message: {
+      keys: ["a", "b"],
+      requireCaughtUp: true,
+      headerKeys: ["c"],
+      salvagedPartitions: [],
+      lookups: [],
+    },
     hex: "0a01610a016218012a0163",
   },
   {

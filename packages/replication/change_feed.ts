@@ -17,12 +17,13 @@ import {
   type PollChangesResponse,
 } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
+import pLimit from "p-limit";
 import type { Peer } from "./peer.ts";
 import type { RpcClient } from "./peers/client.ts";
 import type { NodeContext } from "./peers/context.ts";
 import { gatherResponses } from "./peers/gather_responses.ts";
 import type { Placement } from "./placement/placement.ts";
-import { toClientEntry } from "./replica/replica.ts";
+import { type KeyRecord, omitsValue, toClientEntry, toEntry } from "./replica/replica.ts";
 
 const BUFFER_SIZE = 10_000;
 const MAX_CHANGES_PER_POLL = 1_000;
@@ -207,11 +208,25 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
     key,
     version,
   }: Pick<ChangeMessage, "key" | "version">): Promise<Entry | undefined> {
-    const isRecent = (entry?: Entry) =>
+    const isRecent = (entry?: KeyRecord) =>
       entry !== undefined && toClientEntry(entry).version >= version;
     const fetchFrom = async (peers: Peer[]) => {
-      const reads = peers.map(async (peer) => (await this.#rpc.to(peer).read(key, "entry")).record);
-      return (await gatherResponses(reads, { isSufficient: isRecent })).find(isRecent);
+      // The peers that have a large value take turns, so that it is sent only once.
+      const inTurn = pLimit(1);
+      let found: Entry | undefined;
+      const reads = peers.map(async (peer) => {
+        const channel = this.#rpc.to(peer);
+        const { record } = await channel.read(key, "value");
+        if (record !== undefined && isRecent(record)) {
+          await inTurn(async () => {
+            const entry =
+              found ?? (omitsValue(record) ? await channel.fetch(record, {}) : toEntry(record));
+            found = isRecent(entry) ? entry : undefined;
+          });
+        }
+      });
+      await gatherResponses(reads, { isSufficient: () => found !== undefined });
+      return found;
     };
 
     const local = await resultWithin(this.#map.reader.read(key, "entry"), LOCAL_READ_TIMEOUT_MS);

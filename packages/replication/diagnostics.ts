@@ -15,7 +15,7 @@ import {
   toMemberReplicas,
 } from "./peers/peer_status.ts";
 import { PartitionSet } from "./placement/partition_set.ts";
-import { toClientEntry } from "./replica/replica.ts";
+import { toClientEntry, toEntry } from "./replica/replica.ts";
 import { publicReason } from "./rpc/transport.ts";
 
 /** The time constant of request rates. */
@@ -135,8 +135,8 @@ export async function inspectKey(context: NodeContext, key: string): Promise<Rep
 
   const inspect = async (id: string): Promise<ReplicaReport> => {
     if (id === placement.self.id) {
-      const { record, isInSync } = await context.localReplica.read(key, "entry");
-      return { id, header: record && toClientEntry(headerOf(record)), isInSync };
+      const { record, isInSync } = await context.localReplica.read(key, "value");
+      return { id, header: record && toClientEntry(headerOf(toEntry(record))), isInSync };
     }
 
     const peer = placement.findPeer(id);

@@ -15,6 +15,7 @@ import { PartitionSet } from "./placement/partition_set.ts";
 import { checkMessage, voteOnAll } from "./replica/acceptor.ts";
 import { countLocal } from "./replica/count_page.ts";
 import { handleGetDigests } from "./replica/digests.ts";
+import { omitKnownValues } from "./replica/known_values.ts";
 import { listLocal } from "./replica/list_page.ts";
 import type { Quarantine } from "./replica/quarantine.ts";
 import { handleCopy, handleRead } from "./replica/read.ts";
@@ -83,7 +84,10 @@ const handlers: Handlers = {
   async Paxos(context, { messages }) {
     messages.forEach(checkMessage);
     const { votes, covered } = await voteOnAll(context, messages);
-    return { votes, status: replicaStatus(context.placement, covered) };
+    const sent = votes.map((vote, position) =>
+      omitKnownValues(vote, messages[position]?.knownVersion),
+    );
+    return { votes: sent, status: replicaStatus(context.placement, covered) };
   },
 
   async ListVersions({ map, placement }, request) {

@@ -59,8 +59,8 @@ describe("RPC handlers", () => {
   it("count a lagging replica in a quorum read, but not in a plain read", async () => {
     server.placement.transition("markLagging", ALL_PARTITIONS);
 
-    expect(await channel.read("k", "entry")).to.include({ isInSync: true });
-    expect(await channel.read("k", "entry", { requireCaughtUp: true })).to.include({
+    expect(await channel.read("k", "value")).to.include({ isInSync: true });
+    expect(await channel.read("k", "value", { requireCaughtUp: true })).to.include({
       isInSync: false,
     });
   });
@@ -75,7 +75,7 @@ describe("RPC handlers", () => {
 
   it("spread a routing table change with any response", async () => {
     server.placement.setReplicationFactor(1, Date.now());
-    await channel.read("k", "entry");
+    await channel.read("k", "value");
     expect(cluster.node(0).placement.replicationFactor).to.equal(1);
   });
 });

@@ -96,3 +96,5 @@ export {
   type TransportRequest,
 } from "./rpc/transport.ts";
 export { supportsWebSockets } from "./rpc/websocket.ts";
+export { STILL_TRANSFERRING } from "./coordinator/key_read.ts";
+export type { HeaderReadOptions } from "./coordinator/read.ts";

@@ -1,6 +1,7 @@
 import { EventEmitter } from "node:events";
 import {
   checkLevel,
+  type ConsistencyLevel,
   DndError,
   invalidArgument,
   type Issue,
@@ -17,6 +18,7 @@ import {
 } from "@dnd/async";
 import {
   type Entry,
+  type EntryHeader,
   type Messages,
   partitionOf,
   type RoutingTableMessage,
@@ -40,7 +42,12 @@ import {
 } from "./coordinator/operation.ts";
 import { needsQuorum } from "./coordinator/quorum.ts";
 import { listQuorum } from "./coordinator/quorum_list.ts";
-import { type CoordinatorReadOptions, read } from "./coordinator/read.ts";
+import {
+  type CoordinatorReadOptions,
+  type HeaderReadOptions,
+  read,
+  readHeader,
+} from "./coordinator/read.ts";
 import { scan, type ScanResult } from "./coordinator/scan.ts";
 import { notJoinedError, StartupGate } from "./coordinator/startup_gate.ts";
 import { write } from "./coordinator/write.ts";
@@ -131,6 +138,7 @@ export function createComponents(
   const context = {
     ...replica,
     localReplica: new LocalReplica(replica),
+    waitingReads: new Map<ConsistencyLevel, number>(),
     rpc,
     hints,
     events,
@@ -345,6 +353,26 @@ export class Replicator {
       partitionOf(key),
     );
     return results as PromiseSettledResult<ResultOf<T>>[];
+  }
+
+  /**
+   * Like a `get`, with the same guarantees and errors, for a caller that does not need the value.
+   * Resolves to undefined if the key is absent, deleted or expired.
+   */
+  async readHeader(key: string, options: HeaderReadOptions = {}): Promise<EntryHeader | undefined> {
+    checkLevel(options.r);
+    checkOperation({ op: "get", key });
+    this.#readRate.record();
+    const context = this.#begin();
+    return this.#coordinate(
+      (signal) => readHeader(context, key, { ...options, signal }),
+      options.signal,
+    );
+  }
+
+  /** How many reads of each level are waiting for a replica to send their value. */
+  get waitingReads(): ReadonlyMap<ConsistencyLevel, number> {
+    return this.#context.waitingReads;
   }
 
   /** Whether the updates of a key are taking turns with those of other large values. */

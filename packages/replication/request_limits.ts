@@ -42,8 +42,9 @@ const LIMITS: { [Name in RpcName]: RequestLimits<Name> } = {
   Replicate: UPDATE_LIMITS,
   Repair: UPDATE_LIMITS,
   Read: {
-    check({ keys, headerKeys, salvagedPartitions }) {
-      checkCount([...keys, ...headerKeys], "keys");
+    shape: { 11: {} },
+    check({ keys, headerKeys, lookups, salvagedPartitions }) {
+      checkCount([...keys, ...headerKeys, ...lookups], "keys");
       checkCount(salvagedPartitions, "partitions", PARTITION_COUNT);
     },
   },

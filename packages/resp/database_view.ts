@@ -174,7 +174,11 @@ export class DatabaseView {
 type Observation = [prefix: string, key: string, type: string | null, expiresAt: number | null];
 
 function observeStep(prefix: string, key: string): Step {
-  return readStep(key, (current): Observation => {
-    return [prefix, key, current ? typeOf(current) : null, current?.expiresAt ?? null];
-  });
+  return readStep(
+    key,
+    (current): Observation => {
+      return [prefix, key, current ? typeOf(current) : null, current?.expiresAt ?? null];
+    },
+    "type",
+  );
 }

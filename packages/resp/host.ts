@@ -5,6 +5,12 @@ import type { ChangeFunction, StoredValue } from "@dnd/api";
 
 export type { Changed, ChangeFunction, StoredValue } from "@dnd/api";
 
+/** What is known of a value without its bytes. */
+export interface ValueHeader extends Omit<StoredValue, "value"> {
+  /** In bytes. */
+  size: number | undefined;
+}
+
 export interface KeyScan {
   prefix: string;
   /** 0 for the first page, and otherwise the `next` of the previous one. */
@@ -46,6 +52,8 @@ export interface Keyspace {
   now(): number;
   /** A read that has had to wait may be skipped if `isNeeded` returns false. It finds nothing. */
   get(key: string, isNeeded?: () => boolean): Promise<StoredValue | undefined>;
+  /** A cheaper `get` for commands such as EXISTS and TYPE. Default: they use `get`. */
+  getHeader?(key: string, options: { includeType: boolean }): Promise<ValueHeader | undefined>;
   /** Stores a value without reading the key. Without `ttlMs`, the value never expires. */
   put(key: string, content: Omit<StoredValue, "expiresAt">, ttlMs?: number): Promise<void>;
   /** Deletes a key without reading it. */

@@ -63,6 +63,7 @@ export type {
   ScanPage,
   KeyScan,
   StoredValue,
+  ValueHeader,
 } from "./host.ts";
 export type { CommandSpec } from "./commands/command.ts";
 export { SUPPORTED_COMMANDS } from "./commands/table.ts";

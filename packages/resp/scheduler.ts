@@ -13,7 +13,7 @@ import { DndError } from "@dnd/api";
 import { InFlightMap } from "@dnd/async";
 import pLimit from "p-limit";
 import { type Step, tryChange } from "./commands/command.ts";
-import { contentOf, Draft, typeOf } from "./commands/types.ts";
+import { contentOf, Draft, typeOf, Unloaded } from "./commands/types.ts";
 import { awaitTurn, needsTurn } from "./hash_turns.ts";
 import type { Changed, Keyspace, Reserve, StoredValue } from "./host.ts";
 import { INTERRUPTED, LimitError, type Reply, sizeOf } from "./reply.ts";
@@ -130,7 +130,7 @@ export class Scheduler {
   async filter(keys: string[], type: string): Promise<string[]> {
     const check = async (key: string) => {
       this.#signal.throwIfAborted();
-      const value = await this.#keyspace.get(key);
+      const value = await getUnloaded(this.#keyspace, key, { includeType: true });
       return value !== undefined && typeOf(value) === type;
     };
     const results = await Promise.all(keys.map((key) => this.#limit(check, key)));
@@ -162,6 +162,18 @@ export class Scheduler {
 }
 
 function ignore(): void {}
+
+async function getUnloaded(
+  keyspace: Keyspace,
+  key: string,
+  options: { includeType: boolean },
+): Promise<StoredValue | undefined> {
+  if (keyspace.getHeader === undefined) {
+    return keyspace.get(key);
+  }
+  const header = await keyspace.getHeader(key, options);
+  return header && new Unloaded(header);
+}
 
 /** Settles every step. After a failure of the store, the remaining steps fail with it. */
 async function runBatch(
@@ -208,9 +220,17 @@ async function runSteps(
   if (steps.every(({ step }) => step.kind === "read")) {
     const isNeeded = () =>
       !signal.aborted && steps.some(({ transaction }) => transaction.isOutOfMemory !== true);
-    const current = isNeeded() ? await keyspace.get(key, isNeeded) : undefined;
+    const needsValue = steps.some(({ step }) => step.needs === undefined);
+    let current: StoredValue | undefined;
+    if (isNeeded()) {
+      current = needsValue
+        ? await keyspace.get(key, isNeeded)
+        : await getUnloaded(keyspace, key, {
+            includeType: steps.some(({ step }) => step.needs === "type"),
+          });
+    }
     const readAt = keyspace.now();
-    if (current !== undefined && needsTurn(current)) {
+    if (needsValue && current !== undefined && needsTurn(current)) {
       await awaitTurn(current);
     }
     signal.throwIfAborted();

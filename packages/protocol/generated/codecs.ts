@@ -294,6 +294,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             EntryHeader.prototype.expiresAt = null;
             EntryHeader.prototype.shortTombstone = false;
             EntryHeader.prototype.receivedAt = null;
+            EntryHeader.prototype.contentType = null;
 
             let $oneOfFields;
 
@@ -312,6 +313,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(EntryHeader.prototype, "_receivedAt", {
                 get: $util.oneOfGetter($oneOfFields = ["receivedAt"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(EntryHeader.prototype, "_contentType", {
+                get: $util.oneOfGetter($oneOfFields = ["contentType"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -334,6 +341,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(40).bool(message.shortTombstone);
                 if (message.receivedAt != null && $Object.hasOwnProperty.call(message, "receivedAt"))
                     writer.uint32(48).uint64(message.receivedAt);
+                if (message.contentType != null && $Object.hasOwnProperty.call(message, "contentType"))
+                    writer.uint32(58).string(message.contentType);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -415,6 +424,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._receivedAt = "receivedAt";
                             continue;
                         }
+                    case 7: {
+                            if (wireType !== 2)
+                                break;
+                            message.contentType = reader.stringVerify();
+                            message._contentType = "contentType";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -471,6 +487,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         message.receivedAt = object.receivedAt;
                     else if (typeof object.receivedAt === "object")
                         message.receivedAt = new $util.LongBits(object.receivedAt.low >>> 0, object.receivedAt.high >>> 0).toNumber(true);
+                if (object.contentType != null)
+                    message.contentType = $String(object.contentType);
                 return message;
             };
 
@@ -509,6 +527,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         object.receivedAt = options.longs === $String ? $String(message.receivedAt) : message.receivedAt;
                     else
                         object.receivedAt = options.longs === $String ? $util.Long.prototype.toString.call(message.receivedAt) : options.longs === $Number ? new $util.LongBits(message.receivedAt.low >>> 0, message.receivedAt.high >>> 0).toNumber(true) : message.receivedAt;
+                if (message.contentType != null && $Object.hasOwnProperty.call(message, "contentType"))
+                    object.contentType = message.contentType;
                 return object;
             };
 
@@ -4451,6 +4471,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 this.keys = [];
                 this.headerKeys = [];
                 this.salvagedPartitions = [];
+                this.lookups = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -4463,6 +4484,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ReadRequest.prototype.allowUnreadable = null;
             ReadRequest.prototype.priority = null;
             ReadRequest.prototype.salvagedPartitions = $util.emptyArray;
+            ReadRequest.prototype.lookups = $util.emptyArray;
+            ReadRequest.prototype.omitValues = null;
 
             let $oneOfFields;
 
@@ -4475,6 +4498,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(ReadRequest.prototype, "_priority", {
                 get: $util.oneOfGetter($oneOfFields = ["priority"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ReadRequest.prototype, "_omitValues", {
+                get: $util.oneOfGetter($oneOfFields = ["omitValues"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -4499,6 +4528,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(74).string(message.priority);
                 if (message.salvagedPartitions != null && message.salvagedPartitions.length)
                     writer.uint32(82).uint32s(message.salvagedPartitions);
+                if (message.lookups != null && message.lookups.length)
+                    for (let i = 0; i < message.lookups.length; ++i)
+                        $root.dnd.v1.KeyVersion.encode(message.lookups[i], writer.uint32(90).fork(), _depth + 1).ldelim();
+                if (message.omitValues != null && $Object.hasOwnProperty.call(message, "omitValues"))
+                    writer.uint32(96).bool(message.omitValues);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -4585,6 +4619,21 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.salvagedPartitions.push(reader.uint32());
                             continue;
                         }
+                    case 11: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.lookups && message.lookups.length))
+                                message.lookups = [];
+                            message.lookups.push($root.dnd.v1.KeyVersion.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 12: {
+                            if (wireType !== 0)
+                                break;
+                            message.omitValues = reader.bool();
+                            message._omitValues = "omitValues";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -4640,6 +4689,18 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let i = 0; i < object.salvagedPartitions.length; ++i)
                         message.salvagedPartitions[i] = object.salvagedPartitions[i] >>> 0;
                 }
+                if (object.lookups) {
+                    if (!$Array.isArray(object.lookups))
+                        throw $TypeError(".dnd.v1.ReadRequest.lookups: array expected");
+                    message.lookups = $Array(object.lookups.length);
+                    for (let i = 0; i < object.lookups.length; ++i) {
+                        if (!$util.isObject(object.lookups[i]))
+                            throw $TypeError(".dnd.v1.ReadRequest.lookups: object expected");
+                        message.lookups[i] = $root.dnd.v1.KeyVersion.fromObject(object.lookups[i], _depth + 1);
+                    }
+                }
+                if (object.omitValues != null)
+                    message.omitValues = $Boolean(object.omitValues);
                 return message;
             };
 
@@ -4655,6 +4716,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.keys = [];
                     object.headerKeys = [];
                     object.salvagedPartitions = [];
+                    object.lookups = [];
                 }
                 if (options.defaults)
                     object.requireCaughtUp = false;
@@ -4679,6 +4741,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let j = 0; j < message.salvagedPartitions.length; ++j)
                         object.salvagedPartitions[j] = message.salvagedPartitions[j];
                 }
+                if (message.lookups && message.lookups.length) {
+                    object.lookups = $Array(message.lookups.length);
+                    for (let j = 0; j < message.lookups.length; ++j)
+                        object.lookups[j] = $root.dnd.v1.KeyVersion.toObject(message.lookups[j], options, _depth + 1);
+                }
+                if (message.omitValues != null && $Object.hasOwnProperty.call(message, "omitValues"))
+                    object.omitValues = message.omitValues;
                 return object;
             };
 
@@ -7696,12 +7765,19 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             PaxosMessage.prototype.key = "";
             PaxosMessage.prototype.ballot = "";
             PaxosMessage.prototype.proposal = null;
+            PaxosMessage.prototype.knownVersion = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(PaxosMessage.prototype, "_proposal", {
                 get: $util.oneOfGetter($oneOfFields = ["proposal"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(PaxosMessage.prototype, "_knownVersion", {
+                get: $util.oneOfGetter($oneOfFields = ["knownVersion"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -7718,6 +7794,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(18).string(message.ballot);
                 if (message.proposal != null && $Object.hasOwnProperty.call(message, "proposal"))
                     $root.dnd.v1.Proposal.encode(message.proposal, writer.uint32(26).fork(), _depth + 1).ldelim();
+                if (message.knownVersion != null && $Object.hasOwnProperty.call(message, "knownVersion"))
+                    writer.uint32(34).string(message.knownVersion);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7776,6 +7854,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._proposal = "proposal";
                             continue;
                         }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            message.knownVersion = reader.stringVerify();
+                            message._knownVersion = "knownVersion";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -7814,6 +7899,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         throw $TypeError(".dnd.v1.PaxosMessage.proposal: object expected");
                     message.proposal = $root.dnd.v1.Proposal.fromObject(object.proposal, _depth + 1);
                 }
+                if (object.knownVersion != null)
+                    message.knownVersion = $String(object.knownVersion);
                 return message;
             };
 
@@ -7835,6 +7922,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.ballot = message.ballot;
                 if (message.proposal != null && $Object.hasOwnProperty.call(message, "proposal"))
                     object.proposal = $root.dnd.v1.Proposal.toObject(message.proposal, options, _depth + 1);
+                if (message.knownVersion != null && $Object.hasOwnProperty.call(message, "knownVersion"))
+                    object.knownVersion = message.knownVersion;
                 return object;
             };
 
@@ -8170,6 +8259,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             Vote.prototype.abstention = null;
             Vote.prototype.isDeferred = false;
             Vote.prototype.isDiskFull = null;
+            Vote.prototype.omitsEntryValue = null;
+            Vote.prototype.omitsAcceptedValue = null;
 
             let $oneOfFields;
 
@@ -8197,6 +8288,18 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 set: $util.oneOfSetter($oneOfFields)
             });
 
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Vote.prototype, "_omitsEntryValue", {
+                get: $util.oneOfGetter($oneOfFields = ["omitsEntryValue"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Vote.prototype, "_omitsAcceptedValue", {
+                get: $util.oneOfGetter($oneOfFields = ["omitsAcceptedValue"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
             Vote.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -8218,6 +8321,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(48).bool(message.isDeferred);
                 if (message.isDiskFull != null && $Object.hasOwnProperty.call(message, "isDiskFull"))
                     writer.uint32(56).bool(message.isDiskFull);
+                if (message.omitsEntryValue != null && $Object.hasOwnProperty.call(message, "omitsEntryValue"))
+                    writer.uint32(64).bool(message.omitsEntryValue);
+                if (message.omitsAcceptedValue != null && $Object.hasOwnProperty.call(message, "omitsAcceptedValue"))
+                    writer.uint32(72).bool(message.omitsAcceptedValue);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -8306,6 +8413,20 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._isDiskFull = "isDiskFull";
                             continue;
                         }
+                    case 8: {
+                            if (wireType !== 0)
+                                break;
+                            message.omitsEntryValue = reader.bool();
+                            message._omitsEntryValue = "omitsEntryValue";
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 0)
+                                break;
+                            message.omitsAcceptedValue = reader.bool();
+                            message._omitsAcceptedValue = "omitsAcceptedValue";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -8356,6 +8477,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         message.isDeferred = $Boolean(object.isDeferred);
                 if (object.isDiskFull != null)
                     message.isDiskFull = $Boolean(object.isDiskFull);
+                if (object.omitsEntryValue != null)
+                    message.omitsEntryValue = $Boolean(object.omitsEntryValue);
+                if (object.omitsAcceptedValue != null)
+                    message.omitsAcceptedValue = $Boolean(object.omitsAcceptedValue);
                 return message;
             };
 
@@ -8386,6 +8511,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.isDeferred = message.isDeferred;
                 if (message.isDiskFull != null && $Object.hasOwnProperty.call(message, "isDiskFull"))
                     object.isDiskFull = message.isDiskFull;
+                if (message.omitsEntryValue != null && $Object.hasOwnProperty.call(message, "omitsEntryValue"))
+                    object.omitsEntryValue = message.omitsEntryValue;
+                if (message.omitsAcceptedValue != null && $Object.hasOwnProperty.call(message, "omitsAcceptedValue"))
+                    object.omitsAcceptedValue = message.omitsAcceptedValue;
                 return object;
             };
 

@@ -154,6 +154,9 @@ export declare namespace dnd {
 
             /** See Entry.received_at. */
             receivedAt: (number|null);
+
+            /** The media type of the value. Present only in response to ReadRequest.omit_values. */
+            contentType: (string|null);
         }
 
         namespace EntryHeader {
@@ -178,6 +181,9 @@ export declare namespace dnd {
 
                 /** See Entry.received_at. */
                 receivedAt?: (number|null);
+
+                /** The media type of the value. Present only in response to ReadRequest.omit_values. */
+                contentType?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1554,6 +1560,15 @@ export declare namespace dnd {
              * these does a damaged receiver return entries with a value from before the purge horizon.
              */
             salvagedPartitions: number[];
+
+            /**
+             * Further keys, each with the version that the caller has, or an empty one. The response has the
+             * entry of such a key if its value is newer and small, and otherwise its header.
+             */
+            lookups: dnd.v1.KeyVersion[];
+
+            /** Answers `keys` with headers that include the content type, instead of entries. */
+            omitValues: (boolean|null);
         }
 
         namespace ReadRequest {
@@ -1584,6 +1599,15 @@ export declare namespace dnd {
                  * these does a damaged receiver return entries with a value from before the purge horizon.
                  */
                 salvagedPartitions?: number[];
+
+                /**
+                 * Further keys, each with the version that the caller has, or an empty one. The response has the
+                 * entry of such a key if its value is newer and small, and otherwise its header.
+                 */
+                lookups?: dnd.v1.KeyVersion.$Properties[];
+
+                /** Answers `keys` with headers that include the content type, instead of entries. */
+                omitValues?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1625,7 +1649,7 @@ export declare namespace dnd {
             /** The state of the receiver. A partition is included only if it was in sync for the whole read. */
             status: (dnd.v1.ReplicaStatus|null);
 
-            /** The headers that the receiver has of `header_keys`. They always fit into the response. */
+            /** The headers that the receiver has. Those of `header_keys` and `lookups` always fit. */
             headers: dnd.v1.EntryHeader[];
 
             /** The keys that the receiver has failed to read, and may have. See `allow_unreadable`. */
@@ -1650,7 +1674,7 @@ export declare namespace dnd {
                 /** The state of the receiver. A partition is included only if it was in sync for the whole read. */
                 status?: (dnd.v1.ReplicaStatus.$Properties|null);
 
-                /** The headers that the receiver has of `header_keys`. They always fit into the response. */
+                /** The headers that the receiver has. Those of `header_keys` and `lookups` always fit. */
                 headers?: dnd.v1.EntryHeader.$Properties[];
 
                 /** The keys that the receiver has failed to read, and may have. See `allow_unreadable`. */
@@ -2555,6 +2579,9 @@ export declare namespace dnd {
 
             /** Present in an Accept, and absent in a Prepare. */
             proposal: (dnd.v1.Proposal|null);
+
+            /** For a Prepare: a version whose value the proposer has, and which the vote may therefore omit. */
+            knownVersion: (string|null);
         }
 
         namespace PaxosMessage {
@@ -2570,6 +2597,9 @@ export declare namespace dnd {
 
                 /** Present in an Accept, and absent in a Prepare. */
                 proposal?: (dnd.v1.Proposal.$Properties|null);
+
+                /** For a Prepare: a version whose value the proposer has, and which the vote may therefore omit. */
+                knownVersion?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2717,6 +2747,12 @@ export declare namespace dnd {
 
             /** The acceptor has no space for values. For an Accept, this is set instead of the other fields. */
             isDiskFull: (boolean|null);
+
+            /** `entry` is no tombstone, but has the value of the Prepare's `known_version`. */
+            omitsEntryValue: (boolean|null);
+
+            /** The entry of `accepted` is no tombstone, but has the version and the value of `entry`. */
+            omitsAcceptedValue: (boolean|null);
         }
 
         namespace Vote {
@@ -2747,6 +2783,12 @@ export declare namespace dnd {
 
                 /** The acceptor has no space for values. For an Accept, this is set instead of the other fields. */
                 isDiskFull?: (boolean|null);
+
+                /** `entry` is no tombstone, but has the value of the Prepare's `known_version`. */
+                omitsEntryValue?: (boolean|null);
+
+                /** The entry of `accepted` is no tombstone, but has the version and the value of `entry`. */
+                omitsAcceptedValue?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

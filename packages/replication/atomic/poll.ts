@@ -1,16 +1,23 @@
 // How a proposer collects votes. proposer.ts has the protocol.
 import { DndError } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
-import { partitionOf, type PaxosMessage, type Vote } from "@dnd/protocol";
+import { type Entry, partitionOf, type PaxosMessage, type Vote } from "@dnd/protocol";
 import { diskFullError } from "@dnd/store/replica";
 import { awaitQuorum, type QuorumHooks } from "../coordinator/quorum.ts";
 import { SILENCE_THRESHOLD_MS } from "../peers/circuit_breaker.ts";
 import type { NodeContext } from "../peers/context.ts";
 import { EMPTY_VOTE } from "../replica/acceptor.ts";
 import { mayHaveData } from "../replica/digests.ts";
+import { restoreKnownValues } from "../replica/known_values.ts";
 import { registerKey } from "../replica/registers.ts";
 import type { VoteResponse } from "../replica/replica.ts";
 import { trackSuspects } from "../replica/suspect_values.ts";
+
+/** A smaller value costs less in the votes than reading it before the Prepare would. */
+const MIN_KNOWN_VALUE_BYTES = 4 * 1024;
+
+/** How long a Prepare waits for the local disk, which a quorum does not need. */
+const LOCAL_READ_TIMEOUT_MS = 50;
 
 export interface PollOptions extends Pick<QuorumHooks, "onNoMajority"> {
   /** Whether a Prepare also looks for plain writes that no majority has. Default: false. */
@@ -30,6 +37,9 @@ export async function pollQuorum(
   const awaitsAll = isPrepare && options.awaitsAllReplicas === true;
   hints.addForDownReplicas(registerKey(message));
 
+  const known = isPrepare ? await readKnownValue(context, message.key) : undefined;
+  const request = known === undefined ? message : { ...message, knownVersion: known.version };
+
   let isOutbid = false;
   const checkVote = (response: VoteResponse) => {
     const { isDiskFull, abstention, highestBallot } = response.vote;
@@ -39,6 +49,7 @@ export async function pollQuorum(
     if (abstention !== undefined) {
       throw new DndError("unavailable", abstention);
     }
+    restoreKnownValues(response.vote, known);
     isOutbid ||= highestBallot > message.ballot;
     return response;
   };
@@ -50,7 +61,7 @@ export async function pollQuorum(
     signal,
     onNoMajority,
     alsoAwaits: () => awaitsAll && !isOutbid,
-    send: (replica) => replica.vote(message).then(checkVote),
+    send: (replica) => replica.vote(request).then(checkVote),
   });
 
   if (!reachedQuorum) {
@@ -58,6 +69,33 @@ export async function pollQuorum(
     throw new DndError(errorCode, `No quorum for ${JSON.stringify(message.key)}: ${reason}`);
   }
   return [...responses.map(({ vote }) => vote), ...extraVotes];
+}
+
+/** Returns the local entry of a large value, so that the acceptors need not send their copies. */
+async function readKnownValue(
+  { map, placement }: NodeContext,
+  key: string,
+): Promise<Entry | undefined> {
+  const { reader, writer } = map;
+  if (
+    !placement.states.isInSync(partitionOf(key)) ||
+    writer.isStalled ||
+    placement.liveReplicas(partitionOf(key)).length === 0
+  ) {
+    return undefined;
+  }
+
+  // Under load, the round budget has just read the header into the cache.
+  const cached = reader.peek(key, "header");
+  const header =
+    cached === undefined
+      ? await resultWithin(reader.read(key, "header"), LOCAL_READ_TIMEOUT_MS)
+      : cached.record;
+  if ((header?.size ?? 0) < MIN_KNOWN_VALUE_BYTES) {
+    return undefined;
+  }
+  const entry = await resultWithin(reader.read(key, "entry"), LOCAL_READ_TIMEOUT_MS);
+  return entry?.value === undefined ? undefined : entry;
 }
 
 /**

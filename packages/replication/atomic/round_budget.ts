@@ -7,6 +7,7 @@ import { DndError } from "@dnd/api";
 import { Semaphore } from "@dnd/async";
 import { queryOne } from "../coordinator/read.ts";
 import type { NodeContext } from "../peers/context.ts";
+import { valueSizeOf } from "../replica/replica.ts";
 
 /** The limit for medium values, and again for large ones. */
 const MAX_TOTAL_VALUE_BYTES = 4 * 1024 * 1024;
@@ -45,8 +46,8 @@ export class RoundBudget {
     }
 
     // Ignoring a failure is safe, because the round asks the same replicas and reports its own.
-    const size = await queryOne(context, key, "header", { signal, isBestEffort: true }).then(
-      ({ record }) => record?.size ?? 0,
+    const size = await queryOne(context, key, signal).then(
+      ({ record }) => (record === undefined ? 0 : valueSizeOf(record)),
       () => 0,
     );
     const bytes = size <= MEDIUM_VALUE_BYTES ? this.#mediumBytes : this.#largeBytes;

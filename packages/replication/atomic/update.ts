@@ -101,7 +101,7 @@ async function awaitReplicas(
 
   if (required > majority || map.clock.isAlone) {
     // If too few replicas are up, this fails before the update has had any effect.
-    await queryQuorum(context, key, "header", required, signal);
+    await queryQuorum(context, key, required, signal);
     // Ballots and expiry go by the time, and this node's clock alone may be wrong.
     await awaitSecondClock(context, signal);
   }

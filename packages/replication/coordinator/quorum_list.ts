@@ -24,7 +24,7 @@ import {
   lowerCursor,
   type PartialList,
 } from "../replica/list_page.ts";
-import { toClientEntry } from "../replica/replica.ts";
+import { toClientEntry, toEntry, valueSizeOf } from "../replica/replica.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
 import { awaitQuorum, isCoveredByQuorum, requiredResponses } from "./quorum.ts";
 import { readDisputed } from "./read.ts";
@@ -228,17 +228,21 @@ async function readNewest(
   request: ListRequest,
   signal: AbortSignal,
 ): Promise<ListedEntry | undefined> {
-  const newest = await readDisputed(context, key, request, signal);
-  if (newest?.value === undefined) {
-    return undefined;
-  }
-
-  const { value } = newest;
-  return {
-    ...toClientEntry(newest),
-    size: value.length,
-    value: request.includeValues ? value : undefined,
-  };
+  const { includeValues } = request;
+  const newest = await readDisputed(
+    context,
+    key,
+    includeValues ? "value" : "type",
+    request,
+    signal,
+  );
+  return (
+    newest && {
+      ...toClientEntry(newest),
+      size: valueSizeOf(newest),
+      value: includeValues ? toEntry(newest).value : undefined,
+    }
+  );
 }
 
 export async function listRemote(

@@ -1,15 +1,25 @@
 // The read path (Dynamo, section 4.5). A plain read uses one replica, the local one if possible. A
-// quorum read compares several, and returns the newest version.
+// quorum read compares several, and returns the newest version. key_read.ts moves the value.
 import { type ConsistencyLevel, DndError, hasCode } from "@dnd/api";
 import { resultWithin, withTimeout } from "@dnd/async";
 import { type Entry, type EntryHeader, partitionOf } from "@dnd/protocol";
-import { hasValue, isLive, type RecordForm, type Records, supersedes } from "@dnd/store/replica";
+import { hasValue, isLive, supersedes } from "@dnd/store/replica";
 import type { Peer } from "../peer.ts";
 import type { NodeContext } from "../peers/context.ts";
 import { gatherResponses } from "../peers/gather_responses.ts";
 import { mayHaveData } from "../replica/digests.ts";
 import type { ListRequest } from "../replica/list_page.ts";
-import { type ReadResponse, toClientEntry, trackCoverage } from "../replica/replica.ts";
+import { typedHeaderOf } from "../replica/lookup.ts";
+import {
+  type KeyRecord,
+  omitsValue,
+  type ReadDetail,
+  type ReadResponse,
+  toClientEntry,
+  toEntry,
+  trackCoverage,
+} from "../replica/replica.ts";
+import { KeyRead } from "./key_read.ts";
 import {
   awaitQuorum,
   countInSync,
@@ -31,6 +41,12 @@ export interface CoordinatorReadOptions {
   signal?: AbortSignal;
 }
 
+/** Options of a read that needs no value. */
+export interface HeaderReadOptions extends CoordinatorReadOptions {
+  /** Includes the content type, which the replicas store with the value. Default: false. */
+  includeType?: boolean;
+}
+
 interface PlainLookupOptions {
   signal: AbortSignal;
   /** Stop waiting for peers that have gone silent, and return what is known. Default: false. */
@@ -43,37 +59,79 @@ export async function read(
   key: string,
   { r = "one", signal }: CoordinatorReadOptions & { signal: AbortSignal },
 ): Promise<Entry | undefined> {
-  const record = needsQuorum(r)
-    ? await readQuorum(context, key, r, signal)
-    : await readOne(context, key, signal);
-  return isLive(record, context.map.clock.now()) ? record && toClientEntry(record) : undefined;
+  const record = await readRecord(context, key, "value", r, signal);
+  return isLive(record, context.map.clock.now())
+    ? record && toClientEntry(toEntry(record))
+    : undefined;
+}
+
+/** Like {@linkcode read}, but no value crosses the network unless a replica needs its repair. */
+export async function readHeader(
+  context: NodeContext,
+  key: string,
+  { r = "one", signal, includeType }: HeaderReadOptions & { signal: AbortSignal },
+): Promise<EntryHeader | undefined> {
+  const record = await readRecord(
+    context,
+    key,
+    includeType === true ? "type" : "header",
+    r,
+    signal,
+  );
+  if (record === undefined || !isLive(record, context.map.clock.now())) {
+    return undefined;
+  }
+  return toClientEntry(omitsValue(record) ? record : typedHeaderOf(toEntry(record)));
+}
+
+function readRecord(
+  context: NodeContext,
+  key: string,
+  detail: ReadDetail,
+  r: ConsistencyLevel,
+  signal: AbortSignal,
+): Promise<KeyRecord | undefined> {
+  const keyRead = new KeyRead(context, key, detail, r);
+  return needsQuorum(r)
+    ? readQuorum(context, keyRead, r, signal)
+    : readPlain(context, keyRead, signal);
 }
 
 /** Returns the newest record of a quorum, once a majority has it. */
 async function readQuorum(
   context: NodeContext,
-  key: string,
+  keyRead: KeyRead,
   r: ConsistencyLevel,
   signal: AbortSignal,
-): Promise<Entry | undefined> {
-  const required = requiredResponses(context.placement, r, partitionOf(key));
+): Promise<KeyRecord | undefined> {
+  const required = requiredResponses(context.placement, r, partitionOf(keyRead.key));
   let refusedVersion: string | undefined;
 
   while (true) {
-    const { newest, isUnanimous } = await queryQuorum(
-      context,
-      key,
-      "entry",
-      required,
-      signal,
-      refusedVersion,
-    );
-    if (newest === undefined || isUnanimous) {
+    const responses = await lookUpQuorum(context, keyRead, required, signal, refusedVersion);
+    const { record, memberId } = newestResponse(context, responses);
+    if (record === undefined) {
+      return undefined;
+    }
+    const answer = isUnanimous(responses, record) ? keyRead.answerFrom(record) : undefined;
+    if (answer !== undefined) {
+      return answer;
+    }
+
+    const newest = await keyRead.load(record, memberId, signal);
+    if (newest === undefined) {
+      continue;
+    }
+    // A fetch may return a later write than the one that the quorum has agreed on.
+    if (isUnanimous(responses, newest)) {
       return newest;
     }
 
+    const holderIds = responses
+      .filter((response) => response.isInSync && !supersedes(newest, response.record))
+      .map((response) => response.memberId);
     try {
-      await readRepair(context, newest, signal);
+      await readRepair(context, newest, signal, { holderIds });
       return newest;
     } catch (error) {
       if (!hasCode(error, "storage-full")) {
@@ -98,23 +156,40 @@ async function readQuorum(
 export async function readDisputed(
   context: NodeContext,
   key: string,
+  detail: ReadDetail,
   { r = "quorum", repairsDeletes }: Pick<ListRequest, "r" | "repairsDeletes">,
   signal: AbortSignal,
-): Promise<Entry | undefined> {
+): Promise<KeyRecord | undefined> {
   const required = requiredResponses(context.placement, r, partitionOf(key));
-  const { newest, isUnanimous } = await queryQuorum(context, key, "entry", required, signal);
-  if (newest === undefined || isLive(newest, context.map.clock.now())) {
-    return newest;
-  }
+  const keyRead = new KeyRead(context, key, detail);
+  const isAbsent = (record: KeyRecord) => !isLive(record, context.map.clock.now());
 
-  if (repairsDeletes === true && !isUnanimous) {
-    await readRepair(context, newest, signal, { level: r });
+  while (true) {
+    const responses = await lookUpQuorum(context, keyRead, required, signal);
+    const { record, memberId } = newestResponse(context, responses);
+    if (record === undefined) {
+      return undefined;
+    }
+
+    const needsRepair = (found: KeyRecord) =>
+      repairsDeletes === true && isAbsent(found) && !isUnanimous(responses, found);
+    const answer = needsRepair(record) ? undefined : keyRead.answerFrom(record);
+    if (answer !== undefined) {
+      return isAbsent(answer) ? undefined : answer;
+    }
+
+    const newest = await keyRead.load(record, memberId, signal);
+    if (newest !== undefined) {
+      if (needsRepair(newest)) {
+        await readRepair(context, newest, signal, { level: r });
+      }
+      return isAbsent(newest) ? undefined : newest;
+    }
   }
-  return undefined;
 }
 
 /**
- * Returns a key's record at the consistency level `one`.
+ * Returns a key's entry or tombstone at the consistency level `one`, even if it has expired.
  *
  * @throws {DndError} `not-ready` if no value is found, and its absence cannot be confirmed
  */
@@ -123,21 +198,51 @@ export async function readOne(
   key: string,
   signal: AbortSignal,
 ): Promise<Entry | undefined> {
-  const { map, placement, rpc } = context;
-  const { record, isInSync } = await queryOne(context, key, "entry", { signal });
-  if (isInSync || isLive(record, map.clock.now())) {
-    return record;
-  }
+  const record = await readPlain(context, new KeyRead(context, key, "value"), signal);
+  return record && toEntry(record);
+}
 
-  // No replica is caught up, so only a quorum of lagging ones can confirm that there is no value.
+async function readPlain(
+  context: NodeContext,
+  keyRead: KeyRead,
+  signal: AbortSignal,
+): Promise<KeyRecord | undefined> {
+  while (true) {
+    let response = await lookUpOne(context, keyRead, { signal });
+    if (!response.isInSync && !isLive(response.record, context.map.clock.now())) {
+      response = newestResponse(context, [
+        response,
+        ...(await lookUpLagging(context, keyRead, signal)),
+      ]);
+    }
+
+    const { record, memberId } = response;
+    if (record === undefined) {
+      return undefined;
+    }
+    const answer = keyRead.answerFrom(record) ?? (await keyRead.load(record, memberId, signal));
+    if (answer !== undefined) {
+      return answer;
+    }
+  }
+}
+
+/** If no replica is caught up, only a quorum of lagging ones can confirm that there is no value. */
+async function lookUpLagging(
+  context: NodeContext,
+  keyRead: KeyRead,
+  signal: AbortSignal,
+): Promise<ReadResponse[]> {
+  const { placement, rpc } = context;
+  const { key } = keyRead;
   const partition = partitionOf(key);
-  const responses = new Map<string, ReadResponse<Entry>>();
+  const responses = new Map<string, ReadResponse>();
   const hasQuorum = () =>
     isQuorum(responses, placement.routingTable.replicasOf(partition), MIN_LAGGING_REPLICAS);
   const peers = placement.liveReplicas(partition).filter((peer) => rpc.to(peer).isResponsive);
   const requests = [placement.self, ...peers].map(async (member) => {
     const replica = placement.isPeer(member) ? rpc.to(member) : context.localReplica;
-    responses.set(member.id, await replica.read(key, "entry", { signal }));
+    responses.set(member.id, await keyRead.ask(replica, { signal }));
   });
   await gatherResponses(requests, { isSufficient: hasQuorum, signal });
 
@@ -145,32 +250,46 @@ export async function readOne(
     const reason = `no in-sync replica of partition ${partition} is reachable`;
     throw new DndError("not-ready", `Cannot read ${JSON.stringify(key)}: ${reason}`);
   }
-  return newestRecord([{ record }, ...responses.values()]);
+  return [...responses.values()];
 }
 
-/**
- * The first phase of every quorum operation: finds the newest record in a quorum.
- *
- * @param refusedVersion leaves out the replicas that have a value with at least this version
- */
-export async function queryQuorum<F extends RecordForm>(
+/** The first phase of a quorum write: finds the newest record in a quorum, without its value. */
+export async function queryQuorum(
   context: NodeContext,
   key: string,
-  form: F,
+  required: number,
+  signal: AbortSignal,
+): Promise<KeyRecord | undefined> {
+  const keyRead = new KeyRead(context, key, "header");
+  return newestRecord(await lookUpQuorum(context, keyRead, required, signal));
+}
+
+/** @param refusedVersion leaves out the replicas that have a value with at least this version */
+async function lookUpQuorum(
+  context: NodeContext,
+  keyRead: KeyRead,
   required: number,
   signal: AbortSignal,
   refusedVersion?: string,
-): Promise<{ newest: Records[F] | undefined; isUnanimous: boolean }> {
+): Promise<ReadResponse[]> {
+  const { key } = keyRead;
+  const partition = partitionOf(key);
+  // The local replica supplies the value, or else the first one that is asked.
+  let hasSupplier = context.placement.states.isInSync(partition);
   // The reads that are still queued for a slow replica are dropped once the quorum is decided.
   let isDecided = false;
   const readOptions = { signal, isNeeded: () => !isDecided, priority: context.priority };
-  const unlessRefused = (response: Promise<ReadResponse<Records[F]>>) =>
-    refusedVersion === undefined ? response : requireOlder(response, refusedVersion);
   const result = await awaitQuorum(context, {
-    partition: partitionOf(key),
+    partition,
     required,
     signal,
-    send: (replica) => unlessRefused(replica.read(key, form, readOptions)),
+    send(replica) {
+      const response = hasSupplier
+        ? keyRead.compare(replica, readOptions)
+        : keyRead.ask(replica, readOptions);
+      hasSupplier = true;
+      return refusedVersion === undefined ? response : requireOlder(response, refusedVersion);
+    },
     hedgeDelayMs: HEDGE_DELAY_MS,
   });
   isDecided = true;
@@ -181,11 +300,11 @@ export async function queryQuorum<F extends RecordForm>(
     const message = `No quorum for ${JSON.stringify(key)}: ${reason} (${shortfall})`;
     throw new DndError("quorum-unavailable", message);
   }
+  return responses;
+}
 
-  const newest = newestRecord(responses);
-  const isUnanimous =
-    newest === undefined || !responses.some(({ record }) => supersedes(newest, record));
-  return { newest, isUnanimous };
+function isUnanimous(responses: readonly ReadResponse[], newest: KeyRecord): boolean {
+  return !responses.some(({ record }) => supersedes(newest, record));
 }
 
 async function requireOlder<T extends ReadResponse>(
@@ -200,30 +319,40 @@ async function requireOlder<T extends ReadResponse>(
   return response;
 }
 
+/** The first phase of a plain write: finds what is known of a key, without its value. */
+export function queryOne(
+  context: NodeContext,
+  key: string,
+  signal: AbortSignal,
+): Promise<ReadResponse> {
+  return lookUpOne(context, new KeyRead(context, key, "header"), { signal, isBestEffort: true });
+}
+
 /**
  * Finds a key's record at the consistency level `one`. Peers are consulted only if the local
  * replica is missing, lagging or slow. `isInSync` in the result means that a caught-up replica has
  * responded.
  */
-export async function queryOne<F extends RecordForm>(
+async function lookUpOne(
   context: NodeContext,
-  key: string,
-  form: F,
+  keyRead: KeyRead,
   options: PlainLookupOptions,
-): Promise<ReadResponse<Records[F]>> {
+): Promise<ReadResponse> {
   const { map, placement } = context;
   const { signal } = options;
+  const { key, detail } = keyRead;
   const partition = partitionOf(key);
   const covered = trackCoverage(placement, { requireCaughtUp: true });
   const isCaughtUp = () => covered().has(partition);
 
   const wasCaughtUp = isCaughtUp();
+  const form = detail === "header" ? "header" : "entry";
   const cached = wasCaughtUp ? map.reader.peek(key, form) : undefined;
   if (cached !== undefined) {
-    return { record: cached.record, isInSync: true };
+    return { record: cached.record, isInSync: true, memberId: placement.self.id };
   }
 
-  const localRead = context.localReplica.read(key, form, { signal });
+  const localRead = context.localReplica.read(key, detail, { signal });
   const promptLocalRead = resultWithin(localRead, HEDGE_DELAY_MS);
   if (wasCaughtUp) {
     const local = await promptLocalRead;
@@ -233,7 +362,7 @@ export async function queryOne<F extends RecordForm>(
     }
   }
 
-  const responses = await queryPeers(context, key, form, options);
+  const responses = await queryPeers(context, keyRead, options);
 
   // A slow local read is still needed if no peer could answer, or if this node may have accepted a
   // sloppy write that it has not handed off yet.
@@ -254,25 +383,24 @@ export async function queryOne<F extends RecordForm>(
 
   if (local !== undefined && (!isUnverified || options.isBestEffort === true)) {
     // A replica that was lagging when it was read cannot confirm that a key is absent.
-    responses.push({ record: local.record, isInSync: wasCaughtUp && isCaughtUp() });
+    responses.push({ ...local, isInSync: wasCaughtUp && isCaughtUp() });
   }
-  return { record: newestRecord(responses), isInSync: countInSync(responses) > 0 };
+  return { ...newestResponse(context, responses), isInSync: countInSync(responses) > 0 };
 }
 
 /** Queries the preferred replica. If it is slow or not in sync, queries the others as well. */
-async function queryPeers<F extends RecordForm>(
+async function queryPeers(
   { placement, rpc, priority }: NodeContext,
-  key: string,
-  form: F,
+  keyRead: KeyRead,
   { signal, isBestEffort = false }: PlainLookupOptions,
-): Promise<ReadResponse<Records[F]>[]> {
-  const partition = partitionOf(key);
+): Promise<ReadResponse[]> {
+  const partition = partitionOf(keyRead.key);
   let isDecided = false;
   const isNeeded = () => !isDecided;
   const readFrom = (peer: Peer) =>
-    rpc.to(peer).read(key, form, { requireCaughtUp: true, signal, isNeeded, priority });
+    keyRead.ask(rpc.to(peer), { requireCaughtUp: true, signal, isNeeded, priority });
   const replicas = placement.liveReplicas(partition);
-  const requests = new Map<string, Promise<ReadResponse<Records[F]>>>();
+  const requests = new Map<string, Promise<ReadResponse>>();
 
   const preferred = rpc.preferredOf(replicas);
   if (preferred !== undefined) {
@@ -315,6 +443,28 @@ async function awaitDisk<T>(localRead: Promise<T>, signal: AbortSignal): Promise
     }
     throw error;
   }
+}
+
+/** Of the responses with the newest record, returns the one whose value is the cheapest to get. */
+function newestResponse(
+  { placement }: NodeContext,
+  responses: readonly ReadResponse[],
+): ReadResponse {
+  const selfId = placement.self.id;
+  let best: ReadResponse | undefined;
+  for (const response of responses) {
+    const { record, memberId } = response;
+    const other = best?.record;
+    if (record === undefined || (other !== undefined && supersedes(other, record))) {
+      continue;
+    }
+    const isCheaper =
+      other !== undefined && omitsValue(other) && (!omitsValue(record) || memberId === selfId);
+    if (isCheaper || supersedes(record, other)) {
+      best = response;
+    }
+  }
+  return best ?? { record: undefined, isInSync: false, memberId: selfId };
 }
 
 /** Resolves the conflict between the responses of several replicas: the last write wins. */

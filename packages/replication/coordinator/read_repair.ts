@@ -8,8 +8,8 @@
 import { type ConsistencyLevel, DndError } from "@dnd/api";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../peers/context.ts";
-import { type QuorumHooks, requiredResponses } from "./quorum.ts";
-import { replicateToQuorum } from "./replicate.ts";
+import { requiredResponses } from "./quorum.ts";
+import { type ReplicateOptions, replicateToQuorum } from "./replicate.ts";
 
 /**
  * Writes the newest entry or tombstone of a quorum read back to a majority of the replicas, or to
@@ -21,7 +21,7 @@ export async function readRepair(
   context: NodeContext,
   newest: Entry,
   signal: AbortSignal,
-  { level = "quorum", ...hooks }: QuorumHooks & { level?: ConsistencyLevel } = {},
+  { level = "quorum", ...options }: ReplicateOptions & { level?: ConsistencyLevel } = {},
 ): Promise<void> {
   const partition = partitionOf(newest.key);
   const required = requiredResponses(context.placement, level, partition);
@@ -32,7 +32,7 @@ export async function readRepair(
     newest,
     required,
     signal,
-    hooks,
+    options,
   );
   if (!reachedQuorum) {
     const reason = `read repair did not reach ${required} replicas (${shortfall})`;

@@ -2,7 +2,7 @@ import { sleep } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
 import { blackhole, briefly, failureOf, patiently, StaticCluster, textOf } from "../_test_utils.ts";
-import { read } from "./read.ts";
+import { read, readHeader } from "./read.ts";
 
 describe("read", () => {
   let cluster: StaticCluster;
@@ -88,6 +88,60 @@ describe("read", () => {
 
       await read(outsider, "k", { r: "quorum", ...patiently() });
       expect(second.map.get("k")).to.equal("new");
+    });
+
+    it("takes one RPC for a small value, even if the local replica is behind", async () => {
+      const { first, second, third } = roles;
+      await second.map.merge([await first.map.set("k", "old")]);
+      await second.map.set("k", "new");
+      cluster.stop(third);
+
+      expect(textOf(await read(first, "k", { r: "quorum", ...patiently() }))).to.equal("new");
+      expect(first.map.get("k")).to.equal("new");
+      expect(cluster.network.rpcs.map(({ name }) => name)).to.deep.equal(["Read"]);
+    });
+
+    it("repairs a value of which only the header is wanted", async () => {
+      const { first, second, third, outsider } = roles;
+      await first.map.set("k", "new");
+      cluster.stop(third);
+
+      await readHeader(outsider, "k", { r: "quorum", ...patiently() });
+      expect(second.map.get("k")).to.equal("new");
+    });
+
+    for (const size of [0, 10, 20_000, 500_000]) {
+      it(`serves concurrent reads of the header, the type and all ${size} bytes`, async () => {
+        const { first, second, third, outsider } = roles;
+        const entry = await first.map.set("k", Buffer.alloc(size));
+        await Promise.all([second.map.merge([entry]), third.map.merge([entry])]);
+        const options = { r: "quorum" as const, ...patiently() };
+
+        const [header, typed, whole] = await Promise.all([
+          readHeader(outsider, "k", options),
+          readHeader(outsider, "k", { ...options, includeType: true }),
+          read(outsider, "k", options),
+        ]);
+
+        expect(header).to.include({ size });
+        expect(typed).to.include({ size, contentType: entry.contentType });
+        expect(whole?.value).to.have.length(size);
+      });
+    }
+
+    it("refuses a fetched value that is older than its header", async () => {
+      const { first, second, third, outsider } = roles;
+      const old = await first.map.set("k", "old");
+      const entry = await first.map.set("k", Buffer.alloc(100_000));
+      await Promise.all([second.map.merge([entry]), third.map.merge([entry])]);
+      let fetchCount = 0;
+      for (const channel of outsider.placement.peers.map((peer) => outsider.rpc.to(peer))) {
+        const fetch = channel.fetch.bind(channel);
+        channel.fetch = async (...args) => (fetchCount++ === 0 ? old : fetch(...args));
+      }
+
+      const found = await read(outsider, "k", { r: "quorum", ...patiently() });
+      expect(found?.version).to.equal(entry.version);
     });
 
     it("fails if read repair cannot reach a majority", async () => {

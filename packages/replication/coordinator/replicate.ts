@@ -3,13 +3,18 @@ import { type Entry, partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../peers/context.ts";
 import { awaitQuorum, type QuorumHooks, type QuorumResult } from "./quorum.ts";
 
+export interface ReplicateOptions extends QuorumHooks {
+  /** In-sync replicas that have just shown the entry to a read, which counts as their response. */
+  holderIds?: readonly string[];
+}
+
 /** Sends an entry to all replicas, and waits until a quorum has stored it. */
 export function replicateToQuorum(
   context: NodeContext,
   entry: Entry,
   required: number,
   signal: AbortSignal,
-  hooks?: QuorumHooks,
+  { holderIds, ...hooks }: ReplicateOptions = {},
 ): Promise<QuorumResult> {
   const { hints } = context;
   const partition = partitionOf(entry.key);
@@ -19,7 +24,10 @@ export function replicateToQuorum(
     partition,
     required,
     signal,
-    send: (replica) => replica.replicate(entry, context),
+    send: (replica, id) =>
+      holderIds?.includes(id) === true
+        ? Promise.resolve({ isInSync: true })
+        : replica.replicate(entry, context),
     ...hooks,
   });
 }

@@ -9,7 +9,6 @@
 import { checkLevel, type ConsistencyLevel, DndError, isWellFormed, MAX_KEY_BYTES } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { BUCKETS_PER_PARTITION, partitionOf, POSITIONS_PER_BUCKET } from "@dnd/protocol";
-import { isLive } from "@dnd/store/replica";
 import type { Peer } from "../peer.ts";
 import type { NodeContext } from "../peers/context.ts";
 import { gatherResponses } from "../peers/gather_responses.ts";
@@ -31,7 +30,7 @@ import {
   requiredResponses,
 } from "./quorum.ts";
 import { LIST_HEDGE_DELAY_MS } from "./quorum_list.ts";
-import { type CoordinatorReadOptions, queryQuorum, readDisputed } from "./read.ts";
+import { type CoordinatorReadOptions, readDisputed } from "./read.ts";
 
 const POSITIONS_PER_PARTITION = BUCKETS_PER_PARTITION * POSITIONS_PER_BUCKET;
 
@@ -218,7 +217,7 @@ async function awaitFirstPartition(context: NodeContext, query: Query): Promise<
 /** Combines the pages of the replicas, and reads the keys that only some of them list. */
 async function merge(
   context: NodeContext,
-  { request, r, required, signal }: Query,
+  { request, r, signal }: Query,
   { pagesByPartition, end }: Coverage,
 ): Promise<{ keys: string[]; end: number }> {
   const pagesOf = (key: string) => pagesByPartition.get(partitionOf(key)) ?? [];
@@ -236,17 +235,8 @@ async function merge(
   const absent = new Set<string>();
   const disputed = candidates.keys.filter((key) => listings.get(key) !== pagesOf(key).length);
   const reads = disputed.map(async (key) => {
-    const { newest } = await queryQuorum(context, key, "header", required, signal);
-    if (isLive(newest, context.map.clock.now())) {
-      return;
-    }
-
-    // A header cannot be written back, so a repair reads the key again, and may find a value.
-    const { repairsDeletes = false } = request;
-    const entry = repairsDeletes
-      ? await readDisputed(context, key, { r, repairsDeletes }, signal)
-      : undefined;
-    if (entry === undefined) {
+    const { repairsDeletes } = request;
+    if ((await readDisputed(context, key, "header", { r, repairsDeletes }, signal)) === undefined) {
       absent.add(key);
     }
   });

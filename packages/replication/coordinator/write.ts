@@ -29,8 +29,8 @@ export async function write(
   const required = requiredResponses(placement, w, partition);
 
   const stored = needsQuorum(w)
-    ? (await queryQuorum(context, key, "header", required, signal)).newest
-    : (await queryOne(context, key, "header", { signal, isBestEffort: true })).record;
+    ? await queryQuorum(context, key, required, signal)
+    : (await queryOne(context, key, signal)).record;
   const isFirstQuorumWrite = needsQuorum(w) && stored === undefined;
   if (isFirstQuorumWrite) {
     await awaitSecondClock(context, signal);

@@ -1,3 +1,4 @@
+import type { ConsistencyLevel } from "@dnd/api";
 import type { ReplicationEmitter } from "../events.ts";
 import type { LocalReplica } from "../replica/local_replica.ts";
 import type { Quarantine } from "../replica/quarantine.ts";
@@ -13,10 +14,15 @@ export interface NodeContext extends ReplicaContext {
   readonly rpc: RpcClient;
   readonly hints: HintStore;
   readonly events: ReplicationEmitter;
+  /** How many reads of each level are waiting for a replica to send their value. */
+  readonly waitingReads: Map<ConsistencyLevel, number>;
 }
 
 /** What a coordinator can ask of a member. Every request is idempotent. */
-export type Replica = Pick<PeerChannel, "isResponsive" | "isSlow" | "read" | "replicate" | "vote">;
+export type Replica = Pick<
+  PeerChannel,
+  "isResponsive" | "isSlow" | "isFetchStalled" | "read" | "fetch" | "replicate" | "vote"
+>;
 
 /** Returns the replica of this node or of a peer. Undefined if the peer is unknown or down. */
 export function replicaOf(context: NodeContext, memberId: string): Replica | undefined {

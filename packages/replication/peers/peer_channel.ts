@@ -10,6 +10,7 @@ import {
   decode,
   encode,
   type Entry,
+  type EntryHeader,
   partitionOf,
   type PaxosMessage,
   type ReplicaStatus,
@@ -19,7 +20,7 @@ import {
   type RpcResponse,
   type Vote,
 } from "@dnd/protocol";
-import { diskFullError, type RecordForm, type Records } from "@dnd/store/replica";
+import { diskFullError } from "@dnd/store/replica";
 import type { ReplicationEmitter } from "../events.ts";
 import { displayName, type Peer } from "../peer.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
@@ -27,12 +28,18 @@ import type { Placement } from "../placement/placement.ts";
 import type { Quarantine } from "../replica/quarantine.ts";
 import { unreadableError } from "../replica/read.ts";
 import { registerKey } from "../replica/registers.ts";
-import type { ReadResponse, ReplicaResponse, VoteResponse } from "../replica/replica.ts";
+import type {
+  ReadDetail,
+  ReadResponse,
+  ReplicaResponse,
+  VoteResponse,
+} from "../replica/replica.ts";
 import { drainingError } from "../replica/write.ts";
-import { type PeerTransport, priorityOf } from "../rpc/transport.ts";
+import { batchPriority, type PeerTransport, priorityOf } from "../rpc/transport.ts";
 import { CircuitBreaker, type ProbeLimit } from "./circuit_breaker.ts";
 import type { HintStore } from "./hint_store.ts";
 import type { LatencyTracker } from "./latency_tracker.ts";
+import { ReadQueue, type ReplicaReadOptions } from "./read_queue.ts";
 import {
   ENTRY_OVERHEAD_BYTES,
   entryBytes,
@@ -63,20 +70,6 @@ interface Origin {
   priority?: Priority | undefined;
 }
 
-interface KeyRequest extends Origin {
-  key: string;
-  form: RecordForm;
-}
-
-interface ReplicaReadOptions extends Origin {
-  /** For a read that relies on one replica: a lagging one is not reported as in sync. */
-  requireCaughtUp?: boolean;
-  /** Drops the read if it aborts while the read is still queued. */
-  signal?: AbortSignal | undefined;
-  /** Called just before the read is sent. If it returns false, the read is dropped. */
-  isNeeded?: () => boolean;
-}
-
 export interface ChannelOptions {
   placement: Placement;
   transport: PeerTransport;
@@ -105,14 +98,7 @@ export class PeerChannel {
   readonly #timeouts = new SilenceTimeouts();
   readonly #transitMs = () => this.latency.transitMs;
   readonly #writes = new WriteQueue((writes) => this.#sendWrites(writes), this.#transitMs);
-  readonly #enqueueQuorumRead = batched<KeyRequest, ReadResponse>(
-    (requests) => this.#sendReads(requests, { requireCaughtUp: false }),
-    { sizeOf: ({ key }) => key.length, transitMs: this.#transitMs },
-  );
-  readonly #enqueuePlainRead = batched<KeyRequest, ReadResponse>(
-    (requests) => this.#sendReads(requests, { requireCaughtUp: true }),
-    { sizeOf: ({ key }) => key.length, transitMs: this.#transitMs },
-  );
+  readonly #reads: ReadQueue;
   readonly #enqueuePaxos = this.#createPaxosQueue();
   readonly #enqueueLargePaxos = this.#createPaxosQueue();
   readonly #enqueueTableSync = batched((digests: number[]) => this.#syncIfDifferent(digests));
@@ -124,6 +110,11 @@ export class PeerChannel {
     this.#breaker = new CircuitBreaker(() => this.#probe(), limitProbes);
     this.#peer = peer;
     this.#node = node;
+    this.#reads = new ReadQueue(
+      peer.id,
+      (request, onProgress) => this.call("Read", request, undefined, RPC_TIMEOUT_MS, onProgress),
+      this.#transitMs,
+    );
     this.update(peer);
   }
 
@@ -140,6 +131,11 @@ export class PeerChannel {
   /** Whether the peer has lately taken much longer to respond than the others. */
   get isSlow(): boolean {
     return this.latency.isSlow;
+  }
+
+  /** Whether the peer has stopped sending the values that are being fetched. */
+  get isFetchStalled(): boolean {
+    return this.#reads.isStalled;
   }
 
   /** Whether gossip or the circuit breaker has reported an outage for more than a moment. */
@@ -172,6 +168,7 @@ export class PeerChannel {
    * merged before the response is returned: the peer may know of replicas that a quorum must
    * include.
    *
+   * @param onTransfer marks a large transfer, and is called whenever its bytes have moved
    * @throws {DndError} `unreachable` at once while the circuit breaker is open
    * @throws {DndError} `timeout`, by default after 5 s of silence; or what the transport throws
    */
@@ -180,13 +177,18 @@ export class PeerChannel {
     request: RpcRequest<Name>,
     signal?: AbortSignal,
     timeoutMs: number = RPC_TIMEOUT_MS,
+    onTransfer?: () => void,
   ): Promise<RpcResponse<Name>> {
     const isPaced = priorityOf(name, request) === "paced";
     const { placement, quarantine } = this.#node;
     // Only the requests that carry entries have this field.
     const message = Object.assign({ cleanAtMs: quarantine.cleanAt }, request);
     const transmit = () =>
-      this.#transmit(name, encode(`${name}Request`, message), timeoutMs, { signal, isPaced });
+      this.#transmit(name, encode(`${name}Request`, message), timeoutMs, {
+        signal,
+        isPaced,
+        onTransfer,
+      });
 
     // A long poll says little about the peer's health, and has its own retry loop.
     const body =
@@ -261,23 +263,22 @@ export class PeerChannel {
     await withTimeout(this.#writes.settled(key), { signal });
   }
 
-  /** Reads the peer's record of a key. */
-  read<F extends RecordForm>(
-    key: string,
-    form: F,
-    options?: ReplicaReadOptions,
-  ): Promise<ReadResponse<Records[F]>>;
+  /** Looks a key up. Its value is included only if it is small and newer than the known one. */
   read(
     key: string,
-    form: RecordForm,
-    { requireCaughtUp = false, signal, isNeeded, priority }: ReplicaReadOptions = {},
+    detail: ReadDetail,
+    options: ReplicaReadOptions = {},
+    knownVersion = "",
   ): Promise<ReadResponse> {
-    if (!requireCaughtUp) {
-      return this.#enqueueQuorumRead({ key, form, priority }, { signal, isNeeded });
-    }
+    const lookup = { key, detail, knownVersion, priority: options.priority };
+    return options.requireCaughtUp === true && this.#writes.has(key)
+      ? this.awaitPendingWrites(key, options.signal).then(() => this.#reads.lookUp(lookup, options))
+      : this.#reads.lookUp(lookup, options);
+  }
 
-    const enqueue = () => this.#enqueuePlainRead({ key, form, priority }, { signal, isNeeded });
-    return this.#writes.has(key) ? this.awaitPendingWrites(key, signal).then(enqueue) : enqueue();
+  /** Reads the current entry of a key whose lookup has omitted the value, if the peer still can. */
+  fetch(header: EntryHeader, options: ReplicaReadOptions): Promise<Entry | undefined> {
+    return this.#reads.fetch(header, options);
   }
 
   /** Sends a Prepare or an Accept. One that fails leaves a hint for its register. */
@@ -343,41 +344,6 @@ export class PeerChannel {
     });
   }
 
-  /** Sends one RPC. The keys whose values do not fit into its response join the next one. */
-  async #sendReads(
-    requests: KeyRequest[],
-    { requireCaughtUp }: { requireCaughtUp: boolean },
-  ): Promise<ItemResult<ReadResponse>[]> {
-    const wanted = { entry: new Set<string>(), header: new Set<string>() };
-    requests.forEach(({ key, form }) => wanted[form].add(key));
-    const keys = [...wanted.entry];
-    const response = await this.call("Read", {
-      keys,
-      headerKeys: [...wanted.header],
-      requireCaughtUp,
-      allowUnreadable: true,
-      priority: batchPriority(requests),
-    });
-    if (keys.length > 0 && response.remainingKeys.length >= keys.length) {
-      throw new Error(`${displayName(this.#peer)} read none of ${keys.length} requested keys`);
-    }
-
-    const inSync = inSyncPartitionsOf(response);
-    const entries = new Map(response.entries.map((entry) => [entry.key, entry]));
-    const headers = new Map(response.headers.map((header) => [header.key, header]));
-    const records = { entry: entries, header: headers };
-    const remaining = new Set(response.remainingKeys);
-    const unreadable = new Set(response.unreadableKeys);
-    return requests.map(({ key, form }) => {
-      if (unreadable.has(key)) {
-        return unreadableError();
-      }
-      return form === "entry" && remaining.has(key)
-        ? DEFERRED
-        : { record: records[form].get(key), isInSync: inSync.has(partitionOf(key)) };
-    });
-  }
-
   async #sendPaxos(messages: PaxosMessage[]): Promise<ItemResult<VoteResponse>[]> {
     const response = await this.call("Paxos", { messages });
     const { votes } = response;
@@ -405,13 +371,17 @@ export class PeerChannel {
     name: RpcName,
     body: Uint8Array,
     timeoutMs: number,
-    { signal, isPaced = false }: { signal?: AbortSignal | undefined; isPaced?: boolean } = {},
+    {
+      signal,
+      isPaced = false,
+      onTransfer,
+    }: { signal?: AbortSignal | undefined; isPaced?: boolean; onTransfer?: () => void } = {},
   ): Promise<Uint8Array> {
     const { quarantine, transport, events } = this.#node;
     const peer = this.#peer;
     const startedAt = performance.now();
     let error: Error | undefined;
-    let isTransfer = false as boolean;
+    let isTransfer = onTransfer !== undefined;
 
     try {
       quarantine.checkRpc(name);
@@ -419,6 +389,7 @@ export class PeerChannel {
         const onProgress = () => {
           isTransfer = true;
           restartTimeout();
+          onTransfer?.();
           this.#breaker.reset();
         };
         return transport(peer, { name, body, signal: timeout, onProgress, isPaced });
@@ -437,11 +408,6 @@ export class PeerChannel {
       events.emit("rpc", { name, peer, durationMs: performance.now() - startedAt, error });
     }
   }
-}
-
-/** A batch is never `paced`, because the clients' requests in its queue would wait behind it. */
-function batchPriority(requests: readonly Origin[]): Priority {
-  return requests.some(({ priority = "client" }) => priority === "client") ? "client" : "unpaced";
 }
 
 function paxosBytes({ key, proposal }: PaxosMessage): number {

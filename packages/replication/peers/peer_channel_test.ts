@@ -27,10 +27,10 @@ describe("PeerChannel", () => {
     const { outsider, first } = cluster.rolesFor("key");
     const channel = outsider.rpc.to(outsider.placement.findPeer(first.id) as Peer);
 
-    await Promise.all([channel.read("a", "entry"), channel.read("b", "header")]);
+    await Promise.all([channel.read("a", "value"), channel.read("b", "header")]);
 
     const request = decode("ReadRequest", rpcsTo(first.id, "Read").at(-1)?.body as Uint8Array);
-    expect(request).to.deep.include({ keys: ["a"], headerKeys: ["b"] });
+    expect(request).to.deep.include({ lookups: [{ key: "a", version: "" }], headerKeys: ["b"] });
   });
 
   it("does not take the wait for a peer's pacer for its latency", async () => {
@@ -51,7 +51,7 @@ describe("PeerChannel", () => {
       expect(channel.isResponsive).to.equal(true);
     };
 
-    await channel.read("key", "entry");
+    await channel.read("key", "value");
 
     expect(channel.latency.averageMs).to.equal(undefined);
   });
@@ -90,14 +90,14 @@ describe("PeerChannel", () => {
     expect(rpcsTo(slowId ?? "", "Read")).to.have.length(1);
   });
 
-  it("resolves reads of large values as each response arrives", async () => {
+  it("resolves fetches of values that have grown as each response arrives", async () => {
     const [reader, holder] = [cluster.node(0), cluster.node(1)];
     const keys = ["a", "b", "c"];
     await Promise.all(keys.map((key) => holder.map.set(key, Buffer.alloc(3_000_000))));
     const channel = reader.rpc.to(reader.placement.findPeer(holder.id) as Peer);
 
     const rpcCounts = keys.map(async (key) => {
-      await channel.read(key, "entry");
+      await channel.fetch({ key, version: "", size: 200_000 }, {});
       return rpcsTo(holder.id, "Read").length;
     });
 

@@ -1,10 +1,17 @@
 // A coordinator uses its own replica as it uses a peer's, only without encoding.
 import { batched } from "@dnd/async";
-import { type Entry, partitionOf, type PaxosMessage, type Vote } from "@dnd/protocol";
+import {
+  type Entry,
+  type EntryHeader,
+  partitionOf,
+  type PaxosMessage,
+  type Vote,
+} from "@dnd/protocol";
 import type { RecordForm, Records } from "@dnd/store/replica";
 import { checkMessage, voteOnAll } from "./acceptor.ts";
 import {
   isWritable,
+  type ReadDetail,
   type ReadResponse,
   type ReplicaContext,
   type ReplicaResponse,
@@ -32,11 +39,23 @@ export class LocalReplica {
     return !this.#context.map.writer.isStalled;
   }
 
-  async read<F extends RecordForm>(
+  get isFetchStalled(): boolean {
+    return !this.isResponsive;
+  }
+
+  read(key: string, detail: ReadDetail, options?: { signal?: AbortSignal }): Promise<ReadResponse> {
+    return this.#read(key, detail === "header" ? "header" : "entry", options?.signal);
+  }
+
+  async fetch({ key }: EntryHeader, options: { signal?: AbortSignal }): Promise<Entry | undefined> {
+    return (await this.#read(key, "entry", options.signal)).record;
+  }
+
+  async #read<F extends RecordForm>(
     key: string,
     form: F,
-    { signal }: { signal?: AbortSignal } = {},
-  ): Promise<ReadResponse<Records[F]>> {
+    signal: AbortSignal | undefined,
+  ): Promise<Omit<ReadResponse, "record"> & { record: Records[F] | undefined }> {
     const { map, placement } = this.#context;
     const covered = trackCoverage(placement);
     const isSuspect = trackSuspects(this.#context);
@@ -45,6 +64,7 @@ export class LocalReplica {
     return {
       record: isSuspect(record) ? undefined : record,
       isInSync: covered().has(partitionOf(key)),
+      memberId: placement.self.id,
     };
   }
 

@@ -1,9 +1,22 @@
 import { DndError } from "@dnd/api";
 import { type Entry, type Messages, partitionOf, type RpcResponse } from "@dnd/protocol";
-import { applyExpiry, isDueForGc, restartGraceIfLate } from "@dnd/store/replica";
+import {
+  applyExpiry,
+  headerOf,
+  isDueForGc,
+  restartGraceIfLate,
+  tombstoneOf,
+} from "@dnd/store/replica";
 import { PartitionSet } from "../placement/partition_set.ts";
 import { MAX_MESSAGE_BYTES, MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
-import { purgeHorizonOf, type ReplicaContext, replicaStatus, trackCoverage } from "./replica.ts";
+import { lookUp, typedHeaderOf } from "./lookup.ts";
+import {
+  omitsValue,
+  purgeHorizonOf,
+  type ReplicaContext,
+  replicaStatus,
+  trackCoverage,
+} from "./replica.ts";
 import { trackSuspects } from "./suspect_values.ts";
 
 /** Value sizes are unknown before the first read, so it covers only a few keys. */
@@ -96,6 +109,8 @@ export async function handleRead(
   {
     keys,
     headerKeys,
+    lookups,
+    omitValues,
     requireCaughtUp,
     allowUnreadable,
     salvagedPartitions,
@@ -108,16 +123,27 @@ export async function handleRead(
     allowUnreadable === true ? (key: string) => unreadableKeys.push(key) : undefined;
 
   // Headers are small, so all of them fit into the response.
-  const [{ suspects, ...batch }, found] = await Promise.all([
+  const [{ suspects, ...batch }, found, lookedUp] = await Promise.all([
     readBatch({ map, placement }, keys, { allowUnreadable }),
     map.reader.readAll(headerKeys, "header", onUnreadable),
+    lookups.length === 0 ? [] : lookUp(map.reader, lookups, onUnreadable),
   ]);
-  const headers = found
-    .filter((header) => header !== undefined)
-    .filter((header) => !isSuspect(header));
   batch.entries.push(
     ...suspects.filter(({ key }) => salvagedPartitions.includes(partitionOf(key))),
   );
+  const headers = omitValues === true ? batch.entries.splice(0).map(typedHeaderOf) : [];
+  for (const record of [...found, ...lookedUp]) {
+    if (record === undefined || isSuspect(record)) {
+      continue;
+    }
+    if (omitsValue(record)) {
+      headers.push(record);
+    } else if ("value" in record) {
+      batch.entries.push(withHandoffGrace({ map, placement }, record));
+    } else {
+      headers.push(headerOf(withHandoffGrace({ map, placement }, tombstoneOf(record))));
+    }
+  }
   unreadableKeys.push(...batch.unreadableKeys);
   return { status: replicaStatus(placement, covered()), headers, ...batch, unreadableKeys };
 }

@@ -8,7 +8,7 @@ import {
   type Vote,
 } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import { HOUR_MS, withoutBallot } from "@dnd/store/replica";
+import { assertInvariant, HOUR_MS, tombstoneOf, withoutBallot } from "@dnd/store/replica";
 import type { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
 
@@ -33,9 +33,31 @@ export interface ReplicaResponse {
   isInSync: boolean;
 }
 
-export interface ReadResponse<T = Entry | EntryHeader> extends ReplicaResponse {
+/** What a read needs: the header, the header with the content type, or also the value. */
+export type ReadDetail = "header" | "type" | "value";
+
+export type KeyRecord = Entry | EntryHeader;
+
+/** Whether a record is the header of a value. A tombstone is complete in either form. */
+export function omitsValue(record: KeyRecord): record is EntryHeader & { size: number } {
+  return record.size !== undefined;
+}
+
+export function valueSizeOf(record: KeyRecord): number {
+  return ("value" in record ? record.value?.length : record.size) ?? 0;
+}
+
+/** Returns the entry or tombstone of a record that omits no value. */
+export function toEntry(record: KeyRecord): Entry {
+  assertInvariant(!omitsValue(record), "the header of a value is not taken for a tombstone");
+  return "value" in record ? record : tombstoneOf(record);
+}
+
+export interface ReadResponse extends ReplicaResponse {
   /** The replica's record of the key, if it has one. */
-  record: T | undefined;
+  record: KeyRecord | undefined;
+  /** The replica that has the record. */
+  memberId: string;
 }
 
 export interface VoteResponse extends ReplicaResponse {

@@ -17,7 +17,7 @@ export const MAX_REQUEST_BYTES: Record<RpcName, number> = {
   SyncRoutingTable: 4 * MIB,
   Replicate: 24 * MIB,
   Repair: 24 * MIB,
-  Read: MIB,
+  Read: 2 * MIB,
   Copy: 64 * KIB,
   List: 64 * KIB,
   Scan: 64 * KIB,
@@ -47,6 +47,11 @@ export function priorityOf(name: RpcName, request: unknown): Priority {
     return "client";
   }
   return PACED_RPCS.has(name) ? "paced" : "unpaced";
+}
+
+/** A batch is never `paced`, because the clients' requests in its queue would wait behind it. */
+export function batchPriority(requests: readonly { priority?: Priority | undefined }[]): Priority {
+  return requests.some(({ priority = "client" }) => priority === "client") ? "client" : "unpaced";
 }
 
 /** One encoded RPC request. */

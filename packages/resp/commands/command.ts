@@ -23,6 +23,8 @@ export interface Step {
    */
   kind: "read" | "write" | "modify";
   change: ChangeFunction<Reply>;
+  /** For a `read` that ignores the bytes: whether it needs only the header, or also the type. */
+  needs?: "header" | "type" | undefined;
   gate?: Gate;
 }
 
@@ -151,8 +153,13 @@ export function task(run: (signal: AbortSignal) => Promise<Reply>): Plan {
 
 type ReplyOf = (current: StoredValue | undefined, now: number) => Reply;
 
-export function readStep(key: string, replyOf: ReplyOf): Step {
-  return { key, kind: "read", change: (current, now) => ({ result: replyOf(current, now) }) };
+export function readStep(key: string, replyOf: ReplyOf, needs?: Step["needs"]): Step {
+  return {
+    key,
+    kind: "read",
+    needs,
+    change: (current, now) => ({ result: replyOf(current, now) }),
+  };
 }
 
 /** Replies with the number of keys that it has deleted. */
@@ -160,8 +167,8 @@ export function deleteStep(key: string): Step {
   return { key, kind: "modify", change: (current) => ({ next: null, result: current ? 1 : 0 }) };
 }
 
-export function readKey(key: string, replyOf: ReplyOf): Plan {
-  return onKey(readStep(key, replyOf));
+export function readKey(key: string, replyOf: ReplyOf, needs?: Step["needs"]): Plan {
+  return onKey(readStep(key, replyOf, needs));
 }
 
 export function modifyKey(key: string, change: ChangeFunction<Reply>): Plan {

@@ -123,7 +123,7 @@ function ttlCommand(name: string, { unitMs, isRelative, description }: TimeForma
     arity: 2,
     access: "read",
     keys: FIRST_KEY,
-    plan: ([key], client) => readKey(toKey(key, client), replyOf),
+    plan: ([key], client) => readKey(toKey(key, client), replyOf, "header"),
   };
 }
 

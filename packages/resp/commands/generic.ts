@@ -160,7 +160,9 @@ export const GENERIC_COMMANDS: Command[] = [
     keys: EVERY_ARGUMENT,
     plan: (keys, client) => ({
       type: "keys",
-      steps: keys.map((key) => readStep(toKey(key, client), (current) => (current ? 1 : 0))),
+      steps: keys.map((key) =>
+        readStep(toKey(key, client), (current) => (current ? 1 : 0), "header"),
+      ),
       replyType: ":",
       combine: countOnes,
     }),
@@ -173,7 +175,11 @@ export const GENERIC_COMMANDS: Command[] = [
     access: "read",
     keys: FIRST_KEY,
     plan: ([key], client) =>
-      readKey(toKey(key, client), (current) => ({ simple: current ? typeOf(current) : "none" })),
+      readKey(
+        toKey(key, client),
+        (current) => ({ simple: current ? typeOf(current) : "none" }),
+        "type",
+      ),
   },
   {
     name: "scan",

@@ -23,7 +23,7 @@ import {
   type Step,
 } from "./command.ts";
 import { type Expiry, TIME_FORMATS, toExpiry, withExpiry } from "./expiry.ts";
-import { Draft, stringOf, stringTypeOf, typeOf } from "./types.ts";
+import { Draft, stringLengthOf, stringOf, stringTypeOf, typeOf } from "./types.ts";
 
 /** The options of SET and GETEX. Two different ones for the same field are a syntax error. */
 interface Options {
@@ -143,7 +143,7 @@ export const STRING_COMMANDS: Command[] = [
     name: "strlen",
     summary: "Returns the length of a value.",
     arity: 2,
-    plan: ([key], client) => readKey(toKey(key, client), (current) => stringOf(current).length),
+    plan: ([key], client) => readKey(toKey(key, client), stringLengthOf, "type"),
   },
   {
     ...READS_KEY,

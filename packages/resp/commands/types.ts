@@ -2,7 +2,7 @@
 // clients and the dashboard can read it. Any other value is a string.
 import { isUtf8 } from "node:buffer";
 import { BINARY_TYPE, TEXT_TYPE } from "@dnd/api";
-import type { StoredValue } from "../host.ts";
+import type { StoredValue, ValueHeader } from "../host.ts";
 import { escapeBytes, unescapeBytes } from "../keys.ts";
 import { ReplyError } from "../reply.ts";
 import { AppendedString } from "./appended_string.ts";
@@ -48,6 +48,23 @@ export class Draft implements StoredValue {
   }
 }
 
+/** Stands in for a value of which the commands need only the header. */
+export class Unloaded implements StoredValue {
+  readonly size: number;
+  readonly contentType: string | undefined;
+  readonly expiresAt: number | undefined;
+
+  constructor({ size = 0, contentType, expiresAt }: ValueHeader) {
+    this.size = size;
+    this.contentType = contentType;
+    this.expiresAt = expiresAt;
+  }
+
+  get value(): never {
+    throw new TypeError("A step has read a value after declaring that it needs only the header");
+  }
+}
+
 /** Returns the media type under which HTTP clients and the dashboard can show a string. */
 export function stringTypeOf(value: Uint8Array): string {
   return isUtf8(value) ? TEXT_TYPE : BINARY_TYPE;
@@ -77,6 +94,12 @@ export function typeOf(stored: StoredValue): "string" | "hash" {
 export function stringOf(current: StoredValue | undefined): AppendedString | Uint8Array {
   checkType(current, "string");
   return contentOf(current) as AppendedString | Uint8Array;
+}
+
+/** Like `stringOf(current).length`, without needing the bytes. */
+export function stringLengthOf(current: StoredValue | undefined): number {
+  checkType(current, "string");
+  return current instanceof Unloaded ? current.size : contentOf(current).length;
 }
 
 /** @throws {ReplyError} WRONGTYPE, or an error if an HTTP client has stored a malformed hash */

@@ -13,7 +13,13 @@
 //
 // Length alone cannot distinguish a burst, which should be absorbed, from overload. As in CoDel
 // (Nichols and Jacobson, "Controlling Queue Delay", 2012), the queue must also have a delay.
-import { type BatchOptions, DndError, type OperationKind, OPERATIONS } from "@dnd/api";
+import {
+  type BatchOptions,
+  type ConsistencyLevel,
+  DndError,
+  type OperationKind,
+  OPERATIONS,
+} from "@dnd/api";
 import { InFlightMap } from "@dnd/async";
 import { needsQuorum, type Operation } from "@dnd/replication";
 
@@ -21,6 +27,7 @@ export const SLOTS_PER_QUEUE = 128;
 
 export const SLOTS_PER_KEY: number = SLOTS_PER_QUEUE / 4;
 const SLOTS_PER_WAITING_UPDATE = 1 / 32;
+const SLOTS_PER_WAITING_READ = 1 / 8;
 
 /** The queues, each with the fewest slots that one of its requests takes. */
 const MIN_SLOTS = {
@@ -146,6 +153,8 @@ interface AdmissionOptions {
   limits?: typeof ADMISSION_LIMITS;
   /** Whether a key is being updated within the replicator's own limit for large values. */
   isUpdatingLargeValue?: (key: string) => boolean;
+  /** How many running reads of each level are waiting for a replica to send their value. */
+  waitingReads?: () => ReadonlyMap<ConsistencyLevel, number>;
 }
 
 /** Decides when each request starts, or that it is rejected. */
@@ -154,6 +163,7 @@ export class Admission {
   readonly #queues: Partial<Record<QueueName, Queue>> = {};
   readonly #keyQueues = new InFlightMap<string, KeyQueue>();
   readonly #isUpdatingLargeValue: AdmissionOptions["isUpdatingLargeValue"];
+  readonly #waitingReads: AdmissionOptions["waitingReads"];
   /** The queues that have waiters, in the order of their turns. */
   readonly #backlog = new Set<Queue>();
   #sliceStartedAt: number | undefined;
@@ -162,7 +172,12 @@ export class Admission {
   #hasJustAccepted = false;
   #sweepTimer: NodeJS.Timeout | undefined;
 
-  constructor({ limits = ADMISSION_LIMITS, isUpdatingLargeValue }: AdmissionOptions = {}) {
+  constructor({
+    limits = ADMISSION_LIMITS,
+    isUpdatingLargeValue,
+    waitingReads,
+  }: AdmissionOptions = {}) {
+    this.#waitingReads = waitingReads;
     this.#isUpdatingLargeValue = isUpdatingLargeValue;
     this.#limits = limits;
   }
@@ -317,14 +332,27 @@ export class Admission {
     });
   }
 
-  #canStart({ scope, runningSlots }: Queue, slots: number): boolean {
+  #canStart(queue: Queue, slots: number): boolean {
+    const { scope, runningSlots } = queue;
     if (scope === "key") {
       return runningSlots + slots <= SLOTS_PER_KEY;
     }
 
     const sliceMs = performance.now() - (this.#sliceStartedAt ?? Infinity);
     const isLoopBusy = sliceMs > this.#limits.timeSliceMs || this.#acceptingSince !== undefined;
-    return !isLoopBusy && runningSlots + slots <= SLOTS_PER_QUEUE;
+    const missingSlots = runningSlots + slots - SLOTS_PER_QUEUE;
+    return !isLoopBusy && (missingSlots <= 0 || missingSlots <= this.#idleSlotsOf(queue));
+  }
+
+  /** A read that waits for a large value has not loaded it yet, and must not hold up small ones. */
+  #idleSlotsOf(queue: Queue): number {
+    let slots = 0;
+    for (const [r, count] of this.#waitingReads?.() ?? []) {
+      if (this.#queues[queueFor("read", { r }, 0)] === queue) {
+        slots += count * (1 - SLOTS_PER_WAITING_READ);
+      }
+    }
+    return slots;
   }
 
   /** A time slice ends with the event-loop iteration. Queued requests then get their turn. */

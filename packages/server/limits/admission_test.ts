@@ -13,8 +13,10 @@ import {
  * unless a test sets it.
  */
 function createAdmission(limits: Partial<typeof ADMISSION_LIMITS> = {}) {
+  const waitingReads = new Map<"one" | "quorum", number>();
   const admission = new Admission({
     isUpdatingLargeValue: (key) => key.startsWith("large/"),
+    waitingReads: () => waitingReads,
     limits: {
       ...ADMISSION_LIMITS,
       targetDelayMs: Infinity,
@@ -50,7 +52,7 @@ function createAdmission(limits: Partial<typeof ADMISSION_LIMITS> = {}) {
       return Object.entries(REJECTIONS).find(([, rejection]) => rejection === error)?.[0] ?? error;
     }
   }
-  return { submit, block: () => blocked, unblock };
+  return { submit, block: () => blocked, unblock, waitingReads };
 }
 
 const finishAtOnce = () => Promise.resolve();
@@ -61,6 +63,19 @@ function updateOf(key: string, op: "increment" | "patch" = "increment"): Partial
 }
 
 describe("Admission", () => {
+  it("starts a read while those in all slots are waiting for large values", async () => {
+    const { submit, block, unblock, waitingReads } = createAdmission();
+    const waiting = Array.from({ length: SLOTS_PER_QUEUE }, () => submit(block, { slots: 1 }));
+
+    waitingReads.set("quorum", SLOTS_PER_QUEUE);
+    expect(await submit(mustNotRun, { slots: 1, timeoutMs: 1 })).to.equal("queue-timeout");
+    waitingReads.set("one", SLOTS_PER_QUEUE);
+    expect(await submit(finishAtOnce, { slots: 1 })).to.equal("done");
+
+    unblock();
+    await Promise.all(waiting);
+  });
+
   for (const [what, requestOf] of Object.entries({
     "increments of one key": () => updateOf("hot"),
     "increments of ten keys": (index: number) => updateOf(`hot/${index % 10}`),

@@ -83,6 +83,7 @@ async function serve(
   const changes = new ChangeLog(core.replicator.changeFeed);
   const admission = new Admission({
     isUpdatingLargeValue: (key) => core.replicator.isUpdatingLargeValue(key),
+    waitingReads: () => core.replicator.waitingReads,
   });
   const limits = new ResourceLimits(metrics.limits, admission);
   const node = new DndNode({ core, changes, metrics, http, redis });

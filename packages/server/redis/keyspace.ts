@@ -23,9 +23,10 @@ import {
   type Operation,
   partitionAt,
   type ResultOf,
+  STILL_TRANSFERRING,
   valueBytesOf,
 } from "@dnd/replication";
-import type { FullScan, KeyCount, Keyspace, KeyScan, ScanPage } from "@dnd/resp";
+import type { FullScan, KeyCount, Keyspace, KeyScan, ScanPage, ValueHeader } from "@dnd/resp";
 import { queueFor, type QueueName, REJECTIONS } from "../limits/admission.ts";
 import { runBulkBatch } from "../services/bulk_batch.ts";
 import { toDndError } from "../services/errors.ts";
@@ -34,6 +35,12 @@ import { scanEntries } from "../services/list.ts";
 import type { RedisContext } from "./context.ts";
 
 const PAGE_KEYS = 1000;
+
+/**
+ * A Redis client cannot ask for a longer timeout, so a read gets up to this many while a replica
+ * keeps sending values.
+ */
+const MAX_TRANSFER_ATTEMPTS = 30;
 
 /** Bounds the memory of long work, which an idle node's pacer does not. */
 const MAX_CONCURRENT_PAGES = 4;
@@ -72,12 +79,33 @@ export class ReplicatedKeyspace implements Keyspace {
 
   get(key: string, isNeeded?: () => boolean): Promise<StoredValue | undefined> {
     const r = this.#level;
-    const read = (timeoutMs: number) =>
-      isNeeded?.() === false
-        ? Promise.resolve(undefined)
-        : execute(this.#context.core, { op: "get", key }, { timeoutMs, r });
+    const read = async (timeoutMs: number) => {
+      for (let attempt = 1; isNeeded?.() !== false; attempt++) {
+        try {
+          return await execute(this.#context.core, { op: "get", key }, { timeoutMs, r });
+        } catch (error) {
+          if ((error as Error).cause !== STILL_TRANSFERRING || attempt === MAX_TRANSFER_ATTEMPTS) {
+            throw error;
+          }
+        }
+      }
+      return undefined;
+    };
     // A read returns no tombstones, so its entry has a value.
     return this.#admit(queueFor("read", { r }, 0), read) as Promise<StoredValue | undefined>;
+  }
+
+  getHeader(
+    key: string,
+    { includeType }: { includeType: boolean },
+  ): Promise<ValueHeader | undefined> {
+    const { replicator } = this.#context.core;
+    const r = this.#level;
+    return this.#admit(queueFor("read", { r }, 0), (timeoutMs) =>
+      withDeadline((signal) => replicator.readHeader(key, { r, includeType, signal }), {
+        timeoutMs,
+      }),
+    );
   }
 
   async put(key: string, { value, contentType }: StoredValue, ttlMs?: number): Promise<void> {

@@ -28,6 +28,27 @@ describe("DBSIZE among many tombstones", () => {
   });
 });
 
+describe("Commands that ignore the bytes of a value", () => {
+  const startNode = useRedisNodes();
+  afterEach(() => mock.reset());
+
+  it("read only its header", async () => {
+    const client = (await startNode()).connect();
+    await client.call("SET", "key", "value");
+    const executeRun = mock.method(Replicator.prototype, "executeRun").mock;
+
+    for (const [name, reply] of Object.entries({
+      EXISTS: ":1",
+      TTL: ":-1",
+      TYPE: "+string",
+      STRLEN: ":5",
+    })) {
+      expect(await client.call(name, "key")).to.equal(reply);
+    }
+    expect(executeRun.callCount()).to.equal(0);
+  });
+});
+
 describe("ReplicatedKeyspace", () => {
   const map = { size: 2_000, recordCount: 2_000 };
 

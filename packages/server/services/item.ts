@@ -14,12 +14,12 @@ import {
   type WireItem,
   writeEtag,
 } from "@dnd/api";
-import type { Entry } from "@dnd/protocol";
+import type { Entry, EntryHeader } from "@dnd/protocol";
 import type { ListedEntry } from "@dnd/replication";
 import { versionTime } from "@dnd/store/replica";
 
 /** Returns the metadata of an entry, without its value. */
-export function toItem(entry: Entry | ListedEntry): Item {
+export function toItem(entry: Entry | EntryHeader | ListedEntry): Item {
   const item: Item = {
     key: entry.key,
     version: entry.version,
@@ -34,8 +34,8 @@ export function toItem(entry: Entry | ListedEntry): Item {
 }
 
 /** Returns the size of an entry's value in bytes, even if the value itself was omitted. */
-export function valueSize(entry: Entry | ListedEntry): number {
-  return entry.size ?? entry.value?.length ?? 0;
+export function valueSize(entry: Entry | EntryHeader | ListedEntry): number {
+  return entry.size ?? ("value" in entry ? entry.value?.length : undefined) ?? 0;
 }
 
 /** Returns an item with its value, which is decoded by content type unless `raw` is set. */

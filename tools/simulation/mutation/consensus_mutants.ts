@@ -334,7 +334,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a read shows a ballot": {
     file: "replication/coordinator/read.ts",
-    original: "record && toClientEntry(record)",
+    original: "record && toClientEntry(toEntry(record))",
     replacement: "record",
     caughtBy: "invisible-registers",
   },

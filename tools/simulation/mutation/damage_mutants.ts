@@ -10,8 +10,8 @@ export const DAMAGE_MUTANTS: Record<string, Mutant> = {
   },
   "a damaged node sends suspect headers": {
     file: "replication/replica/read.ts",
-    original: "!isSuspect(header)",
-    replacement: "true",
+    original: "isSuspect(record)",
+    replacement: "false",
     caughtBy: "revealed-in-responses",
   },
   "a damaged node reads its own suspect values": {
@@ -100,8 +100,8 @@ export const DAMAGE_MUTANTS: Record<string, Mutant> = {
   },
   "a damaged node keeps suspect values if the peer is full": {
     file: "replication/anti_entropy/sync.ts",
-    original: "!isSuspect(header)",
-    replacement: "true",
+    original: "isSuspect(record)",
+    replacement: "false",
     caughtBy: "revealed-beside-full-disks",
   },
   "a damaged node gets in sync in the cycle of a quarantine": {

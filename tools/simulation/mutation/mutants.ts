@@ -6,6 +6,7 @@
  */
 import { CONSENSUS_MUTANTS } from "./consensus_mutants.ts";
 import { DAMAGE_MUTANTS } from "./damage_mutants.ts";
+import { READ_MUTANTS } from "./read_mutants.ts";
 import { FOUNDING_MUTANTS } from "./founding_mutants.ts";
 import { HORIZON_MUTANTS } from "./horizon_mutants.ts";
 import { LINK_MUTANTS } from "./link_mutants.ts";
@@ -238,13 +239,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "a quorum write does not read the current version from a quorum": {
     file: "replication/coordinator/write.ts",
-    original: '(await queryQuorum(context, key, "header", required, signal)).newest',
+    original: "await queryQuorum(context, key, required, signal)",
     replacement: 'await map.reader.read(key, "header")',
     caughtBy: "seed 6",
   },
   "a quorum read skips the write-back": {
     file: "replication/coordinator/read.ts",
-    original: "newest === undefined || isUnanimous",
+    original: "!responses.some(({ record }) => supersedes(newest, record))",
     replacement: "true",
     caughtBy: "monotonic-quorum-reads",
   },
@@ -300,7 +301,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "prefix delete: a partial delete is not repaired": {
     file: "replication/coordinator/read.ts",
-    original: "repairsDeletes === true && !isUnanimous",
+    original: "repairsDeletes === true",
     replacement: "false",
     caughtBy: "list-after-partial-delete",
   },
@@ -507,6 +508,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   ...HORIZON_MUTANTS,
   ...STORAGE_MUTANTS,
   ...DAMAGE_MUTANTS,
+  ...READ_MUTANTS,
   ...LONG_WORK_MUTANTS,
   ...LINK_MUTANTS,
 

@@ -57,7 +57,7 @@ export const STORAGE_MUTANTS: Record<string, Mutant> = {
     caughtBy: "unreadable-during-commit",
   },
   "a coordinator takes an unreadable key for absent": {
-    file: "replication/peers/peer_channel.ts",
+    file: "replication/peers/read_queue.ts",
     original: "unreadable.has(key)",
     replacement: "false",
     caughtBy: "unreadable-on-peer-reads",

@@ -4,6 +4,7 @@ import { CLOCK_SCENARIOS } from "./clocks.ts";
 import { CONSENSUS_SCENARIOS } from "./consensus.ts";
 import { CONSISTENCY_SCENARIOS } from "./consistency.ts";
 import { DATA_LOSS_SCENARIOS } from "./data_loss.ts";
+import { DIGEST_READ_SCENARIOS } from "./digest_reads.ts";
 import { FAILING_READ_SCENARIOS } from "./failing_reads.ts";
 import { FOUNDING_SCENARIOS } from "./founding.ts";
 import { FULL_DISK_SCENARIOS } from "./full_disks.ts";
@@ -57,6 +58,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...WITHDRAWAL_SCENARIOS,
   ...ANTI_ENTROPY_SCENARIOS,
   ...HEARTBEAT_SCENARIOS,
+  ...DIGEST_READ_SCENARIOS,
   ...SLOW_REPLICA_SCENARIOS,
   ...HINT_SCENARIOS,
   ...STORAGE_SCENARIOS,

@@ -1,13 +1,13 @@
 // `/kv/{key}`: reads, writes and deletes of a single key. A handler receives validated input, and
 // executes an operation, as the embedded node does.
 import { encodeValue, type Preconditions, writeEtag } from "@dnd/api";
-import type { Entry } from "@dnd/protocol";
+import type { Entry, EntryHeader } from "@dnd/protocol";
 import type { WriteAck } from "@dnd/replication";
 import { z } from "zod";
 import type { Core } from "../../core/core.ts";
 import { keyNotFoundError } from "../../services/errors.ts";
-import { execute } from "../../services/execute.ts";
-import { asBuffer, toItem } from "../../services/item.ts";
+import { execute, withDeadline } from "../../services/execute.ts";
+import { asBuffer, toItem, valueSize } from "../../services/item.ts";
 import type { RequestContext } from "../request_context.ts";
 import { bodyContentType, defineRoute, keyFromPath, keyRoute, type Route } from "../route.ts";
 import {
@@ -114,8 +114,14 @@ export function getRoute(core: Core): Route {
     async handle(ctx, { query, timeoutMs }) {
       const key = keyFromPath(ctx);
 
-      const entry = await execute(core, { op: "get", key }, { r: query.r, timeoutMs });
-      if (entry?.value === undefined) {
+      const { r } = query;
+      const readHeader = (signal: AbortSignal) =>
+        core.replicator.readHeader(key, { r, includeType: true, signal });
+      const entry =
+        ctx.method === "HEAD"
+          ? await withDeadline(readHeader, { timeoutMs })
+          : await execute(core, { op: "get", key }, { r, timeoutMs });
+      if (entry === undefined) {
         throw keyNotFoundError(key);
       }
 
@@ -125,8 +131,10 @@ export function getRoute(core: Core): Route {
       setEntryHeaders(ctx, entry);
       if (request.get("if-none-match") !== "" && request.fresh) {
         response.status = 304;
-      } else {
+      } else if ("value" in entry && entry.value !== undefined) {
         response.body = asBuffer(entry.value);
+      } else {
+        response.length = valueSize(entry);
       }
     },
   });
@@ -172,7 +180,7 @@ export function setWriteResultHeaders({ res }: RequestContext, result: WriteAck)
   res.setHeader("Dnd-Replicas", `acked=${acked}, required=${required}, replicas=${replicas}`);
 }
 
-function setEntryHeaders({ res }: RequestContext, entry: Entry): void {
+function setEntryHeaders({ res }: RequestContext, entry: Entry | EntryHeader): void {
   const { version, contentType, modifiedAt, expiresAt } = toItem(entry);
   res.setHeader("ETag", writeEtag(version));
   res.setHeader("Last-Modified", new Date(modifiedAt).toUTCString());

@@ -1,0 +1,159 @@
+// How a read gets its value across the network at most once, like Cassandra's digest reads. A
+// version identifies its value, so a header serves as the digest.
+//
+// 1. The replicas *look up* the key. One supplies the value, the local one if possible, and the
+//    others only their headers. A peer includes a value only if it is small, so a lookup is cheap
+//    to hedge, and a small value takes one round trip.
+// 2. If the newest version has come without its value, the coordinator *fetches* that from one
+//    replica. A fetch is hedged only once it has fallen silent: on a narrow link, a second transfer
+//    would slow down the first.
+//
+// If the fetch fails, the read starts again, and that replica's header no longer counts without its
+// value. The replica may be the only one with that version, and be unable to read it.
+import { type ConsistencyLevel, DndError } from "@dnd/api";
+import { type Entry, type EntryHeader, partitionOf } from "@dnd/protocol";
+import { supersedes } from "@dnd/store/replica";
+import { type NodeContext, type Replica, replicaOf } from "../peers/context.ts";
+import { gatherResponses } from "../peers/gather_responses.ts";
+import type { ReplicaReadOptions } from "../peers/read_queue.ts";
+import { unreadableError } from "../replica/read.ts";
+import {
+  type KeyRecord,
+  omitsValue,
+  type ReadDetail,
+  type ReadResponse,
+  toEntry,
+} from "../replica/replica.ts";
+
+/** The cause of a read's `timeout` if a replica was still sending values. A retry continues. */
+export const STILL_TRANSFERRING: Error = new Error("The replica is still sending values");
+
+/** The state of one read of one key. */
+export class KeyRead {
+  readonly key: string;
+  readonly detail: ReadDetail;
+  readonly #context: NodeContext;
+  readonly #level: ConsistencyLevel | undefined;
+  /** The replicas that have failed to deliver a value. */
+  #failed: Set<Replica | undefined> | undefined;
+
+  /** @param level counts the read in `waitingReads` during a fetch */
+  constructor(context: NodeContext, key: string, detail: ReadDetail, level?: ConsistencyLevel) {
+    this.#context = context;
+    this.key = key;
+    this.detail = detail;
+    this.#level = level;
+  }
+
+  /** Looks the key up on a replica that should supply the value. */
+  ask(replica: Replica, options: ReplicaReadOptions): Promise<ReadResponse> {
+    const response = replica.read(this.key, this.detail, options);
+    return this.#failed?.has(replica) === true ? withValue(replica, response, options) : response;
+  }
+
+  /** Looks the key up on a replica whose value is needed only if it is newer than another's. */
+  compare(replica: Replica, options: ReplicaReadOptions): Promise<ReadResponse> {
+    const { map, placement, localReplica } = this.#context;
+    const key = this.key;
+    if (this.detail !== "value" || replica === localReplica || this.#failed !== undefined) {
+      return this.ask(replica, options);
+    }
+
+    // Only the cache is consulted, so that the request does not wait for the local disk.
+    const local = placement.states.isInSync(partitionOf(key))
+      ? (map.reader.peek(key, "header") ?? map.reader.peek(key, "entry"))
+      : undefined;
+    return local === undefined
+      ? replica.read(key, "header", options)
+      : replica.read(key, "value", options, local.record?.version);
+  }
+
+  /** Returns what the read may report of a record, or undefined if that takes a fetch. */
+  answerFrom(record: KeyRecord): KeyRecord | undefined {
+    if (!omitsValue(record) || this.detail === "header") {
+      return record;
+    }
+    return this.detail === "type" && record.contentType !== undefined ? record : undefined;
+  }
+
+  /**
+   * Returns the entry of a record, or a newer one that has replaced it meanwhile. Resolves to
+   * undefined if the read has to start again.
+   *
+   * @param memberId the replica that has responded with the record
+   * @throws {DndError} `timeout`
+   */
+  async load(record: KeyRecord, memberId: string, signal: AbortSignal): Promise<Entry | undefined> {
+    if (!omitsValue(record)) {
+      return toEntry(record);
+    }
+
+    const source = replicaOf(this.#context, memberId);
+    const entry = source && (await this.#fetchFrom(source, record, signal));
+    if (entry === undefined && signal.aborted) {
+      const message =
+        `Cannot read ${JSON.stringify(this.key)}: timed out fetching its ${record.size} bytes ` +
+        "from a replica. Use a longer timeout, or read fewer large values at once";
+      const cause = source?.isFetchStalled === false ? STILL_TRANSFERRING : undefined;
+      throw new DndError("timeout", message, { outcome: "not-applied", cause });
+    }
+    if (entry === undefined) {
+      (this.#failed ??= new Set()).add(source);
+    }
+    return entry;
+  }
+
+  async #fetchFrom(
+    source: Replica,
+    header: EntryHeader,
+    signal: AbortSignal,
+  ): Promise<Entry | undefined> {
+    let isWaiting = true;
+    const options = { signal, isNeeded: () => isWaiting, priority: this.#context.priority };
+
+    this.#countWaiting(1);
+    const [entry] = await gatherResponses([fetchAtLeast(source, header, options)], {
+      shouldGiveUp: () => source.isFetchStalled,
+      signal,
+    });
+    this.#countWaiting(-1);
+    isWaiting = false;
+    return entry;
+  }
+
+  #countWaiting(change: number): void {
+    const { waitingReads } = this.#context;
+    if (this.#level !== undefined) {
+      waitingReads.set(this.#level, (waitingReads.get(this.#level) ?? 0) + change);
+    }
+  }
+}
+
+async function withValue(
+  replica: Replica,
+  lookup: Promise<ReadResponse>,
+  options: ReplicaReadOptions,
+): Promise<ReadResponse> {
+  const response = await lookup;
+  const { record } = response;
+  if (record === undefined || !omitsValue(record)) {
+    return response;
+  }
+
+  // The response shows that the replica was in sync with this version, but not with a later one.
+  const entry = await fetchAtLeast(replica, record, options);
+  return entry.version === record.version ? { ...response, record: entry } : response;
+}
+
+/** Since its lookup, a replica may have released the partition, or lost the value to damage. */
+async function fetchAtLeast(
+  replica: Replica,
+  header: EntryHeader,
+  options: ReplicaReadOptions,
+): Promise<Entry> {
+  const entry = await replica.fetch(header, options);
+  if (entry === undefined || supersedes(header, entry)) {
+    throw unreadableError();
+  }
+  return entry;
+}

@@ -1,0 +1,186 @@
+// The reads that a coordinator sends to one peer. *Lookups* have small responses, whatever the
+// sizes of their values. The values that they omit are *fetched* through other queues, and so over
+// other connections, where no lookup waits for them.
+import { batched, type BatchQueue, DEFERRED, type ItemResult, type Priority } from "@dnd/async";
+import {
+  type Entry,
+  type EntryHeader,
+  partitionOf,
+  type RpcRequest,
+  type RpcResponse,
+} from "@dnd/protocol";
+import { PartitionSet } from "../placement/partition_set.ts";
+import { unreadableError } from "../replica/read.ts";
+import type { KeyRecord, ReadDetail, ReadResponse } from "../replica/replica.ts";
+import { batchPriority } from "../rpc/transport.ts";
+
+/** Values up to this size are fetched among themselves, and not behind much larger ones. */
+const MEDIUM_VALUE_BYTES = 128 * 1024;
+
+/** A fetch counts as stalled after this much silence, in addition to the round trip. */
+const STALL_THRESHOLD_MS = 1_000;
+
+export interface ReplicaReadOptions {
+  /** Default: `client`. */
+  priority?: Priority | undefined;
+  /** For a read that relies on one replica: a lagging one is not reported as in sync. */
+  requireCaughtUp?: boolean;
+  /** Drops the read if it aborts while the read is still queued. */
+  signal?: AbortSignal | undefined;
+  /** Called just before the read is sent. If it returns false, the read is dropped. */
+  isNeeded?: () => boolean;
+}
+
+interface Lookup {
+  key: string;
+  detail: ReadDetail;
+  knownVersion: string;
+  priority: Priority | undefined;
+}
+
+interface Fetch {
+  header: EntryHeader;
+  priority: Priority | undefined;
+}
+
+type FetchResult = Entry | undefined | typeof DEFERRED;
+
+interface RunningFetch {
+  fetches: Fetch[];
+  results: Promise<FetchResult[]>;
+  progressAt: number;
+}
+
+type Send = (request: RpcRequest<"Read">, onProgress?: () => void) => Promise<RpcResponse<"Read">>;
+
+export class ReadQueue {
+  readonly #memberId: string;
+  readonly #send: Send;
+  readonly #transitMs: () => number | undefined;
+  readonly #quorumLookups = this.#createLookupQueue({ requireCaughtUp: false });
+  readonly #plainLookups = this.#createLookupQueue({ requireCaughtUp: true });
+  readonly #mediumFetches = this.#createFetchQueue();
+  readonly #largeFetches = this.#createFetchQueue();
+  readonly #running = new Set<RunningFetch>();
+
+  constructor(memberId: string, send: Send, transitMs: () => number | undefined) {
+    this.#memberId = memberId;
+    this.#send = send;
+    this.#transitMs = transitMs;
+  }
+
+  /** Whether the bytes of a fetch have stopped moving. */
+  get isStalled(): boolean {
+    const threshold = performance.now() - STALL_THRESHOLD_MS - (this.#transitMs() ?? 0);
+    return [...this.#running].some(({ progressAt }) => progressAt < threshold);
+  }
+
+  lookUp(lookup: Lookup, options: ReplicaReadOptions): Promise<ReadResponse> {
+    const enqueue = options.requireCaughtUp === true ? this.#plainLookups : this.#quorumLookups;
+    return enqueue(lookup, options);
+  }
+
+  /** Joins a running transfer of the same version, so that a retry does not start it over. */
+  async fetch(header: EntryHeader, options: ReplicaReadOptions): Promise<Entry | undefined> {
+    const isSame = (other: Fetch) =>
+      other.header.key === header.key && other.header.version === header.version;
+    const running = [...this.#running].find(({ fetches }) => fetches.some(isSame));
+    if (running !== undefined) {
+      const result = (await running.results)[running.fetches.findIndex(isSame)];
+      if (result !== DEFERRED) {
+        return result;
+      }
+    }
+
+    const isLarge = (header.size ?? 0) > MEDIUM_VALUE_BYTES;
+    const enqueue = isLarge ? this.#largeFetches : this.#mediumFetches;
+    return enqueue({ header, priority: options.priority }, options);
+  }
+
+  #createLookupQueue(options: { requireCaughtUp: boolean }): BatchQueue<Lookup, ReadResponse> {
+    return batched((lookups: Lookup[]) => this.#sendLookups(lookups, options), {
+      sizeOf: ({ key }) => key.length,
+      transitMs: () => this.#transitMs(),
+    });
+  }
+
+  #createFetchQueue(): BatchQueue<Fetch, Entry | undefined> {
+    const run = (fetches: Fetch[]) => {
+      const results = this.#sendFetches(fetches, () => (running.progressAt = performance.now()));
+      const running: RunningFetch = { fetches, results, progressAt: performance.now() };
+      this.#running.add(running);
+      return results.finally(() => this.#running.delete(running));
+    };
+    // The sizes only limit a batch. A value takes no memory here while its fetch is waiting.
+    return batched(run, { sizeOf: ({ header }) => header.size ?? 0, maxQueuedBytes: Infinity });
+  }
+
+  async #sendLookups(
+    lookups: Lookup[],
+    { requireCaughtUp }: { requireCaughtUp: boolean },
+  ): Promise<ItemResult<ReadResponse>[]> {
+    const keys = { header: new Set<string>(), type: new Set<string>() };
+    const versionByKey = new Map<string, string>();
+    for (const { key, detail, knownVersion } of lookups) {
+      if (detail !== "value") {
+        keys[detail].add(key);
+      } else if (knownVersion <= (versionByKey.get(key) ?? knownVersion)) {
+        versionByKey.set(key, knownVersion);
+      }
+    }
+
+    const response = await this.#send({
+      lookups: [...versionByKey].map(([key, version]) => ({ key, version })),
+      headerKeys: [...keys.header],
+      keys: [...keys.type],
+      omitValues: true,
+      requireCaughtUp,
+      allowUnreadable: true,
+      priority: batchPriority(lookups),
+    });
+    const remaining = remainingKeysOf(response, keys.type.size);
+    const unreadable = new Set(response.unreadableKeys);
+    const inSync = PartitionSet.fromBytes(response.status?.inSyncPartitions);
+
+    // A key that was requested in several ways has several records. The most detailed serves all.
+    const records = new Map<string, KeyRecord>();
+    for (const header of response.headers) {
+      if (
+        header.size === undefined ||
+        header.contentType !== undefined ||
+        !records.has(header.key)
+      ) {
+        records.set(header.key, header);
+      }
+    }
+    response.entries.forEach((entry) => records.set(entry.key, entry));
+
+    const memberId = this.#memberId;
+    return lookups.map(({ key, detail }) => {
+      if (unreadable.has(key)) {
+        return unreadableError();
+      }
+      return detail === "type" && remaining.has(key)
+        ? DEFERRED
+        : { record: records.get(key), isInSync: inSync.has(partitionOf(key)), memberId };
+    });
+  }
+
+  async #sendFetches(fetches: Fetch[], onProgress: () => void): Promise<FetchResult[]> {
+    const keys = [...new Set(fetches.map(({ header }) => header.key))];
+    const request = { keys, allowUnreadable: true, priority: batchPriority(fetches) };
+    const response = await this.#send(request, onProgress);
+
+    const remaining = remainingKeysOf(response, keys.length);
+    const entries = new Map(response.entries.map((entry) => [entry.key, entry]));
+    return fetches.map(({ header: { key } }) => (remaining.has(key) ? DEFERRED : entries.get(key)));
+  }
+}
+
+/** Returns the keys that join the next RPC. A peer that deferred all would be asked forever. */
+function remainingKeysOf({ remainingKeys }: RpcResponse<"Read">, keyCount: number): Set<string> {
+  if (keyCount > 0 && remainingKeys.length >= keyCount) {
+    throw new Error(`The replica read none of ${keyCount} requested keys`);
+  }
+  return new Set(remainingKeys);
+}

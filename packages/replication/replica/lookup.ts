@@ -1,0 +1,113 @@
+// A replica's side of a lookup, the first step of a client's read (see coordinator/key_read.ts).
+// All reads of a coordinator share these responses, so a response must stay small: it has the
+// smallest of the wanted values, and only the headers of the others.
+import { contentTypeOf } from "@dnd/api";
+import type { Entry, EntryHeader, KeyVersion } from "@dnd/protocol";
+import type { VersionedMap } from "@dnd/store";
+import { hasValue, headerOf } from "@dnd/store/replica";
+import { type KeyRecord, omitsValue, valueSizeOf } from "./replica.ts";
+
+/** A value up to this size is always included, because a second request would cost more. */
+const TINY_VALUE_BYTES = 1024;
+
+/** The limit on the total size of the other values in a response. */
+const MAX_INLINE_BYTES = 32 * 1024;
+
+/** Value sizes are unknown before the first read, so it covers only a few keys. */
+const FIRST_CHUNK_KEYS = 4;
+const CHUNK_KEYS = 64;
+
+type Reader = VersionedMap["reader"];
+type OnUnreadable = ((key: string) => void) | undefined;
+
+/** Returns the records that the store has. A value is wanted if it is newer than `version`. */
+export async function lookUp(
+  reader: Reader,
+  lookups: readonly KeyVersion[],
+  onUnreadable: OnUnreadable,
+): Promise<KeyRecord[]> {
+  const compared = lookups.filter(({ version }) => version !== "");
+  const unknownKeys = lookups.filter(({ version }) => version === "").map(({ key }) => key);
+  const [headers, wanted] = await Promise.all([
+    reader.readAll(
+      compared.map(({ key }) => key),
+      "header",
+      onUnreadable,
+    ),
+    readWhileSmall(reader, unknownKeys, onUnreadable),
+  ]);
+
+  const records: KeyRecord[] = [];
+  compared.forEach(({ version }, position) => {
+    const header = headers[position];
+    if (header !== undefined) {
+      (header.version > version ? wanted : records).push(header);
+    }
+  });
+
+  const keysToRead = { entry: [] as string[], header: [] as string[] };
+  let bytes = 0;
+  for (const record of wanted.sort((a, b) => chargeOf(a) - chargeOf(b))) {
+    bytes += chargeOf(record);
+    const fits = bytes <= MAX_INLINE_BYTES;
+    if (fits && omitsValue(record)) {
+      keysToRead.entry.push(record.key);
+    } else if (!fits && !omitsValue(record)) {
+      // Reading the header caches it, so the next lookup does not load the value in vain.
+      keysToRead.header.push(record.key);
+    } else {
+      records.push(record);
+    }
+  }
+
+  for (const form of ["entry", "header"] as const) {
+    if (keysToRead[form].length > 0) {
+      const found = await reader.readAll(keysToRead[form], form, onUnreadable);
+      records.push(...found.filter((record) => record !== undefined));
+    }
+  }
+  return records;
+}
+
+/**
+ * Reads entries until they would fill a response, and headers from then on. Beginning with the
+ * headers would double the disk reads of small values.
+ */
+async function readWhileSmall(
+  reader: Reader,
+  keys: readonly string[],
+  onUnreadable: OnUnreadable,
+): Promise<KeyRecord[]> {
+  const records: KeyRecord[] = [];
+  const unread: string[] = [];
+  for (const key of keys) {
+    const cached = reader.peek(key, "entry") ?? reader.peek(key, "header");
+    if (cached === undefined) {
+      unread.push(key);
+    } else if (cached.record !== undefined) {
+      records.push(cached.record);
+    }
+  }
+
+  let bytes = 0;
+  for (let count = FIRST_CHUNK_KEYS; unread.length > 0; count = CHUNK_KEYS) {
+    const form = bytes > MAX_INLINE_BYTES ? "header" : "entry";
+    for (const record of await reader.readAll(unread.splice(0, count), form, onUnreadable)) {
+      if (record !== undefined) {
+        bytes += chargeOf(record);
+        records.push(record);
+      }
+    }
+  }
+  return records;
+}
+
+function chargeOf(record: KeyRecord): number {
+  const size = valueSizeOf(record);
+  return size <= TINY_VALUE_BYTES ? 0 : size;
+}
+
+/** Returns the header of an entry with the content type, which the index does not store. */
+export function typedHeaderOf(entry: Entry): EntryHeader {
+  return { ...headerOf(entry), contentType: hasValue(entry) ? contentTypeOf(entry) : undefined };
+}

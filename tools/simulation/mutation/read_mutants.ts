@@ -1,0 +1,53 @@
+import type { Mutant } from "./mutant.ts";
+
+/** Bugs in how a value gets from a replica to its coordinator. */
+export const READ_MUTANTS: Record<string, Mutant> = {
+  "digest reads: a lookup includes large values": {
+    file: "replication/replica/lookup.ts",
+    original: "bytes <= MAX_INLINE_BYTES",
+    replacement: "true",
+    caughtBy: "small-read-among-large",
+  },
+  "digest reads: a fetch is hedged while its bytes are moving": {
+    file: "replication/peers/peer_channel.ts",
+    original: "onTransfer?.();",
+    replacement: "",
+    caughtBy: "one-copy-per-read",
+  },
+  "digest reads: a silent fetch is not hedged": {
+    file: "replication/coordinator/key_read.ts",
+    original: "() => source.isFetchStalled",
+    replacement: "() => false",
+    caughtBy: "silent-fetch",
+  },
+  "digest reads: a replica that has failed a fetch still counts with its header": {
+    file: "replication/coordinator/key_read.ts",
+    original: "this.#failed?.has(replica) === true",
+    replacement: "false",
+    caughtBy: "silent-fetch",
+  },
+  "digest reads: a retry starts its transfer over": {
+    file: "replication/peers/read_queue.ts",
+    original: "running !== undefined",
+    replacement: "false",
+    caughtBy: "retry-joins-fetch",
+  },
+  "digest reads: a later version from a fetch is not written back": {
+    file: "replication/coordinator/read.ts",
+    original: "isUnanimous(responses, newest)",
+    replacement: "isUnanimous(responses, record)",
+    caughtBy: "write-before-fetch",
+  },
+  "digest reads: a write-back skips replicas that have an older version": {
+    file: "replication/coordinator/read.ts",
+    original: "!supersedes(newest, response.record)",
+    replacement: "true",
+    caughtBy: "write-before-fetch",
+  },
+  "digest reads: a promise includes the value that its proposer has": {
+    file: "replication/replica/known_values.ts",
+    original: "entry.version === knownVersion",
+    replacement: "false",
+    caughtBy: "one-copy-per-read",
+  },
+};
