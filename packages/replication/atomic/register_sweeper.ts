@@ -9,8 +9,11 @@ import { versionTime } from "@dnd/store/replica";
 import pLimit from "p-limit";
 import type { NodeContext } from "../peers/context.ts";
 import { RPC_TIMEOUT_MS } from "../peers/peer_channel.ts";
-import { expiryHorizon, hasExpired, isObsolete } from "../replica/registers.ts";
+import { BALLOT_LIFETIME_MS, expiryHorizon, hasExpired, isObsolete } from "../replica/registers.ts";
 import { propose } from "./proposer.ts";
+
+/** The slowest that a round may move its value, which crosses each link up to three times. */
+const MIN_BYTES_PER_MS = 4;
 
 /** Limits the rounds that a sweep has in flight. */
 const CONCURRENCY = 16;
@@ -63,7 +66,7 @@ export class RegisterSweeper {
             this.#purgeObsolete(expired.splice(0, SLICE_ENTRIES)),
           );
           unfinished.forEach(recordLeft);
-          await limit.map(unfinished, ({ key }) => this.#finish(key, signal));
+          await limit.map(unfinished, (register) => this.#finish(register, signal));
         }
         task.advance(page.value.length);
       }
@@ -85,11 +88,13 @@ export class RegisterSweeper {
     return expired.filter((_, position) => !areObsolete[position]);
   }
 
-  async #finish(key: string, signal: AbortSignal): Promise<void> {
+  async #finish({ key, value }: Entry, signal: AbortSignal): Promise<void> {
     // A quorum without this replica might not see the proposal, and would leave it in place.
     const finish = (deadline: AbortSignal) =>
       propose(this.#context, ownerOf(key), [], deadline, { awaitsAllReplicas: true });
+    const transferMs = (value?.length ?? 0) / MIN_BYTES_PER_MS;
+    const timeoutMs = Math.min(RPC_TIMEOUT_MS + transferMs, BALLOT_LIFETIME_MS);
     // Without a quorum, the proposal stays until the next sweep.
-    await withTimeout(finish, { timeoutMs: RPC_TIMEOUT_MS, signal }).catch(() => undefined);
+    await withTimeout(finish, { timeoutMs, signal }).catch(() => undefined);
   }
 }

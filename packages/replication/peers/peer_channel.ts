@@ -249,7 +249,9 @@ export class PeerChannel {
       return Promise.reject(new Error(message));
     }
 
-    return this.#writes.add({ entry, priority, routingDigest: this.#routingDigestFor(entry) });
+    const routingDigest = this.#routingDigestFor(entry);
+    const { cleanAt } = this.#node.quarantine;
+    return this.#writes.add({ entry, priority, routingDigest, cleanAt });
   }
 
   /**
@@ -320,6 +322,8 @@ export class PeerChannel {
         update: { entries },
         priority: batchPriority(writes),
         routingDigest,
+        // Behind slow transfers, a write can wait until its key has been deleted and purged.
+        cleanAtMs: Math.min(...writes.map(({ cleanAt }) => cleanAt)),
       });
     } catch (error) {
       entries.forEach(({ key }) => this.#node.hints.add(this.#peer.id, key));

@@ -19,6 +19,8 @@ export interface Write {
   priority: Priority;
   /** The routing table to all of whose replicas the write was sent, if there is one. */
   routingDigest: number | undefined;
+  /** The store's `cleanAt` when the write was queued. */
+  cleanAt: number;
 }
 
 type SendWrites = (writes: Write[]) => Promise<(ReplicaResponse | Error)[]>;
@@ -67,13 +69,14 @@ export class WriteQueue {
   }
 
   /** Queues a write. The caller has checked {@linkcode hasRoomFor}. */
-  add({ entry, priority, routingDigest }: Write): Promise<ReplicaResponse> {
+  add({ entry, priority, routingDigest, cleanAt }: Write): Promise<ReplicaResponse> {
     const isBulk = priority !== "client" || entryBytes(entry) > LARGE_REQUEST_BYTES;
     const lane = this.#latest.get(entry.key)?.lane ?? (isBulk ? this.#bulkLane : this.#smallLane);
     const write: QueuedWrite = {
       entry,
       priority,
       routingDigest,
+      cleanAt,
       lane,
       generation: this.#generation,
       response: undefined,

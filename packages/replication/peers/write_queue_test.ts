@@ -21,7 +21,7 @@ function createQueue(transitMs?: number) {
 
   const add = (key: string, bytes = 1, priority: Priority = "client") => {
     const entry = { key, version: "", value: new Uint8Array(bytes) };
-    void Promise.allSettled([queue.add({ entry, priority, routingDigest: undefined })]);
+    void Promise.allSettled([queue.add({ entry, priority, routingDigest: undefined, cleanAt: 0 })]);
   };
   const sent = async (count: number) => {
     await until(`${count} batches are sent`, () => batches.length >= count);

@@ -14,6 +14,18 @@ export const LINK_MUTANTS: Record<string, Mutant> = {
     replacement: "false",
     caughtBy: "small-writes-overtake",
   },
+  "a queued write counts as fresh when it is sent": {
+    file: "replication/peers/peer_channel.ts",
+    original: "({ cleanAt }) => cleanAt",
+    replacement: "() => this.#node.quarantine.cleanAt",
+    caughtBy: "write-queued-past-horizon",
+  },
+  "a sweep allows no time for a large proposal": {
+    file: "replication/atomic/register_sweeper.ts",
+    original: "RPC_TIMEOUT_MS + transferMs",
+    replacement: "RPC_TIMEOUT_MS",
+    caughtBy: "large-proposal-swept",
+  },
   "small votes queue behind large ones": {
     file: "replication/peers/peer_channel.ts",
     original: "paxosBytes(message) > LARGE_REQUEST_BYTES",

@@ -8,6 +8,7 @@ import { SimulatedDisk } from "../cluster/disk.ts";
 import { tolerateFault } from "../cluster/errors.ts";
 import { assertBecomesHealthy } from "../cluster/health.ts";
 import { approachHour, passHours, skipHours, skipToSweep } from "../cluster/hours.ts";
+import { KBIT } from "../cluster/links.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { HOUR_MS, SECOND_MS, sleep, YEAR_MS } from "../virtual_time.ts";
@@ -52,6 +53,50 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
       await sleep(10 * SECOND_MS);
       assertPurged(cluster.nodes);
       clearInterval(timer);
+    },
+  },
+  {
+    id: "write-queued-past-horizon",
+    title: "refuses a write that has waited in a send queue until its tombstone was purged",
+    size: 2,
+    async run({ network, nodes }, [node, peer]) {
+      const write = (key: string, bytes: number) =>
+        node.replicator.execute({ op: "put", key, value: new Uint8Array(bytes) }, { w: "one" });
+      // Each of these fills a batch, and holds up the queue until it times out.
+      network.shouldDrop = ({ name, body }) => name === "Replicate" && body.length > 1_000_000;
+      for (let count = 0; count < 12; count++) {
+        await write("large", 4_200_000);
+      }
+      await write(KEY, 20_000);
+      await sleep(SECOND_MS);
+      await peer.replicator.execute({ op: "delete", key: KEY }, { w: "one" });
+
+      await passHours(3);
+      assertPurged(nodes);
+      await sleep(60 * SECOND_MS);
+      assertPurged(nodes);
+    },
+  },
+  {
+    id: "large-proposal-swept",
+    title: "finishes an abandoned proposal whose value takes long to cross a narrow link",
+    size: 2,
+    async run({ network }, [node]) {
+      network.shouldDrop = ({ body }) => body.length > 100_000 && refuse();
+      await node.replicator
+        .execute(
+          { op: "put", key: KEY, value: new Uint8Array(300_000), ifNoneMatch: "*" },
+          { w: "quorum" },
+        )
+        .catch(tolerateFault);
+      invariant(!node.disk.has(KEY), "The proposal was not abandoned");
+
+      network.heal();
+      network.links.shape(node, { bandwidth: 256 * KBIT });
+      await sleep(30 * SECOND_MS);
+      await skipHours(2);
+      await sleep(60 * SECOND_MS);
+      invariant(node.disk.has(KEY), `${node.id} has not finished the proposal`);
     },
   },
   {
