@@ -6,6 +6,12 @@
 import { DndError } from "@dnd/api";
 import { Deadline, offAbort, onAbort } from "@dnd/async";
 
+/**
+ * On a congested link, TCP can back off for longer than a timeout. A long transfer has much to
+ * lose, so it may be silent for this share of the time that it has been moving, up to a limit.
+ */
+const EARNED_SILENCE = { share: 0.25, maxMs: 20_000 };
+
 /** The signal may abort after the operation has ended. `onProgress` restarts the timeout. */
 type Operation<T> = (signal: AbortSignal, onProgress: () => void) => Promise<T>;
 
@@ -38,6 +44,7 @@ export class SilenceTimeouts {
 class Watchdog {
   readonly deadline = new Deadline({});
   #timeoutMs = 0;
+  #startedAt = 0;
   #progressAt = 0;
   #isWatching = false;
   #hasFired = false;
@@ -61,6 +68,7 @@ class Watchdog {
     this.#timeoutMs = timeoutMs;
     this.#isWatching = true;
     this.onProgress();
+    this.#startedAt = this.#progressAt;
   }
 
   stop(): void {
@@ -75,13 +83,13 @@ class Watchdog {
       return;
     }
 
-    const remainingMs = this.#progressAt + this.#timeoutMs - performance.now();
+    const earnedMs = Math.floor(EARNED_SILENCE.share * (this.#progressAt - this.#startedAt));
+    const limitMs = Math.max(this.#timeoutMs, Math.min(earnedMs, EARNED_SILENCE.maxMs));
+    const remainingMs = this.#progressAt + limitMs - performance.now();
     if (remainingMs > 0) {
       this.#timer = setTimeout(this.#check, Math.ceil(remainingMs));
     } else {
-      this.deadline.abort(
-        new DndError("timeout", `Timed out after ${this.#timeoutMs} ms of silence`),
-      );
+      this.deadline.abort(new DndError("timeout", `Timed out after ${limitMs} ms of silence`));
     }
   };
 }

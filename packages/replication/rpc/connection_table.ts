@@ -32,7 +32,7 @@ export const DEFAULT_LIMITS: ConnectionLimits = {
   maxOnProbation: 512,
   maxEstablished: 2_048,
   probationMs: 5_000,
-  requestMs: 10_000,
+  requestMs: 20_000,
   idleMs: 60_000,
   maxBytes: 128 * 1024 * 1024,
 };
