@@ -105,6 +105,10 @@ export function backlogRun(seed: number): Promise<Progress> {
     const setup = { cluster, node: member, entries };
     const node = await createBacklog(setup);
     cluster.network.links.shape(node, shape);
+    if (chance(1 / 2)) {
+      const delayMs = randomInt(DATA_SECONDS * SECOND_MS);
+      setTimeout(() => cluster.network.dropConnections(node), delayMs);
+    }
 
     const leaver = cluster.nodes.find(({ isLeaving }) => isLeaving);
     let hasLeft = false;
