@@ -132,7 +132,7 @@ export interface ForgetOptions extends CallOptions {
 
 /** The result of {@linkcode AdminApi.leave} and {@linkcode AdminApi.forget}. */
 export interface RemovalResult {
-  /** A sentence for display, if the remaining members will tolerate no failure. */
+  /** For display, if the remaining members lack partitions, or will tolerate no failure. */
   warning?: string;
 }
 

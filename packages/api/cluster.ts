@@ -78,6 +78,7 @@ export function describeMemberState({ state, stalled, keyMismatch }: Member): st
  * - `foreign-cluster`: a seed, or a node that has this one as a seed, is in another cluster.
  * - `data-loss`: the node has lost data that no other replica could restore.
  * - `peer-unreachable`: a member is down, or is alive but RPCs to it fail.
+ * - `link-failing`: a member responds, but writes, sessions or large messages keep failing.
  * - `peer-slow`: a member keeps taking over three times as long to respond as the others.
  * - `peer-unknown`: the node is waiting for a member that it has not discovered yet.
  * - `sync-failed`: the last attempt to synchronize with a peer failed.
@@ -100,6 +101,7 @@ export const ISSUE_CODES = [
   "disk-stalled",
   "foreign-cluster",
   "key-mismatch",
+  "link-failing",
   "peer-key-mismatch",
   "peer-slow",
   "peer-unknown",

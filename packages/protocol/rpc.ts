@@ -19,6 +19,7 @@ export const RPC_NAMES = [
   "AwaitHints",
   "GetStatus",
   "GetTime",
+  "Echo",
   "Heartbeat",
   "Join",
   "PrepareInit",

@@ -40,7 +40,7 @@ export interface MemberStatus extends DiskSample {
 
 /** The cluster as one node sees it. */
 export interface ClusterStatus extends ClusterHealth {
-  /** By member id. Members that are down, or do not respond within 1 s, are omitted. */
+  /** By member id. Members that are down, or do not respond promptly, are omitted. */
   members: Map<string, MemberStatus>;
 }
 
@@ -95,7 +95,8 @@ export async function localIssues({ map, placement, rpc }: NodeContext): Promise
     if (latency.staysSlow && failure === undefined) {
       const message =
         `${displayName(peer)} responds much more slowly than the other members, in about ` +
-        `${latency.averageMs?.toFixed()} ms. Check its CPU limit, its load and its network`;
+        `${latency.averageMs?.toFixed()} ms. Check its CPU limit, its load and its network. ` +
+        "Members in several regions need --profile wan";
       issues.push({ code: "peer-slow", message, member: peer.id });
     }
   }
@@ -147,7 +148,7 @@ export async function inspectKey(context: NodeContext, key: string): Promise<Rep
     try {
       const response = await withTimeout(
         (signal) => rpc.to(peer).call("Read", { headerKeys: [key] }, signal),
-        { timeoutMs: STATUS_TIMEOUT_MS },
+        { timeoutMs: STATUS_TIMEOUT_MS + rpc.to(peer).latency.connectMs },
       );
       const isInSync = inSyncPartitionsOf(response).has(partition);
       return { id, header: response.headers.map(toClientEntry)[0], isInSync };

@@ -27,7 +27,16 @@ export type RejectionReason = (typeof REJECTION_REASONS)[number];
 /** What `Replicator.events` emits, for metrics and logs. Listeners must not throw. */
 export interface ReplicationEvents {
   /** An RPC to a peer has succeeded, or failed with `error`. */
-  rpc: [{ name: RpcName; peer: Peer; durationMs: number; error: Error | undefined }];
+  rpc: [
+    {
+      name: RpcName;
+      peer: Peer;
+      durationMs: number;
+      sentBytes: number;
+      receivedBytes: number;
+      error: Error | undefined;
+    },
+  ];
   /** A limit has refused an RPC, or closed a connection to the peer port. */
   rejection: [reason: RejectionReason];
   /** A client request has failed with `quorum-unavailable`. */

@@ -56,6 +56,7 @@ const handlers: Handlers = {
   GetDigests: handleGetDigests,
   PollChanges: ({ changeFeed }, request) => changeFeed.handlePoll(request),
   GetStatus: (context) => context.localStatus(),
+  Echo: async (_context, { responseBytes }) => ({ padding: new Uint8Array(responseBytes) }),
   Join: async (context) => foundingOf(context).handleJoin(),
   PrepareInit: async (context, { address }) => foundingOf(context).handlePrepareInit(address),
 

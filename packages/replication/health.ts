@@ -23,13 +23,18 @@ export function assessHealth(
   reachable: ReadonlyMap<string, MemberReplicas>,
 ): ClusterHealth {
   const members = [...reachable.values()];
+  const membersById = [...reachable];
   let underReplicatedPartitions = 0;
   let unavailablePartitions = 0;
 
   for (const partition of ALL_PARTITIONS) {
-    const replicas = members.filter(({ inSync }) => inSync.has(partition));
-    // A replica that cannot write stays in sync, but has no copy of the newer values.
-    const writable = replicas.filter(({ isWritable }) => isWritable);
+    const replicas = membersById.filter(([, { inSync }]) => inSync.has(partition));
+    // A replica stays in sync if it cannot write, or if the writes of another do not reach it, but
+    // it has no copy of the newer values.
+    const cutOffIds = replicas.flatMap(([, { unreachableIds }]) => unreachableIds);
+    const writable = replicas.filter(
+      ([id, { isWritable }]) => isWritable && !cutOffIds.includes(id),
+    );
     if (writable.length < placement.preferenceList(partition).length) {
       underReplicatedPartitions++;
     }

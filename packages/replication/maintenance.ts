@@ -127,7 +127,10 @@ export class MaintenanceLoop {
     const blocking = blockingPeerIds.size > 0 && this.pendingPartitions > 0 ? blockingPeerIds : [];
     const peerIds = new Set([...unreachable.map(({ id }) => id), ...blocking]);
 
-    const issues = [...peerIds].flatMap((id) => this.#peerIssue(id) ?? []);
+    // On a failing link the circuit keeps opening and closing, and its issue would come and go.
+    const { issues } = this.#context.heartbeats.links;
+    const otherIds = [...peerIds].filter((id) => !issues.some(({ member }) => member === id));
+    issues.push(...otherIds.flatMap((id) => this.#peerIssue(id) ?? []));
     issues.push(...this.replacement.issues, ...this.horizon.issues);
     if (this.#context.quarantine.isOutdated) {
       issues.unshift({ code: "sync-failed", message: OUTDATED_MESSAGE });

@@ -76,6 +76,13 @@ export { REJECTION_REASONS, type RejectionReason, type ReplicationEvents } from 
 export type { FoundingHandlers } from "./handlers.ts";
 export type { ClusterHealth } from "./health.ts";
 export type { Peer, PlacementMember } from "./peer.ts";
+export {
+  type Echo,
+  FULL_PACKET_BYTES,
+  LARGE_MESSAGE_BYTES,
+  MTU_REMEDY,
+  probeMtu,
+} from "./heartbeat/mtu_probe.ts";
 export { unreachableMembers } from "./peers/peer_status.ts";
 export type { SnapshotProblem } from "./placement/snapshot_seal.ts";
 export { preferenceList, type ReplicationFactor } from "./placement/consistent_hashing.ts";

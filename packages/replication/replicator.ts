@@ -102,6 +102,8 @@ export interface ReplicatorOptions extends SealOptions, MaintenanceOptions, Quar
   tasks?: TaskList;
   /** Delivers RPCs to peers. The peers pass them to their own `handleRpc`. */
   transport: PeerTransport;
+  /** Whether members may be far apart, so that distance is no issue to report. Default: false. */
+  spansRegions?: boolean;
   /**
    * Returns issues of the caller, which this node reports with its own. An issue that names a
    * member explains why that member is unreachable, and replaces `peer-unreachable`.
@@ -125,12 +127,14 @@ export interface NodeComponents extends NodeContext {
 export function createComponents(
   placement: Placement,
   events: ReplicationEmitter,
-  options: Pick<ReplicatorOptions, "map" | "transport"> & QuarantineOptions & WorkContext,
+  options: Pick<ReplicatorOptions, "map" | "transport" | "spansRegions"> &
+    QuarantineOptions &
+    WorkContext,
 ): NodeComponents {
-  const { map, pacer, tasks, transport } = options;
+  const { map, pacer, tasks, transport, spansRegions } = options;
   const quarantine = new Quarantine({ map, placement }, events, options);
   const hints = new HintStore({ placement, events });
-  const rpc = new RpcClient({ placement, transport, events, quarantine, hints });
+  const rpc = new RpcClient({ placement, transport, events, quarantine, hints, spansRegions });
   const changeFeed = new ChangeFeed({ map, placement, rpc });
   const publish = (entries: readonly Entry[]) => changeFeed.publish(entries);
   const forward = (entry: Entry) => rpc.replicateAsync(entry);

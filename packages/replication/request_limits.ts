@@ -12,7 +12,7 @@ import {
 } from "@dnd/protocol";
 import { END_POSITION } from "./replica/scan_page.ts";
 import { MAX_BUCKETS_PER_PAGE } from "./replica/version_pages.ts";
-import { isRpcError, MAX_MESSAGE_ENTRIES } from "./rpc/transport.ts";
+import { isRpcError, MAX_MESSAGE_ENTRIES, MAX_REQUEST_BYTES } from "./rpc/transport.ts";
 
 /** Two bytes on the wire can decode to a whole object, so a limit in bytes is not enough. */
 const MAX_FIELDS = 100_000;
@@ -67,6 +67,7 @@ const LIMITS: { [Name in RpcName]: RequestLimits<Name> } = {
   ListVersions: BUCKETS_LIMITS,
   AwaitHints: { check: ({ memberIds }) => checkCount(memberIds, "members", 2) },
   GetStatus: {},
+  Echo: { check: ({ responseBytes }) => checkRange([responseBytes], MAX_REQUEST_BYTES.Echo) },
   GetTime: {},
   Heartbeat: {},
   Join: {},

@@ -45,6 +45,8 @@ interface Condition {
   headline: string;
   down?: string;
   effect?: string;
+  /** Replaces what the counts of partitions say about requests. */
+  requests?: string;
   next?: string;
   remedy: string;
 }
@@ -65,6 +67,7 @@ export function summarize(state: ClusterState): Summary {
     checkFullDisks(state) ??
     checkJoin(state) ??
     checkStalledMembers(state) ??
+    checkFailingLinks(state) ??
     checkUnreachablePeers(state) ??
     checkStalledTransfers(state) ??
     checkClockSkew(state) ??
@@ -85,7 +88,7 @@ export function summarize(state: ClusterState): Summary {
     facts: {
       Down: condition?.down,
       Effect: condition?.effect,
-      Requests: describeRequests(ring),
+      Requests: condition?.requests ?? describeRequests(ring),
       "Failure tolerance": describeTolerance(ring),
       Next: condition?.next,
       "What to do": condition?.remedy ?? "If this lasts, run `dnd doctor`.",
@@ -222,6 +225,30 @@ function checkStalledMembers({ cluster }: ClusterState): Condition | undefined {
     headline: `${stalledMember.name} is stalled`,
     effect: "Its main thread is blocked by other work or by disk I/O.",
     remedy: "Send requests to other nodes, and check that machine.",
+  };
+}
+
+function checkFailingLinks({ ring }: ClusterState): Condition | undefined {
+  const links = ring.members.flatMap(({ id, issues }) =>
+    issues.filter(({ code }) => code === "link-failing").map(({ member }) => [id, member]),
+  );
+  if (links.length === 0) {
+    return undefined;
+  }
+
+  // Both ends report a link, so the member at fault is the one that all the links have in common.
+  const common = ring.members.filter(({ id }) => links.every((ends) => ends.includes(id)));
+  const others = common.length === 1 ? " and other members" : "";
+  return {
+    severity: "warning",
+    headline: `replication keeps failing between ${formatNames(common) || "several members"}${others}`,
+    effect: "The members respond, but new values do not reach all their replicas.",
+    requests:
+      ring.partitionsWithoutQuorum > 0
+        ? undefined
+        : "Requests that need such a link can fail, and plain reads can be stale.",
+    remedy:
+      "Stop no member. Remove the cause that the issues below name, and check with `dnd doctor`.",
   };
 }
 

@@ -316,6 +316,15 @@ describe("summarize()", () => {
     expect(summary.title).to.match(/RPC.*\bc\b/);
   });
 
+  it("names the member that the failing links have in common", () => {
+    const linkTo = (member: string) => ({ code: "link-failing", message: "", member }) as const;
+    const ringMembers = { b: { issues: [linkTo("c")] }, c: { issues: [linkTo("a"), linkTo("b")] } };
+
+    const { title } = summarize(clusterState({ ring: DEGRADED, ringMembers }));
+
+    expect(title).to.match(/degraded.*between c and other members/);
+  });
+
   it("recognizes a full disk by its issue code, whatever the message", () => {
     const issue = { code: "disk-full", message: "Any wording" } as const;
 

@@ -10811,6 +10811,277 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             return GetTimeResponse;
         })();
 
+        v1.EchoRequest = (function() {
+
+            const EchoRequest = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            EchoRequest.prototype.padding = $util.newBuffer([]);
+            EchoRequest.prototype.responseBytes = 0;
+
+            EchoRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.padding != null && $Object.hasOwnProperty.call(message, "padding") && message.padding.length)
+                    writer.uint32(10).bytes(message.padding);
+                if (message.responseBytes != null && $Object.hasOwnProperty.call(message, "responseBytes") && message.responseBytes !== 0)
+                    writer.uint32(16).uint32(message.responseBytes);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            EchoRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.EchoRequest();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.bytes()).length)
+                                message.padding = value;
+                            else
+                                delete message.padding;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.responseBytes = value;
+                            else
+                                delete message.responseBytes;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            EchoRequest.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.EchoRequest)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.EchoRequest: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.EchoRequest();
+                if (object.padding != null)
+                    if (object.padding.length)
+                        if (typeof object.padding === "string")
+                            $util.base64.decode(object.padding, message.padding = $util.newBuffer($util.base64.length(object.padding)), 0);
+                        else if (object.padding.length >= 0)
+                            message.padding = object.padding;
+                if (object.responseBytes != null)
+                    if ($Number(object.responseBytes) !== 0)
+                        message.responseBytes = object.responseBytes >>> 0;
+                return message;
+            };
+
+            EchoRequest.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults) {
+                    if (options.bytes === $String)
+                        object.padding = "";
+                    else {
+                        object.padding = [];
+                        if (options.bytes !== $Array)
+                            object.padding = $util.newBuffer(object.padding);
+                    }
+                    object.responseBytes = 0;
+                }
+                if (message.padding != null && $Object.hasOwnProperty.call(message, "padding"))
+                    object.padding = options.bytes === $String ? $util.base64.encode(message.padding, 0, message.padding.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.padding) : message.padding;
+                if (message.responseBytes != null && $Object.hasOwnProperty.call(message, "responseBytes"))
+                    object.responseBytes = message.responseBytes;
+                return object;
+            };
+
+            EchoRequest.prototype.toJSON = function() {
+                return EchoRequest.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return EchoRequest;
+        })();
+
+        v1.EchoResponse = (function() {
+
+            const EchoResponse = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            EchoResponse.prototype.padding = $util.newBuffer([]);
+
+            EchoResponse.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.padding != null && $Object.hasOwnProperty.call(message, "padding") && message.padding.length)
+                    writer.uint32(10).bytes(message.padding);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            EchoResponse.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.EchoResponse();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.bytes()).length)
+                                message.padding = value;
+                            else
+                                delete message.padding;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            EchoResponse.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.EchoResponse)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.EchoResponse: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.EchoResponse();
+                if (object.padding != null)
+                    if (object.padding.length)
+                        if (typeof object.padding === "string")
+                            $util.base64.decode(object.padding, message.padding = $util.newBuffer($util.base64.length(object.padding)), 0);
+                        else if (object.padding.length >= 0)
+                            message.padding = object.padding;
+                return message;
+            };
+
+            EchoResponse.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults)
+                    if (options.bytes === $String)
+                        object.padding = "";
+                    else {
+                        object.padding = [];
+                        if (options.bytes !== $Array)
+                            object.padding = $util.newBuffer(object.padding);
+                    }
+                if (message.padding != null && $Object.hasOwnProperty.call(message, "padding"))
+                    object.padding = options.bytes === $String ? $util.base64.encode(message.padding, 0, message.padding.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.padding) : message.padding;
+                return object;
+            };
+
+            EchoResponse.prototype.toJSON = function() {
+                return EchoResponse.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return EchoResponse;
+        })();
+
         v1.HeartbeatRequest = (function() {
 
             const HeartbeatRequest = function (properties) {

@@ -3483,6 +3483,90 @@ export declare namespace dnd {
         }
 
         /**
+         * Properties of an EchoRequest.
+         * @deprecated Use dnd.v1.EchoRequest.$Properties instead.
+         */
+        interface IEchoRequest extends dnd.v1.EchoRequest.$Properties {
+        }
+
+        /** The request of PeerService.Echo. */
+        class EchoRequest {
+
+            /**
+             * Constructs a new EchoRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.EchoRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Ignored. */
+            padding: Uint8Array;
+
+            /** The size of the response's padding. Less than 65,536. */
+            responseBytes: number;
+        }
+
+        namespace EchoRequest {
+
+            /** Properties of an EchoRequest. */
+            interface $Properties {
+
+                /** Ignored. */
+                padding?: Uint8Array;
+
+                /** The size of the response's padding. Less than 65,536. */
+                responseBytes?: number;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an EchoRequest. */
+            type $Shape = dnd.v1.EchoRequest.$Properties;
+        }
+
+        /**
+         * Properties of an EchoResponse.
+         * @deprecated Use dnd.v1.EchoResponse.$Properties instead.
+         */
+        interface IEchoResponse extends dnd.v1.EchoResponse.$Properties {
+        }
+
+        /** The response of PeerService.Echo. */
+        class EchoResponse {
+
+            /**
+             * Constructs a new EchoResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.EchoResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Zeros. */
+            padding: Uint8Array;
+        }
+
+        namespace EchoResponse {
+
+            /** Properties of an EchoResponse. */
+            interface $Properties {
+
+                /** Zeros. */
+                padding?: Uint8Array;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an EchoResponse. */
+            type $Shape = dnd.v1.EchoResponse.$Properties;
+        }
+
+        /**
          * Properties of a HeartbeatRequest.
          * @deprecated Use dnd.v1.HeartbeatRequest.$Properties instead.
          */
@@ -3621,7 +3705,7 @@ export declare namespace dnd {
             /** False if the member's disk is full or stalled. */
             isWritable: boolean;
 
-            /** The members that it cannot reach, in ascending order. At most 32. */
+            /** The members that it cannot reach or replicate to, in ascending order. At most 32. */
             unreachableIds: string[];
 
             /** The members for which it has hints, in ascending order. At most 32. */
@@ -3645,7 +3729,7 @@ export declare namespace dnd {
                 /** False if the member's disk is full or stalled. */
                 isWritable?: boolean;
 
-                /** The members that it cannot reach, in ascending order. At most 32. */
+                /** The members that it cannot reach or replicate to, in ascending order. At most 32. */
                 unreachableIds?: string[];
 
                 /** The members for which it has hints, in ascending order. At most 32. */

@@ -1,4 +1,4 @@
-// Heartbeats are the only RPCs that an idle node sends. It calls its peers in turn, and learns from
+// An idle node sends little else than heartbeats. It calls its peers in turn, and learns from
 // each response whether the peer's port is reachable, what time the peer has, and whether the two
 // differ in their replicas, their routing tables or their reports (peers/report_table.ts). Only a
 // difference leads to further RPCs.
@@ -15,6 +15,7 @@ import type { MemberReplicas } from "../peers/peer_status.ts";
 import type { ReportTable } from "../peers/report_table.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import { combineDigests } from "../replica/digests.ts";
+import { LinkMonitor } from "./link_monitor.ts";
 
 const TURN_INTERVAL_MS = 1_000;
 const MAX_PEERS_PER_TURN = 5;
@@ -49,6 +50,7 @@ interface Contact {
 }
 
 export class Heartbeats extends EventEmitter<HeartbeatEvents> {
+  readonly links: LinkMonitor;
   readonly #context: NodeContext;
   readonly #reports: ReportTable;
   readonly #hintDelivery: HintDelivery;
@@ -61,6 +63,7 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
 
   constructor(context: NodeContext, reports: ReportTable, hintDelivery: HintDelivery) {
     super();
+    this.links = new LinkMonitor(context);
     this.#context = context;
     this.#reports = reports;
     this.#hintDelivery = hintDelivery;
@@ -98,6 +101,7 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
     const { placement } = this.#context;
     const liveIds = new Set(placement.livePeers.map(({ id }) => id));
     this.#reports.setLivePeers(liveIds);
+    this.links.membersChanged();
     placement.retainLivePeers(this.#contacts);
     for (const peerId of [...liveIds].filter((id) => !this.#contacts.has(id))) {
       const contact = { peerId, sentAt: -Infinity, isInFlight: false, hasFailed: false };
@@ -121,6 +125,7 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
 
   #takeTurn(): void {
     void this.#checkDisk();
+    this.links.takeTurn(this.#hintDelivery.hintedIds);
 
     const turnsForAllPeers = Math.ceil(this.#context.placement.peers.length / MAX_PEERS_PER_TURN);
     const contacts = [...this.#contacts.values()].filter(({ isInFlight }) => !isInFlight);
@@ -198,7 +203,7 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
       inSyncPartitions: placement.states.inSync.toBytes(),
       isWritable: !this.#isDiskFull && !map.writer.isStalled,
       unreachableIds: placement.peers
-        .filter((peer) => this.#isUnreachable(peer))
+        .filter((peer) => this.#isUnreachable(peer) || this.links.failureOf(peer) !== undefined)
         .map(({ id }) => id),
       hintedIds: this.#hintDelivery.hintedIds,
     });

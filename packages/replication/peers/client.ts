@@ -78,7 +78,7 @@ export class RpcClient {
   }
 
   #open(peer: Peer): PeerChannel {
-    const latency = new LatencyTracker(() => this.#latencyOfOthersMs(peer));
+    const latency = new LatencyTracker(() => this.#latencyOfOthersMs(peer), this.#options);
     const channel = new PeerChannel(peer, this.#options, this.#limitProbes, latency);
     this.#channels.set(channelKey(peer), channel);
     if (this.#isClosed) {

@@ -8,6 +8,10 @@
 //
 // A slow peer gets no reads, so its heartbeats show when it has recovered. Only they decide whether
 // it is reported: they are alike for all peers, whereas the preferred one gets all the large reads.
+//
+// In a cluster that spans regions, a distant peer is still chosen last, but it is not reported.
+// Distance delays every heartbeat alike, whereas a busy or throttled peer answers some much sooner
+// than others. So only the time beyond the fastest recent heartbeat counts there.
 
 /** A response is *late* if it takes this many times as long as the others', plus the margin. */
 const LATE_FACTOR = 3;
@@ -32,6 +36,18 @@ const ROUND_TRIP_PERIOD_MS = 10_000;
 /** A shorter round trip may be only the work of two busy processes. */
 const MIN_DISTANCE_MS = 4;
 
+/** Fewer than it takes to be reported, so that a change to a longer route is never reported. */
+const DISTANCE_HEARTBEATS = 6;
+
+/** Allows for the jitter of a long route. */
+const DISTANCE_FACTOR = 1.25;
+
+/** No route between two regions has a longer round trip. */
+const MAX_DISTANCE_MS = 400;
+
+/** TCP, TLS, the WebSocket handshake and the call itself. */
+const ROUND_TRIPS_TO_CONNECT = 4;
+
 /** The recent latency of one peer. */
 export class LatencyTracker {
   /** Undefined until the first response. */
@@ -40,13 +56,19 @@ export class LatencyTracker {
   /** Whether the peer has been slow for long enough to tell an operator. */
   staysSlow = false;
   readonly #othersMs: () => number;
+  readonly #spansRegions: boolean;
+  #recentHeartbeatsMs: number[] = [];
   #lateShare = 0;
   #lateHeartbeatShare = 0;
   #lastResponseAt = -Infinity;
   #lowest = { since: -Infinity, currentMs: Infinity, previousMs: Infinity };
 
   /** @param othersMs returns the typical latency of the other peers, or `Infinity` without any */
-  constructor(othersMs: () => number) {
+  constructor(
+    othersMs: () => number,
+    { spansRegions = false }: { spansRegions?: boolean | undefined } = {},
+  ) {
+    this.#spansRegions = spansRegions;
     this.#othersMs = othersMs;
   }
 
@@ -61,6 +83,11 @@ export class LatencyTracker {
     return lowestMs >= MIN_DISTANCE_MS && lowestMs > averageMs / 2 ? lowestMs : undefined;
   }
 
+  /** How long distance can delay a call that needs a new connection. Short timeouts add this. */
+  get connectMs(): number {
+    return Math.round(ROUND_TRIPS_TO_CONNECT * Math.min(this.averageMs ?? 0, MAX_DISTANCE_MS));
+  }
+
   /** Records a response. The times are those of the monotonic clock. */
   record(name: "Read" | "Heartbeat", sentAt: number, receivedAt: number): void {
     const durationMs = receivedAt - sentAt;
@@ -73,15 +100,25 @@ export class LatencyTracker {
     }
     this.#lowest.currentMs = Math.min(this.#lowest.currentMs, durationMs);
 
-    const excessMs = durationMs - LATE_MARGIN_MS;
-    const isLate = excessMs > 0 && excessMs > LATE_FACTOR * this.#othersMs();
-    this.#lateShare = blend(this.#lateShare, Number(isLate), weight);
+    this.#lateShare = blend(this.#lateShare, Number(this.#isLate(durationMs)), weight);
     this.isSlow = this.#lateShare > SLOW_SHARE[this.isSlow ? "remain" : "enter"];
 
     if (name === "Heartbeat") {
+      this.#recentHeartbeatsMs = [...this.#recentHeartbeatsMs, durationMs].slice(
+        -DISTANCE_HEARTBEATS,
+      );
+      const distanceMs = this.#spansRegions ? Math.min(...this.#recentHeartbeatsMs) : 0;
+      const isLate = this.#isLate(
+        durationMs - Math.min(DISTANCE_FACTOR * distanceMs, MAX_DISTANCE_MS),
+      );
       this.#lateHeartbeatShare = blend(this.#lateHeartbeatShare, Number(isLate), HEARTBEAT_WEIGHT);
       this.staysSlow = this.#lateHeartbeatShare > REPORT_SHARE[this.staysSlow ? "remain" : "enter"];
     }
+  }
+
+  #isLate(durationMs: number): boolean {
+    const excessMs = durationMs - LATE_MARGIN_MS;
+    return excessMs > 0 && excessMs > LATE_FACTOR * this.#othersMs();
   }
 }
 

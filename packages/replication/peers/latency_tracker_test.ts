@@ -5,8 +5,13 @@ const repeat = (count: number, durationsMs: number[]) =>
   Array<number[]>(count).fill(durationsMs).flat();
 
 /** Reads follow each other at once, and heartbeats after a second. */
-function track(name: "Read" | "Heartbeat", durationsMs: number[], othersMs = 1): LatencyTracker {
-  const tracker = new LatencyTracker(() => othersMs);
+function track(
+  name: "Read" | "Heartbeat",
+  durationsMs: number[],
+  othersMs = 1,
+  options = {},
+): LatencyTracker {
+  const tracker = new LatencyTracker(() => othersMs, options);
   let now = 0;
   for (const durationMs of durationsMs) {
     tracker.record(name, now, now + durationMs);
@@ -45,6 +50,31 @@ describe("LatencyTracker", () => {
 
   it("does not report a peer for its large reads", () => {
     expect(track("Read", repeat(1_000, [50])).staysSlow).to.equal(false);
+  });
+
+  describe("across regions", () => {
+    const trackFar = (durationsMs: number[]) =>
+      track("Heartbeat", durationsMs, 1, { spansRegions: true });
+
+    it("avoids a distant peer, but does not report it", () => {
+      for (const durationsMs of [
+        [60, 75, 68],
+        [300, 350, 330],
+      ]) {
+        expect(trackFar(repeat(20, durationsMs))).to.include({ isSlow: true, staysSlow: false });
+      }
+    });
+
+    it("does not report a change to a longer route", () => {
+      for (let count = 1; count < 30; count++) {
+        expect(trackFar([...repeat(30, [1]), ...repeat(count, [60])]).staysSlow).to.equal(false);
+      }
+    });
+
+    it("reports a throttled peer, and one that no distance explains", () => {
+      expect(trackFar(repeat(8, [62, 150, 110, 240])).staysSlow).to.equal(true);
+      expect(trackFar(repeat(20, [500])).staysSlow).to.equal(true);
+    });
   });
 
   it("keeps its verdict after one prompt response", () => {

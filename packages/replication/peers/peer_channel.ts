@@ -76,6 +76,7 @@ export interface ChannelOptions {
   events: ReplicationEmitter;
   quarantine: Quarantine;
   hints: HintStore;
+  spansRegions?: boolean | undefined;
 }
 
 /** Returns the partitions for which the sender of a response was in sync. */
@@ -159,8 +160,14 @@ export class PeerChannel {
 
   /** Returns the peer's wall clock. Like a probe, it is sent even while the circuit is open. */
   async getTime(): Promise<number> {
-    const response = await this.#transmit("GetTime", new Uint8Array(), GET_TIME_TIMEOUT_MS);
+    const timeoutMs = GET_TIME_TIMEOUT_MS + this.latency.connectMs;
+    const response = await this.#transmit("GetTime", new Uint8Array(), timeoutMs);
     return decode("GetTimeResponse", response).timeMs;
+  }
+
+  /** Tests the link. A failure does not open the circuit, because smaller RPCs may still work. */
+  async echo(request: RpcRequest<"Echo">, timeoutMs: number): Promise<void> {
+    await this.#transmit("Echo", encode("EchoRequest", request), timeoutMs);
   }
 
   /**
@@ -386,6 +393,7 @@ export class PeerChannel {
     const startedAt = performance.now();
     let error: Error | undefined;
     let isTransfer = onTransfer !== undefined;
+    let receivedBytes = 0;
 
     try {
       quarantine.checkRpc(name);
@@ -399,6 +407,7 @@ export class PeerChannel {
         return transport(peer, { name, body, signal: timeout, onProgress, isPaced });
       };
       const response = await this.#timeouts.run(send, timeoutMs, signal);
+      receivedBytes = response.length;
       // Other RPCs wait for an fsync, a scan or the pacer, so their durations are not comparable.
       // Nor is that of a large transfer, which measures its size.
       if ((name === "Read" && !isPaced && !isTransfer) || name === "Heartbeat") {
@@ -409,7 +418,8 @@ export class PeerChannel {
       error = cause as Error;
       throw cause;
     } finally {
-      events.emit("rpc", { name, peer, durationMs: performance.now() - startedAt, error });
+      const durationMs = performance.now() - startedAt;
+      events.emit("rpc", { name, peer, durationMs, sentBytes: body.length, receivedBytes, error });
     }
   }
 }

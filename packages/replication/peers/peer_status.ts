@@ -15,11 +15,12 @@ export interface MemberReplicas {
   inSync: PartitionSet;
   /** False if the member's disk is full or stalled, so that it cannot acknowledge writes. */
   isWritable: boolean;
-  /** The members that it cannot reach itself. */
+  /** The members that it cannot reach itself, or to which it cannot replicate. */
   unreachableIds: readonly string[];
 }
 
 const UNREACHABLE_CODES: readonly IssueCode[] = [
+  "link-failing",
   "peer-unreachable",
   "peer-key-mismatch",
   "peer-unknown",
@@ -55,7 +56,7 @@ export async function fetchStatus(
 ): Promise<StatusResponse | undefined> {
   try {
     return await withTimeout((signal) => rpc.to(peer).call("GetStatus", {}, signal), {
-      timeoutMs,
+      timeoutMs: timeoutMs + rpc.to(peer).latency.connectMs,
     });
   } catch {
     // Callers show the peer as unreachable, or assume that it has no data.

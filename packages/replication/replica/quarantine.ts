@@ -34,6 +34,7 @@ export const OUTDATED_MESSAGE: string =
 
 /** These carry no entries. They tell an outdated node the horizon, and who can refill it. */
 const METADATA_RPCS: ReadonlySet<RpcName> = new Set([
+  "Echo",
   "GetTime",
   "Heartbeat",
   "SyncRoutingTable",
@@ -138,8 +139,8 @@ export class Quarantine {
    * @throws {DndError} `unavailable` if the RPC could spread outdated values
    */
   checkRpc(name: RpcName, senderId?: string): void {
-    // `GetTime` carries no entries, and a forgotten member needs it to measure its absence.
-    if (name === "GetTime") {
+    // These carry no entries, and a forgotten member needs `GetTime` to measure its absence.
+    if (name === "GetTime" || name === "Echo") {
       return;
     }
 

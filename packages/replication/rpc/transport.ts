@@ -28,6 +28,7 @@ export const MAX_REQUEST_BYTES: Record<RpcName, number> = {
   ListVersions: 64 * KIB,
   AwaitHints: 64 * KIB,
   GetStatus: 64 * KIB,
+  Echo: 64 * KIB,
   GetTime: 64 * KIB,
   Heartbeat: 64 * KIB,
   Join: KIB,

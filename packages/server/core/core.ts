@@ -40,8 +40,8 @@ export interface Core extends WorkContext {
   advertiseHttpAddress(address: string | undefined): Promise<void>;
   /** Switches the peer port to the keys that `credentials` has reloaded. */
   applyKeys(): Promise<void>;
-  /** Hands off all partitions, leaves the cluster permanently, and closes. */
-  decommission(): Promise<void>;
+  /** Hands off all partitions, leaves the cluster for good, and closes. Resolves to warnings. */
+  decommission(): Promise<string[]>;
   /**
    * Withdraws from unfinished bootstraps, stops the node and unlocks its data directory. Call it
    * after client requests have drained. May be called more than once.

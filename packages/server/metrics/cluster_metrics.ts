@@ -30,10 +30,12 @@ export function registerMemberMetrics(
   const sampleIssues = createSampler(() => replicator.issues());
   registerGauge(registry, {
     name: "dnd_peers_unreachable",
-    help: "Number of peers that are not down according to gossip, but to which RPCs fail",
+    help: "Number of peers that are not down according to gossip, but to which RPCs or writes fail",
     async read() {
       const issues = await sampleIssues();
-      const unreachable = issues?.filter(({ code }) => code === "peer-unreachable");
+      const unreachable = issues?.filter(
+        ({ code }) => code === "peer-unreachable" || code === "link-failing",
+      );
       const liveIds = new Set<string | undefined>(livePeers().map(({ id }) => id));
       return unreachable?.filter(({ member }) => liveIds.has(member)).length;
     },

@@ -7,15 +7,16 @@ import { describeRing } from "./ring.ts";
 /** The smallest number of replicas that still has a majority after one of them fails. */
 const MIN_TOLERANT_REPLICAS = 3;
 
-/** Runs a removal. Any warning goes to the log, to the events and to the caller. */
+/** Runs a removal, which may resolve to warnings. They go to the log, the events and the caller. */
 export async function removeMember(
   core: Core,
   memberId: string,
-  remove: () => Promise<void>,
+  remove: () => Promise<string[] | void>,
 ): Promise<RemovalResult> {
-  const warning = warnOfRemoval(await describeRing(core), memberId);
-  await remove();
-  if (warning === undefined) {
+  const forecast = warnOfRemoval(await describeRing(core), memberId);
+  const warnings = (await remove()) ?? [];
+  const warning = warnings.concat(forecast ?? []).join(". ");
+  if (warning === "") {
     return {};
   }
 

@@ -142,6 +142,44 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "replacement-with-unconfirmed-time",
   },
 
+  // Failing links
+  "health: a small write vouches for large ones": {
+    file: "replication/heartbeat/link_monitor.ts",
+    original: "sentBytes >= lostBytes",
+    replacement: "true",
+    caughtBy: "failing-link-writes",
+  },
+  "health: an idle link is never tested": {
+    file: "replication/heartbeat/link_monitor.ts",
+    original: "intervalMs: 10_000",
+    replacement: "intervalMs: Infinity",
+    caughtBy: "failing-link-mtu-idle",
+  },
+  "health: failed sessions are ignored": {
+    file: "replication/heartbeat/link_monitor.ts",
+    original: 'this.#recordFailure(peer, "sessions", error)',
+    replacement: "void 0",
+    caughtBy: "failing-link-sessions",
+  },
+  "health: an outage counts as a failing link": {
+    file: "replication/heartbeat/link_monitor.ts",
+    original: "isOutage || ",
+    replacement: "",
+    caughtBy: "cut-link-is-not-failing",
+  },
+  "health: reports omit a failing link": {
+    file: "replication/heartbeat/heartbeats.ts",
+    original: "this.links.failureOf(peer) !== undefined",
+    replacement: "false",
+    caughtBy: "failing-link-one-way",
+  },
+  "health: a replica that gets no writes counts as a copy": {
+    file: "replication/health.ts",
+    original: "!cutOffIds.includes(id)",
+    replacement: "true",
+    caughtBy: "failing-link-one-way",
+  },
+
   // Slow replicas
   "latency: a quorum read prefers a slow replica": {
     file: "replication/coordinator/quorum.ts",

@@ -14,6 +14,7 @@ import type { Nodes, Scenario } from "./scenario.ts";
 const REPLICATION_FACTOR = 3;
 const LARGE_SIZE = 12;
 const IDLE_SECONDS = 20;
+const ECHOES_PER_SECOND = 0.1;
 
 const IDLE_RATES = [
   { size: 3, rpcsPerSecond: 2 },
@@ -41,10 +42,10 @@ export const HEARTBEAT_SCENARIOS: readonly Scenario[] = [
         assertReportedTolerance(cluster.nodes, 1);
         await sleep(SECOND_MS);
       }
-      const names = [...new Set(rpcs.map(({ name }) => name))].join();
-      invariant(names === "Heartbeat", `An idle cluster sent ${names}`);
-      const limit = size * rpcsPerSecond * (IDLE_SECONDS + 1);
-      invariant(rpcs.length <= limit, `It sent ${rpcs.length} heartbeats`);
+      const names = [...new Set(rpcs.map(({ name }) => name))].sort().join();
+      invariant(names === "Echo,Heartbeat", `An idle cluster sent ${names}`);
+      const limit = size * (rpcsPerSecond + ECHOES_PER_SECOND) * (IDLE_SECONDS + 1);
+      invariant(rpcs.length <= limit, `It sent ${rpcs.length} RPCs`);
     },
   })),
   ...[3, 6, LARGE_SIZE].map((size) => ({

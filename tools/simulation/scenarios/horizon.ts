@@ -497,7 +497,7 @@ function allowOnlyMetadata(
   some: readonly SimulatedNode[],
   others = nodes,
 ): void {
-  const allowed = ["Heartbeat", "GetTime", "SyncRoutingTable", "GetDigests"];
+  const allowed = ["Heartbeat", "Echo", "GetTime", "SyncRoutingTable", "GetDigests"];
   network.shouldDrop = ({ name, from, to }) => {
     const isEnd = ({ id }: SimulatedNode) => id === from || id === to;
     return some.some(isEnd) && others.some(isEnd) && !allowed.includes(name) && refuse();

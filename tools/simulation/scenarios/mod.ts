@@ -5,6 +5,7 @@ import { CONSENSUS_SCENARIOS } from "./consensus.ts";
 import { CONSISTENCY_SCENARIOS } from "./consistency.ts";
 import { DATA_LOSS_SCENARIOS } from "./data_loss.ts";
 import { DIGEST_READ_SCENARIOS } from "./digest_reads.ts";
+import { FAILING_LINK_SCENARIOS } from "./failing_links.ts";
 import { FAILING_READ_SCENARIOS } from "./failing_reads.ts";
 import { FOUNDING_SCENARIOS } from "./founding.ts";
 import { FULL_DISK_SCENARIOS } from "./full_disks.ts";
@@ -59,6 +60,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...ANTI_ENTROPY_SCENARIOS,
   ...HEARTBEAT_SCENARIOS,
   ...DIGEST_READ_SCENARIOS,
+  ...FAILING_LINK_SCENARIOS,
   ...SLOW_REPLICA_SCENARIOS,
   ...HINT_SCENARIOS,
   ...STORAGE_SCENARIOS,

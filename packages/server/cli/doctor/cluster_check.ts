@@ -1,34 +1,28 @@
 import { decode } from "@dnd/protocol";
-import { isRpcError, PeerClient } from "@dnd/replication";
-import { CHECK_TIMEOUT_MS, type CheckOptions, type CheckResult, failed, passed } from "./check.ts";
+import { type CallNode, CHECK_TIMEOUT_MS, type CheckResult, failed, passed } from "./check.ts";
 
-/** Reports that the node has no cluster, and each join that fails because cluster ids differ. */
-export async function checkClusterId(
-  address: string,
-  { cluster, keyring }: CheckOptions,
-): Promise<CheckResult[]> {
-  const client = new PeerClient({ cluster, id: "doctor", psks: keyring?.psks ?? [] });
-  const signal = AbortSignal.timeout(CHECK_TIMEOUT_MS);
-  const getStatus = (id: string) =>
-    client.send({ id, address, isAlive: true }, { name: "GetStatus", body: Buffer.of(), signal });
-
+/**
+ * Reports what the node itself has found: that it has no cluster, each join that fails because
+ * cluster ids differ, and each failing link to a member, which this machine cannot test.
+ */
+export async function checkCluster(call: CallNode): Promise<CheckResult[]> {
   try {
-    // An RPC must name its recipient, whose id is not known yet. The node refuses a request for a
-    // made-up id, and states its real id in that error.
-    const response = await getStatus("no-such-node").catch((error: unknown) =>
-      getStatus(isRpcError(error) ? (error.peer?.nodeId ?? "") : ""),
-    );
+    const response = await call("GetStatus", Buffer.of(), CHECK_TIMEOUT_MS);
     return decode("GetStatusResponse", response).issues.flatMap(({ code, message }) => {
-      // Waiting is normal before `dnd init`, which is when an operator checks the network.
-      if (code === "awaiting-cluster") {
-        return [passed("cluster", message)];
+      switch (code) {
+        case "awaiting-cluster":
+          // Waiting is normal before `dnd init`, which is when an operator checks the network.
+          return [passed("cluster", message)];
+        case "foreign-cluster":
+          return [failed("cluster", message)];
+        case "link-failing":
+          return [failed("peers", `The node reports: ${message}`)];
+        default:
+          return [];
       }
-      return code === "foreign-cluster" ? [failed("cluster", message)] : [];
     });
   } catch {
     // The other checks cover connectivity. A node that is too busy for this can still be joined.
     return [];
-  } finally {
-    client.close();
   }
 }

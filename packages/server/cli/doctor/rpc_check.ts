@@ -19,6 +19,10 @@ type PortState = "refused" | "unreachable" | "http-api" | "open";
 
 const NOT_A_NODE = "The server is not a dnd node. Check the address";
 
+/** With a post-quantum key exchange, even the first message of TLS fills a packet. */
+const NO_HANDSHAKE =
+  "The port is open, but the handshake got no response. Check for packet loss and a wrong MTU";
+
 const KEY_MISMATCHES: Record<KeyMismatch, string> = {
   "other-key": "The node uses a different key. Give both sides the same --key-file",
   unencrypted: "The node has no keys. Omit --key-file, or start the node with it",
@@ -47,7 +51,7 @@ export async function checkRpc(address: string, options: CheckOptions): Promise<
     case "mismatch":
       return failed("TCP", KEY_MISMATCHES[result.mismatch]);
     case "no-node":
-      return failed("TCP", NOT_A_NODE);
+      return failed("TCP", signal.aborted ? NO_HANDSHAKE : NOT_A_NODE);
   }
 }
 

@@ -3,6 +3,7 @@
 // only then leaves the membership. Nodes are decommissioned one at a time.
 import { DndError } from "@dnd/api";
 import type { GossipMember, GossipNode } from "@dnd/gossip";
+import { PARTITION_COUNT } from "@dnd/protocol";
 import type { Replicator } from "@dnd/replication";
 import { type MetadataPublisher, readMetadata } from "./metadata.ts";
 
@@ -19,11 +20,13 @@ interface LeavingNode {
  * Hands off all partitions and leaves the cluster. If that fails, the node remains a member.
  *
  * @param storeBytes the size of the local store, for which the other nodes must have disk space
+ * @returns a warning for each member that has yet to receive its share
  * @throws {DndError} `not-ready` if no peer is alive or another node is leaving; `storage-full` if
  *   a peer lacks the disk space for its share
  */
-export async function decommission(node: LeavingNode, storeBytes: number): Promise<void> {
+export async function decommission(node: LeavingNode, storeBytes: number): Promise<string[]> {
   await checkPreconditions(node, storeBytes);
+  const assignedBefore = countAssigned(node.replicator);
 
   await node.metadata.publish({ leaving: true });
   try {
@@ -33,10 +36,49 @@ export async function decommission(node: LeavingNode, storeBytes: number): Promi
     throw error;
   }
 
+  const warnings = await warnOfReceivers(node, assignedBefore);
+
   // Record the decommission in node.json before leaving. In the other order, a node that crashed
   // between the two steps would rejoin the cluster when it restarts.
   await node.markDecommissioned();
   await node.gossip.leave();
+  return warnings;
+}
+
+/** A handoff does not wait for a receiver that is down, if most replicas have the data. */
+async function warnOfReceivers(
+  { gossip, replicator }: LeavingNode,
+  assignedBefore: ReadonlyMap<string, number>,
+): Promise<string[]> {
+  const { members: statuses } = await replicator.clusterStatus();
+  const assignedNow = countAssigned(replicator);
+
+  return gossip.members().flatMap(({ id, name }) => {
+    const assigned = assignedNow.get(id) ?? 0;
+    const gained = assigned - (assignedBefore.get(id) ?? 0);
+    const status = statuses.get(id);
+    const lacking = status === undefined ? gained : assigned - status.inSyncPartitions;
+    if (lacking <= 0) {
+      return [];
+    }
+
+    const problem =
+      status === undefined
+        ? `${name} does not respond, and still lacks up to ${lacking} partitions. Restart or reconnect it`
+        : `${name} still lacks ${lacking} partitions. Let it copy them from the other replicas`;
+    return [`${problem}, and stop no member until \`dnd status --check\` passes`];
+  });
+}
+
+/** Returns the number of partitions that are assigned to each member, by its id. */
+function countAssigned(replicator: Replicator): Map<string, number> {
+  const counts = new Map<string, number>();
+  for (let partition = 0; partition < PARTITION_COUNT; partition++) {
+    for (const id of replicator.preferenceList(partition)) {
+      counts.set(id, (counts.get(id) ?? 0) + 1);
+    }
+  }
+  return counts;
 }
 
 /** Runs the handoff, and aborts it if a precondition stops holding. */

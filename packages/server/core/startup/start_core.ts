@@ -138,9 +138,10 @@ function createCore(
       }
     },
     async decommission() {
-      await decommission(components, await map.disk.diskUsage());
+      const warnings = await decommission(components, await map.disk.diskUsage());
       closing ??= closeComponents();
       await closing;
+      return warnings;
     },
     close() {
       closing ??= withdraw(components, logger).then(closeComponents);

@@ -83,6 +83,7 @@ export async function startReplication(context: StartupContext): Promise<Replica
     storeId: state.storeId,
     saveSnapshot: async (snapshot) => directory?.writePlacement(snapshot),
     transport: peerClient.send,
+    spansRegions: settings.profile === "wan",
     lastInMajorityAt,
     quarantineLocation: (cutoff) => dataDir && quarantinePath(dataDir, cutoff),
     hasDeparted: (memberId) => membership.hasDeparted(memberId),

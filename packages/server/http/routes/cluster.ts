@@ -124,7 +124,10 @@ const forgetSchema = z.strictObject({
 });
 
 const removalSchema = okSchema.extend({
-  warning: z.string().optional().describe("Present if the remaining members tolerate no failure"),
+  warning: z
+    .string()
+    .optional()
+    .describe("Present if the remaining members lack partitions, or tolerate no failure"),
 });
 
 nameSchemas({
