@@ -4,6 +4,8 @@ import { expect } from "chai";
 import { MemoryLevel } from "memory-level";
 import { applyOperation, fill, patiently, put, StaticCluster } from "./_test_utils.ts";
 import { listQuorum } from "./coordinator/quorum_list.ts";
+import { read } from "./coordinator/read.ts";
+import { PeerChannel } from "./peers/peer_channel.ts";
 import { readBatch } from "./replica/read.ts";
 
 const value = new Uint8Array(1_000_000);
@@ -47,6 +49,38 @@ describe("Reads of large values", function () {
     const [first, ...later] = (await trips()).filter((count) => count > 0);
     expect(first).to.be.at.most(32);
     expect(Math.max(...later)).to.be.at.most(5);
+  });
+
+  it("let a later read from the same disk pass", async () => {
+    await using cluster = await StaticCluster.create(1);
+    const node = cluster.node(0);
+    await put(node, { key: "large", value }, patiently());
+    let finishedCount = 0;
+    const reads = Array.from({ length: 100 }, () =>
+      node.map.reader.read("large", "entry").then(() => finishedCount++),
+    );
+
+    await reads[0];
+    await node.map.reader.read("other", "header");
+
+    expect(finishedCount).to.be.below(50);
+    await Promise.all(reads);
+  });
+
+  it("wait for a busy local disk rather than fetch another copy", async () => {
+    await using cluster = await StaticCluster.create(3);
+    const node = cluster.node(0);
+    await put(node, { key: "large", value }, { w: "all", ...patiently() });
+    const readLocal = node.localReplica.read.bind(node.localReplica);
+    node.localReplica.read = (...args) => sleep(300).then(() => readLocal(...args));
+    const fetch = mock.method(PeerChannel.prototype, "fetch").mock;
+
+    for (const r of ["one", "quorum"] as const) {
+      expect((await read(node, "large", { r, ...patiently() }))?.value).to.have.length(
+        value.length,
+      );
+    }
+    expect(fetch.callCount()).to.equal(0);
   });
 
   it("stop at the last value that fits into a message", async () => {

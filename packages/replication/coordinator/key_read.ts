@@ -11,8 +11,9 @@
 // If the fetch fails, the read starts again, and that replica's header no longer counts without its
 // value. The replica may be the only one with that version, and be unable to read it.
 import { type ConsistencyLevel, DndError } from "@dnd/api";
+import { resultWithin } from "@dnd/async";
 import { type Entry, type EntryHeader, partitionOf } from "@dnd/protocol";
-import { supersedes } from "@dnd/store/replica";
+import { hasValue, supersedes } from "@dnd/store/replica";
 import { type NodeContext, type Replica, replicaOf } from "../peers/context.ts";
 import { gatherResponses } from "../peers/gather_responses.ts";
 import type { ReplicaReadOptions } from "../peers/read_queue.ts";
@@ -28,6 +29,9 @@ import {
 /** The cause of a read's `timeout` if a replica was still sending values. A retry continues. */
 export const STILL_TRANSFERRING: Error = new Error("The replica is still sending values");
 
+/** How long a read waits for the local copy of a large value before it fetches another. */
+const LOCAL_READ_TIMEOUT_MS = 1_000;
+
 /** The state of one read of one key. */
 export class KeyRead {
   readonly key: string;
@@ -36,6 +40,7 @@ export class KeyRead {
   readonly #level: ConsistencyLevel | undefined;
   /** The replicas that have failed to deliver a value. */
   #failed: Set<Replica | undefined> | undefined;
+  #localRead: Promise<ReadResponse> | undefined;
 
   /** @param level counts the read in `waitingReads` during a fetch */
   constructor(context: NodeContext, key: string, detail: ReadDetail, level?: ConsistencyLevel) {
@@ -48,6 +53,9 @@ export class KeyRead {
   /** Looks the key up on a replica that should supply the value. */
   ask(replica: Replica, options: ReplicaReadOptions): Promise<ReadResponse> {
     const response = replica.read(this.key, this.detail, options);
+    if (replica === this.#context.localReplica) {
+      this.#localRead = response;
+    }
     return this.#failed?.has(replica) === true ? withValue(replica, response, options) : response;
   }
 
@@ -88,7 +96,19 @@ export class KeyRead {
       return toEntry(record);
     }
 
-    const source = replicaOf(this.#context, memberId);
+    // Many large values keep the local disk busy for long enough that the peers' headers win.
+    const { placement, rpc, localReplica } = this.#context;
+    if (this.#localRead !== undefined && localReplica.isResponsive) {
+      const local = (await resultWithin(this.#localRead, LOCAL_READ_TIMEOUT_MS))?.record;
+      if (local?.version === record.version && hasValue(local) && !omitsValue(local)) {
+        return toEntry(local);
+      }
+    }
+
+    const sender = placement
+      .liveReplicas(partitionOf(this.key))
+      .find((peer) => rpc.to(peer).isFetching(record));
+    const source = replicaOf(this.#context, sender?.id ?? memberId);
     const entry = source && (await this.#fetchFrom(source, record, signal));
     if (entry === undefined && signal.aborted) {
       const message =

@@ -352,7 +352,7 @@ async function lookUpOne(
     return { record: cached.record, isInSync: true, memberId: placement.self.id };
   }
 
-  const localRead = context.localReplica.read(key, detail, { signal });
+  const localRead = keyRead.ask(context.localReplica, { signal });
   const promptLocalRead = resultWithin(localRead, HEDGE_DELAY_MS);
   if (wasCaughtUp) {
     const local = await promptLocalRead;

@@ -290,6 +290,11 @@ export class PeerChannel {
     return this.#reads.fetch(header, options);
   }
 
+  /** Whether the value of this version is on its way from the peer. */
+  isFetching(header: EntryHeader): boolean {
+    return !this.#reads.isStalled && this.#reads.isFetching(header);
+  }
+
   /** Sends a Prepare or an Accept. One that fails leaves a hint for its register. */
   async vote(message: PaxosMessage): Promise<VoteResponse> {
     const isLarge = paxosBytes(message) > LARGE_REQUEST_BYTES;

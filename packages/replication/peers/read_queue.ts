@@ -82,9 +82,8 @@ export class ReadQueue {
 
   /** Joins a running transfer of the same version, so that a retry does not start it over. */
   async fetch(header: EntryHeader, options: ReplicaReadOptions): Promise<Entry | undefined> {
-    const isSame = (other: Fetch) =>
-      other.header.key === header.key && other.header.version === header.version;
-    const running = [...this.#running].find(({ fetches }) => fetches.some(isSame));
+    const isSame = (other: Fetch) => isSameVersion(other.header, header);
+    const running = this.#transferOf(header);
     if (running !== undefined) {
       const result = (await running.results)[running.fetches.findIndex(isSame)];
       if (result !== DEFERRED) {
@@ -95,6 +94,16 @@ export class ReadQueue {
     const isLarge = (header.size ?? 0) > MEDIUM_VALUE_BYTES;
     const enqueue = isLarge ? this.#largeFetches : this.#mediumFetches;
     return enqueue({ header, priority: options.priority }, options);
+  }
+
+  isFetching(header: EntryHeader): boolean {
+    return this.#transferOf(header) !== undefined;
+  }
+
+  #transferOf(header: EntryHeader): RunningFetch | undefined {
+    return [...this.#running].find(({ fetches }) =>
+      fetches.some((other) => isSameVersion(other.header, header)),
+    );
   }
 
   #createLookupQueue(options: { requireCaughtUp: boolean }): BatchQueue<Lookup, ReadResponse> {
@@ -183,4 +192,8 @@ function remainingKeysOf({ remainingKeys }: RpcResponse<"Read">, keyCount: numbe
     throw new Error(`The replica read none of ${keyCount} requested keys`);
   }
   return new Set(remainingKeys);
+}
+
+function isSameVersion(a: EntryHeader, b: EntryHeader): boolean {
+  return a.key === b.key && a.version === b.version;
 }

@@ -2,7 +2,7 @@
 // key look inconsistent, the reader requests a repair, which checks them again inside that queue.
 // The read waits for the repair and fails with it, so a lost key is reported before it is absent.
 import { DndError, hasCode } from "@dnd/api";
-import { batched, DEFERRED, type ItemResult, type Pacer } from "@dnd/async";
+import { batched, type BatchQueue, DEFERRED, type ItemResult, type Pacer } from "@dnd/async";
 import { BUCKET_COUNT, type Entry, type EntryHeader } from "@dnd/protocol";
 import type { Database, Row, RowRange } from "../database.ts";
 import { hasValue, type RecordForm, type Records, tombstoneOf } from "../model/header.ts";
@@ -25,6 +25,8 @@ import {
 // its target size, and doubles otherwise. Index rows are always small, and do not count.
 const MAX_VALUES_PER_TRIP = 32;
 const TARGET_BYTES_PER_TRIP = 2 * 1024 * 1024;
+
+const POSTPONED = Symbol("postponed");
 
 /** The row that holds each form of a record. */
 const ROWS: { [F in RecordForm]: RowCodec<Records[F]> } = {
@@ -54,11 +56,9 @@ export class RecordReader {
   readonly #cache: RecordCache;
   readonly #repairKey: RecordReaderOptions["repairKey"];
   /** Concurrent reads share one trip to LevelDB's thread pool. */
-  readonly #readRow = batched<string, Buffer | undefined>((rowNames) => this.#readRows(rowNames), {
-    name: "the read queue",
-    onWait: (startedAt) => this.#pacer.recordWait(startedAt),
-    sizeOf: (rowName) => rowName.length,
-  });
+  readonly #readRow = this.#createQueue<typeof POSTPONED>(POSTPONED);
+  /** The reads that large values have crowded out of a batch. New reads do not wait for these. */
+  readonly #readPostponedRow = this.#createQueue<never>(DEFERRED);
   #valuesPerTrip = MAX_VALUES_PER_TRIP;
 
   constructor(database: Database, { cache, pacer, repairKey }: RecordReaderOptions) {
@@ -250,7 +250,7 @@ export class RecordReader {
         let record = decode(content);
         if (record === undefined || nameOf(record.key) !== rowName) {
           await this.repairRow(rowName, record);
-          record = decode(await this.#readRow(rowName));
+          record = decode(await this.#readPostponedRow(rowName));
         }
         if (record !== undefined && nameOf(record.key) === rowName) {
           records.push(record);
@@ -266,7 +266,11 @@ export class RecordReader {
     form: RecordForm,
     signal: AbortSignal | undefined,
   ): Promise<CacheHit<Entry | EntryHeader> | undefined> {
-    const content = await this.#readRow(ROWS[form].nameOf(key), { signal });
+    const rowName = ROWS[form].nameOf(key);
+    let content = await this.#readRow(rowName, { signal });
+    if (content === POSTPONED) {
+      content = await this.#readPostponedRow(rowName, { signal });
+    }
     if (content !== undefined) {
       const record = ROWS[form].decode(content, key);
       return record && { record };
@@ -280,11 +284,20 @@ export class RecordReader {
     return hasValue(indexed) ? undefined : { record: indexed && tombstoneOf(indexed) };
   }
 
+  /** @param excess the result for the rows beyond the byte target of a batch */
+  #createQueue<T>(excess: ItemResult<T>): BatchQueue<string, Buffer | undefined | T> {
+    return batched<string, Buffer | undefined | T>((rowNames) => this.#readRows(rowNames, excess), {
+      name: "the read queue",
+      onWait: (startedAt) => this.#pacer.recordWait(startedAt),
+      sizeOf: (rowName) => rowName.length,
+    });
+  }
+
   /**
-   * Reads up to the byte target and queues the rest again, so that a caller whose response is full
-   * by then can withdraw its reads.
+   * Reads up to the byte target and leaves the rest for later, so that a caller whose response is
+   * full by then can withdraw its reads.
    */
-  async #readRows(rowNames: string[]): Promise<ItemResult<Buffer | undefined>[]> {
+  async #readRows<T>(rowNames: string[], excess: T): Promise<(Buffer | undefined | Error | T)[]> {
     const rows: (Buffer | undefined | Error)[] = [];
     let totalBytes = 0;
 
@@ -311,7 +324,7 @@ export class RecordReader {
       }
     }
 
-    return rowNames.map((_, position) => (position < rows.length ? rows[position] : DEFERRED));
+    return rowNames.map((_, position) => (position < rows.length ? rows[position] : excess));
   }
 
   /** Reads both rows atomically, so that a concurrent delete yields its tombstone, not nothing. */

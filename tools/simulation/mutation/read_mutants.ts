@@ -32,6 +32,12 @@ export const READ_MUTANTS: Record<string, Mutant> = {
     replacement: "false",
     caughtBy: "retry-joins-fetch",
   },
+  "digest reads: a retry fetches from another replica": {
+    file: "replication/coordinator/key_read.ts",
+    original: "sender?.id ?? memberId",
+    replacement: "memberId",
+    caughtBy: "retry-joins-fetch",
+  },
   "digest reads: a later version from a fetch is not written back": {
     file: "replication/coordinator/read.ts",
     original: "isUnanimous(responses, newest)",

@@ -69,6 +69,8 @@ export const DIGEST_READ_SCENARIOS: readonly Scenario[] = [
 
       const error = await assertReads(outsider, entry).catch((thrown: Error) => thrown);
       invariant(error?.cause === STILL_TRANSFERRING, "The read did not time out in its transfer");
+      // The retry hears from the other replicas first.
+      cluster.network.serviceDelayMs = ({ to }) => (to === replica.id ? 500 : 0);
       await assertCopies(cluster, 0, assertReads(outsider, entry));
     },
   },
