@@ -39,7 +39,7 @@ const CAUSES: Record<string, (setup: Setup) => Promise<SimulatedNode>> = {
     );
     await Promise.all(writes);
     await node.start();
-    return node;
+    return pick([node, node, pick(coordinators)]);
   },
   async "keys that the node lacks"(setup) {
     await store(setup, (replica) => replica !== setup.node);

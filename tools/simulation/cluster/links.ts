@@ -13,7 +13,7 @@ const PACKET_BYTES = 1_450;
 /** The headers of IP, TCP and the WebSocket, which even an empty message has. */
 const HEADER_BYTES = 60;
 const MIN_RETRANSMISSION_TIMEOUT_MS = 200;
-const PROGRESS_INTERVAL_MS = 250;
+const PROGRESS_INTERVAL_MS = 100;
 
 /** The properties of a node's link. By default, a link is perfect. */
 export interface LinkShape {
@@ -44,6 +44,7 @@ interface Transfer {
   message: Message;
   remainingBytes: number;
   unreportedBytes: number;
+  reportedAt: number;
   bytesPerMs: number;
   end: () => void;
 }
@@ -118,7 +119,14 @@ export class Links {
     signal.addEventListener("abort", advance);
     await new Promise<void>((end) => {
       const remainingBytes = HEADER_BYTES + bytes;
-      this.#transfers.add({ message, remainingBytes, unreportedBytes: 0, bytesPerMs: 0, end });
+      this.#transfers.add({
+        message,
+        remainingBytes,
+        unreportedBytes: 0,
+        reportedAt: Date.now(),
+        bytesPerMs: 0,
+        end,
+      });
       advance();
     });
     signal.removeEventListener("abort", advance);
@@ -159,7 +167,11 @@ export class Links {
     if (transfer.remainingBytes === 0 || message.signal.aborted) {
       this.#transfers.delete(transfer);
       transfer.end();
-    } else if (transfer.unreportedBytes >= PACKET_BYTES) {
+    } else if (
+      transfer.unreportedBytes >= PACKET_BYTES &&
+      Date.now() - transfer.reportedAt >= PROGRESS_INTERVAL_MS
+    ) {
+      transfer.reportedAt = Date.now();
       transfer.unreportedBytes = 0;
       message.onProgress?.();
     }

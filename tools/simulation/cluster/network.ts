@@ -1,4 +1,3 @@
-import { hasCode } from "@dnd/api";
 import { withTimeout } from "@dnd/async";
 import type { RpcName } from "@dnd/protocol";
 import type { Replicator, PeerTransport, TransportRequest } from "@dnd/replication";
@@ -6,6 +5,9 @@ import { chance, randomInt } from "../prng.ts";
 import { sleep } from "../virtual_time.ts";
 import { assertNoProgrammingError } from "./errors.ts";
 import { Links } from "./links.ts";
+
+const DEAD_CONNECTION_DETECTION_MS = 1_000;
+const DEAD_CONNECTION = new Error("The connection is dead");
 
 /** A node, as the network sees it. */
 export interface Endpoint {
@@ -35,6 +37,8 @@ interface Call {
   request: TransportRequest;
   /** Whether its connection is dead, so that no more bytes move. */
   isDead: () => boolean;
+  /** Whether its connection was reused, and no transfer has begun. Other calls must time out. */
+  isRepeatable: boolean;
 }
 
 /**
@@ -139,7 +143,7 @@ export class SimulatedNetwork {
     // The idle connections to each peer, each as the epoch in which it was opened.
     const pools = new Map<string, number[]>();
 
-    return async (peer, request) => {
+    const send: PeerTransport = async (peer, request) => {
       const { name, signal } = request;
       const rpc = { name, from: senderId, to: peer.id, body: request.body };
       if (this.shouldDrop(rpc)) {
@@ -163,48 +167,62 @@ export class SimulatedNetwork {
 
       const pool = pools.get(peer.id) ?? [];
       pools.set(peer.id, pool);
+      const isReused = pool.length > 0;
       const epoch = pool.shift() ?? this.#epochOf(rpc);
-      const isDead = () => epoch !== this.#epochOf(rpc);
-      if (isDead()) {
-        // As in the real transport, a timeout closes the idle connections too.
-        return rejectOnAbort(signal).finally(() => {
-          if (hasCode(signal.reason, "timeout")) {
-            pool.length = 0;
-          }
-        });
+      const call: Call = {
+        request,
+        isRepeatable: isReused,
+        isDead: () => epoch !== this.#epochOf(rpc),
+      };
+
+      try {
+        const response = await this.#exchange(call, rpc, assertRunning);
+        pool.push(epoch);
+        return response;
+      } catch (error) {
+        if (error !== DEAD_CONNECTION) {
+          throw error;
+        }
+        // The real transport replaces its pool and repeats the call, which may thus run twice.
+        await withTimeout(sleep(DEAD_CONNECTION_DETECTION_MS), { signal });
+        pool.length = 0;
+        return send(peer, request);
       }
-
-      const call = { request, isDead };
-      const receiver = await this.#transmit(call, {
-        from: senderId,
-        to: peer.id,
-        bytes: request.body.length,
-      });
-      assertRunning();
-
-      // If the receiver crashes, its handler may never settle.
-      const handling = receiver.replicator.handleRpc(name, request.body, senderId);
-      handling.catch(assertNoProgrammingError);
-      const response = await withTimeout(handling, { signal });
-      this.onResponse(rpc, response);
-
-      const responseDelayMs = this.responseDelayMs(rpc);
-      if (responseDelayMs > 0) {
-        await sleep(responseDelayMs);
-      }
-
-      await this.#transmit(call, { from: peer.id, to: senderId, bytes: response.length });
-      pool.push(epoch);
-      return response;
     };
+    return send;
+  }
+
+  async #exchange(call: Call, rpc: Rpc, assertRunning: () => void): Promise<Uint8Array> {
+    const { name, from, to, body } = rpc;
+    const receiver = await this.#transmit(call, { from, to, bytes: body.length });
+    assertRunning();
+
+    // If the receiver crashes, its handler may never settle.
+    const handling = receiver.replicator.handleRpc(name, body, from);
+    handling.catch(assertNoProgrammingError);
+    const response = await withTimeout(handling, { signal: call.request.signal });
+    this.onResponse(rpc, response);
+
+    const responseDelayMs = this.responseDelayMs(rpc);
+    if (responseDelayMs > 0) {
+      await sleep(responseDelayMs);
+    }
+
+    await this.#transmit(call, { from: to, to: from, bytes: response.length });
+    return response;
   }
 
   /** Resolves to the receiver when a message arrives. If it is lost, rejects at the timeout. */
-  async #transmit({ request, isDead }: Call, { from, to, bytes }: Hop): Promise<Endpoint> {
-    const { signal, onProgress } = request;
+  async #transmit(call: Call, { from, to, bytes }: Hop): Promise<Endpoint> {
+    const { request, isDead } = call;
+    const { signal } = request;
+    const onProgress = () => {
+      call.isRepeatable = false;
+      request.onProgress?.();
+    };
     const canMove = () =>
       !isDead() && this.canReach(from, to) && this.#findEndpoint(from)?.isUp === true;
-    const arrival = this.links.carry({ from, to, bytes, signal, canMove, onProgress });
+    const arrival = isDead() || this.links.carry({ from, to, bytes, signal, canMove, onProgress });
     if (arrival !== true && !(await arrival)) {
       return rejectOnAbort(signal);
     }
@@ -216,6 +234,9 @@ export class SimulatedNetwork {
       await sleep(stallMs);
     }
 
+    if (isDead() && call.isRepeatable) {
+      throw DEAD_CONNECTION;
+    }
     const receiver = this.#findEndpoint(to);
     if (receiver === undefined || isDead() || !this.canReach(from, to) || chance(this.lossRate)) {
       return rejectOnAbort(signal);

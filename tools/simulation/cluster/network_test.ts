@@ -86,12 +86,11 @@ describe("SimulatedNetwork", () => {
       expect(await time(1_450)).to.be.below(10);
     }));
 
-  it("replaces a pool of dead connections after one timeout", () =>
+  it("repeats a call on a dead connection, and replaces its pool", () =>
     inVirtualTime(1, async () => {
       await Promise.all([time(1), time(1), time(1)]);
       network.dropConnections(far);
-      expect(await time(1)).to.equal(Infinity);
-      await sleep(1);
+      expect(await time(1)).to.be.closeTo(1_000, 10);
       expect(await time(1)).to.be.below(10);
     }));
 });
