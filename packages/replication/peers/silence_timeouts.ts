@@ -50,6 +50,11 @@ class Watchdog {
   #hasFired = false;
   #timer: NodeJS.Timeout | undefined;
 
+  constructor() {
+    // This also keeps the signal's listener in place, which each RPC would otherwise add anew.
+    onAbort(this.deadline.signal, () => clearTimeout(this.#timer));
+  }
+
   readonly onProgress = (): void => {
     this.#progressAt = performance.now();
   };
