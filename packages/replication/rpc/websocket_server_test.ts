@@ -12,7 +12,7 @@ import type { RejectionReason } from "../events.ts";
 import type { ConnectionLimits } from "./connection_table.ts";
 import { PeerClient } from "./peer_client.ts";
 import { PeerServer } from "./peer_server.ts";
-import type { RpcHandler } from "./transport.ts";
+import { MAX_REQUEST_BYTES, type RpcHandler } from "./transport.ts";
 import { encodeCall } from "./websocket.ts";
 import { clientTlsOptions } from "./websocket_client.ts";
 
@@ -219,8 +219,8 @@ for (const [mode, psks] of Object.entries({ "with keys": generateKeys(), "withou
 
     it("applies the size limit of each RPC", async () => {
       await start();
-      await send(MIB, "Read");
-      await assert.rejects(send(MIB + 1, "Read"), { code: "invalid-request" });
+      await send(MAX_REQUEST_BYTES.Read, "Read");
+      await assert.rejects(send(MAX_REQUEST_BYTES.Read + 1, "Read"), { code: "invalid-request" });
       await assert.rejects(send(25 * MIB), { code: "invalid-request" });
     });
 
