@@ -27,6 +27,16 @@ export interface TimeoutOptions {
   graceMs?: number | undefined;
 }
 
+const progressListeners = new WeakMap<AbortSignal, (at: number) => void>();
+
+/**
+ * Tells the deadline behind a signal that the operation has made progress at this monotonic time.
+ * It has no effect unless {@linkcode Deadline.measureSilence} was called.
+ */
+export function reportProgress(signal: AbortSignal, at: number): void {
+  progressListeners.get(signal)?.(at);
+}
+
 /** A time limit for any number of waits. For a single one, use {@linkcode withTimeout}. */
 export class Deadline {
   readonly #graceMs: number;
@@ -71,6 +81,17 @@ export class Deadline {
   /** Makes the timeout count from this moment, so that it measures silence. It sets no timer. */
   recordProgress(at: number = performance.now()): void {
     this.#progressAt = at;
+  }
+
+  /** Lets the operation extend the timeout through its signal, with {@linkcode reportProgress}. */
+  measureSilence(onProgress?: () => void): void {
+    const startedAt = performance.now();
+    progressListeners.set(this.signal, (at) => {
+      if (this.#timer !== undefined && at > Math.max(startedAt, this.#progressAt)) {
+        this.recordProgress(at);
+        onProgress?.();
+      }
+    });
   }
 
   /**

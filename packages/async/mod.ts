@@ -28,6 +28,7 @@ export {
 export {
   Deadline,
   MAX_TIMEOUT_MS,
+  reportProgress,
   SharedDeadlines,
   type TimeoutOptions,
   withTimeout,

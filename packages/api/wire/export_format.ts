@@ -134,7 +134,7 @@ export class ExportVerifier {
 }
 
 function parseMarker(line: string | undefined): Record<string, unknown> | undefined {
-  if (line === undefined || line.length > MAX_MARKER_LENGTH || !line.includes('"dnd"')) {
+  if (line === undefined || line.trim().length > MAX_MARKER_LENGTH || !line.includes('"dnd"')) {
     return undefined;
   }
 

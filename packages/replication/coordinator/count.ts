@@ -21,6 +21,7 @@ import { inSyncPartitionsOf, RPC_TIMEOUT_MS } from "../peers/peer_channel.ts";
 import { ALL_PARTITIONS, type PartitionSet } from "../placement/partition_set.ts";
 import { countLocal, type KeyCount } from "../replica/count_page.ts";
 import { bucketsIn, MAX_BUCKETS_PER_PAGE } from "../replica/version_pages.ts";
+import { publicReason } from "../rpc/transport.ts";
 import { isCoveredByQuorum, MIN_LAGGING_REPLICAS, requiredResponses } from "./quorum.ts";
 
 const PARTITIONS_PER_CHUNK = MAX_BUCKETS_PER_PAGE / BUCKETS_PER_PARTITION;
@@ -99,11 +100,13 @@ class Count {
       await sleep(RETRY_DELAY_MS);
     }
 
+    const { error } = this.#task;
+    const details = error === undefined ? "" : ` (last error: ${publicReason(error)})`;
     const message =
       `Cannot count: ${this.#remaining.size} of ${PARTITION_COUNT} partitions have too few ` +
-      "reachable in-sync replicas. Try again, or use another node";
+      `reachable in-sync replicas${details}. Try again, or use another node`;
     const code = this.#request.r === "quorum" ? "quorum-unavailable" : "not-ready";
-    throw new DndError(code, message, { cause: this.#task.error });
+    throw new DndError(code, message, { cause: error });
   }
 
   async #runAttempt(): Promise<void> {

@@ -4,8 +4,10 @@ import { DndError, hasCode } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { type ListedEntry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import { compareKeys } from "@dnd/store/replica";
-import type { Peer } from "../peer.ts";
+import { displayName, type Peer } from "../peer.ts";
 import type { NodeContext } from "../peers/context.ts";
+import { gatherResponses } from "../peers/gather_responses.ts";
+import type { PeerChannel } from "../peers/peer_channel.ts";
 import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
 import {
   listLocal,
@@ -45,6 +47,7 @@ export async function list(
 
   const candidates = new Set(placement.livePeers);
   const requests: Promise<void>[] = [];
+  const failures = new Map<Peer, Error>();
   while (uncovered.length > 0) {
     const peer = bestPeerFor(context, uncovered, candidates);
     if (peer === undefined) {
@@ -53,13 +56,15 @@ export async function list(
     candidates.delete(peer);
 
     const partitions = PartitionSet.of(uncovered);
-    const merged = listRemote(context, peer, { ...request, upTo }, partitions).then(merge);
+    const merged = listRemote(context, peer, { ...request, upTo }, partitions, signal)
+      .then(merge)
+      .catch((error: unknown) => void failures.set(peer, error as Error));
     requests.push(merged);
-    await resultWithin(merged, LIST_HEDGE_DELAY_MS);
+    await awaitUnlessSilent(context.rpc.to(peer), merged);
   }
 
   if (uncovered.length > 0) {
-    await Promise.allSettled(requests);
+    await gatherResponses(requests, { isSufficient: () => uncovered.length === 0 });
   }
   if (uncovered.length > 0) {
     // These partitions have no caught-up replica, so a quorum of the others has to answer. Unlike
@@ -68,7 +73,7 @@ export async function list(
       placement.preferenceList(partition).length >= MIN_LAGGING_REPLICAS &&
       hasResponsiveMajority(context, partition);
     if (!uncovered.every(mayHaveQuorum)) {
-      throw unreachableError(uncovered);
+      throw unreachableError(uncovered, failures);
     }
 
     const covered = PartitionSet.of(uncovered);
@@ -76,15 +81,27 @@ export async function list(
     try {
       merge({ ...(await listQuorum(context, quorumRequest, signal, covered)), covered });
     } catch (error) {
-      throw hasCode(error, "quorum-unavailable") ? unreachableError(uncovered, error) : error;
+      throw hasCode(error, "quorum-unavailable") ? unreachableError(uncovered, failures, error) : error;
     }
   }
   return toPage(entries, upTo, request.limit);
 }
 
-function unreachableError(partitions: readonly number[], cause?: unknown): DndError {
+/** Asking another peer while a page is arriving would send the same values twice. */
+async function awaitUnlessSilent(channel: PeerChannel, page: Promise<void>): Promise<void> {
+  const ended = page.then(() => true);
+  while ((await resultWithin(ended, LIST_HEDGE_DELAY_MS)) === undefined) {
+    if (performance.now() - channel.transferredAt > LIST_HEDGE_DELAY_MS) {
+      return;
+    }
+  }
+}
+
+function unreachableError(partitions: readonly number[], failures: ReadonlyMap<Peer, Error>, cause?: unknown): DndError {
   const count = `${partitions.length} of ${PARTITION_COUNT} partitions`;
-  return new DndError("not-ready", `Cannot list: ${count} have no reachable replica`, { cause });
+  const reasons = [...failures].map(([peer, { message }]) => `${displayName(peer)}: ${message}`);
+  const details = reasons.length === 0 ? "" : ` (${reasons.join("; ")})`;
+  return new DndError("not-ready", `Cannot list: ${count} have no reachable replica${details}`, { cause });
 }
 
 /** Chooses the peer that has most of the partitions. Slow and then silent peers come last. */

@@ -234,10 +234,20 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
   }
 
   readonly #recheck = (): void => {
+    this.#reportTransfers();
     this.#isOverdue = true;
     this.#firstChoice = undefined;
     this.#reconsider();
   };
+
+  /** Only first attempts count. Sending a value again and again is not progress. */
+  #reportTransfers(): void {
+    const { placement, rpc } = this.#context;
+    const awaited = [...this.#retryAt.keys()]
+      .filter((id) => !this.responses.has(id) && !this.errors.has(id))
+      .flatMap((id) => placement.findPeer(id) ?? []);
+    rpc.reportTransfers(awaited, this.#request.signal);
+  }
 
   #reconsider(): void {
     const { partition, onNoMajority } = this.#request;

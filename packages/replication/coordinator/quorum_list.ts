@@ -63,7 +63,7 @@ export async function listQuorum(
   const listings = await listVersions(context, request, signal, partitions);
   const { candidates, nextCursor } = compareListings(listings, request);
   const known = request.includeValues
-    ? await fetchValues(context, request, listings, candidates)
+    ? await fetchValues(context, request, listings, candidates, signal)
     : candidates.flatMap(({ agreed }) => agreed ?? []);
 
   const entryByKey = new Map<string, ListedEntry | undefined>(
@@ -113,7 +113,7 @@ async function listVersions(
     const page =
       peer === undefined
         ? await listLocal(context, { ...range, limit }, partitions)
-        : await listRemote(context, peer, { ...range, includeValues: false }, partitions);
+        : await listRemote(context, peer, { ...range, includeValues: false }, partitions, signal);
     pages.set(id, page);
     upTo = lowerCursor(upTo, page.nextCursor);
     return page;
@@ -195,6 +195,7 @@ async function fetchValues(
   request: ListRequest,
   { pages }: Listings,
   candidates: readonly Candidate[],
+  signal: AbortSignal,
 ): Promise<ListedEntry[]> {
   const local = candidates.flatMap(({ agreed }) => (agreed?.value === undefined ? [] : agreed));
   let missing = candidates.filter(
@@ -210,7 +211,7 @@ async function fetchValues(
       missing = missing.filter(({ partition }) => !covered.has(partition));
       const range = { ...request, upTo: wanted.at(-1)?.key, allowLagging: true };
       const partitions = PartitionSet.of(wanted.map(({ partition }) => partition));
-      requests.push(listRemote(context, peer, range, partitions));
+      requests.push(listRemote(context, peer, range, partitions, signal));
     }
   }
 
@@ -250,11 +251,13 @@ export async function listRemote(
   peer: Peer,
   request: ListRequest,
   partitions: PartitionSet,
+  signal: AbortSignal,
 ): Promise<PartialList> {
-  await rpc.to(peer).awaitPendingWrites();
-  const response = await rpc
-    .to(peer)
-    .call("List", { ...request, partitions: partitions.toBytes() });
+  const channel = rpc.to(peer);
+  const response = await rpc.reportingTransfers(peer, signal, async () => {
+    await channel.awaitPendingWrites();
+    return channel.call("List", { ...request, partitions: partitions.toBytes() });
+  });
 
   const { entries, nextCursor } = response;
   return { entries, nextCursor, covered: inSyncPartitionsOf(response) };

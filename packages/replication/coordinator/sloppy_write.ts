@@ -77,7 +77,11 @@ export async function sloppyWrite(
   // it has already tried that.
   const canStoreLocally = !isReplica && !map.writer.isStalled;
   const isIsolated = () => canStoreLocally && peers.length > 0 && rpc.areAllUnresponsive(peers);
-  const acks = await gatherResponses(remoteWrites, { shouldGiveUp: isIsolated, signal });
+  const shouldGiveUp = () => {
+    rpc.reportTransfers(peers, signal);
+    return isIsolated();
+  };
+  const acks = await gatherResponses(remoteWrites, { shouldGiveUp, signal });
   if (acks.length === 0) {
     try {
       return await writeToFallback(context, entry, isIsolated());

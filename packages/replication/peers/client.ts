@@ -1,3 +1,4 @@
+import { reportProgress } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import pLimit from "p-limit";
 import type { Peer } from "../peer.ts";
@@ -9,6 +10,8 @@ import { type ChannelOptions, PeerChannel } from "./peer_channel.ts";
  * connection, so probing them all would keep a large cluster overloaded.
  */
 const MAX_CONCURRENT_PROBES = 4;
+
+const REPORT_INTERVAL_MS = 100;
 
 /** The client side of the peer RPCs: one {@linkcode PeerChannel} for each peer. */
 export class RpcClient {
@@ -32,6 +35,20 @@ export class RpcClient {
   /** Whether it is pointless to keep waiting for these peers. */
   areAllUnresponsive(peers: readonly Peer[]): boolean {
     return peers.every((peer) => !this.to(peer).isResponsive);
+  }
+
+  /**
+   * Keeps a request that waits for these peers from timing out while their links carry large
+   * messages. Those are either its own, or ahead of it in a queue.
+   */
+  reportTransfers(peers: readonly Peer[], signal: AbortSignal): void {
+    peers.forEach((peer) => reportProgress(signal, this.to(peer).transferredAt));
+  }
+
+  /** Runs a request to a peer, and calls {@linkcode reportTransfers} until it ends. */
+  reportingTransfers<T>(peer: Peer, signal: AbortSignal, request: () => Promise<T>): Promise<T> {
+    const timer = setInterval(() => this.reportTransfers([peer], signal), REPORT_INTERVAL_MS);
+    return request().finally(() => clearInterval(timer));
   }
 
   /** Returns the first peer, but passes over unresponsive and then slow ones if it can. */

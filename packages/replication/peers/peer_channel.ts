@@ -93,6 +93,8 @@ export class PeerChannel {
   readonly latency: LatencyTracker;
   /** The share of the peer's pacer, according to its last acknowledgement of a write. */
   backgroundShare = 1;
+  /** When a part of a large message has last crossed the link, by the monotonic clock. */
+  transferredAt: number = -Infinity;
   #peer: Peer;
   readonly #node: ChannelOptions;
   readonly #breaker: CircuitBreaker;
@@ -407,6 +409,7 @@ export class PeerChannel {
           isTransfer = true;
           restartTimeout();
           onTransfer?.();
+this.transferredAt = performance.now();
           this.#breaker.reset();
         };
         return transport(peer, { name, body, signal: timeout, onProgress, isPaced });

@@ -1,5 +1,5 @@
 // What all ports for clients have in common, whichever protocol they serve.
-import type { AddressInfo, Server } from "node:net";
+import type { AddressInfo, Server, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { DEFAULT_TIMEOUT_MS, DndError, type DndErrorCode } from "@dnd/api";
 import { formatHostPort } from "@dnd/gossip";
@@ -59,4 +59,19 @@ export async function listen(
 export function rejectConnection(socket: Duplex, response: string): void {
   socket.end(response);
   setTimeout(() => socket.destroy(), LINGER_MS).unref();
+}
+
+const unsentBytesBySocket = new WeakMap<Socket, number>();
+
+/**
+ * Whether a socket that has timed out has sent part of a large write since its previous timeout.
+ * Node.js checks that itself, but under TLS it overlooks the queue of the underlying connection,
+ * for which it has no public API.
+ */
+export function isStillSending(socket: Socket): boolean {
+  const { _handle: handle } = socket as { _handle?: { _parent?: { writeQueueSize?: number } } };
+  const unsentBytes = handle?._parent?.writeQueueSize ?? 0;
+  const hasChanged = unsentBytes !== unsentBytesBySocket.get(socket);
+  unsentBytesBySocket.set(socket, unsentBytes);
+  return unsentBytes > 0 && hasChanged;
 }

@@ -10,6 +10,7 @@ import { type Credentials, EXPIRY_CHECK_INTERVAL_MS } from "../access/credential
 import {
   CLIENT_DRAIN_TIMEOUT_MS,
   DRAIN_TIMEOUT_MS,
+  isStillSending,
   listen,
   rejectConnection,
   STALL_TIMEOUT_MS,
@@ -171,7 +172,13 @@ export class RedisServer {
       onDrop: (reason) => metrics.disconnections.inc({ reason }),
     });
 
-    socket.setTimeout(STALL_TIMEOUT_MS).on("timeout", () => connection.closeIfStalled());
+    socket.setTimeout(STALL_TIMEOUT_MS).on("timeout", () => {
+      if (isStillSending(socket)) {
+        socket.setTimeout(STALL_TIMEOUT_MS);
+      } else {
+        connection.closeIfStalled();
+      }
+    });
 
     this.#clients.set(socket, { connection, session });
     metrics.connections.inc();

@@ -22,7 +22,7 @@ import { z } from "zod";
 import type { Core } from "../core/core.ts";
 import { runBulkBatch } from "./bulk_batch.ts";
 import { toDndError } from "./errors.ts";
-import { requireCluster } from "./execute.ts";
+import { requireCluster, type TransferOptions } from "./execute.ts";
 import { exportEntrySchema, parseImportLine } from "./import_line.ts";
 import { toItem } from "./item.ts";
 import { type ClientCheck, scanAsTask } from "./list.ts";
@@ -47,7 +47,7 @@ export const exportLineSchema = z.union([
  */
 export async function* exportLines(
   core: Core,
-  { prefix = "", r = "quorum", ...options }: ExportOptions & ClientCheck,
+  { prefix = "", r = "quorum", ...options }: ExportOptions & ClientCheck & TransferOptions,
 ): AsyncGenerator<ExportLine, void> {
   checkLevel(r);
 
@@ -98,7 +98,7 @@ export async function importLines(
     w = "quorum",
     authorize,
     ...options
-  }: ImportOptions & { authorize?: (operation: Operation) => void } = {},
+  }: ImportOptions & TransferOptions & { authorize?: (operation: Operation) => void } = {},
 ): Promise<ImportResult> {
   checkLevel(w);
   await requireCluster(core, options);

@@ -26,7 +26,7 @@ import {
   SLOTS_PER_QUEUE,
 } from "../limits/admission.ts";
 import { keyNotFoundError, toDndError } from "./errors.ts";
-import { GRACE_MS } from "./execute.ts";
+import { GRACE_MS, type TransferOptions } from "./execute.ts";
 
 export const MAX_OPERATIONS = 1000;
 
@@ -83,7 +83,7 @@ export interface ClientLimits {
 /** Limits on the values that several batches load together, by the replicas that they wait for. */
 type SharedLoading = Partial<Record<QueueName, Semaphore>>;
 
-type Options = BatchOptions & {
+type Options = BatchOptions & TransferOptions & {
   limits?: ClientLimits;
   sharedLoading?: SharedLoading;
   priority?: "unpaced";
@@ -163,7 +163,7 @@ class Batch {
   readonly #options: Options;
   readonly #results: OperationResult[];
   readonly #deadline: Deadline;
-  readonly #endsAt: number;
+  readonly #startedAt = performance.now();
   /** Also ends once a value does not fit, which drops the reads that wait for a disk or a peer. */
   readonly #readDeadline: Deadline;
   readonly #loading = new Semaphore(MAX_LOADING_BYTES);
@@ -176,8 +176,21 @@ class Batch {
     this.#results = results;
     this.#deadline = new Deadline({ timeoutMs, signal, graceMs: GRACE_MS });
     this.#readDeadline = new Deadline({ timeoutMs, signal, graceMs: GRACE_MS });
-    this.#endsAt = performance.now() + timeoutMs;
+    this.#deadline.measureSilence(this.#onTransfer);
+    this.#readDeadline.measureSilence(this.#onTransfer);
   }
+
+  get #endsAt(): number {
+    const { timeoutMs = DEFAULT_TIMEOUT_MS } = this.#options;
+    return Math.max(this.#startedAt, this.#deadline.progressAt) + timeoutMs;
+  }
+
+  /** Reads and writes may wait for each other, so a transfer of either extends both deadlines. */
+  readonly #onTransfer = (): void => {
+    this.#deadline.recordProgress();
+    this.#readDeadline.recordProgress();
+    this.#options.onTransfer?.();
+  };
 
   async run(keys: Step[][]): Promise<void> {
     const running: Promise<void>[] = [];

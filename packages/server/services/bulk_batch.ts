@@ -4,11 +4,12 @@ import type { Operation } from "@dnd/replication";
 import type { Core } from "../core/core.ts";
 import { REJECTIONS } from "../limits/admission.ts";
 import { type ClientLimits, type OperationResult, runBatch } from "./batch.ts";
+import type { TransferOptions } from "./execute.ts";
 
 /** By default, an overloaded node may reject every operation for this long. */
 const OVERLOAD_TIMEOUT_MS = 30_000;
 
-interface Options extends BatchOptions {
+interface Options extends BatchOptions, TransferOptions {
   limits?: ClientLimits;
   /** Called when an operation has its turn. If it throws, that error is the operation's result. */
   check?: (operation: Operation) => void;

@@ -1,8 +1,8 @@
 // Where the front ends meet. The HTTP routes, the embedded node and the Redis port parse, authorize
 // and format, and leave the rest of an operation to the replicator, under one deadline.
 import { type BatchOptions, type CallOptions, DEFAULT_TIMEOUT_MS, DndError } from "@dnd/api";
-import { SharedDeadlines } from "@dnd/async";
-import { type Operation, type ResultOf, soleResult } from "@dnd/replication";
+import { Deadline, SharedDeadlines } from "@dnd/async";
+import { type Operation, type ResultOf, soleResult, valueBytesOf } from "@dnd/replication";
 import type { Core } from "../core/core.ts";
 import { toDndError } from "./errors.ts";
 
@@ -12,13 +12,22 @@ import { toDndError } from "./errors.ts";
  */
 export const GRACE_MS = 250;
 
+/** From this size, writes may spend much of their timeout on a narrow link between nodes. */
+const LARGE_WRITE_BYTES = 64 * 1024;
+
+/** The options of a call whose timeout measures silence. */
+export interface TransferOptions extends CallOptions {
+  /** Called while the call waits for bytes that are moving between nodes. */
+  onTransfer?: () => void;
+}
+
 const deadlines = new SharedDeadlines({ timeoutMs: DEFAULT_TIMEOUT_MS, graceMs: GRACE_MS });
 
 /** Validates and executes one operation. It fails like {@linkcode withDeadline}. */
 export async function execute<T extends Operation>(
   { replicator, settings: { maxValueBytes } }: Core,
   operation: T,
-  options: BatchOptions,
+  options: BatchOptions & TransferOptions,
 ): Promise<ResultOf<T>> {
   const { r, w, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
   if (Number.isNaN(timeoutMs) || timeoutMs <= 0) {
@@ -28,7 +37,8 @@ export async function execute<T extends Operation>(
 
   const run = (signal: AbortSignal) =>
     replicator.executeRun([operation], { r, w, maxValueBytes, signal });
-  return soleResult(await withDeadline(run, options));
+  const limitTime = valueBytesOf(operation) < LARGE_WRITE_BYTES ? withDeadline : withSilenceTimeout;
+return soleResult(await limitTime(run, options));
 }
 
 /**
@@ -59,5 +69,24 @@ export async function withDeadline<T>(
   } catch (error) {
     options.signal?.throwIfAborted();
     throw toDndError(error);
+  }
+}
+
+/** Like {@linkcode withDeadline}, but the timeout starts again while bytes move between nodes. */
+export async function withSilenceTimeout<T>(
+  run: (signal: AbortSignal) => Promise<T>,
+  { timeoutMs = DEFAULT_TIMEOUT_MS, signal, onTransfer }: TransferOptions = {},
+): Promise<T> {
+  signal?.throwIfAborted();
+  const deadline = new Deadline({ timeoutMs, signal, graceMs: GRACE_MS });
+  deadline.measureSilence(onTransfer);
+
+  try {
+    return await deadline.wait(run(deadline.signal));
+  } catch (error) {
+    signal?.throwIfAborted();
+    throw toDndError(error);
+  } finally {
+    deadline.release();
   }
 }

@@ -5,10 +5,10 @@
 // fetch ends inside a common prefix, the next fetch starts after all keys that share that prefix.
 import {
   BulkWrite,
-  type CallOptions,
   checkLevel,
   checkPrefix,
   type ConsistencyLevel,
+  DEFAULT_TIMEOUT_MS,
   type DeletePrefixOptions,
   invalidArgument,
   type ListOptions,
@@ -19,7 +19,7 @@ import type { Priority } from "@dnd/async";
 import type { ListedEntry, Operation } from "@dnd/replication";
 import type { Core } from "../core/core.ts";
 import { runBulkBatch } from "./bulk_batch.ts";
-import { withDeadline } from "./execute.ts";
+import { type TransferOptions, withSilenceTimeout } from "./execute.ts";
 import { valueSize } from "./item.ts";
 import type { ChangeLog } from "./watch/change_log.ts";
 
@@ -31,6 +31,12 @@ const MAX_RETURNED_BYTES = 4 * 1024 * 1024;
 
 /** A page without values is limited too, because the replicas still read the values from disk. */
 const MAX_SCANNED_BYTES = 64 * 1024 * 1024;
+
+/**
+ * After this share of its timeout, a page ends with what it has. A client behind a proxy cannot see
+ * that bytes are moving between nodes, and would give up on a full page.
+ */
+const FILLING_SHARE_OF_TIMEOUT = 0.2;
 
 /** Fetches with a delimiter start small, since only one key per common prefix is needed. */
 const MIN_FETCH_SIZE = 32;
@@ -83,6 +89,8 @@ export async function listPage(
     // listing.
     page.watchCursor = await changes.cursor();
   }
+  const { timeoutMs = DEFAULT_TIMEOUT_MS } = query;
+  const fillsUntil = performance.now() + timeoutMs * FILLING_SHARE_OF_TIMEOUT;
   let pageBytes = 0;
   /** The last key or common prefix that the listing has covered. */
   let position = decodeCursor(query.cursor ?? "", prefix);
@@ -125,6 +133,9 @@ export async function listPage(
     if (commonPrefixOf(nextCursor) !== position) {
       position = nextCursor;
     }
+    if (pageBytes > maxBytes || (pageSize(page) > 0 && performance.now() > fillsUntil)) {
+      return { ...page, cursor: encodeCursor(position, prefix) };
+    }
 
     if (delimiter === "") {
       fetchSize = limit - pageSize(page) + 1;
@@ -157,7 +168,7 @@ function decodeCursor(cursor: string, prefix: string): string {
   return cursor === "" ? "" : prefix + suffix.toString();
 }
 
-interface ScanOptions extends CallOptions, ClientCheck {
+interface ScanOptions extends TransferOptions, ClientCheck {
   values?: boolean;
   r?: ConsistencyLevel;
   repairsDeletes?: boolean;
@@ -180,7 +191,7 @@ export async function* scanEntries(
     callOptions.checkClient?.();
     const range = { prefix, after, limit: MAX_PAGE_SIZE };
     const request = { ...range, includeValues: values, r, repairsDeletes, priority };
-    const { entries, nextCursor } = await withDeadline(
+    const { entries, nextCursor } = await withSilenceTimeout(
       (signal) => replicator.list(request, signal),
       callOptions,
     );

@@ -2,7 +2,7 @@
 // body that the node does not want.
 import type { Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
-import { STALL_TIMEOUT_MS } from "../../limits/client_port.ts";
+import { isStillSending, STALL_TIMEOUT_MS } from "../../limits/client_port.ts";
 import type { LimitMetrics } from "../../metrics/limit_metrics.ts";
 import type { RequestContext } from "../request_context.ts";
 
@@ -116,7 +116,7 @@ export class Connections {
     // node works on the request, so close it only if the node is waiting for the client.
     res.on("timeout", () => {
       const isWaitingToReceive = !req.complete && req.readableLength === 0;
-      if (isWaitingToReceive || socket.writableLength > 0) {
+      if (isWaitingToReceive || (socket.writableLength > 0 && !isStillSending(socket))) {
         this.close(socket, "stalled");
       } else {
         socket.setTimeout(socket.timeout ?? STALL_TIMEOUT_MS);

@@ -28,6 +28,7 @@ import { requireCluster } from "../../services/execute.ts";
 import { asBuffer, decodeBytes, toItem, toWireItem, toWireValue } from "../../services/item.ts";
 import type { ApiContext } from "../api_context.ts";
 import { toProblem } from "../problem.ts";
+import { sendProcessing } from "../request_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
   ackedSchema,
@@ -224,10 +225,11 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
         throw error;
       });
 
+const options = { r, w, timeoutMs, signal, limits, onTransfer: () => sendProcessing(ctx) };
       const results =
         ctx.get("Priority") === PACED_PRIORITY && ops.every(isPlainDelete)
-          ? await runBulkBatch(core, ops, { w, timeoutMs, signal, limits, check: authorize })
-          : await runBatch(core, ops, parse, { r, w, timeoutMs, signal, limits });
+          ? await runBulkBatch(core, ops, { ...options, check: authorize })
+          : await runBatch(core, ops, parse, options);
 
       // The status of a batch says nothing about its operations, so each is counted by itself.
       const errors = results.filter(({ status }) => isServerFailure(status)).length;

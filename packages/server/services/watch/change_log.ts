@@ -28,7 +28,7 @@ const EVENT_OVERHEAD_BYTES = 400;
 export const MAX_WATCHERS = 10_000;
 
 /** The interval of heartbeats, and of renewing the subscription to the change feed. */
-const HEARTBEAT_INTERVAL_MS = 15_000;
+export const HEARTBEAT_INTERVAL_MS = 15_000;
 
 /** The cost of skipping an event, in steps of the run queue. Delivering an event costs one. */
 const SKIP_STEPS = 1 / 32;

@@ -1,6 +1,7 @@
 import { checkPrefix } from "@dnd/api";
 import type { WatchOptions } from "@dnd/api";
-import type { ChangeLog, HeartbeatEvent } from "./change_log.ts";
+import { resultWithin } from "@dnd/async";
+import { type ChangeLog, HEARTBEAT_INTERVAL_MS, type HeartbeatEvent } from "./change_log.ts";
 import type { WatchEvent } from "./watch_event.ts";
 import type { EventHolder, SharedEvent } from "./event_cache.ts";
 
@@ -39,8 +40,11 @@ export async function* watchEvents(
   const holder: EventHolder = { ...options };
   /** For each key, the newer version that was delivered before its own event arrived. */
   const versionsAhead = new Map<string, string>();
+  let lastId = "";
 
   for await (const event of changes.follow(options)) {
+    const previousId = lastId;
+    lastId = event.id;
     if (event.type === "reset") {
       versionsAhead.clear();
     }
@@ -63,7 +67,13 @@ export async function* watchEvents(
     const shared = changes.cache.hold(event, holder);
     try {
       if (options.values === true && type === "put" && event.value === undefined) {
-        await shared.fetching;
+        // A fetch over a narrow link can take so long that the watcher would give up on this node.
+        while (shared.fetching !== undefined) {
+          await resultWithin(shared.fetching, HEARTBEAT_INTERVAL_MS);
+          if (shared.fetching !== undefined) {
+            yield { event: { type: "heartbeat", id: previousId } };
+          }
+        }
         // Many watchers may have waited for this fetch. Each waits for a new turn, so that they do
         // not all send the large value in one iteration of the event loop.
         await changes.runQueue.nextTurn();
