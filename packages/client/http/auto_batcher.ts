@@ -23,6 +23,7 @@ import { decodeResults } from "./decode.ts";
 import type { HttpResponse } from "./http_client.ts";
 import { type KeyCall, sendAlone } from "./key_call.ts";
 import { errorFor, resultError } from "./request_errors.ts";
+import { INITIAL_TRANSFER_LIMIT, nextTransferLimit } from "./transfer_limit.ts";
 import type { RequestAttempt, Transport } from "./transport.ts";
 
 /** A larger call would delay the others while it is uploaded, and gains little from a batch. */
@@ -31,9 +32,6 @@ const MAX_CALL_BYTES = 16 * 1024;
 /** A larger value would delay the other results of a batch, so its get is repeated alone. */
 const MAX_RESULT_BYTES = 64 * 1024;
 const BATCH_HEADERS = { [MAX_VALUE_BYTES_HEADER]: String(MAX_RESULT_BYTES) };
-
-/** The size that such a get is presumed to have, which limits how many run at once. */
-const LARGE_RESULT_BYTES = 512 * 1024;
 
 /** How often a transfer extends the timeouts of the calls that wait for it, which may be many. */
 const EXTENSION_INTERVAL_MS = 100;
@@ -89,12 +87,15 @@ interface Window {
   group: string;
   /** The consistency level of its batches. Undefined for the node's default. */
   level: ConsistencyLevel | undefined;
+  isLarge: boolean;
   /** The weight of the requests in flight, by URL. After a failover, the old ones do not count. */
   weights: Map<string, number>;
   /** The queues that wait for room, the oldest first. */
   blocked: Set<KeyQueue>;
   /** When a transfer has last extended the timeouts of those queues. */
   extendedAt: number;
+  /** How many large requests fill the window. */
+  transferLimit: number;
 }
 
 interface QueuedCall {
@@ -126,6 +127,8 @@ interface PendingAttempt extends Pick<QueuedCall, "window" | "weight"> {
 interface Batch {
   members: [PendingAttempt, ...PendingAttempt[]];
   bytes: number;
+  /** Set for a large request: what it weighs in addition to its calls. */
+  extraWeight?: number;
 }
 
 /** Sends the calls on single keys, in as few requests as their order and their options allow. */
@@ -192,14 +195,16 @@ export class AutoBatcher {
     // calls share batches. An update keeps it, because the default for an update is a majority.
     const sentLevel = level === "one" && !isUpdate ? undefined : level;
     const group = sentLevel === undefined ? `default ${isUpdate}` : `level ${sentLevel}`;
-    const size = sizeBytes > MAX_CALL_BYTES ? "large" : "small";
-    const name = `${size} ${request.isWrite ? "write" : "read"} ${group}`;
+    const isLarge = sizeBytes > MAX_CALL_BYTES;
+    const name = `${isLarge ? "large" : "small"} ${request.isWrite ? "write" : "read"} ${group}`;
     const window = this.#windows.get(name) ?? {
       group,
       level: sentLevel,
+      isLarge,
       weights: new Map(),
       blocked: new Set(),
       extendedAt: -Infinity,
+      transferLimit: INITIAL_TRANSFER_LIMIT,
     };
     this.#windows.set(name, window);
     return window;
@@ -257,7 +262,8 @@ export class AutoBatcher {
     changed.forEach((queue) => this.#take(queue, batches));
 
     const url = this.#transport.currentUrl;
-    for (const { members } of batches) {
+    const sentAt = performance.now();
+    for (const { members, extraWeight } of batches) {
       const [
         {
           queued: { window, queue },
@@ -266,7 +272,13 @@ export class AutoBatcher {
         },
       ] = members;
       const end = () => {
-        addWeight(window, url, -REQUEST_WEIGHT);
+        addWeight(window, url, -REQUEST_WEIGHT - (extraWeight ?? 0));
+        if (extraWeight !== undefined) {
+          window.transferLimit = nextTransferLimit(window.transferLimit, {
+            durationMs: performance.now() - sentAt,
+            hasBacklog: window.blocked.size > 0,
+          });
+        }
         members.forEach(({ window, weight }) => addWeight(window, url, -weight));
         if (members.some(({ window }) => window.blocked.size > 0)) {
           this.#schedule(queue);
@@ -324,6 +336,9 @@ export class AutoBatcher {
 
       batch.bytes += call.sizeBytes;
       addWeight(window, url, unsent.weight);
+      if (window.isLarge || batch.bytes >= MAX_BATCH_BYTES) {
+        chargeAsTransfer(batch, url);
+      }
       queued.unsent = undefined;
       if (isWrite) {
         batchOfWrite = batch;
@@ -394,7 +409,7 @@ export class AutoBatcher {
         member.resolve(member.queued.call.decodeResult(result));
       } else if (result.code === "body-too-large") {
         // The value that was read did not fit into the response.
-        this.#resendAlone(member, LARGE_RESULT_BYTES);
+        this.#resendAlone(member, MAX_RESULT_BYTES);
       } else {
         member.reject(resultError(result, headers));
       }
@@ -478,6 +493,14 @@ function endOf({ attempt, startedAt }: Pick<PendingAttempt, "attempt" | "started
 
 function weightOf(sizeBytes: number): number {
   return 1 + Math.floor(sizeBytes / BYTES_PER_UNIT);
+}
+
+/** Raises the weight of a complete, large request to its share of the transfer limit. */
+function chargeAsTransfer(batch: Batch, url: string): void {
+  const [{ window }] = batch.members;
+  const weight = batch.members.reduce((sum, member) => sum + member.weight, REQUEST_WEIGHT);
+  batch.extraWeight = Math.max(Math.ceil(MAX_WINDOW_WEIGHT / window.transferLimit) - weight, 0);
+  addWeight(window, url, batch.extraWeight);
 }
 
 function addWeight({ weights }: Window, url: string, weight: number): void {

@@ -170,7 +170,9 @@ export class Transport {
           throw error;
         }
         this.#failOver(attempt);
-        endsAt += Math.max(0, deadline.progressAt - startedAt);
+        const transferMs = Math.max(0, deadline.progressAt - startedAt);
+        endsAt += transferMs;
+        backoff.extend(transferMs);
 
         const isSafeToRetry = !request.isWrite || error.outcome === "not-applied";
         const isOutOfTime = deadline.hasExpired && !reservesTimeForFailover;

@@ -81,7 +81,9 @@ export async function list(
     try {
       merge({ ...(await listQuorum(context, quorumRequest, signal, covered)), covered });
     } catch (error) {
-      throw hasCode(error, "quorum-unavailable") ? unreachableError(uncovered, failures, error) : error;
+      throw hasCode(error, "quorum-unavailable")
+        ? unreachableError(uncovered, failures, error)
+        : error;
     }
   }
   return toPage(entries, upTo, request.limit);
@@ -97,11 +99,17 @@ async function awaitUnlessSilent(channel: PeerChannel, page: Promise<void>): Pro
   }
 }
 
-function unreachableError(partitions: readonly number[], failures: ReadonlyMap<Peer, Error>, cause?: unknown): DndError {
+function unreachableError(
+  partitions: readonly number[],
+  failures: ReadonlyMap<Peer, Error>,
+  cause?: unknown,
+): DndError {
   const count = `${partitions.length} of ${PARTITION_COUNT} partitions`;
   const reasons = [...failures].map(([peer, { message }]) => `${displayName(peer)}: ${message}`);
   const details = reasons.length === 0 ? "" : ` (${reasons.join("; ")})`;
-  return new DndError("not-ready", `Cannot list: ${count} have no reachable replica${details}`, { cause });
+  return new DndError("not-ready", `Cannot list: ${count} have no reachable replica${details}`, {
+    cause,
+  });
 }
 
 /** Chooses the peer that has most of the partitions. Slow and then silent peers come last. */

@@ -250,12 +250,13 @@ async function scanRemote(
   { request, signal }: Query,
 ): Promise<ReplicaPage> {
   const response = await rpc.reportingTransfers(peer, signal, async () => {
-  // In a plain scan, one replica's page decides a partition. Wait for the writes that this
-  // coordinator has sent to the peer, or a client could miss a key that it has just written.
-  if (request.requireCaughtUp) {
-    await rpc.to(peer).awaitPendingWrites(undefined, signal);
-  }
-  return rpc.to(peer).call("Scan", request);});
+    // In a plain scan, one replica's page decides a partition. Wait for the writes that this
+    // coordinator has sent to the peer, or a client could miss a key that it has just written.
+    if (request.requireCaughtUp) {
+      await rpc.to(peer).awaitPendingWrites(undefined, signal);
+    }
+    return rpc.to(peer).call("Scan", request);
+  });
   return { keys: response.keys, end: response.end, covered: inSyncPartitionsOf(response) };
 }
 

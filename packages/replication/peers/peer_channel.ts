@@ -409,7 +409,7 @@ export class PeerChannel {
           isTransfer = true;
           restartTimeout();
           onTransfer?.();
-this.transferredAt = performance.now();
+          this.transferredAt = performance.now();
           this.#breaker.reset();
         };
         return transport(peer, { name, body, signal: timeout, onProgress, isPaced });

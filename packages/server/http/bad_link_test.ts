@@ -57,6 +57,12 @@ for (const [name, options] of Object.entries({ "node:http": {}, fetch: { fetch }
       expect(values.join("")).to.have.length(LARGE.length);
     });
 
+    it("sends many large values over few connections, while the rest wait", async () => {
+      const value = LARGE.slice(0, 100_000);
+      await Promise.all(Array.from({ length: 12 }, (_, index) => client.put(`k${index}`, value)));
+      expect(link.connectionCount).to.be.below(9);
+    });
+
     it("lists, exports and imports", async () => {
       const limits = { prefix: "large", timeoutMs: TIMEOUT_MS };
       expect((await client.list({ ...limits, values: true })).items).to.have.length(1);

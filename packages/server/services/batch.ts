@@ -83,11 +83,12 @@ export interface ClientLimits {
 /** Limits on the values that several batches load together, by the replicas that they wait for. */
 type SharedLoading = Partial<Record<QueueName, Semaphore>>;
 
-type Options = BatchOptions & TransferOptions & {
-  limits?: ClientLimits;
-  sharedLoading?: SharedLoading;
-  priority?: "unpaced";
-};
+type Options = BatchOptions &
+  TransferOptions & {
+    limits?: ClientLimits;
+    sharedLoading?: SharedLoading;
+    priority?: "unpaced";
+  };
 
 /**
  * Creates the limits for batches that bypass admission control. Only reads of several replicas need

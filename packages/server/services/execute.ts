@@ -38,7 +38,7 @@ export async function execute<T extends Operation>(
   const run = (signal: AbortSignal) =>
     replicator.executeRun([operation], { r, w, maxValueBytes, signal });
   const limitTime = valueBytesOf(operation) < LARGE_WRITE_BYTES ? withDeadline : withSilenceTimeout;
-return soleResult(await limitTime(run, options));
+  return soleResult(await limitTime(run, options));
 }
 
 /**

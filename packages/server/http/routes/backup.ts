@@ -123,7 +123,7 @@ export function importRoute({ core, access }: ApiContext): Route {
       const authorize = access.authorizeOperations(ctx, "write");
       const { signal } = ctx.state.revocation;
       const onTransfer = () => sendProcessing(ctx);
-ctx.body = await importLines(core, lines(), { w: query.w, authorize, signal, onTransfer });
+      ctx.body = await importLines(core, lines(), { w: query.w, authorize, signal, onTransfer });
     },
   });
 }

@@ -225,7 +225,7 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
         throw error;
       });
 
-const options = { r, w, timeoutMs, signal, limits, onTransfer: () => sendProcessing(ctx) };
+      const options = { r, w, timeoutMs, signal, limits, onTransfer: () => sendProcessing(ctx) };
       const results =
         ctx.get("Priority") === PACED_PRIORITY && ops.every(isPlainDelete)
           ? await runBulkBatch(core, ops, { ...options, check: authorize })

@@ -87,10 +87,13 @@ export function listRoute({ core, changes }: ApiContext): Route {
     },
     async handle(ctx, { query, timeoutMs }) {
       const options = { ...query, timeoutMs, checkClient: () => checkConnected(ctx) };
-      const page = await withSilenceTimeout((signal) => listPage(core, changes, { ...options, signal }), {
-        timeoutMs,
-onTransfer: () => sendProcessing(ctx),
-      });
+      const page = await withSilenceTimeout(
+        (signal) => listPage(core, changes, { ...options, signal }),
+        {
+          timeoutMs,
+          onTransfer: () => sendProcessing(ctx),
+        },
+      );
       if (page.watchCursor !== undefined) {
         ctx.set("Dnd-Watch-Cursor", page.watchCursor);
       }
