@@ -11,7 +11,7 @@
 // If the fetch fails, the read starts again, and that replica's header no longer counts without its
 // value. The replica may be the only one with that version, and be unable to read it.
 import { type ConsistencyLevel, DndError } from "@dnd/api";
-import { resultWithin } from "@dnd/async";
+import { reportProgress, resultWithin } from "@dnd/async";
 import { type Entry, type EntryHeader, partitionOf } from "@dnd/protocol";
 import { hasValue, supersedes } from "@dnd/store/replica";
 import { type NodeContext, type Replica, replicaOf } from "../peers/context.ts";
@@ -133,7 +133,10 @@ export class KeyRead {
 
     this.#countWaiting(1);
     const [entry] = await gatherResponses([fetchAtLeast(source, header, options)], {
-      shouldGiveUp: () => source.isFetchStalled,
+      shouldGiveUp() {
+        reportProgress(signal, source.transferredAt ?? -Infinity);
+        return source.isFetchStalled;
+      },
       signal,
     });
     this.#countWaiting(-1);

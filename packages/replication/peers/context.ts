@@ -22,7 +22,8 @@ export interface NodeContext extends ReplicaContext {
 export type Replica = Pick<
   PeerChannel,
   "isResponsive" | "isSlow" | "isFetchStalled" | "read" | "fetch" | "replicate" | "vote"
->;
+> &
+  Partial<Pick<PeerChannel, "transferredAt">>;
 
 /** Returns the replica of this node or of a peer. Undefined if the peer is unknown or down. */
 export function replicaOf(context: NodeContext, memberId: string): Replica | undefined {

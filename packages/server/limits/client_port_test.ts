@@ -24,8 +24,10 @@ describe("isStillSending", () => {
         await setTimeout(50);
       } while (isStillSending(socket));
 
-      for await (const _ of client.iterator({ destroyOnReturn: false })) {
-        if (client.bytesRead > 12 * MIB) {
+      let receivedBytes = 0;
+      for await (const chunk of client.iterator({ destroyOnReturn: false })) {
+        receivedBytes += (chunk as Buffer).length;
+        if (receivedBytes > 12 * MIB) {
           break;
         }
       }

@@ -30,7 +30,7 @@ import type { FullScan, KeyCount, Keyspace, KeyScan, ScanPage, ValueHeader } fro
 import { queueFor, type QueueName, REJECTIONS } from "../limits/admission.ts";
 import { runBulkBatch } from "../services/bulk_batch.ts";
 import { toDndError } from "../services/errors.ts";
-import { execute, withSilenceTimeout } from "../services/execute.ts";
+import { execute, withDeadline, withSilenceTimeout } from "../services/execute.ts";
 import { scanEntries } from "../services/list.ts";
 import type { RedisContext } from "./context.ts";
 
