@@ -1,7 +1,7 @@
 // Tells a link with a wrong MTU from one that is congested, lossy or down. All of them can lose a
 // large message, but only the first then carries a whole series of small ones promptly.
-import { hasCode } from "@dnd/api";
 import type { RpcRequest } from "@dnd/protocol";
+import { isRpcError } from "../rpc/transport.ts";
 
 /** Exceeds an Ethernet frame. */
 export const FULL_PACKET_BYTES = 2_000;
@@ -16,7 +16,7 @@ export const MTU_REMEDY: string =
 /** Each fits into the smallest MTU of IPv4. The time, which is for all, suffices across regions. */
 const SMALL_ECHOES = { count: 10, bytes: 400, withinMs: 5_000 };
 
-/** Sends an `Echo` RPC, and rejects with `timeout` if it gets no response. */
+/** Sends an `Echo` RPC, and rejects if it gets no response in time. */
 export type Echo = (request: RpcRequest<"Echo">, timeoutMs: number) => Promise<unknown>;
 
 /** Sends a large echo. It `vanishes` if it is lost because of its size, as far as one can tell. */
@@ -29,9 +29,9 @@ export async function probeMtu(
     await echo(request, timeoutMs);
     return "arrives";
   } catch (error) {
-    return hasCode(error, "timeout") && (await carriesSmallEchoes(echo))
-      ? "vanishes"
-      : "inconclusive";
+    // A loss need not end in a timeout. The peer hears nothing of a lost request, and may close the
+    // connection as idle first.
+    return !isRpcError(error) && (await carriesSmallEchoes(echo)) ? "vanishes" : "inconclusive";
   }
 }
 

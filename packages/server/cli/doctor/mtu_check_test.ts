@@ -1,4 +1,3 @@
-import { DndError } from "@dnd/api";
 import { decode } from "@dnd/protocol";
 import { expect } from "chai";
 import { checkMtu } from "./mtu_check.ts";
@@ -7,7 +6,7 @@ import { checkMtu } from "./mtu_check.ts";
 async function verdictFor(isLost: (sent: number, received: number) => boolean): Promise<string> {
   const { isOk, check, detail } = await checkMtu(async (_name, body) => {
     if (isLost(body.length, decode("EchoRequest", body).responseBytes)) {
-      throw new DndError("timeout", "Timed out");
+      throw new Error("The peer closed the connection");
     }
     return new Uint8Array();
   });
