@@ -7,6 +7,7 @@ export const RPC_NAMES = [
   "SyncRoutingTable",
   "Replicate",
   "Repair",
+  "Offer",
   "Read",
   "Copy",
   "List",

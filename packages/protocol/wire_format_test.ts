@@ -261,6 +261,16 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
     hex: "0a060a016b12017612016b1a0c0a02018010ffffffffffff3f22060a016b120176",
   },
   {
+    name: "OfferRequest",
+    message: { versions: [{ key: "k", version: "v", size: 5 }], renewedKeys: ["a"] },
+    hex: "0a080a016b1201761805120161",
+  },
+  {
+    name: "OfferResponse",
+    message: { stored: [1], wanted: [2], status },
+    hex: "0a01011201021a0c0a02018010ffffffffffff3f",
+  },
+  {
     name: "AwaitHintsRequest",
     message: { memberIds: ["a", "b"] },
     hex: "0a01610a0162",

@@ -15,6 +15,7 @@ import { PartitionSet } from "./placement/partition_set.ts";
 import { checkMessage, voteOnAll } from "./replica/acceptor.ts";
 import { countLocal } from "./replica/count_page.ts";
 import { handleGetDigests } from "./replica/digests.ts";
+import type { InboundValues } from "./replica/inbound_values.ts";
 import { omitKnownValues } from "./replica/known_values.ts";
 import { listLocal } from "./replica/list_page.ts";
 import type { Quarantine } from "./replica/quarantine.ts";
@@ -34,6 +35,7 @@ export interface FoundingHandlers {
 
 interface HandlerContext extends ReplicaContext {
   readonly quarantine: Quarantine;
+  readonly inbound: InboundValues;
   readonly changeFeed: ChangeFeed;
   readonly hintDelivery: HintDelivery;
   readonly heartbeats: Heartbeats;
@@ -66,8 +68,14 @@ const handlers: Handlers = {
   },
 
   async Repair(context, { update }) {
-    const stored = await mergeReplicated(context, update?.entries ?? []);
+    const entries = update?.entries ?? [];
+    const release = () => context.inbound.release(entries.map(({ key }) => key));
+    const stored = await mergeReplicated(context, entries).finally(release);
     return { storedCount: stored.length, status: replicaStatus(context.placement) };
+  },
+
+  async Offer({ inbound, placement }, request) {
+    return { ...(await inbound.offer(request)), status: replicaStatus(placement) };
   },
 
   async List(context, request) {
@@ -128,6 +136,8 @@ export function createRpcHandler(context: HandlerContext): RpcHandler {
     const { quarantine } = context;
     quarantine.checkRpc(name, senderId);
     const request = decodeRequest(name, body);
+    const priority = priorityOf(name, request);
+    const receivedAt = priority === "client" ? undefined : performance.now();
 
     // TypeScript cannot tell that the request and the handler belong to the same RPC.
     const handler = handlers[name] as (
@@ -145,11 +155,13 @@ export function createRpcHandler(context: HandlerContext): RpcHandler {
       const { status } = response as { status?: ReplicaStatus };
       if (status !== undefined) {
         status.cleanAtMs = cleanAt;
+        if (receivedAt !== undefined) {
+          status.serviceMs = Math.floor(performance.now() - receivedAt);
+        }
       }
       return encode(`${name}Response`, response);
     };
 
-    const priority = priorityOf(name, request);
     try {
       if (priority === "paced") {
         return await inBackground(() => context.pacer.run(respond));

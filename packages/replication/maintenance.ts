@@ -139,7 +139,9 @@ export class MaintenanceLoop {
       const message = `Anti-entropy failed: ${publicReason(this.#lastCycleError)}`;
       issues.unshift({ code: "sync-failed", message });
     }
-    return [...issues, ...this.#progress.issues(issues)];
+    // A replica that only lags has no blocking peers, but its failed sessions explain a stall.
+    const failures = placement.livePeers.flatMap(({ id }) => this.#peerIssue(id) ?? []);
+    return [...issues, ...this.#progress.issues([...issues, ...failures])];
   }
 
   /** Records that this node has joined another cluster, with which it has yet to catch up. */

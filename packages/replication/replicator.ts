@@ -84,6 +84,7 @@ import { withdraw } from "./rebalance/withdrawal.ts";
 import type { KeyCount } from "./replica/count_page.ts";
 import { estimateCount } from "./replica/index_walk.ts";
 import type { ListRequest, ListResult } from "./replica/list_page.ts";
+import { InboundValues } from "./replica/inbound_values.ts";
 import { LocalReplica } from "./replica/local_replica.ts";
 import { Quarantine, type QuarantineOptions } from "./replica/quarantine.ts";
 import type { ScanRequest } from "./replica/scan_page.ts";
@@ -142,6 +143,7 @@ export function createComponents(
   const context = {
     ...replica,
     localReplica: new LocalReplica(replica),
+    inbound: new InboundValues(map),
     waitingReads: new Map<ConsistencyLevel, number>(),
     rpc,
     hints,

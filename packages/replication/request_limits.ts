@@ -41,6 +41,10 @@ const LIMITS: { [Name in RpcName]: RequestLimits<Name> } = {
   SyncRoutingTable: { shape: { 1: TABLE_SHAPE } },
   Replicate: UPDATE_LIMITS,
   Repair: UPDATE_LIMITS,
+  Offer: {
+    shape: { 1: {} },
+    check: ({ versions, renewedKeys }) => checkCount([...versions, ...renewedKeys], "keys"),
+  },
   Read: {
     shape: { 11: {} },
     check({ keys, headerKeys, lookups, salvagedPartitions }) {

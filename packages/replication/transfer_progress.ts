@@ -20,6 +20,9 @@ const CHECK_INTERVAL_MS = 15_000;
 /** They span a minute. Unlike the time, their count does not grow while the process is paused. */
 const IDLE_CHECKS_OF_STALL = 5;
 
+/** Longer than the timeout of any RPC, so a message of this age must still be moving. */
+const MOVING_MESSAGE_MS = 30_000;
+
 const PARTITION_KINDS = ["bootstrap", "catch-up", "handoff"] as const;
 type PartitionKind = (typeof PARTITION_KINDS)[number];
 
@@ -46,6 +49,7 @@ export class TransferProgress {
     context.events.on("rpc", ({ name, error }) => {
       this.#period.hasRepaired ||= error === undefined && REPAIR_RPCS.includes(name);
     });
+    context.events.on("entriesRepaired", () => (this.#period.hasRepaired = true));
     this.#timer = setInterval(() => {
       this.#check().catch((error: Error) => context.events.emit("syncFailure", { error }));
     }, CHECK_INTERVAL_MS).unref();
@@ -119,13 +123,16 @@ export class TransferProgress {
   }
 
   async #check(): Promise<void> {
-    const { map } = this.#context;
+    const { map, inbound, placement, rpc } = this.#context;
     const { startedAt, hasNewCycle, hasRepaired } = this.#period;
     this.#period = { startedAt: performance.now(), hasNewCycle: false, hasRepaired: false };
 
     const tasks = this.#tasks;
     const hasAdvanced = tasks.some(({ done, advancedAt }) => done > 0 && advancedAt >= startedAt);
-    if (tasks.length === 0 || hasAdvanced) {
+    // On a narrow link, a single value can take minutes.
+    const links = [inbound, ...placement.livePeers.map((peer) => rpc.to(peer).budget)];
+    const isMoving = links.some(({ longestInFlightMs }) => longestInFlightMs > MOVING_MESSAGE_MS);
+    if (tasks.length === 0 || hasAdvanced || isMoving) {
       this.#idleChecks = 0;
       return;
     }

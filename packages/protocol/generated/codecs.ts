@@ -2535,12 +2535,19 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ReplicaStatus.prototype.inSyncPartitions = $util.newBuffer([]);
             ReplicaStatus.prototype.routingDigest = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             ReplicaStatus.prototype.cleanAtMs = null;
+            ReplicaStatus.prototype.serviceMs = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(ReplicaStatus.prototype, "_cleanAtMs", {
                 get: $util.oneOfGetter($oneOfFields = ["cleanAtMs"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ReplicaStatus.prototype, "_serviceMs", {
+                get: $util.oneOfGetter($oneOfFields = ["serviceMs"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -2557,6 +2564,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(16).uint64(message.routingDigest);
                 if (message.cleanAtMs != null && $Object.hasOwnProperty.call(message, "cleanAtMs"))
                     writer.uint32(24).uint64(message.cleanAtMs);
+                if (message.serviceMs != null && $Object.hasOwnProperty.call(message, "serviceMs"))
+                    writer.uint32(32).uint32(message.serviceMs);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -2615,6 +2624,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._cleanAtMs = "cleanAtMs";
                             continue;
                         }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            message.serviceMs = reader.uint32();
+                            message._serviceMs = "serviceMs";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -2667,6 +2683,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         message.cleanAtMs = object.cleanAtMs;
                     else if (typeof object.cleanAtMs === "object")
                         message.cleanAtMs = new $util.LongBits(object.cleanAtMs.low >>> 0, object.cleanAtMs.high >>> 0).toNumber(true);
+                if (object.serviceMs != null)
+                    message.serviceMs = object.serviceMs >>> 0;
                 return message;
             };
 
@@ -2708,6 +2726,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         object.cleanAtMs = options.longs === $String ? $String(message.cleanAtMs) : message.cleanAtMs;
                     else
                         object.cleanAtMs = options.longs === $String ? $util.Long.prototype.toString.call(message.cleanAtMs) : options.longs === $Number ? new $util.LongBits(message.cleanAtMs.low >>> 0, message.cleanAtMs.high >>> 0).toNumber(true) : message.cleanAtMs;
+                if (message.serviceMs != null && $Object.hasOwnProperty.call(message, "serviceMs"))
+                    object.serviceMs = message.serviceMs;
                 return object;
             };
 
@@ -4465,6 +4485,348 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             return RepairResponse;
         })();
 
+        v1.OfferRequest = (function() {
+
+            const OfferRequest = function (properties) {
+                this.versions = [];
+                this.renewedKeys = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            OfferRequest.prototype.versions = $util.emptyArray;
+            OfferRequest.prototype.renewedKeys = $util.emptyArray;
+
+            OfferRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.versions != null && message.versions.length)
+                    for (let i = 0; i < message.versions.length; ++i)
+                        $root.dnd.v1.KeyVersion.encode(message.versions[i], writer.uint32(10).fork(), _depth + 1).ldelim();
+                if (message.renewedKeys != null && message.renewedKeys.length)
+                    for (let i = 0; i < message.renewedKeys.length; ++i)
+                        writer.uint32(18).string(message.renewedKeys[i]);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            OfferRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.OfferRequest();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.versions && message.versions.length))
+                                message.versions = [];
+                            message.versions.push($root.dnd.v1.KeyVersion.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.renewedKeys && message.renewedKeys.length))
+                                message.renewedKeys = [];
+                            message.renewedKeys.push(reader.stringVerify());
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            OfferRequest.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.OfferRequest)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.OfferRequest: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.OfferRequest();
+                if (object.versions) {
+                    if (!$Array.isArray(object.versions))
+                        throw $TypeError(".dnd.v1.OfferRequest.versions: array expected");
+                    message.versions = $Array(object.versions.length);
+                    for (let i = 0; i < object.versions.length; ++i) {
+                        if (!$util.isObject(object.versions[i]))
+                            throw $TypeError(".dnd.v1.OfferRequest.versions: object expected");
+                        message.versions[i] = $root.dnd.v1.KeyVersion.fromObject(object.versions[i], _depth + 1);
+                    }
+                }
+                if (object.renewedKeys) {
+                    if (!$Array.isArray(object.renewedKeys))
+                        throw $TypeError(".dnd.v1.OfferRequest.renewedKeys: array expected");
+                    message.renewedKeys = $Array(object.renewedKeys.length);
+                    for (let i = 0; i < object.renewedKeys.length; ++i)
+                        message.renewedKeys[i] = $String(object.renewedKeys[i]);
+                }
+                return message;
+            };
+
+            OfferRequest.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults) {
+                    object.versions = [];
+                    object.renewedKeys = [];
+                }
+                if (message.versions && message.versions.length) {
+                    object.versions = $Array(message.versions.length);
+                    for (let j = 0; j < message.versions.length; ++j)
+                        object.versions[j] = $root.dnd.v1.KeyVersion.toObject(message.versions[j], options, _depth + 1);
+                }
+                if (message.renewedKeys && message.renewedKeys.length) {
+                    object.renewedKeys = $Array(message.renewedKeys.length);
+                    for (let j = 0; j < message.renewedKeys.length; ++j)
+                        object.renewedKeys[j] = message.renewedKeys[j];
+                }
+                return object;
+            };
+
+            OfferRequest.prototype.toJSON = function() {
+                return OfferRequest.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return OfferRequest;
+        })();
+
+        v1.OfferResponse = (function() {
+
+            const OfferResponse = function (properties) {
+                this.stored = [];
+                this.wanted = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            OfferResponse.prototype.stored = $util.emptyArray;
+            OfferResponse.prototype.wanted = $util.emptyArray;
+            OfferResponse.prototype.status = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(OfferResponse.prototype, "_status", {
+                get: $util.oneOfGetter($oneOfFields = ["status"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            OfferResponse.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.stored != null && message.stored.length)
+                    writer.uint32(10).uint32s(message.stored);
+                if (message.wanted != null && message.wanted.length)
+                    writer.uint32(18).uint32s(message.wanted);
+                if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
+                    $root.dnd.v1.ReplicaStatus.encode(message.status, writer.uint32(26).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            OfferResponse.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.OfferResponse();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType === 2) {
+                                if (!(message.stored && message.stored.length))
+                                    message.stored = [];
+                                reader.uint32s(message.stored);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.stored && message.stored.length))
+                                message.stored = [];
+                            message.stored.push(reader.uint32());
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType === 2) {
+                                if (!(message.wanted && message.wanted.length))
+                                    message.wanted = [];
+                                reader.uint32s(message.wanted);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.wanted && message.wanted.length))
+                                message.wanted = [];
+                            message.wanted.push(reader.uint32());
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            message.status = $root.dnd.v1.ReplicaStatus.decode(reader, reader.size(), $undefined, _depth + 1, message.status);
+                            message._status = "status";
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            OfferResponse.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.OfferResponse)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.OfferResponse: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.OfferResponse();
+                if (object.stored) {
+                    if (!$Array.isArray(object.stored))
+                        throw $TypeError(".dnd.v1.OfferResponse.stored: array expected");
+                    message.stored = $Array(object.stored.length);
+                    for (let i = 0; i < object.stored.length; ++i)
+                        message.stored[i] = object.stored[i] >>> 0;
+                }
+                if (object.wanted) {
+                    if (!$Array.isArray(object.wanted))
+                        throw $TypeError(".dnd.v1.OfferResponse.wanted: array expected");
+                    message.wanted = $Array(object.wanted.length);
+                    for (let i = 0; i < object.wanted.length; ++i)
+                        message.wanted[i] = object.wanted[i] >>> 0;
+                }
+                if (object.status != null) {
+                    if (!$util.isObject(object.status))
+                        throw $TypeError(".dnd.v1.OfferResponse.status: object expected");
+                    message.status = $root.dnd.v1.ReplicaStatus.fromObject(object.status, _depth + 1);
+                }
+                return message;
+            };
+
+            OfferResponse.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults) {
+                    object.stored = [];
+                    object.wanted = [];
+                }
+                if (message.stored && message.stored.length) {
+                    object.stored = $Array(message.stored.length);
+                    for (let j = 0; j < message.stored.length; ++j)
+                        object.stored[j] = message.stored[j];
+                }
+                if (message.wanted && message.wanted.length) {
+                    object.wanted = $Array(message.wanted.length);
+                    for (let j = 0; j < message.wanted.length; ++j)
+                        object.wanted[j] = message.wanted[j];
+                }
+                if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
+                    object.status = $root.dnd.v1.ReplicaStatus.toObject(message.status, options, _depth + 1);
+                return object;
+            };
+
+            OfferResponse.prototype.toJSON = function() {
+                return OfferResponse.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return OfferResponse;
+        })();
+
         v1.ReadRequest = (function() {
 
             const ReadRequest = function (properties) {
@@ -5004,12 +5366,19 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             CopyRequest.prototype.partitions = $util.newBuffer([]);
             CopyRequest.prototype.after = null;
+            CopyRequest.prototype.maxBytes = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(CopyRequest.prototype, "_after", {
                 get: $util.oneOfGetter($oneOfFields = ["after"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(CopyRequest.prototype, "_maxBytes", {
+                get: $util.oneOfGetter($oneOfFields = ["maxBytes"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -5024,6 +5393,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(10).bytes(message.partitions);
                 if (message.after != null && $Object.hasOwnProperty.call(message, "after"))
                     writer.uint32(18).string(message.after);
+                if (message.maxBytes != null && $Object.hasOwnProperty.call(message, "maxBytes"))
+                    writer.uint32(24).uint32(message.maxBytes);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -5073,6 +5444,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._after = "after";
                             continue;
                         }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            message.maxBytes = reader.uint32();
+                            message._maxBytes = "maxBytes";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -5108,6 +5486,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.partitions = object.partitions;
                 if (object.after != null)
                     message.after = $String(object.after);
+                if (object.maxBytes != null)
+                    message.maxBytes = object.maxBytes >>> 0;
                 return message;
             };
 
@@ -5131,6 +5511,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.partitions = options.bytes === $String ? $util.base64.encode(message.partitions, 0, message.partitions.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.partitions) : message.partitions;
                 if (message.after != null && $Object.hasOwnProperty.call(message, "after"))
                     object.after = message.after;
+                if (message.maxBytes != null && $Object.hasOwnProperty.call(message, "maxBytes"))
+                    object.maxBytes = message.maxBytes;
                 return object;
             };
 
@@ -8970,6 +9352,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ListVersionsRequest.prototype.buckets = $util.emptyArray;
             ListVersionsRequest.prototype.after = null;
             ListVersionsRequest.prototype.priority = null;
+            ListVersionsRequest.prototype.maxBytes = null;
 
             let $oneOfFields;
 
@@ -8982,6 +9365,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(ListVersionsRequest.prototype, "_priority", {
                 get: $util.oneOfGetter($oneOfFields = ["priority"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ListVersionsRequest.prototype, "_maxBytes", {
+                get: $util.oneOfGetter($oneOfFields = ["maxBytes"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -8998,6 +9387,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(18).string(message.after);
                 if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
                     writer.uint32(34).string(message.priority);
+                if (message.maxBytes != null && $Object.hasOwnProperty.call(message, "maxBytes"))
+                    writer.uint32(40).uint32(message.maxBytes);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -9059,6 +9450,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._priority = "priority";
                             continue;
                         }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            message.maxBytes = reader.uint32();
+                            message._maxBytes = "maxBytes";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -9097,6 +9495,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     message.after = $String(object.after);
                 if (object.priority != null)
                     message.priority = $String(object.priority);
+                if (object.maxBytes != null)
+                    message.maxBytes = object.maxBytes >>> 0;
                 return message;
             };
 
@@ -9119,6 +9519,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.after = message.after;
                 if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
                     object.priority = message.priority;
+                if (message.maxBytes != null && $Object.hasOwnProperty.call(message, "maxBytes"))
+                    object.maxBytes = message.maxBytes;
                 return object;
             };
 
@@ -9343,6 +9745,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             KeyVersion.prototype.key = "";
             KeyVersion.prototype.version = "";
+            KeyVersion.prototype.size = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(KeyVersion.prototype, "_size", {
+                get: $util.oneOfGetter($oneOfFields = ["size"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
 
             KeyVersion.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -9355,6 +9766,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(10).string(message.key);
                 if (message.version != null && $Object.hasOwnProperty.call(message, "version") && message.version !== "")
                     writer.uint32(18).string(message.version);
+                if (message.size != null && $Object.hasOwnProperty.call(message, "size"))
+                    writer.uint32(24).uint32(message.size);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -9406,6 +9819,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 delete message.version;
                             continue;
                         }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            message.size = reader.uint32();
+                            message._size = "size";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -9439,6 +9859,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (object.version != null)
                     if (typeof object.version !== "string" || object.version.length)
                         message.version = $String(object.version);
+                if (object.size != null)
+                    message.size = object.size >>> 0;
                 return message;
             };
 
@@ -9458,6 +9880,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.key = message.key;
                 if (message.version != null && $Object.hasOwnProperty.call(message, "version"))
                     object.version = message.version;
+                if (message.size != null && $Object.hasOwnProperty.call(message, "size"))
+                    object.size = message.size;
                 return object;
             };
 

@@ -948,6 +948,9 @@ export declare namespace dnd {
              * horizon has reached it, its entries must not be used; see "Purge horizon" in SPEC.md.
              */
             cleanAtMs: (number|null);
+
+            /** How long the request has waited and run on the replica. Absent at the priority `client`. */
+            serviceMs: (number|null);
         }
 
         namespace ReplicaStatus {
@@ -970,6 +973,9 @@ export declare namespace dnd {
                  * horizon has reached it, its entries must not be used; see "Purge horizon" in SPEC.md.
                  */
                 cleanAtMs?: (number|null);
+
+                /** How long the request has waited and run on the replica. Absent at the priority `client`. */
+                serviceMs?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1519,6 +1525,102 @@ export declare namespace dnd {
         }
 
         /**
+         * Properties of an OfferRequest.
+         * @deprecated Use dnd.v1.OfferRequest.$Properties instead.
+         */
+        interface IOfferRequest extends dnd.v1.OfferRequest.$Properties {
+        }
+
+        /** The request of PeerService.Offer. */
+        class OfferRequest {
+
+            /**
+             * Constructs a new OfferRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.OfferRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The entries that the caller is about to send. */
+            versions: dnd.v1.KeyVersion[];
+
+            /** The wanted keys of an earlier offer, whose values are still on their way. */
+            renewedKeys: string[];
+        }
+
+        namespace OfferRequest {
+
+            /** Properties of an OfferRequest. */
+            interface $Properties {
+
+                /** The entries that the caller is about to send. */
+                versions?: dnd.v1.KeyVersion.$Properties[];
+
+                /** The wanted keys of an earlier offer, whose values are still on their way. */
+                renewedKeys?: string[];
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an OfferRequest. */
+            type $Shape = dnd.v1.OfferRequest.$Properties;
+        }
+
+        /**
+         * Properties of an OfferResponse.
+         * @deprecated Use dnd.v1.OfferResponse.$Properties instead.
+         */
+        interface IOfferResponse extends dnd.v1.OfferResponse.$Properties {
+        }
+
+        /** The response of PeerService.Offer. An entry in neither list is claimed by another sender. */
+        class OfferResponse {
+
+            /**
+             * Constructs a new OfferResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.OfferResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The positions in `versions`, from 0, of which the receiver has that version or a later one. */
+            stored: number[];
+
+            /** The positions of the entries that the caller has now claimed, and should send. */
+            wanted: number[];
+
+            /** The state of the receiver. */
+            status: (dnd.v1.ReplicaStatus|null);
+        }
+
+        namespace OfferResponse {
+
+            /** Properties of an OfferResponse. */
+            interface $Properties {
+
+                /** The positions in `versions`, from 0, of which the receiver has that version or a later one. */
+                stored?: number[];
+
+                /** The positions of the entries that the caller has now claimed, and should send. */
+                wanted?: number[];
+
+                /** The state of the receiver. */
+                status?: (dnd.v1.ReplicaStatus.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an OfferResponse. */
+            type $Shape = dnd.v1.OfferResponse.$Properties;
+        }
+
+        /**
          * Properties of a ReadRequest.
          * @deprecated Use dnd.v1.ReadRequest.$Properties instead.
          */
@@ -1712,6 +1814,9 @@ export declare namespace dnd {
 
             /** The `next_cursor` of the previous page, which may have come from another node. */
             after: (string|null);
+
+            /** The approximate size limit of the page. A single entry may exceed it. */
+            maxBytes: (number|null);
         }
 
         namespace CopyRequest {
@@ -1724,6 +1829,9 @@ export declare namespace dnd {
 
                 /** The `next_cursor` of the previous page, which may have come from another node. */
                 after?: (string|null);
+
+                /** The approximate size limit of the page. A single entry may exceed it. */
+                maxBytes?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2954,6 +3062,9 @@ export declare namespace dnd {
 
             /** See "Priorities" in SPEC.md. Default: `paced`. */
             priority: (string|null);
+
+            /** See CopyRequest.max_bytes. */
+            maxBytes: (number|null);
         }
 
         namespace ListVersionsRequest {
@@ -2972,6 +3083,9 @@ export declare namespace dnd {
 
                 /** See "Priorities" in SPEC.md. Default: `paced`. */
                 priority?: (string|null);
+
+                /** See CopyRequest.max_bytes. */
+                maxBytes?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -3065,6 +3179,9 @@ export declare namespace dnd {
 
             /** The version of the entry. */
             version: string;
+
+            /** The size of its value in bytes. */
+            size: (number|null);
         }
 
         namespace KeyVersion {
@@ -3077,6 +3194,9 @@ export declare namespace dnd {
 
                 /** The version of the entry. */
                 version?: string;
+
+                /** The size of its value in bytes. */
+                size?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -6,6 +6,7 @@ import type { VersionedMap } from "@dnd/store";
 import type { Peer } from "../peer.ts";
 import type { NodeContext } from "../peers/context.ts";
 import { fetchReliablePartitions } from "../peers/peer_status.ts";
+import { transferValues } from "../peers/value_transfer.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { readBatch } from "../replica/read.ts";
 import { mayHaveOutlivedTombstone } from "../replica/suspect_values.ts";
@@ -106,21 +107,24 @@ async function pushNewer(
   const peerVersions = new Map(headers.map(({ key, version }) => [key, version]));
 
   // One unreadable value would fail the read of a whole batch.
-  let keys: string[] = [];
+  const newer: KeyVersion[] = [];
   for (const { key, version } of shared) {
     const isNewer = version > (peerVersions.get(key) ?? "");
     const entry = isNewer ? await map.reader.read(key, "entry").catch(ignoreUnreadable) : undefined;
     // The corruption may have revealed deleted values in any partition, marked as damaged or not.
     if (entry !== undefined && !mayHaveOutlivedTombstone({ map, placement }, entry)) {
-      keys.push(key);
+      newer.push({ key, version, size: entry.value?.length });
     }
   }
 
-  while (keys.length > 0) {
-    const { entries, remainingKeys } = await readBatch({ map, placement }, keys);
-    await rpc.to(peer).call("Repair", { update: { entries } }, signal);
-    keys = remainingKeys;
-  }
+  const send = async (keys: string[]) => {
+    while (keys.length > 0) {
+      const { entries, remainingKeys } = await readBatch({ map, placement }, keys);
+      await rpc.to(peer).call("Repair", { update: { entries } }, signal);
+      keys = remainingKeys;
+    }
+  };
+  await transferValues(newer, { budget: rpc.to(peer).budget, send });
 }
 
 /** What the local store cannot read is lost already, and must not prevent the rebuild. */

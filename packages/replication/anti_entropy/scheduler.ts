@@ -13,14 +13,8 @@ import type { HintDelivery } from "../peers/hint_delivery.ts";
 import { RPC_TIMEOUT_MS } from "../peers/peer_channel.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { unreadableError } from "../replica/read.ts";
-import {
-  isSettled,
-  type PartitionPlan,
-  type SharedRepairs,
-  type SyncResult,
-  syncWithPeer,
-  trackRefusals,
-} from "./sync.ts";
+import type { PartitionPlan, SharedRepairs } from "./session.ts";
+import { isSettled, type SyncResult, syncWithPeer, trackRefusals } from "./sync.ts";
 
 /**
  * Sessions run concurrently to keep a cycle short, because a draining replica refuses writes until
@@ -228,12 +222,7 @@ export class AntiEntropyScheduler {
       result = await syncWithPeer(this.#context, peer, plan);
     } catch (error) {
       signal.throwIfAborted();
-      // With a fixed timeout, a slow peer would repeat the same work, and never finish in time.
-      if (hasCode(error, "timeout")) {
-        state.timeoutMs = Math.min(2 * state.timeoutMs, MAX_RPC_TIMEOUT_MS);
-      }
-      state.lastError = error as Error;
-      events.emit("syncFailure", { peer, error: state.lastError });
+      this.#recordFailure(peer, state, error as Error);
       return;
     }
     if (performance.now() - startedAt < RPC_TIMEOUT_MS) {
@@ -274,11 +263,22 @@ export class AntiEntropyScheduler {
     if (peer.id === cycle.routinePeerId) {
       state.mayDiffer = deferred.some((partition) => isDue(state, partition));
     }
-    if (result.outcomes.some(({ status }) => status === "unreadable")) {
+    if (result.linkError !== undefined) {
+      this.#recordFailure(peer, state, result.linkError);
+    } else if (result.outcomes.some(({ status }) => status === "unreadable")) {
       events.emit("syncFailure", { peer, error: unreadableError() });
     } else {
       events.emit("sync", { peer, deferredPartitions: backlog.length });
     }
+  }
+
+  #recordFailure(peer: Peer, state: PeerSyncState, error: Error): void {
+    // A peer with a slow disk is silent for as long as it works, however small the message is.
+    if (hasCode(error, "timeout")) {
+      state.timeoutMs = Math.min(2 * state.timeoutMs, MAX_RPC_TIMEOUT_MS);
+    }
+    state.lastError = error;
+    this.#context.events.emit("syncFailure", { peer, error });
   }
 
   #planPartition(partition: number, state: PeerSyncState, cycle: Cycle): PartitionPlan {
@@ -381,7 +381,8 @@ function scheduleRepairs(state: PeerSyncState, result: SyncResult): void {
     } else if (isPeerInSync && status === "identical") {
       forgetMismatches(state, [partition], lastStartedAt);
     } else if (isPeerInSync && status !== "skipped") {
-      const backoffMs = hasMovedEntries ? 0 : FRUITLESS_REPAIR_BACKOFF_MS;
+      const isWorthRepeating = hasMovedEntries || result.linkError !== undefined;
+      const backoffMs = isWorthRepeating ? 0 : FRUITLESS_REPAIR_BACKOFF_MS;
       repairDueAt.set(partition, lastStartedAt + backoffMs);
     }
   });

@@ -4,7 +4,8 @@ import { expect } from "chai";
 import { fill, StaticCluster, type TestNode } from "../_test_utils.ts";
 import type { Peer } from "../peer.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
-import { type PartitionPlan, syncWithPeer } from "./sync.ts";
+import type { PartitionPlan } from "./session.ts";
+import { syncWithPeer } from "./sync.ts";
 
 /**
  * Generates keys of one bucket. CRC-32 is linear, so texts of equal length that collide can replace

@@ -1,5 +1,6 @@
 import type { ConsistencyLevel } from "@dnd/api";
 import type { ReplicationEmitter } from "../events.ts";
+import type { InboundValues } from "../replica/inbound_values.ts";
 import type { LocalReplica } from "../replica/local_replica.ts";
 import type { Quarantine } from "../replica/quarantine.ts";
 import type { ReplicaContext } from "../replica/replica.ts";
@@ -11,6 +12,7 @@ import type { PeerChannel } from "./peer_channel.ts";
 export interface NodeContext extends ReplicaContext {
   readonly localReplica: LocalReplica;
   readonly quarantine: Quarantine;
+  readonly inbound: InboundValues;
   readonly rpc: RpcClient;
   readonly hints: HintStore;
   readonly events: ReplicationEmitter;

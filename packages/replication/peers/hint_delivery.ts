@@ -1,5 +1,5 @@
 // Hinted handoff (Dynamo, section 4.6): sends a peer the current entries of the keys that it has
-// missed (hint_store.ts). That costs one read and one write per key, whereas anti-entropy has to
+// missed (hint_store.ts). That costs a few point reads per key, whereas anti-entropy has to
 // scan the whole bucket of each key, on both replicas.
 //
 // That saving is lost if anti-entropy scans before the hints are delivered, and any member may have
@@ -12,14 +12,12 @@
 // that is subject to the same quarantine.
 import { hasCode } from "@dnd/api";
 import { type Priority, resultWithin, sleep, SLICE_ENTRIES, type Task } from "@dnd/async";
-import { partitionOf } from "@dnd/protocol";
+import { decode, type EntryHeader, partitionOf, type RpcResponse } from "@dnd/protocol";
 import type { Peer } from "../peer.ts";
-import { readBatch } from "../replica/read.ts";
+import { handleRead } from "../replica/read.ts";
 import type { NodeContext } from "./context.ts";
 import type { ReportTable } from "./report_table.ts";
-
-/** One batch is read while the peer stores another. */
-const CONCURRENCY = 2;
+import { bySize, transferValues, type ValueTransfer } from "./value_transfer.ts";
 
 /** How long one call waits for a delivery. The caller's maintenance loop is blocked meanwhile. */
 const LONG_POLL_MS = 1_000;
@@ -31,11 +29,24 @@ const MAX_STALL_MS = 5_000;
 /** The limit on the whole wait, because new hints may arrive as fast as old ones are sent. */
 const MAX_WAIT_MS = 120_000;
 
+const EMPTY_READ = decode("ReadRequest", new Uint8Array());
+
 /** Since when anti-entropy has been waiting for the hints for one peer. */
 interface Wait {
   readonly startedAt: number;
   lastProgressAt: number;
 }
+
+interface Delivery {
+  readonly peer: Peer;
+  readonly task: Task;
+  /** How many of the hints from its start have not had their turn. */
+  untriedCount: number;
+  /** How many hints have left the store, but have not been delivered yet. */
+  takenCount: number;
+}
+
+type Source = Peer | "local";
 
 export class HintDelivery {
   readonly #context: NodeContext;
@@ -144,23 +155,35 @@ export class HintDelivery {
     const now = performance.now();
     const wait = this.#waits.get(id) ?? { startedAt: now, lastProgressAt: now };
     this.#waits.set(id, wait);
-    return now - wait.lastProgressAt < MAX_STALL_MS && now - wait.startedAt < MAX_WAIT_MS;
+
+    // On a narrow link, one value can take longer. Its RPC would have timed out if it stood still.
+    const { placement, rpc } = this.#context;
+    const peer = placement.findPeer(id);
+    const isMoving = peer !== undefined && rpc.to(peer).budget.longestInFlightMs > MAX_STALL_MS;
+    const isAdvancing = isMoving || now - wait.lastProgressAt < MAX_STALL_MS;
+    return isAdvancing && now - wait.startedAt < MAX_WAIT_MS;
   }
 
   /** Ends when no hints are left, or at the first failure. A later call of `start` retries. */
   async #deliver(peer: Peer): Promise<void> {
-    const task = this.#context.tasks.start("hints", 0);
-    const deliverBatches = async () => {
-      let isAccepted = true;
-      while (isAccepted && this.#context.hints.has(peer.id) && !this.#shutdown.signal.aborted) {
-        isAccepted = await this.#deliverBatch(peer, SLICE_ENTRIES, task);
-      }
-    };
+    const { hints, rpc, tasks } = this.#context;
+    const { budget } = rpc.to(peer);
+    const task = tasks.start("hints", 0);
+    const delivery = { peer, task, untriedCount: hints.countFor(peer.id), takenCount: 0 };
 
     // A peer with a full disk refuses every delivery, and each cycle retries. Try a single entry
     // first, so that those retries do not read and send whole batches.
-    if (await this.#deliverBatch(peer, 1, task)) {
-      await Promise.all(Array.from({ length: CONCURRENCY }, deliverBatches));
+    let isAccepted = await this.#deliverBatch(delivery, 1);
+    const shouldGoOn = () => isAccepted && hints.has(peer.id) && !this.#shutdown.signal.aborted;
+
+    while (shouldGoOn()) {
+      const { concurrency } = budget;
+      const deliverBatches = async () => {
+        while (shouldGoOn() && budget.concurrency === concurrency) {
+          isAccepted = (await this.#deliverBatch(delivery, SLICE_ENTRIES)) && isAccepted;
+        }
+      };
+      await Promise.all(Array.from({ length: concurrency }, deliverBatches));
     }
 
     task.end();
@@ -171,33 +194,63 @@ export class HintDelivery {
   }
 
   /** Delivers up to `limit` hints, and returns whether the delivery should go on. */
-  async #deliverBatch(peer: Peer, limit: number, task: Task): Promise<boolean> {
-    const { hints, events } = this.#context;
+  async #deliverBatch(delivery: Delivery, limit: number): Promise<boolean> {
+    const { hints, events, rpc } = this.#context;
+    const { peer } = delivery;
 
     // The hints are removed first, so that a write that is missed meanwhile leaves a new one.
     const keys = hints.take(peer.id, limit);
-    try {
-      const unreadable: string[] = [];
-      for (const [source, group] of this.#groupBySource(peer, keys)) {
-        unreadable.push(...(await this.#sendEntries(peer, source, group)));
-      }
-      unreadable.forEach((key) => hints.add(peer.id, key));
+    const groups = this.#groupBySource(peer, keys);
+    const pending = new Set([...groups.values()].flat());
+    const onDelivered = (delivered: string[]) =>
+      this.#recordProgress(delivery, delivered.filter((key) => pending.delete(key)).length);
 
-      const doneCount = keys.length - unreadable.length;
-      if (doneCount === 0) {
-        return false;
+    // A value that may be too large for the link waits until all others have had their turn.
+    const isFirstTurn = delivery.untriedCount > 0;
+    const isDue = (header: EntryHeader) => !isFirstTurn || !rpc.to(peer).budget.mayNotPass(header);
+    delivery.untriedCount -= keys.length;
+    delivery.takenCount += pending.size;
+
+    try {
+      let hasPostponed = false;
+      for (const [source, group] of groups) {
+        const { headers, unreadableKeys } = await this.#read(source, { headerKeys: group });
+        const existing = new Set([...unreadableKeys, ...headers.map(({ key }) => key)]);
+        onDelivered(group.filter((key) => !existing.has(key)));
+
+        const due = headers.filter(isDue).sort(bySize);
+        hasPostponed ||= due.length < headers.length;
+        await transferValues(due, this.#transferTo(peer, source, onDelivered));
       }
-      task.advance(doneCount);
-      task.total = task.done + hints.countFor(peer.id);
-      return true;
+      return hasPostponed || pending.size < keys.length;
     } catch (error) {
       if (hasCode(error, "invalid-request")) {
         // These entries will never be accepted, and must not hold up the others.
-        events.emit("hints", { result: "dropped", count: keys.length });
-      } else {
-        keys.forEach((key) => hints.add(peer.id, key));
+        events.emit("hints", { result: "dropped", count: pending.size });
+        pending.clear();
       }
       return false;
+    } finally {
+      delivery.takenCount -= pending.size;
+      pending.forEach((key) => hints.add(peer.id, key));
+    }
+  }
+
+  #recordProgress(delivery: Delivery, count: number): void {
+    const { hints, events } = this.#context;
+    const { peer, task } = delivery;
+    if (count === 0) {
+      return;
+    }
+
+    delivery.takenCount -= count;
+    task.advance(count);
+    task.total = task.done + delivery.takenCount + hints.countFor(peer.id);
+    events.emit("hints", { result: "delivered", count });
+
+    const wait = this.#waits.get(peer.id);
+    if (wait !== undefined) {
+      wait.lastProgressAt = performance.now();
     }
   }
 
@@ -205,10 +258,10 @@ export class HintDelivery {
    * Chooses where to read each key: locally, or on another replica if this node is not in sync for
    * it. Leaves out the keys of partitions that the target has given up.
    */
-  #groupBySource(target: Peer, keys: readonly string[]): Map<Peer | "local", string[]> {
+  #groupBySource(target: Peer, keys: readonly string[]): Map<Source, string[]> {
     const { placement, rpc, events } = this.#context;
     const registered = placement.routingTable.partitionsOf(target.id);
-    const groups = new Map<Peer | "local", string[]>();
+    const groups = new Map<Source, string[]>();
 
     const sourceOf = (partition: number) => {
       if (placement.states.isInSync(partition)) {
@@ -234,46 +287,38 @@ export class HintDelivery {
     return groups;
   }
 
-  /** Returns the keys that the source cannot read. */
-  async #sendEntries(target: Peer, source: Peer | "local", keys: string[]): Promise<string[]> {
-    const { pacer, rpc, events } = this.#context;
+  #transferTo(target: Peer, source: Source, onStored: (keys: string[]) => void): ValueTransfer {
     const { signal } = this.#shutdown;
-    const unreadable: string[] = [];
-    let remaining = keys;
+    const channel = this.#context.rpc.to(target);
 
-    while (remaining.length > 0) {
-      // A flush may begin during any wait, so each step checks for it again.
-      const priority = this.#priority;
-      const request = { keys: remaining, priority, allowUnreadable: true };
-      const { entries, remainingKeys, unreadableKeys } =
-        source === "local"
-          ? await pacer.run(() => readBatch(this.#context, remaining, request), {
-              priority,
-              signal,
-            })
-          : await rpc.to(source).call("Read", request, signal);
-      if (remainingKeys.length >= remaining.length) {
-        throw new Error(`Cannot deliver hints: none of ${remaining.length} keys was read`);
+    const send = async (keys: string[]) => {
+      const { entries, remainingKeys, unreadableKeys } = await this.#read(source, { keys });
+      if (entries.length > 0) {
+        await channel.call("Repair", { update: { entries }, priority: this.#priority }, signal);
       }
+      const unsent = new Set([...remainingKeys, ...unreadableKeys]);
+      onStored(keys.filter((key) => !unsent.has(key)));
+    };
+    return {
+      budget: channel.budget,
+      offer: (request) => channel.call("Offer", request, signal),
+      send,
+      onStored,
+      signal,
+    };
+  }
 
-      const count = remaining.length - remainingKeys.length - unreadableKeys.length;
-      unreadable.push(...unreadableKeys);
-      remaining = remainingKeys;
-      if (count === 0) {
-        continue;
-      }
-
-      await rpc
-        .to(target)
-        .call("Repair", { update: { entries }, priority: this.#priority }, signal);
-
-      events.emit("hints", { result: "delivered", count });
-
-      const wait = this.#waits.get(target.id);
-      if (wait !== undefined) {
-        wait.lastProgressAt = performance.now();
-      }
-    }
-    return unreadable;
+  #read(
+    source: Source,
+    wanted: { keys: string[] } | { headerKeys: string[] },
+  ): Promise<RpcResponse<"Read">> {
+    const { pacer, rpc } = this.#context;
+    const { signal } = this.#shutdown;
+    // A flush may begin during any wait, so each step checks for it again.
+    const priority = this.#priority;
+    const request = { ...EMPTY_READ, ...wanted, priority, allowUnreadable: true };
+    return source === "local"
+      ? pacer.run(() => handleRead(this.#context, request), { priority, signal })
+      : rpc.to(source).call("Read", request, signal);
   }
 }

@@ -39,6 +39,7 @@ import { batchPriority, type PeerTransport, priorityOf } from "../rpc/transport.
 import { CircuitBreaker, type ProbeLimit } from "./circuit_breaker.ts";
 import type { HintStore } from "./hint_store.ts";
 import type { LatencyTracker } from "./latency_tracker.ts";
+import { BUDGETED_RPCS, MessageBudget, type MessageInFlight } from "./message_budget.ts";
 import { ReadQueue, type ReplicaReadOptions } from "./read_queue.ts";
 import {
   ENTRY_OVERHEAD_BYTES,
@@ -91,6 +92,7 @@ export function inSyncPartitionsOf({ status }: { status?: ReplicaStatus }): Part
  */
 export class PeerChannel {
   readonly latency: LatencyTracker;
+  readonly budget: MessageBudget = new MessageBudget();
   /** The share of the peer's pacer, according to its last acknowledgement of a write. */
   backgroundShare = 1;
   /** When a part of a large message has last crossed the link, by the monotonic clock. */
@@ -192,23 +194,31 @@ export class PeerChannel {
     const { placement, quarantine } = this.#node;
     // Only the requests that carry entries have this field.
     const message = Object.assign({ cleanAtMs: quarantine.cleanAt }, request);
-    const transmit = () =>
-      this.#transmit(name, encode(`${name}Request`, message), timeoutMs, {
-        signal,
-        isPaced,
-        onTransfer,
-      });
+    const isBudgeted = BUDGETED_RPCS.has(name) || (name === "Read" && isPaced);
+    let inFlight: MessageInFlight | undefined;
+    const transmit = () => {
+      const encoded = encode(`${name}Request`, message);
+      inFlight = isBudgeted ? this.budget.begin(name, encoded.length) : undefined;
+      return this.#transmit(name, encoded, timeoutMs, { signal, isPaced, onTransfer });
+    };
 
-    // A long poll says little about the peer's health, and has its own retry loop.
-    const body =
-      name === "PollChanges"
-        ? await transmit()
-        : await this.#breaker.run(transmit, {
-            isFast: FAST_RPCS.has(name) && !isPaced,
-            signal,
-          });
+    let response: RpcResponse<Name>;
+    try {
+      // A long poll says little about the peer's health, and has its own retry loop.
+      const body =
+        name === "PollChanges"
+          ? await transmit()
+          : await this.#breaker.run(transmit, {
+              isFast: FAST_RPCS.has(name) && !isPaced,
+              signal,
+            });
+      response = decode(`${name}Response`, body);
+      inFlight?.succeed(body.length, (response as { status?: ReplicaStatus }).status?.serviceMs);
+    } catch (error) {
+      inFlight?.fail(error);
+      throw error;
+    }
 
-    const response = decode(`${name}Response`, body);
     const { status, table } = response as { status?: ReplicaStatus; table?: RoutingTableMessage };
     if (table !== undefined) {
       await placement.mergeRoutingTable(table);

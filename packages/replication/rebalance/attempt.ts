@@ -1,5 +1,6 @@
 // One cycle's attempt at a transfer: what held when it began, and what its sessions have shown.
-import { isSettled, type PartitionOutcome, type SyncResult } from "../anti_entropy/sync.ts";
+import type { PartitionOutcome } from "../anti_entropy/session.ts";
+import { isSettled, type SyncResult } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../peers/context.ts";
 import type { Placement } from "../placement/placement.ts";
 import { mayHaveData } from "../replica/digests.ts";

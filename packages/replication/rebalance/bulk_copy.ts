@@ -139,7 +139,9 @@ export class BulkCopy {
 
   async #run(pass: Pass, task: Task, signal: AbortSignal): Promise<void> {
     const { partitions, keysPerPartition } = pass;
-    const load = { partitions, keyCount: keysPerPartition * partitions.length };
+    // The copy brings no tombstones, but the filter also holds those that the store has already.
+    const keyCount = keysPerPartition * partitions.length + this.#context.map.tombstoneCount;
+    const load = { partitions, keyCount };
     try {
       await this.#context.map.writer.withBulkLoad(load, () => this.#copy(pass, task, signal));
     } catch (error) {
@@ -154,7 +156,8 @@ export class BulkCopy {
   async #copy({ source, partitions, after }: Pass, task: Task, signal: AbortSignal): Promise<void> {
     const { pacer, rpc } = this.#context;
     const fetchPage = () => {
-      const request = { partitions: PartitionSet.of(partitions).toBytes(), after };
+      const maxBytes = rpc.to(source).budget.bytes;
+      const request = { partitions: PartitionSet.of(partitions).toBytes(), after, maxBytes };
       const page = rpc.to(source).call("Copy", request, signal);
       // A failure is thrown when the page is awaited, unless the pass has ended by then.
       page.catch(() => undefined);

@@ -7,7 +7,8 @@
 // table. Its data stays on its disk, and is merged if it returns. A node that has left the cluster
 // may never return, so it stays a member unless that push has succeeded.
 import { withTimeout } from "@dnd/async";
-import { type PartitionPlan, type SyncResult, syncWithPeer } from "../anti_entropy/sync.ts";
+import type { PartitionPlan } from "../anti_entropy/session.ts";
+import { type SyncResult, syncWithPeer } from "../anti_entropy/sync.ts";
 import type { Peer } from "../peer.ts";
 import type { NodeContext } from "../peers/context.ts";
 import { fetchReliablePartitions } from "../peers/peer_status.ts";

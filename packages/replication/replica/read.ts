@@ -10,6 +10,7 @@ import {
 import { PartitionSet } from "../placement/partition_set.ts";
 import { MAX_MESSAGE_BYTES, MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
 import { lookUp, typedHeaderOf } from "./lookup.ts";
+import { countFitting, headerBytes } from "./message_size.ts";
 import {
   omitsValue,
   purgeHorizonOf,
@@ -159,7 +160,7 @@ export function unreadableError(): DndError {
 /** Returns a page of a bulk copy. Its work is bounded by the rows that it scans, wanted or not. */
 export async function handleCopy(
   { map, placement }: ReplicaContext,
-  { partitions, after }: Messages["CopyRequest"],
+  { partitions, after, maxBytes = Infinity }: Messages["CopyRequest"],
 ): Promise<RpcResponse<"Copy">> {
   const covered = trackCoverage(placement);
 
@@ -168,7 +169,10 @@ export async function handleCopy(
     if (page.length > 0) {
       const wanted = PartitionSet.fromBytes(partitions).intersection(covered());
       const entries = page.filter(({ key }) => wanted.has(partitionOf(key)));
-      return { entries, nextCursor: page.at(-1)?.key, status: replicaStatus(placement, covered()) };
+      const sizeOf = (entry: Entry) => headerBytes(entry) + (entry.value?.length ?? 0);
+      const excess = entries.splice(countFitting(entries, maxBytes, sizeOf));
+      const nextCursor = (excess.length > 0 ? entries : page).at(-1)?.key;
+      return { entries, nextCursor, status: replicaStatus(placement, covered()) };
     }
   }
   return { entries: [], status: replicaStatus(placement, covered()) };

@@ -12,6 +12,7 @@ import {
 } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import { compareKeys, hasValue, tombstoneOf } from "@dnd/store/replica";
+import { countFitting, headerBytes } from "./message_size.ts";
 
 export const MAX_BUCKETS_PER_PAGE = 1_024;
 
@@ -40,11 +41,13 @@ interface ScanOptions {
 /** Handles the `ListVersions` RPC. */
 export async function listVersions(
   map: VersionedMap,
-  { buckets, after }: ListVersionsRequest,
+  { buckets, after, maxBytes = Infinity }: ListVersionsRequest,
 ): Promise<ListVersionsResponse> {
   const scanned = await takePage(scanBuckets(map, buckets, { after }));
   const headers = scanned.slice(0, MAX_VERSIONS_PER_PAGE);
-  const nextCursor = headers.length < MIN_VERSIONS_PER_PAGE ? undefined : headers.at(-1)?.key;
+  const excess = headers.splice(countFitting(headers, maxBytes, headerBytes));
+  const isLast = excess.length === 0 && headers.length < MIN_VERSIONS_PER_PAGE;
+  const nextCursor = isLast ? undefined : headers.at(-1)?.key;
 
   const tombstones = headers.filter((header) => !hasValue(header)).map(tombstoneOf);
   return { versions: headers.filter(hasValue), tombstones, nextCursor };

@@ -38,9 +38,10 @@ export async function mergeWhatFits(
   const { map, placement, publish } = context;
   // Nearly always there are none, and the write is then queued without a wait.
   const candidates = received.filter((entry) => isOldAndForeign(context, entry));
-  const strays = candidates.length > 0 ? await withoutStoredKeys(context, candidates) : [];
+  const strays =
+    candidates.length > 0 ? new Set(await withoutStoredKeys(context, candidates)) : undefined;
   const isDropped = (entry: Entry) =>
-    strays.includes(entry) || (origin === "write" && !isWritable(placement, entry.key));
+    strays?.has(entry) === true || (origin === "write" && !isWritable(placement, entry.key));
   const dropped = received.filter(isDropped);
   const entries = dropped.length > 0 ? received.filter((entry) => !isDropped(entry)) : received;
   const refused: Entry[] = [];

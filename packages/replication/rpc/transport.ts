@@ -17,6 +17,7 @@ export const MAX_REQUEST_BYTES: Record<RpcName, number> = {
   SyncRoutingTable: 4 * MIB,
   Replicate: 24 * MIB,
   Repair: 24 * MIB,
+  Offer: MIB,
   Read: 2 * MIB,
   Copy: 64 * KIB,
   List: 64 * KIB,

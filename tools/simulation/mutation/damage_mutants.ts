@@ -87,7 +87,7 @@ export const DAMAGE_MUTANTS: Record<string, Mutant> = {
     caughtBy: "revealed-before-horizon-is-known",
   },
   "a damaged node keeps the values that a peer lacks": {
-    file: "replication/anti_entropy/sync.ts",
+    file: "replication/anti_entropy/repair.ts",
     original: "await quarantineSuspects(session, suspects);",
     replacement: "",
     caughtBy: "revealed-lost-table",
@@ -99,7 +99,7 @@ export const DAMAGE_MUTANTS: Record<string, Mutant> = {
     caughtBy: "revealed-lost-table",
   },
   "a damaged node keeps suspect values if the peer is full": {
-    file: "replication/anti_entropy/sync.ts",
+    file: "replication/anti_entropy/repair.ts",
     original: "isSuspect(record)",
     replacement: "false",
     caughtBy: "revealed-beside-full-disks",
@@ -111,7 +111,7 @@ export const DAMAGE_MUTANTS: Record<string, Mutant> = {
     caughtBy: "suspect-on-one-peer",
   },
   "a damaged node believes a peer that is no longer in sync": {
-    file: "replication/anti_entropy/sync.ts",
+    file: "replication/anti_entropy/repair.ts",
     original: "session.stillInSync.has(partitionOf(key))",
     replacement: "true",
     caughtBy: "suspect-on-last-survivor",

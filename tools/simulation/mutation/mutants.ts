@@ -54,13 +54,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "full-disk-missed-delete",
   },
   "a full disk fails an anti-entropy session": {
-    file: "replication/anti_entropy/sync.ts",
+    file: "replication/anti_entropy/repair.ts",
     original: '!hasCode(error, "storage-full")',
     replacement: "true",
     caughtBy: "full-disk-bootstrap",
   },
   "a handoff relies on a partner with a full disk": {
-    file: "replication/anti_entropy/sync.ts",
+    file: "replication/anti_entropy/repair.ts",
     original: "session.isPeerFull = true; entries.forEach(",
     replacement: "[].forEach(",
     caughtBy: "full-disk-handoff",
@@ -971,13 +971,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "paged-repair",
   },
   "a session ends after the first page of versions": {
-    file: "replication/anti_entropy/sync.ts",
+    file: "replication/anti_entropy/repair.ts",
     original: "if (nextCursor === undefined)",
     replacement: "if (true)",
     caughtBy: "paged-repair",
   },
   "a page is compared with local versions beyond its end": {
-    file: "replication/anti_entropy/sync.ts",
+    file: "replication/anti_entropy/repair.ts",
     original: "upTo: response.nextCursor",
     replacement: "upTo: undefined",
     caughtBy: "paged-repair",

@@ -70,8 +70,8 @@ export const STORAGE_MUTANTS: Record<string, Mutant> = {
   },
   "the hint of an unreadable key is dropped": {
     file: "replication/peers/hint_delivery.ts",
-    original: "unreadable.push(...unreadableKeys);",
-    replacement: "",
+    original: "[...remainingKeys, ...unreadableKeys]",
+    replacement: "remainingKeys",
     caughtBy: "unreadable-hint",
   },
   "a partition with an unreadable key counts as synced": {
@@ -81,7 +81,7 @@ export const STORAGE_MUTANTS: Record<string, Mutant> = {
     caughtBy: "unreadable-on-source-bootstrap",
   },
   "an unreadable key keeps the others from being synced": {
-    file: "replication/anti_entropy/sync.ts",
+    file: "replication/anti_entropy/repair.ts",
     original: "unreadable.add(partitionOf(key));",
     replacement: "throw new Error(key);",
     caughtBy: "unreadable-on-source-push",

@@ -1,5 +1,6 @@
 import { ANTI_ENTROPY_SCENARIOS } from "./anti_entropy.ts";
 import { BULK_COPY_SCENARIOS } from "./bulk_copy.ts";
+import { CATCH_UP_SCENARIOS } from "./catch_up.ts";
 import { CLOCK_SCENARIOS } from "./clocks.ts";
 import { CONSENSUS_SCENARIOS } from "./consensus.ts";
 import { CONSISTENCY_SCENARIOS } from "./consistency.ts";
@@ -63,6 +64,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...FAILING_LINK_SCENARIOS,
   ...SLOW_REPLICA_SCENARIOS,
   ...HINT_SCENARIOS,
+  ...CATCH_UP_SCENARIOS,
   ...STORAGE_SCENARIOS,
   ...FAILING_READ_SCENARIOS,
   ...UNREADABLE_KEY_SCENARIOS,

@@ -1,0 +1,306 @@
+// The last step of an anti-entropy session: compares the versions in the buckets that differ, and
+// moves the newer entries in both directions.
+//
+// Each page is repaired before the next is requested, so a session that fails keeps its progress.
+// Only values are read by key. Tombstones come straight from the scans.
+import { hasCode } from "@dnd/api";
+import { SLICE_ENTRIES } from "@dnd/async";
+import {
+  bucketOf,
+  type Entry,
+  type EntryHeader,
+  type KeyVersion,
+  partitionOf,
+  type RpcResponse,
+} from "@dnd/protocol";
+import { diskFullError, hasValue, isCounted, tombstoneOf } from "@dnd/store/replica";
+import { displayName } from "../peer.ts";
+import { isLinkFailure } from "../peers/message_budget.ts";
+import { bySize, transferValues, type ValueTransfer } from "../peers/value_transfer.ts";
+import { countFitting, headerBytes } from "../replica/message_size.ts";
+import { readBatch, withHandoffGrace } from "../replica/read.ts";
+import { trackSuspects } from "../replica/suspect_values.ts";
+import {
+  isAfter,
+  MAX_BUCKETS_PER_PAGE,
+  MIN_VERSIONS_PER_PAGE,
+  scanBuckets,
+  takePage,
+} from "../replica/version_pages.ts";
+import { mergeWhatFits } from "../replica/write.ts";
+import { MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
+import { callPeer, type Direction, paced, type Session, shouldPull } from "./session.ts";
+
+/** Bounds the memory of a session. A later session finds the other values again. */
+const MAX_POSTPONED_VALUES = 10_000;
+
+/** The range of one page of versions. */
+interface Page {
+  buckets: number[];
+  after?: string;
+}
+
+/** Repairs buckets, which must be in ascending order. */
+export async function repairBuckets(session: Session, buckets: number[]): Promise<void> {
+  for (const chunk of chunksOf(buckets, MAX_BUCKETS_PER_PAGE)) {
+    await repairInPages(session, chunk);
+  }
+}
+
+/**
+ * Moves the postponed values, the smallest first. If the link loses one, the session still counts
+ * for the partitions that have none.
+ *
+ * @returns the failure of the link, if any
+ */
+export async function repairPostponed(session: Session): Promise<Error | undefined> {
+  const { pulled, pushed } = session.postponed;
+  try {
+    await moveValues(session, "pulled", pulled.sort(bySize));
+    await moveValues(session, "pushed", pushed.sort(bySize));
+    return undefined;
+  } catch (error) {
+    if (!isLinkFailure(error)) {
+      throw error;
+    }
+    [...pulled, ...pushed].forEach(({ key }) => leaveUnsettled(session, key));
+    return error as Error;
+  }
+}
+
+/** Pages through the peer's versions in ascending buckets, and repairs each page. */
+async function repairInPages(session: Session, buckets: number[]): Promise<void> {
+  const { peer, priority } = session;
+  let request: Page = { buckets };
+
+  while (true) {
+    const maxBytes = session.budget.bytes;
+    const response = await callPeer(session, "ListVersions", { priority, maxBytes, ...request });
+    const { nextCursor } = response;
+    await repairPage(session, request, response);
+    if (nextCursor === undefined) {
+      return;
+    }
+
+    if (request.after !== undefined && !isAfter(nextCursor, request.after)) {
+      throw new Error(`${displayName(peer)} returned a page of versions that makes no progress`);
+    }
+    const cursorBucket = bucketOf(nextCursor);
+    request = { buckets: buckets.filter((bucket) => bucket >= cursorBucket), after: nextCursor };
+  }
+}
+
+/** Compares a page of the peer's versions with the same range of the local ones. */
+async function repairPage(
+  session: Session,
+  request: Page,
+  response: RpcResponse<"ListVersions">,
+): Promise<void> {
+  const { map, outcomeOf } = session;
+  const { versions, tombstones } = response;
+  const newerOnPeer = new Map(
+    [...versions, ...tombstones].map(({ key, version }) => [key, version]),
+  );
+  const scan = scanBuckets(map, request.buckets, {
+    after: request.after,
+    upTo: response.nextCursor,
+  });
+
+  // This node may have far more keys in the range than the peer, so they are pushed as they come.
+  let headers: EntryHeader[];
+  do {
+    headers = await paced(session, () => takePage(scan));
+    const newerHere: EntryHeader[] = [];
+    for (const header of headers) {
+      const { key, version } = header;
+      const peerVersion = newerOnPeer.get(key) ?? "";
+      if (version >= peerVersion) {
+        newerOnPeer.delete(key);
+      }
+      if (version > peerVersion && outcomeOf(partitionOf(key)).isPeerInSync) {
+        newerHere.push(header);
+      }
+    }
+    await push(session, newerHere);
+  } while (headers.length >= MIN_VERSIONS_PER_PAGE);
+
+  const isWanted = ({ key }: { key: string }) =>
+    newerOnPeer.has(key) && shouldPull(session, partitionOf(key));
+  for (const slice of chunksOf(tombstones.filter(isWanted), MAX_MESSAGE_ENTRIES)) {
+    await storePulled(session, slice);
+  }
+  await moveOrPostpone(session, "pulled", versions.filter(isWanted));
+}
+
+async function moveOrPostpone(
+  session: Session,
+  direction: Direction,
+  values: KeyVersion[],
+): Promise<void> {
+  const postponed = session.postponed[direction];
+  const passing: KeyVersion[] = [];
+  for (const value of values) {
+    if (!session.budget.mayNotPass(value)) {
+      passing.push(value);
+    } else if (postponed.length < MAX_POSTPONED_VALUES) {
+      postponed.push(value);
+    } else {
+      session.unfinished.add(partitionOf(value.key));
+    }
+  }
+  await moveValues(session, direction, passing);
+}
+
+async function moveValues(
+  session: Session,
+  direction: Direction,
+  values: KeyVersion[],
+): Promise<void> {
+  const { budget, inbound, signal } = session;
+  const { offer, send }: Pick<ValueTransfer, "offer" | "send"> =
+    direction === "pulled"
+      ? {
+          offer: (request) => inbound.offer(request),
+          send: (keys) => pullValues(session, keys).finally(() => inbound.release(keys)),
+        }
+      : {
+          offer: (request) => callPeer(session, "Offer", request),
+          send: (keys) => pushValues(session, keys),
+        };
+
+  // A drain or a shutdown cannot wait for another sender.
+  const canWait = session.priority === "paced";
+  const claimed = await transferValues(values, { budget, send, signal, ...(canWait && { offer }) });
+  claimed.forEach(({ key }) => session.unfinished.add(partitionOf(key)));
+}
+
+function* chunksOf<T>(items: T[], size: number): Generator<T[]> {
+  for (let start = 0; start < items.length; start += size) {
+    yield items.slice(start, start + size);
+  }
+}
+
+async function pullValues(session: Session, keys: string[]): Promise<void> {
+  const { peer, partitions } = session;
+  const isMerged = (key: string) => partitions.get(partitionOf(key))?.mode === "merge";
+  let remaining = keys;
+
+  while (remaining.length > 0) {
+    const { entries, remainingKeys, unreadableKeys } = await callPeer(session, "Read", {
+      keys: remaining,
+      priority: session.priority,
+      allowUnreadable: true,
+      salvagedPartitions: [...new Set(remaining.filter(isMerged).map(partitionOf))],
+    });
+    unreadableKeys.forEach((key) => leaveUnsettled(session, key));
+    await storePulled(session, entries);
+    if (remainingKeys.length >= remaining.length) {
+      throw new Error(`${displayName(peer)} read none of ${remaining.length} requested keys`);
+    }
+    remaining = remainingKeys;
+  }
+}
+
+async function storePulled(session: Session, entries: Entry[]): Promise<void> {
+  const { stored, refused, unreadable } = await paced(session, () =>
+    mergeWhatFits(session, entries),
+  );
+  if (refused.length > unreadable.length) {
+    throw diskFullError();
+  }
+  unreadable.forEach(({ key }) => leaveUnsettled(session, key));
+  recordRepair(session, "pulled", stored, stored.length);
+}
+
+async function push(session: Session, headers: EntryHeader[]): Promise<void> {
+  const tombstones = headers
+    .filter((header) => !hasValue(header))
+    .map((header) => withHandoffGrace(session, tombstoneOf(header)));
+  while (tombstones.length > 0) {
+    const fitting = countFitting(tombstones, session.budget.bytes, headerBytes);
+    const slice = tombstones.splice(0, Math.min(fitting, MAX_MESSAGE_ENTRIES));
+    await sendRepair(session, slice);
+  }
+
+  const isSuspect = trackSuspects(session);
+  for (const slice of chunksOf(headers.filter(hasValue), SLICE_ENTRIES)) {
+    const values: EntryHeader[] = [];
+    for (const header of slice) {
+      // Once the peer's full disk has refused a value, sending more values is pointless.
+      if (session.isPeerFull && isCounted(header) && !isSuspect(header)) {
+        session.outcomeOf(partitionOf(header.key)).status = "refused";
+      } else {
+        values.push(header);
+      }
+    }
+    await moveOrPostpone(session, "pushed", values);
+  }
+}
+
+async function pushValues(session: Session, keys: string[]): Promise<void> {
+  let remaining = keys;
+
+  while (remaining.length > 0) {
+    const { entries, suspects, remainingKeys, unreadableKeys } = await paced(session, () =>
+      readBatch(session, remaining, { allowUnreadable: true }),
+    );
+    remaining = remainingKeys;
+    unreadableKeys.forEach((key) => leaveUnsettled(session, key));
+    await quarantineSuspects(session, suspects);
+    await sendRepair(session, entries);
+  }
+}
+
+async function sendRepair(session: Session, entries: Entry[]): Promise<void> {
+  const { priority } = session;
+  try {
+    const { storedCount } = await callPeer(session, "Repair", { update: { entries }, priority });
+    recordRepair(session, "pushed", entries, storedCount);
+  } catch (error) {
+    // The peer stores the keys that it can read. The next digests show which those were.
+    if (hasCode(error, "storage-failed")) {
+      entries.forEach(({ key }) => leaveUnsettled(session, key));
+      return;
+    }
+
+    // A full disk on the peer does not fail the session. Otherwise a new node with a value that
+    // the peer lacks could never finish its bootstrap from that peer.
+    if (!hasCode(error, "storage-full")) {
+      throw error;
+    }
+    session.isPeerFull = true;
+    entries.forEach(({ key }) => (session.outcomeOf(partitionOf(key)).status = "refused"));
+  }
+}
+
+/** Sets aside suspect values that the peer lacks, which shows that they were deleted. */
+async function quarantineSuspects(session: Session, suspects: Entry[]): Promise<void> {
+  suspects.forEach(({ key }) => session.suspected.add(partitionOf(key)));
+
+  // A peer that has released the partition or lost data during the session may lack live values.
+  const deleted = suspects.filter(({ key }) => session.stillInSync.has(partitionOf(key)));
+  if (deleted.length > 0) {
+    await paced(session, () => session.quarantine.moveSuspects(deleted));
+  }
+}
+
+function leaveUnsettled({ unreadable }: Session, key: string): void {
+  unreadable.add(partitionOf(key));
+}
+
+/** Records that `count` of the entries have changed a store. */
+function recordRepair(
+  { outcomeOf, events }: Session,
+  direction: Direction,
+  entries: Entry[],
+  count: number,
+): void {
+  if (count === 0) {
+    return;
+  }
+
+  for (const { key } of entries) {
+    outcomeOf(partitionOf(key)).hasMovedEntries = true;
+  }
+  events.emit("entriesRepaired", { direction, count });
+}

@@ -1,0 +1,116 @@
+// The plan and the state of an anti-entropy session, which sync.ts and repair.ts share.
+import type { Priority } from "@dnd/async";
+import type { KeyVersion, RpcRequest, RpcResponse } from "@dnd/protocol";
+import type { CompleteDigests } from "@dnd/store/replica";
+import type { LimitFunction } from "p-limit";
+import type { Peer } from "../peer.ts";
+import type { NodeContext } from "../peers/context.ts";
+import type { HintDelivery } from "../peers/hint_delivery.ts";
+import type { MessageBudget } from "../peers/message_budget.ts";
+import { inSyncPartitionsOf } from "../peers/peer_channel.ts";
+import type { PartitionSet } from "../placement/partition_set.ts";
+import type { SizeEstimate } from "./size_estimate.ts";
+
+/** What a session does if the two replicas of a partition differ. It is fixed for the session. */
+export interface PartitionPlan {
+  /** A handoff only has to `push`. To `merge` is to pull even from a peer that is not in sync. */
+  mode: "push" | "exchange" | "merge";
+  /** If false, the difference is only reported. */
+  isRepairDue: boolean;
+  /** Whether the repair waits while either side sweeps its registers, as their digests differ. */
+  yieldsToSweep?: boolean;
+  /** Whether its last repair has left out an unreadable key. */
+  wasUnreadable?: boolean;
+}
+
+/** What the concurrent sessions of a cycle share. */
+export interface SharedRepairs {
+  /** The partitions that the cycle repairs, with any peer. */
+  admitted: Set<number>;
+  /** How much of `MAX_PARTITIONS_PER_CYCLE` they take. */
+  cost: number;
+  /** Sessions that repaired at the same time would each fetch the same missing entries. */
+  lock: LimitFunction;
+  hints: Pick<HintDelivery, "awaitClusterHints">;
+}
+
+export interface SessionPlan {
+  /** The partitions to compare, in ascending order. */
+  partitions: ReadonlyMap<number, PartitionPlan>;
+  /** Without it, the session repairs everything at once, and does not wait for hints. */
+  shared?: SharedRepairs;
+  /** Applies to both sides. Default: `paced`. */
+  readonly priority?: Priority;
+  /** The timeout of each RPC. Default: `RPC_TIMEOUT_MS`. */
+  timeoutMs?: number;
+  /** Abandons the session. */
+  signal: AbortSignal;
+}
+
+export interface PartitionOutcome {
+  /**
+   * - `skipped`: not in the plan, or different because of the peer's bootstrap
+   * - `yielded`: different, but perhaps only because of a sweep
+   * - `deferred`: different, and left to a later session
+   * - `unreadable`: repaired, apart from keys that either side cannot read, or the link has lost
+   * - `identical`: the digests were equal
+   * - `reconciled`: repaired, apart from concurrent writes
+   * - `refused`: reconciled, but the peer still lacks values, because its disk is full
+   */
+  status:
+    "skipped" | "yielded" | "deferred" | "unreadable" | "identical" | "reconciled" | "refused";
+  /** Whether the repair has changed either store. */
+  hasMovedEntries: boolean;
+  /** Whether the peer was in sync when the session began. */
+  isPeerInSync: boolean;
+  /** Whether the peer was then about to release the partition. */
+  isPeerDraining: boolean;
+}
+
+export type Direction = "pulled" | "pushed";
+
+export interface Session extends NodeContext, SessionPlan {
+  peer: Peer;
+  budget: MessageBudget;
+  digests: CompleteDigests;
+  peerDigests: BigUint64Array;
+  /** The partitions for which the peer has been in sync in every response. */
+  stillInSync: PartitionSet;
+  /** The partitions with a key that was left out, because either side cannot read it. */
+  unreadable: Set<number>;
+  /** The partitions with a suspect value that the peer lacks. */
+  suspected: Set<number>;
+  /** The partitions with a value that is left to another sender, or to a later session. */
+  unfinished: Set<number>;
+  /** The values that may be too large for the link. They go last, so that they block no others. */
+  postponed: Record<Direction, KeyVersion[]>;
+  isPeerFull: boolean;
+  isEitherSweeping: boolean;
+  size: SizeEstimate;
+  outcomeOf: (partition: number) => PartitionOutcome;
+}
+
+type RepairRpc = "GetDigests" | "ListVersions" | "Offer" | "Read" | "Repair";
+
+/** Runs a slice of this node's work. The peer paces its own. */
+export function paced<T>(
+  { pacer, priority, signal }: Session,
+  slice: () => Promise<T>,
+): Promise<T> {
+  return pacer.run(slice, { priority, signal });
+}
+
+export function shouldPull({ partitions }: Session, partition: number): boolean {
+  return (partitions.get(partition)?.mode ?? "push") !== "push";
+}
+
+export async function callPeer<Name extends RepairRpc>(
+  session: Session,
+  name: Name,
+  request: RpcRequest<Name>,
+): Promise<RpcResponse<Name>> {
+  const { rpc, peer, signal, timeoutMs } = session;
+  const response = await rpc.to(peer).call(name, request, signal, timeoutMs);
+  session.stillInSync = session.stillInSync.intersection(inSyncPartitionsOf(response));
+  return response;
+}

@@ -1,0 +1,88 @@
+// How hints and sessions move values over a link, in either direction: in messages that fit its
+// budget (message_budget.ts), and only those that no other sender has claimed (inbound_values.ts).
+import { sleep, SLICE_ENTRIES } from "@dnd/async";
+import type { KeyVersion, Messages } from "@dnd/protocol";
+import { CLAIM_MS } from "../replica/inbound_values.ts";
+import { countFitting, headerBytes } from "../replica/message_size.ts";
+import type { MessageBudget } from "./message_budget.ts";
+
+/** Smaller values cost about as much to offer as to send. */
+const MIN_OFFERED_AVERAGE_BYTES = 200;
+const MIN_OFFERED_BYTES = 2_000;
+
+const RENEWAL_INTERVAL_MS = CLAIM_MS / 4;
+
+/** The pauses between the offers of claimed values. A session holds up its cycle meanwhile. */
+const RETRY_DELAYS_MS = [0, 50, 200, 750, 1_000, 1_000];
+
+export interface ValueTransfer {
+  budget: Pick<MessageBudget, "bytes">;
+  /** Asks the receiver. Without it, every value is sent. */
+  offer?: ((request: Messages["OfferRequest"]) => Promise<Messages["OfferResponse"]>) | undefined;
+  /** Moves the current entries of these keys to the receiver. */
+  send: (keys: string[]) => Promise<void>;
+  /** Receives the keys that the receiver turns out to have. */
+  onStored?(keys: string[]): void;
+  signal?: AbortSignal | undefined;
+}
+
+/** Orders values so that a large one holds up no smaller one. */
+export function bySize(a: KeyVersion, b: KeyVersion): number {
+  return (a.size ?? 0) - (b.size ?? 0);
+}
+
+/** @returns the values that are still claimed by other senders, and may yet fail to arrive */
+export async function transferValues(
+  values: readonly KeyVersion[],
+  transfer: ValueTransfer,
+): Promise<KeyVersion[]> {
+  let claimed = await sendUnclaimed(values, transfer);
+  for (const delayMs of RETRY_DELAYS_MS) {
+    if (claimed.length > 0) {
+      await sleep(delayMs);
+      claimed = await sendUnclaimed(claimed, transfer);
+    }
+  }
+  return claimed;
+}
+
+async function sendUnclaimed(
+  values: readonly KeyVersion[],
+  transfer: ValueTransfer,
+): Promise<KeyVersion[]> {
+  const remaining = [...values];
+  const claimed: KeyVersion[] = [];
+  const sizeOf = (value: KeyVersion) => headerBytes(value) + (value.size ?? 0);
+
+  while (remaining.length > 0) {
+    transfer.signal?.throwIfAborted();
+    const count = countFitting(remaining.slice(0, SLICE_ENTRIES), transfer.budget.bytes, sizeOf);
+    claimed.push(...(await sendMessage(remaining.splice(0, count), transfer)));
+  }
+  return claimed;
+}
+
+async function sendMessage(versions: KeyVersion[], transfer: ValueTransfer): Promise<KeyVersion[]> {
+  const { offer } = transfer;
+  const keys = versions.map(({ key }) => key);
+  const bytes = versions.reduce((sum, { size = 0 }) => sum + size, 0);
+  const minBytes = Math.max(MIN_OFFERED_BYTES, MIN_OFFERED_AVERAGE_BYTES * keys.length);
+  if (offer === undefined || bytes < minBytes) {
+    await transfer.send(keys);
+    return [];
+  }
+
+  const response = await offer({ versions, renewedKeys: [] });
+  const stored = new Set(response.stored);
+  const wanted = new Set(response.wanted);
+  transfer.onStored?.(keys.filter((_, position) => stored.has(position)));
+
+  const wantedKeys = keys.filter((_, position) => wanted.has(position));
+  if (wantedKeys.length > 0) {
+    // A failed renewal at worst lets another sender repeat the values.
+    const renew = () => void offer({ versions: [], renewedKeys: wantedKeys }).catch(() => {});
+    const timer = setInterval(renew, RENEWAL_INTERVAL_MS);
+    await transfer.send(wantedKeys).finally(() => clearInterval(timer));
+  }
+  return versions.filter((_, position) => !stored.has(position) && !wanted.has(position));
+}

@@ -1,0 +1,77 @@
+// The values that are on their way to this node.
+//
+// A replica that has missed writes gets them from all sides at once: from the hints of every
+// coordinator, from the sessions of its peers, and from its own. On a narrow link, each would send
+// the same values side by side. So each first *offers* them, and the first offer of a key *claims*
+// it. No guarantee depends on claims: one that is lost or ignored only costs a second transfer.
+import type { KeyVersion, Messages } from "@dnd/protocol";
+import type { VersionedMap } from "@dnd/store";
+
+/** A claim ends after this long unless it is renewed, because its sender may have failed. */
+export const CLAIM_MS = 6_000;
+
+/** Bounds the memory that faulty peers can take. Further values are wanted without a claim. */
+const MAX_CLAIMS = 10_000;
+
+export class InboundValues {
+  readonly #map: VersionedMap;
+  /** By key. The oldest comes first. */
+  readonly #claims = new Map<string, { startedAt: number; renewedAt: number }>();
+
+  constructor(map: VersionedMap) {
+    this.#map = map;
+  }
+
+  /** The age of the oldest claim, or 0. */
+  get longestInFlightMs(): number {
+    this.#dropExpired();
+    const [oldest] = this.#claims.values();
+    return oldest === undefined ? 0 : performance.now() - oldest.startedAt;
+  }
+
+  /** Handles the `Offer` RPC, and the offers that precede this node's own fetches. */
+  async offer({
+    versions,
+    renewedKeys,
+  }: Messages["OfferRequest"]): Promise<Messages["OfferResponse"]> {
+    const now = performance.now();
+    for (const claim of renewedKeys.flatMap((key) => this.#claims.get(key) ?? [])) {
+      claim.renewedAt = now;
+    }
+    this.#dropExpired();
+
+    // Claim before reading, or a value that arrives during the read would be wanted again.
+    const free = versions.filter(({ key }) => !this.#claims.has(key));
+    const keys = free.map(({ key }) => key);
+    for (const key of keys.slice(0, MAX_CLAIMS - this.#claims.size)) {
+      this.#claims.set(key, { startedAt: now, renewedAt: now });
+    }
+
+    // An unreadable key counts as absent. Storing its value then reports the failure.
+    const headers = await this.#map.reader.readAll(keys, "header", () => {});
+    const stored = free.filter(({ version }, index) => version <= (headers[index]?.version ?? ""));
+    this.release(stored.map(({ key }) => key));
+
+    const positionsOf = (subset: KeyVersion[]) => {
+      const members = new Set(subset);
+      return versions.flatMap((version, position) => (members.has(version) ? position : []));
+    };
+    const unwanted = new Set(stored);
+    const wanted = free.filter((version) => !unwanted.has(version));
+    return { stored: positionsOf(stored), wanted: positionsOf(wanted) };
+  }
+
+  /** Ends the claims of values that have been stored or refused. */
+  release(keys: readonly string[]): void {
+    keys.forEach((key) => this.#claims.delete(key));
+  }
+
+  #dropExpired(): void {
+    const now = performance.now();
+    for (const [key, { renewedAt }] of this.#claims) {
+      if (now - renewedAt > CLAIM_MS) {
+        this.#claims.delete(key);
+      }
+    }
+  }
+}

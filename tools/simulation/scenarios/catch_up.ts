@@ -1,0 +1,103 @@
+// Long work over a bad link. These scenarios test peers/message_budget.ts, peers/value_transfer.ts
+// and replica/inbound_values.ts of @dnd/replication.
+import type { SimulatedCluster } from "../cluster/cluster.ts";
+import { seedKeys } from "../cluster/growth.ts";
+import { KBIT, MBIT } from "../cluster/links.ts";
+import type { SimulatedNode } from "../cluster/node.ts";
+import { invariant } from "../invariant_violation.ts";
+import { MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
+import { awaitThat } from "./long_work.ts";
+import type { Nodes, Scenario } from "./scenario.ts";
+
+const MEANS = ["hints", "sessions"] as const;
+
+const BACKLOGS = [
+  { name: "many-values", bandwidth: 5 * MBIT, count: 200, size: 100_000 },
+  { name: "small-values", bandwidth: 256 * KBIT, count: 600, size: 5_000 },
+  { name: "one-value", bandwidth: 256 * KBIT, count: 1, size: 4_000_000 },
+];
+
+export const CATCH_UP_SCENARIOS: readonly Scenario[] = MEANS.flatMap((means) => [
+  ...BACKLOGS.map(({ name, bandwidth, count, size }): Scenario => ({
+    id: `${name}-by-${means}`,
+    title: `sends ${count} missed values over a narrow link only once, by ${means}`,
+    size: 3,
+    async run(cluster, [absent]) {
+      const keys = await missWrites(cluster, means, new Array<number>(count).fill(size));
+      const { links } = cluster.network;
+      links.shape(absent, { bandwidth, delayMs: 5 });
+      const before = links.traffic(absent).receivedBytes;
+      await absent.start();
+
+      const idealMs = ((8 * count * size) / bandwidth) * SECOND_MS;
+      await awaitThat("the replica catches up", () => absent.replicator.hasCaughtUp, 1.5 * idealMs);
+      invariant(hasAll(absent, keys), "The replica has caught up without its values");
+      const ratio = (links.traffic(absent).receivedBytes - before) / (count * size);
+      invariant(ratio < 1.25, `The link has carried ${ratio.toFixed(2)} times the backlog`);
+    },
+  })),
+  {
+    id: `undeliverable-values-by-${means}`,
+    title: `sends small values by ${means} although the link loses large ones`,
+    size: 3,
+    async run(cluster, [absent]) {
+      const sizes = Array.from({ length: 400 }, (_, index) => (index % 4 === 0 ? 200_000 : 10));
+      const keys = await missWrites(cluster, means, sizes);
+      // No session gets its digests through the smaller limit.
+      cluster.network.links.shape(absent, { maxMessageBytes: means === "hints" ? 8_000 : 100_000 });
+      await absent.start();
+
+      const small = keys.filter((_, index) => sizes[index] === 10);
+      await awaitThat("the small values arrive", () => hasAll(absent, small), MINUTE_MS);
+      await sleep(2 * MINUTE_MS);
+      invariant(!absent.replicator.hasCaughtUp, "The replica has caught up without its values");
+
+      cluster.network.heal();
+      await awaitThat("the large values arrive", () => hasAll(absent, keys), MINUTE_MS);
+    },
+  },
+  {
+    id: `size-limit-by-${means}`,
+    title: `continues its ${means} with smaller messages when the link loses large ones`,
+    size: 3,
+    async run(cluster, [absent]) {
+      const keys = await missWrites(cluster, means, new Array<number>(300).fill(1_000));
+      cluster.network.links.shape(absent, { maxMessageBytes: means === "hints" ? 8_000 : 20_000 });
+      await absent.start();
+      await awaitThat("the values arrive", () => hasAll(absent, keys), 2 * MINUTE_MS);
+    },
+  },
+]);
+
+/** Stops the first node, and writes values of these sizes through each of the others. */
+async function missWrites(
+  cluster: SimulatedCluster,
+  means: (typeof MEANS)[number],
+  sizes: readonly number[],
+): Promise<string[]> {
+  const [absent, ...others] = cluster.nodes as Nodes;
+  // This leaves some partitions empty, which a session fetches without waiting for hints.
+  await seedKeys(cluster, 1_000);
+  await absent.stop();
+  await sleep(10 * SECOND_MS);
+
+  const writes = sizes.map((size, index) => ({
+    key: `missed/${index}`,
+    value: Buffer.alloc(size),
+  }));
+  for (const { replicator } of others) {
+    await Promise.all(
+      writes.map((write) => replicator.execute({ op: "put", ...write }, { w: "quorum" })),
+    );
+  }
+  for (const node of means === "sessions" ? others : []) {
+    await node.stop();
+    await node.start();
+    await sleep(10 * SECOND_MS);
+  }
+  return writes.map(({ key }) => key);
+}
+
+function hasAll({ disk }: SimulatedNode, keys: readonly string[]): boolean {
+  return keys.every((key) => Boolean(disk.versionOf(key)));
+}
