@@ -261,6 +261,11 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
     hex: "0a060a016b12017612016b1a0c0a02018010ffffffffffff3f22060a016b120176",
   },
   {
+    name: "CopyCursor",
+    message: { partitions: Buffer.of(1), after: "k" },
+    hex: "0a010112016b",
+  },
+  {
     name: "OfferRequest",
     message: { versions: [{ key: "k", version: "v", size: 5 }], renewedKeys: ["a"] },
     hex: "0a080a016b1201761805120161",
@@ -339,7 +344,7 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
   },
   {
     name: "PlacementSnapshot",
-    message: { table, inSyncPartitions: bitmap, damagedPartitions: bitmap },
+    message: { table, inSyncPartitions: bitmap, copyCursors: [], damagedPartitions: bitmap },
     hex: "0a100a090a016110021a02018010031a0176120201801a020180",
   },
   {

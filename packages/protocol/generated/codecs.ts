@@ -12803,6 +12803,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
         v1.PlacementSnapshot = (function() {
 
             const PlacementSnapshot = function (properties) {
+                this.copyCursors = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -12812,6 +12813,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             PlacementSnapshot.prototype.table = null;
             PlacementSnapshot.prototype.inSyncPartitions = $util.newBuffer([]);
             PlacementSnapshot.prototype.damagedPartitions = $util.newBuffer([]);
+            PlacementSnapshot.prototype.copyCursors = $util.emptyArray;
 
             let $oneOfFields;
 
@@ -12834,6 +12836,9 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(18).bytes(message.inSyncPartitions);
                 if (message.damagedPartitions != null && $Object.hasOwnProperty.call(message, "damagedPartitions") && message.damagedPartitions.length)
                     writer.uint32(26).bytes(message.damagedPartitions);
+                if (message.copyCursors != null && message.copyCursors.length)
+                    for (let i = 0; i < message.copyCursors.length; ++i)
+                        $root.dnd.v1.CopyCursor.encode(message.copyCursors[i], writer.uint32(34).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -12892,6 +12897,14 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 delete message.damagedPartitions;
                             continue;
                         }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.copyCursors && message.copyCursors.length))
+                                message.copyCursors = [];
+                            message.copyCursors.push($root.dnd.v1.CopyCursor.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -12936,6 +12949,16 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             $util.base64.decode(object.damagedPartitions, message.damagedPartitions = $util.newBuffer($util.base64.length(object.damagedPartitions)), 0);
                         else if (object.damagedPartitions.length >= 0)
                             message.damagedPartitions = object.damagedPartitions;
+                if (object.copyCursors) {
+                    if (!$Array.isArray(object.copyCursors))
+                        throw $TypeError(".dnd.v1.PlacementSnapshot.copyCursors: array expected");
+                    message.copyCursors = $Array(object.copyCursors.length);
+                    for (let i = 0; i < object.copyCursors.length; ++i) {
+                        if (!$util.isObject(object.copyCursors[i]))
+                            throw $TypeError(".dnd.v1.PlacementSnapshot.copyCursors: object expected");
+                        message.copyCursors[i] = $root.dnd.v1.CopyCursor.fromObject(object.copyCursors[i], _depth + 1);
+                    }
+                }
                 return message;
             };
 
@@ -12947,6 +12970,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let object = {};
+                if (options.arrays || options.defaults)
+                    object.copyCursors = [];
                 if (options.defaults) {
                     if (options.bytes === $String)
                         object.inSyncPartitions = "";
@@ -12969,6 +12994,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.inSyncPartitions = options.bytes === $String ? $util.base64.encode(message.inSyncPartitions, 0, message.inSyncPartitions.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.inSyncPartitions) : message.inSyncPartitions;
                 if (message.damagedPartitions != null && $Object.hasOwnProperty.call(message, "damagedPartitions"))
                     object.damagedPartitions = options.bytes === $String ? $util.base64.encode(message.damagedPartitions, 0, message.damagedPartitions.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.damagedPartitions) : message.damagedPartitions;
+                if (message.copyCursors && message.copyCursors.length) {
+                    object.copyCursors = $Array(message.copyCursors.length);
+                    for (let j = 0; j < message.copyCursors.length; ++j)
+                        object.copyCursors[j] = $root.dnd.v1.CopyCursor.toObject(message.copyCursors[j], options, _depth + 1);
+                }
                 return object;
             };
 
@@ -12977,6 +13007,154 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             };
 
             return PlacementSnapshot;
+        })();
+
+        v1.CopyCursor = (function() {
+
+            const CopyCursor = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            CopyCursor.prototype.partitions = $util.newBuffer([]);
+            CopyCursor.prototype.after = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(CopyCursor.prototype, "_after", {
+                get: $util.oneOfGetter($oneOfFields = ["after"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            CopyCursor.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.partitions != null && $Object.hasOwnProperty.call(message, "partitions") && message.partitions.length)
+                    writer.uint32(10).bytes(message.partitions);
+                if (message.after != null && $Object.hasOwnProperty.call(message, "after"))
+                    writer.uint32(18).string(message.after);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            CopyCursor.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.CopyCursor();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.bytes()).length)
+                                message.partitions = value;
+                            else
+                                delete message.partitions;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            message.after = reader.stringVerify();
+                            message._after = "after";
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            CopyCursor.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.CopyCursor)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.CopyCursor: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.CopyCursor();
+                if (object.partitions != null)
+                    if (object.partitions.length)
+                        if (typeof object.partitions === "string")
+                            $util.base64.decode(object.partitions, message.partitions = $util.newBuffer($util.base64.length(object.partitions)), 0);
+                        else if (object.partitions.length >= 0)
+                            message.partitions = object.partitions;
+                if (object.after != null)
+                    message.after = $String(object.after);
+                return message;
+            };
+
+            CopyCursor.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults)
+                    if (options.bytes === $String)
+                        object.partitions = "";
+                    else {
+                        object.partitions = [];
+                        if (options.bytes !== $Array)
+                            object.partitions = $util.newBuffer(object.partitions);
+                    }
+                if (message.partitions != null && $Object.hasOwnProperty.call(message, "partitions"))
+                    object.partitions = options.bytes === $String ? $util.base64.encode(message.partitions, 0, message.partitions.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.partitions) : message.partitions;
+                if (message.after != null && $Object.hasOwnProperty.call(message, "after"))
+                    object.after = message.after;
+                return object;
+            };
+
+            CopyCursor.prototype.toJSON = function() {
+                return CopyCursor.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return CopyCursor;
         })();
 
         v1.SealedSnapshot = (function() {

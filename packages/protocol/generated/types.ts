@@ -4115,6 +4115,9 @@ export declare namespace dnd {
 
             /** A partition set: the partitions in which the node has lost data that it has not restored yet. */
             damagedPartitions: Uint8Array;
+
+            /** How far the bulk copy of the bootstrapping partitions has come. */
+            copyCursors: dnd.v1.CopyCursor[];
         }
 
         namespace PlacementSnapshot {
@@ -4131,12 +4134,60 @@ export declare namespace dnd {
                 /** A partition set: the partitions in which the node has lost data that it has not restored yet. */
                 damagedPartitions?: Uint8Array;
 
+                /** How far the bulk copy of the bootstrapping partitions has come. */
+                copyCursors?: dnd.v1.CopyCursor.$Properties[];
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a PlacementSnapshot. */
             type $Shape = dnd.v1.PlacementSnapshot.$Properties;
+        }
+
+        /**
+         * Properties of a CopyCursor.
+         * @deprecated Use dnd.v1.CopyCursor.$Properties instead.
+         */
+        interface ICopyCursor extends dnd.v1.CopyCursor.$Properties {
+        }
+
+        /** Where a bulk copy continues. It only saves work: anti-entropy finds whatever a copy has skipped. */
+        class CopyCursor {
+
+            /**
+             * Constructs a new CopyCursor.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.CopyCursor.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** A partition set. */
+            partitions: Uint8Array;
+
+            /** The last key that has been stored. Absent if the copy of these partitions is complete. */
+            after: (string|null);
+        }
+
+        namespace CopyCursor {
+
+            /** Properties of a CopyCursor. */
+            interface $Properties {
+
+                /** A partition set. */
+                partitions?: Uint8Array;
+
+                /** The last key that has been stored. Absent if the copy of these partitions is complete. */
+                after?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a CopyCursor. */
+            type $Shape = dnd.v1.CopyCursor.$Properties;
         }
 
         /**

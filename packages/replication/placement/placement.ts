@@ -45,6 +45,8 @@ interface Assignment {
 
 export class Placement {
   readonly self: PlacementMember;
+  /** The progress of the bulk copy, which is saved along with the placement. */
+  copyCursors: Messages["CopyCursor"][] = [];
   readonly #options: PlacementOptions;
   #routingTable: RoutingTable;
   readonly #states = new PartitionStates();
@@ -341,6 +343,7 @@ export class Placement {
       table: this.#routingTable.toMessage(),
       inSyncPartitions: this.#states.inSync.toBytes(),
       damagedPartitions: this.#states.damaged.toBytes(),
+      copyCursors: this.copyCursors,
     });
 
     try {
@@ -355,7 +358,11 @@ export class Placement {
   }
 
   #restore(snapshot: Uint8Array): void {
-    const { table, inSyncPartitions, damagedPartitions } = decode("PlacementSnapshot", snapshot);
+    const { table, inSyncPartitions, damagedPartitions, copyCursors } = decode(
+      "PlacementSnapshot",
+      snapshot,
+    );
+    this.copyCursors = copyCursors;
     this.#states.markDamaged(PartitionSet.fromBytes(damagedPartitions).toArray());
     if (table !== undefined) {
       this.#routingTable.restore(table);

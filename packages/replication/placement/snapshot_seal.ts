@@ -83,6 +83,7 @@ export class SnapshotSeal {
     }
     if (isStoreLost || this.problem === "store-damaged") {
       snapshot.damagedPartitions = PartitionSet.of(ALL_PARTITIONS).toBytes();
+      snapshot.copyCursors = [];
     }
 
     this.#sequence = Math.max(sealed?.sequence ?? 0, map.witness.position.snapshot);

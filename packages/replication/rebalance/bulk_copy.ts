@@ -7,6 +7,7 @@
 //
 // A copy consists of *passes*, each with one source. The sessions of a cycle choose the next pass,
 // and wait while it runs. The cursor is a key, so after a failure another replica can continue.
+// It is saved with the placement, so a node that restarts continues as well.
 //
 // If a partition loses its majority during a pass, its sessions resume. The pass goes on beside
 // them, because after a brief outage the source would otherwise have to scan its values again.
@@ -24,20 +25,25 @@ import { mergeReplicated } from "../replica/write.ts";
 const MIN_MISSING_KEYS = 1_000;
 const MIN_PART_OF_SOURCE = 0.05;
 
+/** A crash repeats about this much of a copy. Each save costs a few fsyncs. */
+const SAVE_INTERVAL_MS = 250;
+
 interface Pass {
   source: Peer;
   partitions: number[];
   after: string | undefined;
   /** An estimate of the keys in each partition. */
   keysPerPartition: number;
+  /** An estimate of the keys that this pass and the later ones have to bring. */
+  remainingKeys: number;
 }
 
 export class BulkCopy {
   readonly #context: NodeContext;
   readonly #reports: ReportTable;
-  /** Where the partitions continue whose pass was interrupted. */
+  /** Where the partitions continue whose pass was interrupted. Undefined once it is complete. */
   readonly #cursors = new Map<number, string | undefined>();
-  readonly #copied = new Set<number>();
+  #savedAt = -Infinity;
   #waiting = new Set<number>();
   #failedSourceId: string | undefined;
   #task: Task | undefined;
@@ -46,6 +52,11 @@ export class BulkCopy {
   constructor(context: NodeContext, reports: ReportTable) {
     this.#context = context;
     this.#reports = reports;
+    for (const { partitions, after } of context.placement.copyCursors) {
+      for (const partition of PartitionSet.fromBytes(partitions).toArray()) {
+        this.#cursors.set(partition, after);
+      }
+    }
   }
 
   /** Whether the sessions of a partition should wait for the copy. */
@@ -61,12 +72,12 @@ export class BulkCopy {
     for (const partition of this.#cursors.keys()) {
       if (!this.#isWanted(partition)) {
         this.#cursors.delete(partition);
-        this.#copied.delete(partition);
       }
     }
+    this.#publishCursors();
 
     const wanted = ALL_PARTITIONS.filter(
-      (partition) => this.#isWanted(partition) && !this.#copied.has(partition),
+      (partition) => this.#isWanted(partition) && !this.#isCopied(partition),
     );
     const pass = this.#choosePass(wanted, sessions);
     if (pass === undefined) {
@@ -75,8 +86,7 @@ export class BulkCopy {
       return;
     }
 
-    const total = Math.round(pass.keysPerPartition * wanted.length);
-    this.#task ??= this.#context.tasks.start("copy", total);
+    this.#task ??= this.#context.tasks.start("copy", Math.round(pass.remainingKeys));
     this.#waiting = new Set(wanted.filter((partition) => this.#hasQuorum(partition)));
     this.#running = this.#run(pass, this.#task, signal).finally(() => {
       this.#waiting.clear();
@@ -86,6 +96,20 @@ export class BulkCopy {
 
   async idle(): Promise<void> {
     await this.#running;
+  }
+
+  #isCopied(partition: number): boolean {
+    return this.#cursors.has(partition) && this.#cursors.get(partition) === undefined;
+  }
+
+  /** Makes the cursors part of the placement's next snapshot. */
+  #publishCursors(): void {
+    this.#context.placement.copyCursors = [...new Set(this.#cursors.values())].map((after) => {
+      const partitions = [...this.#cursors.keys()].filter(
+        (each) => this.#cursors.get(each) === after,
+      );
+      return { partitions: PartitionSet.of(partitions).toBytes(), after };
+    });
   }
 
   #isWanted(partition: number): boolean {
@@ -125,7 +149,10 @@ export class BulkCopy {
         const partitions = available.filter((partition) => this.#cursors.get(partition) === after);
         const missingKeys = (size.missingKeys * partitions.length) / wanted.length;
         if (missingKeys >= Math.max(MIN_MISSING_KEYS, MIN_PART_OF_SOURCE * size.peerKeys)) {
-          passes.push({ source, partitions, after, keysPerPartition: size.keysPerPartition });
+          const { keysPerPartition } = size;
+          const remainingKeys =
+            after === undefined ? keysPerPartition * wanted.length : size.missingKeys;
+          passes.push({ source, partitions, after, keysPerPartition, remainingKeys });
         }
       }
     }
@@ -154,7 +181,7 @@ export class BulkCopy {
   }
 
   async #copy({ source, partitions, after }: Pass, task: Task, signal: AbortSignal): Promise<void> {
-    const { pacer, rpc } = this.#context;
+    const { pacer, placement, rpc } = this.#context;
     const fetchPage = () => {
       const maxBytes = rpc.to(source).budget.bytes;
       const request = { partitions: PartitionSet.of(partitions).toBytes(), after, maxBytes };
@@ -187,8 +214,12 @@ export class BulkCopy {
       }
 
       partitions.forEach((partition) => this.#cursors.set(partition, after));
+      this.#publishCursors();
+      if (after === undefined || performance.now() - this.#savedAt >= SAVE_INTERVAL_MS) {
+        await placement.save();
+        this.#savedAt = performance.now();
+      }
       if (after === undefined) {
-        partitions.forEach((partition) => this.#copied.add(partition));
         return;
       }
     }

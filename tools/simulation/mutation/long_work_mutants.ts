@@ -130,9 +130,15 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
   },
   "an interrupted bulk copy starts over": {
     file: "replication/rebalance/bulk_copy.ts",
-    original: "this.#cursors.set(partition, after)",
-    replacement: "this.#cursors.set(partition, undefined)",
+    original: "=> this.#cursors.set(partition, after)",
+    replacement: "=> after ?? this.#cursors.set(partition, after)",
     caughtBy: "copy-source-crashes",
+  },
+  "a bulk copy starts over after a crash": {
+    file: "replication/rebalance/bulk_copy.ts",
+    original: "await placement.save();",
+    replacement: "",
+    caughtBy: "copy-resumes-after-crash",
   },
   "a bulk copy keeps to a source that has failed": {
     file: "replication/rebalance/bulk_copy.ts",
@@ -142,8 +148,8 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
   },
   "a bulk copy finishes the bootstrap": {
     file: "replication/rebalance/bulk_copy.ts",
-    original: "partitions.forEach((partition) => this.#copied.add(partition));",
-    replacement: 'this.#context.placement.transition("finishBootstrap", partitions);',
+    original: "if (after === undefined) {",
+    replacement: 'if (after === undefined) { placement.transition("finishBootstrap", partitions);',
     caughtBy: "copy-receiver-crashes",
   },
   "a bulk copy goes on with reassigned partitions": {

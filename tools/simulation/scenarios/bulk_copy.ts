@@ -201,6 +201,29 @@ export const BULK_COPY_SCENARIOS: readonly Scenario[] = [
       invariant(storedCount === 3 * (KEY_COUNT - deletedKeys.length), "A key is counted twice");
     },
   },
+  ...(["crash", "stop", "outage"] as const).map((kind): Scenario => ({
+    id: `copy-resumes-after-${kind}`,
+    title: `continues a bulk copy from where it was at its receiver's ${kind}`,
+    size: 3,
+    async run(cluster) {
+      const { receiver, pages } = await beginCopy(cluster);
+      cluster.network.shouldDrop = ({ name }) => name === "Copy";
+      if (kind === "outage") {
+        cluster.network.shouldDrop = ({ from, to }) => from === receiver.id || to === receiver.id;
+      } else {
+        await receiver[kind]();
+      }
+      await sleep(15 * SECOND_MS);
+
+      // The second page was on its way.
+      pages.splice(1);
+      cluster.network.heal();
+      await cluster.startAll();
+      await assertSettles(cluster, KEY_COUNT);
+      invariant(pages.length > 1, "The copy did not continue");
+      assertCopiedOnce(pages, receiver);
+    },
+  })),
   {
     id: "deletes-during-copy",
     title: "does not restore keys that are deleted while their page is on its way",
