@@ -158,7 +158,8 @@ describe("HintDelivery", () => {
     await awaitHints();
     await flushed;
 
-    expect(readPriorities).to.deep.equal(["paced", "paced", "unpaced"]);
+    // Each of the two batches reads its headers first.
+    expect(readPriorities).to.deep.equal(["paced", "paced", "paced", "paced", "unpaced"]);
     expect(repairPriorities).to.deep.equal(["paced", "paced", "unpaced"]);
   });
 
