@@ -18,6 +18,9 @@ const MIN_BYTES = KIB;
 /** How much longer than the fastest message another may take to cross the link. */
 const TARGET_MS = 400;
 
+/** Doubling would return to the size that was lost at once, and each loss costs a timeout. */
+const GROWTH_AFTER_LOSS = 1.03;
+
 /** How long a measurement or a loss says anything about the link. */
 const MEMORY_MS = 60_000;
 
@@ -66,7 +69,7 @@ export class MessageBudget {
 
   /** Whether a value may be too large for the link, so that all others should go first. */
   mayNotPass({ size = 0 }: { size?: number | undefined }): boolean {
-    return size > this.bytes && performance.now() - this.#lostAt < MEMORY_MS;
+    return size > this.bytes && this.#hasRecentLoss;
   }
 
   /** Starts to measure an RPC. The caller must report how it ends. */
@@ -92,15 +95,20 @@ export class MessageBudget {
     };
   }
 
+  get #hasRecentLoss(): boolean {
+    return performance.now() - this.#lostAt < MEMORY_MS;
+  }
+
   #adapt(bytes: number, linkMs: number): void {
     this.#fastestMs = Math.min(this.#fastestMs, linkMs);
     const fitting = Math.max((bytes * (this.#fastestMs + TARGET_MS)) / linkMs, NARROW_BYTES);
-    const wasTooLarge = fitting < bytes;
-    this.#set(
-      wasTooLarge
-        ? Math.min(this.bytes, fitting)
-        : Math.max(this.bytes, Math.min(2 * bytes, fitting)),
-    );
+    if (fitting < bytes) {
+      this.#set(Math.min(this.bytes, fitting));
+      return;
+    }
+
+    const ceiling = this.#hasRecentLoss ? GROWTH_AFTER_LOSS * this.bytes : Infinity;
+    this.#set(Math.max(this.bytes, Math.min(2 * bytes, fitting, ceiling)));
   }
 
   #set(bytes: number): void {
