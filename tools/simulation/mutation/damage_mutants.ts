@@ -100,8 +100,8 @@ export const DAMAGE_MUTANTS: Record<string, Mutant> = {
   },
   "a damaged node keeps suspect values if the peer is full": {
     file: "replication/anti_entropy/repair.ts",
-    original: "isSuspect(record)",
-    replacement: "false",
+    original: "!isSuspect(header)",
+    replacement: "true",
     caughtBy: "revealed-beside-full-disks",
   },
   "a damaged node gets in sync in the cycle of a quarantine": {

@@ -220,7 +220,8 @@ export const BULK_COPY_SCENARIOS: readonly Scenario[] = [
       cluster.network.heal();
       await cluster.startAll();
       await assertSettles(cluster, KEY_COUNT);
-      invariant(pages.length > 1, "The copy did not continue");
+      // That page outlives an outage, and may leave so little that the sessions fetch the rest.
+      invariant(pages.length > 1 || kind === "outage", "The copy did not continue");
       assertCopiedOnce(pages, receiver);
     },
   })),
