@@ -57,6 +57,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     | "read"
     | "readAll"
     | "peek"
+    | "peekVersion"
     | "scanHeaders"
     | "scanHeaderPages"
     | "scanValues"

@@ -35,6 +35,7 @@ const LOCAL_READ_TIMEOUT_MS = 1_000;
 /** The state of one read of one key. */
 export class KeyRead {
   readonly key: string;
+  readonly partition: number;
   readonly detail: ReadDetail;
   readonly #context: NodeContext;
   readonly #level: ConsistencyLevel | undefined;
@@ -46,6 +47,7 @@ export class KeyRead {
   constructor(context: NodeContext, key: string, detail: ReadDetail, level?: ConsistencyLevel) {
     this.#context = context;
     this.key = key;
+    this.partition = partitionOf(key);
     this.detail = detail;
     this.#level = level;
   }
@@ -68,12 +70,12 @@ export class KeyRead {
     }
 
     // Only the cache is consulted, so that the request does not wait for the local disk.
-    const local = placement.states.isInSync(partitionOf(key))
-      ? (map.reader.peek(key, "header") ?? map.reader.peek(key, "entry"))
+    const version = placement.states.isInSync(this.partition)
+      ? map.reader.peekVersion(key)
       : undefined;
-    return local === undefined
+    return version === undefined
       ? replica.read(key, "header", options)
-      : replica.read(key, "value", options, local.record?.version);
+      : replica.read(key, "value", options, version);
   }
 
   /** Returns what the read may report of a record, or undefined if that takes a fetch. */
@@ -106,7 +108,7 @@ export class KeyRead {
     }
 
     const sender = placement
-      .liveReplicas(partitionOf(this.key))
+      .liveReplicas(this.partition)
       .find((peer) => rpc.to(peer).isFetching(record));
     const source = replicaOf(this.#context, sender?.id ?? memberId);
     const entry = source && (await this.#fetchFrom(source, record, signal));

@@ -104,7 +104,7 @@ async function readQuorum(
   r: ConsistencyLevel,
   signal: AbortSignal,
 ): Promise<KeyRecord | undefined> {
-  const required = requiredResponses(context.placement, r, partitionOf(keyRead.key));
+  const required = requiredResponses(context.placement, r, keyRead.partition);
   let refusedVersion: string | undefined;
 
   while (true) {
@@ -234,8 +234,7 @@ async function lookUpLagging(
   signal: AbortSignal,
 ): Promise<ReadResponse[]> {
   const { placement, rpc } = context;
-  const { key } = keyRead;
-  const partition = partitionOf(key);
+  const { key, partition } = keyRead;
   const responses = new Map<string, ReadResponse>();
   const hasQuorum = () =>
     isQuorum(responses, placement.routingTable.replicasOf(partition), MIN_LAGGING_REPLICAS);
@@ -272,8 +271,7 @@ async function lookUpQuorum(
   signal: AbortSignal,
   refusedVersion?: string,
 ): Promise<ReadResponse[]> {
-  const { key } = keyRead;
-  const partition = partitionOf(key);
+  const { key, partition } = keyRead;
   // The local replica supplies the value, or else the first one that is asked.
   let hasSupplier = context.placement.states.isInSync(partition);
   // The reads that are still queued for a slow replica are dropped once the quorum is decided.
@@ -340,8 +338,7 @@ async function lookUpOne(
 ): Promise<ReadResponse> {
   const { map, placement } = context;
   const { signal } = options;
-  const { key, detail } = keyRead;
-  const partition = partitionOf(key);
+  const { key, detail, partition } = keyRead;
   const covered = trackCoverage(placement, { requireCaughtUp: true });
   const isCaughtUp = () => covered().has(partition);
 
@@ -394,7 +391,7 @@ async function queryPeers(
   keyRead: KeyRead,
   { signal, isBestEffort = false }: PlainLookupOptions,
 ): Promise<ReadResponse[]> {
-  const partition = partitionOf(keyRead.key);
+  const { partition } = keyRead;
   let isDecided = false;
   const isNeeded = () => !isDecided;
   const readFrom = (peer: Peer) =>

@@ -154,11 +154,7 @@ export class ReadQueue {
     // A key that was requested in several ways has several records. The most detailed serves all.
     const records = new Map<string, KeyRecord>();
     for (const header of response.headers) {
-      if (
-        header.size === undefined ||
-        header.contentType !== undefined ||
-        !records.has(header.key)
-      ) {
+      if (header.contentType !== undefined || !records.has(header.key)) {
         records.set(header.key, header);
       }
     }

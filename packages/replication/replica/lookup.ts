@@ -26,24 +26,39 @@ export async function lookUp(
   lookups: readonly KeyVersion[],
   onUnreadable: OnUnreadable,
 ): Promise<KeyRecord[]> {
-  const compared = lookups.filter(({ version }) => version !== "");
-  const unknownKeys = lookups.filter(({ version }) => version === "").map(({ key }) => key);
-  const [headers, wanted] = await Promise.all([
-    reader.readAll(
-      compared.map(({ key }) => key),
-      "header",
-      onUnreadable,
-    ),
-    readWhileSmall(reader, unknownKeys, onUnreadable),
-  ]);
-
   const records: KeyRecord[] = [];
-  compared.forEach(({ version }, position) => {
-    const header = headers[position];
+  const unknownKeys: string[] = [];
+  const uncached: KeyVersion[] = [];
+  const wanted: KeyRecord[] = [];
+  function compare(header: EntryHeader | undefined, version: string): void {
     if (header !== undefined) {
       (header.version > version ? wanted : records).push(header);
     }
-  });
+  }
+
+  for (const lookup of lookups) {
+    if (lookup.version === "") {
+      unknownKeys.push(lookup.key);
+      continue;
+    }
+    const cached = reader.peek(lookup.key, "header");
+    if (cached === undefined) {
+      uncached.push(lookup);
+    } else {
+      compare(cached.record, lookup.version);
+    }
+  }
+  if (uncached.length > 0) {
+    const keys = uncached.map(({ key }) => key);
+    const headers = await reader.readAll(keys, "header", onUnreadable);
+    uncached.forEach(({ version }, position) => compare(headers[position], version));
+  }
+  if (unknownKeys.length > 0) {
+    wanted.push(...(await readWhileSmall(reader, unknownKeys, onUnreadable)));
+  }
+  if (wanted.length === 0) {
+    return records;
+  }
 
   const keysToRead = { entry: [] as string[], header: [] as string[] };
   let bytes = 0;

@@ -72,6 +72,16 @@ export class RecordCache {
     return cached && { record: toEntry(cached) };
   }
 
+  /** Returns the version in either cached row, without copying a value. */
+  versionOf(key: string): string | undefined {
+    const entry = this.#entries.peek(key);
+    if (entry !== undefined) {
+      return entry.version;
+    }
+    const hit = this.#headers.peek(key);
+    return hit && (hit.record?.version ?? "");
+  }
+
   /**
    * Reads a row from disk, and caches the result.
    *

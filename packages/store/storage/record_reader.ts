@@ -148,6 +148,11 @@ export class RecordReader {
     return records;
   }
 
+  /** A key's cached version, which a write may be replacing. Empty if the key is absent. */
+  peekVersion(key: string): string | undefined {
+    return this.#cache.versionOf(key);
+  }
+
   /** Like `read`, but returns undefined unless the cache has the answer. */
   peek<F extends RecordForm>(key: string, form: F): CacheHit<Records[F]> | undefined;
   peek(key: string, form: RecordForm): CacheHit<Entry | EntryHeader> | undefined {

@@ -290,8 +290,8 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a remote vote counts if the replica is in sync only afterwards": {
     file: "replication/handlers.ts",
-    original: "votes, status: replicaStatus(context.placement, covered)",
-    replacement: "votes, status: replicaStatus(context.placement)",
+    original: "sent, status: replicaStatus(context.placement, covered)",
+    replacement: "sent, status: replicaStatus(context.placement)",
     caughtBy: "in-sync-during-remote-vote",
   },
 
