@@ -16,8 +16,8 @@ export const READ_MUTANTS: Record<string, Mutant> = {
   },
   "digest reads: a silent fetch is not hedged": {
     file: "replication/coordinator/key_read.ts",
-    original: "() => source.isFetchStalled",
-    replacement: "() => false",
+    original: "return source.isFetchStalled",
+    replacement: "return false",
     caughtBy: "silent-fetch",
   },
   "digest reads: a replica that has failed a fetch still counts with its header": {
