@@ -58,12 +58,12 @@ const CAUSES: Record<string, (setup: Setup) => Promise<SimulatedNode>> = {
     return node;
   },
   async handoff(setup) {
-    await store(setup);
+    await storeSomeOnlyOnNode(setup);
     await setup.cluster.addNode().start();
     return setup.node;
   },
   async leave(setup) {
-    await store(setup);
+    await storeSomeOnlyOnNode(setup);
     const leaver = pick([setup.node, pick(setup.cluster.nodes)]);
     leaver.isLeaving = true;
     return setup.node;
@@ -159,6 +159,14 @@ async function store(
   await Promise.all(
     cluster.nodes.filter(isIncluded).map((node) => node.map.merge(entriesOf(node))),
   );
+}
+
+/** Without entries that only the node has, a transfer could bypass its link. */
+async function storeSomeOnlyOnNode(setup: Setup): Promise<void> {
+  const { cluster, node, entries } = setup;
+  const own = entries.filter((entry) => replicasOf(cluster, entry).includes(node) && chance(1 / 2));
+  await store({ ...setup, entries: entries.filter((entry) => !own.includes(entry)) });
+  await node.map.merge(own);
 }
 
 async function assertHorizonAdvances({ nodes }: SimulatedCluster): Promise<void> {
