@@ -35,11 +35,21 @@ const FRUITLESS_REPAIR_BACKOFF_MS = 60_000;
  */
 const MAX_SWEEP_DEFERRAL_MS = 60_000;
 
+/**
+ * A session with nothing to repair delays the next routine one by this multiple of its duration.
+ * The heartbeats of a joining or busy peer always differ, and the digests for all its peers' cycles
+ * would fill a narrow link. On a fast link, the delay is shorter than a cycle.
+ */
+const IDLE_SESSION_SPACING = 10;
+const MAX_IDLE_SESSION_SPACING_MS = 10_000;
+
 interface PeerSyncState {
   /** When the last session began. */
   lastStartedAt: number;
   /** Whether the peer needs a routine session, because nothing has shown that it is identical. */
   mayDiffer: boolean;
+  /** When the next routine session may begin. */
+  routineDueAt: number;
   /** Whether the last heartbeat or session reached the peer. */
   hasResponded: boolean;
   /**
@@ -262,6 +272,10 @@ export class AntiEntropyScheduler {
     cycle.hasBacklog ||= backlog.length > 0;
     if (peer.id === cycle.routinePeerId) {
       state.mayDiffer = deferred.some((partition) => isDue(state, partition));
+      if (backlog.length === 0 && !result.outcomes.some(({ hasMovedEntries }) => hasMovedEntries)) {
+        const spacingMs = IDLE_SESSION_SPACING * (performance.now() - startedAt);
+        state.routineDueAt = startedAt + Math.min(spacingMs, MAX_IDLE_SESSION_SPACING_MS);
+      }
     }
     if (result.linkError !== undefined) {
       this.#recordFailure(peer, state, result.linkError);
@@ -330,6 +344,7 @@ export class AntiEntropyScheduler {
     const ownRegistration = routingTable.partitionsOf(self.id);
     return livePeers
       .filter((peer) => this.#stateOf(peer).mayDiffer)
+      .filter((peer) => this.#stateOf(peer).routineDueAt <= performance.now())
       .filter(({ id }) => !routingTable.partitionsOf(id).intersection(ownRegistration).isEmpty)
       .sort((a, b) => this.#stateOf(a).lastStartedAt - this.#stateOf(b).lastStartedAt)[0];
   }
@@ -344,6 +359,7 @@ export class AntiEntropyScheduler {
       state = {
         lastStartedAt: 0,
         mayDiffer: true,
+        routineDueAt: 0,
         hasResponded: false,
         hasSynced: false,
         timeoutMs: RPC_TIMEOUT_MS,
