@@ -15,9 +15,9 @@ import { awaitThat } from "../scenarios/long_work.ts";
 import { endSimulation, inVirtualTime, MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertClears, type Progress, replicasOf, REPLICATION_FACTOR } from "./progress.ts";
 
-/** The data takes this long to cross the link, and its largest value longer than an RPC timeout. */
+/** How long the data takes to cross the link. Its largest value may outlast any RPC timeout. */
 const DATA_SECONDS = 40;
-const LARGEST_VALUE_SECONDS = 7;
+const LARGEST_VALUE_SECONDS = [25, 7, 1];
 const MIN_VALUE_BYTES = 10;
 
 interface Setup {
@@ -136,9 +136,7 @@ export function backlogRun(seed: number): Promise<Progress> {
 
 /** Returns tombstones, and values whose sizes are spread evenly over the orders of magnitude. */
 function randomValues(bytesPerSecond: number): (Uint8Array | undefined)[] {
-  const largest = Buffer.alloc(
-    Math.ceil(bytesPerSecond * (chance(1 / 2) ? LARGEST_VALUE_SECONDS : 1)),
-  );
+  const largest = Buffer.alloc(Math.ceil(bytesPerSecond * pick(LARGEST_VALUE_SECONDS)));
   const values = [largest, ...Array.from({ length: pick([10, 500]) }, () => undefined)];
 
   for (let total = largest.length; total < DATA_SECONDS * bytesPerSecond;) {

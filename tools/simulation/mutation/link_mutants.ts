@@ -2,6 +2,24 @@ import type { Mutant } from "./mutant.ts";
 
 /** Bugs that only a distant, narrow or half-broken link reveals. */
 export const LINK_MUTANTS: Record<string, Mutant> = {
+  "backlog: a timeout cuts off a transfer that is moving": {
+    file: "replication/peers/peer_channel.ts",
+    original: "restartTimeout();",
+    replacement: "",
+    caughtBy: "backlog 1",
+  },
+  "backlog: every peer sends the same values": {
+    file: "replication/peers/value_transfer.ts",
+    original: "offer === undefined || bytes < minBytes",
+    replacement: "true",
+    caughtBy: "backlog 2",
+  },
+  "sessions with nothing to repair run in every cycle": {
+    file: "replication/anti_entropy/scheduler.ts",
+    original: "IDLE_SESSION_SPACING = 10",
+    replacement: "IDLE_SESSION_SPACING = 0",
+    caughtBy: "digests-on-narrow-link",
+  },
   "a batch waits out the round trip to a distant peer": {
     file: "replication/peers/latency_tracker.ts",
     original: "lowestMs >= MIN_DISTANCE_MS",

@@ -1,8 +1,10 @@
-// Paged anti-entropy. This scenario tests replica/version_pages.ts of @dnd/replication.
+// The cost of anti-entropy. These scenarios test anti_entropy/scheduler.ts and
+// replica/version_pages.ts of @dnd/replication.
 import { decode, partitionOf } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
+import { KBIT } from "../cluster/links.ts";
 import { invariant } from "../invariant_violation.ts";
-import { MINUTE_MS, waitUntil } from "../virtual_time.ts";
+import { MINUTE_MS, SECOND_MS, sleep, waitUntil } from "../virtual_time.ts";
 import { assertStored } from "./assertions.ts";
 import { textEntry } from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
@@ -13,6 +15,25 @@ const CROWDED_PARTITIONS = 8;
 const MAX_VERSIONS_PER_PAGE = 2_000;
 
 export const ANTI_ENTROPY_SCENARIOS: readonly Scenario[] = [
+  {
+    id: "digests-on-narrow-link",
+    title: "does not fill the narrow link of a joining node with digests",
+    size: 4,
+    async run(cluster, [node]) {
+      const { links } = cluster.network;
+      await node.replicator.execute(
+        { op: "put", key: "large", value: Buffer.alloc(1_000_000) },
+        { w: "all" },
+      );
+      const joiner = cluster.addNode();
+      links.shape(joiner, { bandwidth: 256 * KBIT });
+      await joiner.start();
+      await sleep(30 * SECOND_MS);
+
+      const { sentBytes } = links.traffic(joiner);
+      invariant(sentBytes < 300_000, `${joiner.id} has sent ${sentBytes} bytes in 30 s`);
+    },
+  },
   {
     // A replica catches up in a single session, so that session must not skip any version.
     id: "paged-repair",
