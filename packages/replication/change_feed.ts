@@ -22,7 +22,9 @@ import type { Peer } from "./peer.ts";
 import type { RpcClient } from "./peers/client.ts";
 import type { NodeContext } from "./peers/context.ts";
 import { gatherResponses } from "./peers/gather_responses.ts";
+import { MessageBudget } from "./peers/message_budget.ts";
 import type { Placement } from "./placement/placement.ts";
+import { countFitting, headerBytes } from "./replica/message_size.ts";
 import { type KeyRecord, omitsValue, toClientEntry, toEntry } from "./replica/replica.ts";
 
 const BUFFER_SIZE = 10_000;
@@ -175,7 +177,7 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
 
   /** Handles the `PollChanges` RPC. Waits a few seconds if there is nothing new. */
   async handlePoll(request: PollChangesRequest): Promise<PollChangesResponse> {
-    const { epoch, afterSequence, subscribedMs } = request;
+    const { epoch, afterSequence, subscribedMs, maxBytes = Infinity } = request;
     this.#buffersUntil = performance.now() + BUFFERING_AFTER_POLL_MS;
     const hasValidCursor = epoch === this.#epoch && afterSequence <= this.#sequence;
     if (hasValidCursor && afterSequence === this.#sequence && !this.#isClosed) {
@@ -195,7 +197,13 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
       { length: end - start },
       (_, index) => this.#buffer[(start + index) % BUFFER_SIZE] as ChangeMessage,
     );
-    return { epoch: this.#epoch, sequence: end, changes, hasGap: start > requested };
+    changes.length = countFitting(changes, maxBytes, changeBytes);
+    return {
+      epoch: this.#epoch,
+      sequence: start + changes.length,
+      changes,
+      hasGap: start > requested,
+    };
   }
 
   /**
@@ -252,6 +260,8 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
 
   async #pollPeer(id: string, onPolled: () => void): Promise<void> {
     let hasTimedOut = false;
+    // A long poll is slow on any link, so it must not shrink the budget of the peer's other work.
+    const budget = new MessageBudget();
 
     while (this.#isSubscribed) {
       // The peer is looked up each time, because it may have moved to another address.
@@ -262,8 +272,12 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
 
       const cursor = this.#cursors.get(id);
       const subscribedMs = Math.ceil(performance.now() - (this.#subscribedAt ?? 0));
+      const request = { ...cursor, subscribedMs, maxBytes: budget.pageBytes };
+      const channel = this.#rpc.to(peer);
+      const inFlight = budget.begin("PollChanges", 0);
       try {
-        const response = await this.#rpc.to(peer).call("PollChanges", { ...cursor, subscribedMs });
+        const response = await channel.call("PollChanges", request);
+        inFlight.succeed(response.changes.reduce((sum, change) => sum + changeBytes(change), 0));
         this.#cursors.set(id, { epoch: response.epoch, afterSequence: response.sequence });
 
         // A new epoch means that the peer has restarted. If polls timed out before that, it may
@@ -275,6 +289,8 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
         hasTimedOut = false;
         this.#emitNew(response.changes);
       } catch (error) {
+        // An outage says nothing about sizes, and small polls would be slow to catch up after it.
+        inFlight.fail(channel.isKnownUnreachable ? undefined : error);
         // A peer that refuses connections is not running. One that times out may still be.
         hasTimedOut ||= hasCode(error, "timeout");
         await sleep(RETRY_DELAY_MS);
@@ -316,6 +332,10 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
       this.emit("change", newChanges);
     }
   }
+}
+
+function changeBytes(change: ChangeMessage): number {
+  return headerBytes(change) + change.contentType.length + (change.value?.length ?? 0);
 }
 
 /** An expiration has the same version as the put that has expired. */

@@ -31,7 +31,7 @@ import { UpdateQueue } from "./atomic/update_queue.ts";
 import { ChangeFeed } from "./change_feed.ts";
 import { paceWrites } from "./coordinator/bulk_writes.ts";
 import { count, type CountRequest } from "./coordinator/count.ts";
-import { list } from "./coordinator/list.ts";
+import { fitToLinks, list } from "./coordinator/list.ts";
 import {
   checkOperation,
   type ExecuteOptions,
@@ -413,7 +413,10 @@ export class Replicator {
     this.#readRate.record();
     const listPage = needsQuorum(request.r ?? "one") ? listQuorum : list;
     const context = this.#begin(request.priority);
-    return this.#coordinate((deadline) => listPage(context, request, deadline), signal);
+    return this.#coordinate(
+      (deadline) => listPage(context, fitToLinks(context, request), deadline),
+      signal,
+    );
   }
 
   /**

@@ -5713,6 +5713,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ListRequest.prototype.upTo = null;
             ListRequest.prototype.allowLagging = null;
             ListRequest.prototype.priority = null;
+            ListRequest.prototype.maxBytes = null;
 
             let $oneOfFields;
 
@@ -5731,6 +5732,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(ListRequest.prototype, "_priority", {
                 get: $util.oneOfGetter($oneOfFields = ["priority"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ListRequest.prototype, "_maxBytes", {
+                get: $util.oneOfGetter($oneOfFields = ["maxBytes"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -5757,6 +5764,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(56).bool(message.allowLagging);
                 if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
                     writer.uint32(74).string(message.priority);
+                if (message.maxBytes != null && $Object.hasOwnProperty.call(message, "maxBytes"))
+                    writer.uint32(80).uint32(message.maxBytes);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -5856,6 +5865,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._priority = "priority";
                             continue;
                         }
+                    case 10: {
+                            if (wireType !== 0)
+                                break;
+                            message.maxBytes = reader.uint32();
+                            message._maxBytes = "maxBytes";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -5907,6 +5923,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     message.allowLagging = $Boolean(object.allowLagging);
                 if (object.priority != null)
                     message.priority = $String(object.priority);
+                if (object.maxBytes != null)
+                    message.maxBytes = object.maxBytes >>> 0;
                 return message;
             };
 
@@ -5947,6 +5965,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.allowLagging = message.allowLagging;
                 if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
                     object.priority = message.priority;
+                if (message.maxBytes != null && $Object.hasOwnProperty.call(message, "maxBytes"))
+                    object.maxBytes = message.maxBytes;
                 return object;
             };
 
@@ -7167,12 +7187,19 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             PollChangesRequest.prototype.epoch = null;
             PollChangesRequest.prototype.afterSequence = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             PollChangesRequest.prototype.subscribedMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            PollChangesRequest.prototype.maxBytes = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(PollChangesRequest.prototype, "_epoch", {
                 get: $util.oneOfGetter($oneOfFields = ["epoch"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(PollChangesRequest.prototype, "_maxBytes", {
+                get: $util.oneOfGetter($oneOfFields = ["maxBytes"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -7189,6 +7216,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(16).uint64(message.afterSequence);
                 if (message.subscribedMs != null && $Object.hasOwnProperty.call(message, "subscribedMs") && (typeof message.subscribedMs === "object" ? message.subscribedMs.low || message.subscribedMs.high : message.subscribedMs !== 0))
                     writer.uint32(24).uint64(message.subscribedMs);
+                if (message.maxBytes != null && $Object.hasOwnProperty.call(message, "maxBytes"))
+                    writer.uint32(32).uint32(message.maxBytes);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7247,6 +7276,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 delete message.subscribedMs;
                             continue;
                         }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            message.maxBytes = reader.uint32();
+                            message._maxBytes = "maxBytes";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -7296,6 +7332,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.subscribedMs = object.subscribedMs;
                         else if (typeof object.subscribedMs === "object")
                             message.subscribedMs = new $util.LongBits(object.subscribedMs.low >>> 0, object.subscribedMs.high >>> 0).toNumber(true);
+                if (object.maxBytes != null)
+                    message.maxBytes = object.maxBytes >>> 0;
                 return message;
             };
 
@@ -7335,6 +7373,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         object.subscribedMs = options.longs === $String ? $String(message.subscribedMs) : message.subscribedMs;
                     else
                         object.subscribedMs = options.longs === $String ? $util.Long.prototype.toString.call(message.subscribedMs) : options.longs === $Number ? new $util.LongBits(message.subscribedMs.low >>> 0, message.subscribedMs.high >>> 0).toNumber(true) : message.subscribedMs;
+                if (message.maxBytes != null && $Object.hasOwnProperty.call(message, "maxBytes"))
+                    object.maxBytes = message.maxBytes;
                 return object;
             };
 

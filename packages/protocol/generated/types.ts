@@ -1937,6 +1937,9 @@ export declare namespace dnd {
 
             /** See "Priorities" in SPEC.md. Default: `client`. */
             priority: (string|null);
+
+            /** See CopyRequest.max_bytes. */
+            maxBytes: (number|null);
         }
 
         namespace ListRequest {
@@ -1970,6 +1973,9 @@ export declare namespace dnd {
 
                 /** See "Priorities" in SPEC.md. Default: `client`. */
                 priority?: (string|null);
+
+                /** See CopyRequest.max_bytes. */
+                maxBytes?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2379,6 +2385,9 @@ export declare namespace dnd {
              * receiver responds with only its current position.
              */
             subscribedMs: number;
+
+            /** See CopyRequest.max_bytes. */
+            maxBytes: (number|null);
         }
 
         namespace PollChangesRequest {
@@ -2401,6 +2410,9 @@ export declare namespace dnd {
                  * receiver responds with only its current position.
                  */
                 subscribedMs?: number;
+
+                /** See CopyRequest.max_bytes. */
+                maxBytes?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -1,12 +1,13 @@
 // Listing keys in order. Keys are partitioned by hash, so every page needs every partition. The
 // coordinator starts with its own replicas and then queries as few peers as cover the rest.
 import { DndError, hasCode } from "@dnd/api";
-import { resultWithin } from "@dnd/async";
+import { resultWithin, sleep } from "@dnd/async";
 import { type ListedEntry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import { compareKeys } from "@dnd/store/replica";
 import { displayName, type Peer } from "../peer.ts";
 import type { NodeContext } from "../peers/context.ts";
 import { gatherResponses } from "../peers/gather_responses.ts";
+import { isLinkFailure } from "../peers/message_budget.ts";
 import type { PeerChannel } from "../peers/peer_channel.ts";
 import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
 import {
@@ -16,8 +17,24 @@ import {
   lowerCursor,
   type PartialList,
 } from "../replica/list_page.ts";
+import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
 import { hasResponsiveMajority, MIN_LAGGING_REPLICAS } from "./quorum.ts";
 import { LIST_HEDGE_DELAY_MS, listQuorum, listRemote } from "./quorum_list.ts";
+
+/** A page costs several round trips, so it is larger than other messages of long work. */
+const MESSAGES_PER_PAGE = 8;
+
+/** Enough for a probe to close the circuit breaker of a peer that has only lost one page. */
+const RETRY_DELAY_MS = 500;
+
+/** Limits a page of values to what the narrowest link carries in a few seconds. */
+export function fitToLinks({ placement, rpc }: NodeContext, request: ListRequest): ListRequest {
+  if (!request.includeValues || placement.states.caughtUp.size === PARTITION_COUNT) {
+    return request;
+  }
+  const limits = placement.livePeers.map((peer) => MESSAGES_PER_PAGE * rpc.to(peer).budget.bytes);
+  return { ...request, maxBytes: Math.min(request.maxBytes ?? MAX_MESSAGE_BYTES, ...limits) };
+}
 
 /**
  * Lists one page of the cluster's keys.
@@ -45,27 +62,37 @@ export async function list(
 
   merge(await listLocal(context, request, PartitionSet.of(uncovered)));
 
-  const candidates = new Set(placement.livePeers);
-  const requests: Promise<void>[] = [];
   const failures = new Map<Peer, Error>();
-  while (uncovered.length > 0) {
+  const isCovered = () => uncovered.length === 0;
+  const ask = async (peer: Peer) => {
+    try {
+      merge(
+        await listRemote(context, peer, { ...request, upTo }, PartitionSet.of(uncovered), signal),
+      );
+      failures.delete(peer);
+    } catch (error) {
+      failures.set(peer, error as Error);
+    }
+  };
+
+  let candidates = new Set(placement.livePeers);
+  const requests: Promise<void>[] = [];
+  while (!isCovered()) {
     const peer = bestPeerFor(context, uncovered, candidates);
     if (peer === undefined) {
       break;
     }
     candidates.delete(peer);
 
-    const partitions = PartitionSet.of(uncovered);
-    const merged = listRemote(context, peer, { ...request, upTo }, partitions, signal)
-      .then(merge)
-      .catch((error: unknown) => void failures.set(peer, error as Error));
+    const merged = ask(peer);
     requests.push(merged);
     await awaitUnlessSilent(context.rpc.to(peer), merged);
+    if (candidates.size === 0) {
+      await gatherResponses(requests, { isSufficient: isCovered });
+      candidates = new Set(isCovered() ? [] : await peersToRetry(context, failures, signal));
+    }
   }
 
-  if (uncovered.length > 0) {
-    await gatherResponses(requests, { isSufficient: () => uncovered.length === 0 });
-  }
   if (uncovered.length > 0) {
     // These partitions have no caught-up replica, so a quorum of the others has to answer. Unlike
     // a quorum list, a plain one does not wait for silent replicas, and writes nothing.
@@ -87,6 +114,19 @@ export async function list(
     }
   }
   return toPage(entries, upTo, request.limit);
+}
+
+/** The budget of a peer whose page was lost has shrunk, so its next page may get through. */
+async function peersToRetry(
+  { rpc }: NodeContext,
+  failures: ReadonlyMap<Peer, Error>,
+  signal: AbortSignal,
+): Promise<Peer[]> {
+  const peers = [...failures.keys()].filter((peer) => isLinkFailure(failures.get(peer)));
+  if (peers.length > 0) {
+    await sleep(RETRY_DELAY_MS, signal);
+  }
+  return signal.aborted ? [] : peers.filter((peer) => rpc.to(peer).isResponsive);
 }
 
 /** Asking another peer while a page is arriving would send the same values twice. */
@@ -122,8 +162,8 @@ function bestPeerFor(
   for (const peer of candidates) {
     const registered = context.placement.routingTable.partitionsOf(peer.id);
     const coverage = partitions.filter((partition) => registered.has(partition)).length;
-    const { isResponsive, isSlow } = context.rpc.to(peer);
-    const scoreIfResponsive = isSlow ? -1 : coverage;
+    const { isResponsive, isSlow, budget } = context.rpc.to(peer);
+    const scoreIfResponsive = isSlow || budget.isReduced ? -1 : coverage;
     const score = isResponsive && peer.isStalled !== true ? scoreIfResponsive : -2;
     if (best === undefined || score > best.score) {
       best = { peer, score };

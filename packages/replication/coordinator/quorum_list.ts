@@ -157,7 +157,7 @@ async function listVersions(
 /** Returns the keys that fit on the page, in order, and whether the replicas agree on each. */
 function compareListings(
   { pages, upTo }: Listings,
-  { limit, includeValues }: ListRequest,
+  { limit, includeValues, maxBytes = MAX_MESSAGE_BYTES }: ListRequest,
 ): { candidates: Candidate[]; nextCursor: string | undefined } {
   const parts = [...pages.values()];
   const copiesByKey = new Map<string, ListedEntry[]>();
@@ -171,7 +171,7 @@ function compareListings(
     if (upTo !== undefined && compareKeys(key, upTo) > 0) {
       break;
     }
-    if (candidates.length >= limit || bytes > MAX_MESSAGE_BYTES) {
+    if (candidates.length >= limit || bytes > maxBytes) {
       return { candidates, nextCursor: candidates.at(-1)?.key };
     }
 
@@ -209,7 +209,13 @@ async function fetchValues(
     const wanted = missing.filter(({ partition }) => covered.has(partition));
     if (peer !== undefined && wanted.length > 0) {
       missing = missing.filter(({ partition }) => !covered.has(partition));
-      const range = { ...request, upTo: wanted.at(-1)?.key, allowLagging: true };
+      // The size of the page has been decided, so only its last key limits this part.
+      const range = {
+        ...request,
+        upTo: wanted.at(-1)?.key,
+        maxBytes: undefined,
+        allowLagging: true,
+      };
       const partitions = PartitionSet.of(wanted.map(({ partition }) => partition));
       requests.push(listRemote(context, peer, range, partitions, signal));
     }
@@ -256,7 +262,8 @@ export async function listRemote(
   const channel = rpc.to(peer);
   const response = await rpc.reportingTransfers(peer, signal, async () => {
     await channel.awaitPendingWrites();
-    return channel.call("List", { ...request, partitions: partitions.toBytes() });
+    const maxBytes = Math.min(request.maxBytes ?? Infinity, channel.budget.pageBytes);
+    return channel.call("List", { ...request, maxBytes, partitions: partitions.toBytes() });
   });
 
   const { entries, nextCursor } = response;

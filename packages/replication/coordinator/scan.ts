@@ -37,6 +37,9 @@ const POSITIONS_PER_PARTITION = BUCKETS_PER_PARTITION * POSITIONS_PER_BUCKET;
 /** A store is *sparse* if it has this many index rows for each value, and is not small. */
 const SPARSE_ROWS_PER_VALUE = 10;
 
+/** Converts the size limit of a page to a count. */
+const PRESUMED_KEY_BYTES = 128;
+
 /** One page of `Replicator.scan`. It may be short or empty even if more keys follow. */
 export interface ScanResult {
   keys: string[];
@@ -255,7 +258,8 @@ async function scanRemote(
     if (request.requireCaughtUp) {
       await rpc.to(peer).awaitPendingWrites(undefined, signal);
     }
-    return rpc.to(peer).call("Scan", request);
+    const fitting = Math.ceil(rpc.to(peer).budget.pageBytes / PRESUMED_KEY_BYTES);
+    return rpc.to(peer).call("Scan", { ...request, count: Math.min(request.count, fitting) });
   });
   return { keys: response.keys, end: response.end, covered: inSyncPartitionsOf(response) };
 }

@@ -1,4 +1,4 @@
-// How large the messages of long work with one peer may be: hints, sessions and bulk copies.
+// How large the messages of long work with one peer may be: hints, sessions, bulk copies and lists.
 //
 // A message is stored whole or not at all, and requests share the link's queue with it. It should
 // therefore occupy the link only briefly. The limit adapts as TCP's congestion window does: it
@@ -33,6 +33,8 @@ export const BUDGETED_RPCS: ReadonlySet<RpcName> = new Set([
   "Offer",
   "Repair",
   "Copy",
+  "List",
+  "Scan",
 ]);
 
 /** A message of long work, from its request to its response. */
@@ -54,6 +56,19 @@ export class MessageBudget {
   get bytes(): number {
     const isOutdated = performance.now() - this.#updatedAt > MEMORY_MS;
     return isOutdated ? Math.min(this.#bytes, INITIAL_BYTES) : this.#bytes;
+  }
+
+  /**
+   * The size limit of a page of a list, a scan or the change feed. A page that one replica cuts
+   * short wastes those of the others, so it shrinks only after a loss.
+   */
+  get pageBytes(): number {
+    return this.mayNotPass({ size: MAX_MESSAGE_BYTES }) ? this.bytes : MAX_MESSAGE_BYTES;
+  }
+
+  /** Whether messages have been slow or lost, so that another peer would be a better source. */
+  get isReduced(): boolean {
+    return this.bytes < INITIAL_BYTES;
   }
 
   /** How many messages to keep in flight. On a narrow link, a second only lengthens the queue. */

@@ -5,6 +5,7 @@ import { type ListedEntry, partitionOf } from "@dnd/protocol";
 import { compareKeys } from "@dnd/store/replica";
 import type { PartitionSet } from "../placement/partition_set.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
+import { headerBytes } from "./message_size.ts";
 import { inTurn, type ReplicaContext, toClientEntry, trackCoverage } from "./replica.ts";
 
 export const MAX_PAGE_ENTRIES = 1000;
@@ -27,6 +28,8 @@ export interface ListRequest {
   includeValues: boolean;
   /** Only keys up to and including this one. Default: no upper bound. */
   upTo?: string | undefined;
+  /** The size limit of the page, which a single entry may exceed. Default and maximum: 4 MiB. */
+  maxBytes?: number | undefined;
   /** How many replicas of each partition must respond. Default: `one`. */
   r?: ConsistencyLevel | undefined;
   /**
@@ -69,7 +72,7 @@ async function readPage(
   const partitions = requested.intersection(request.allowLagging === true ? inSync : caughtUp);
   // A full page continues after its last entry. Without one, it would pass for the end of the list.
   const maxEntries = Math.min(Math.max(request.limit, 1), MAX_PAGE_ENTRIES);
-  const maxBytes = includeValues ? MAX_MESSAGE_BYTES : Infinity;
+  const maxBytes = Math.min(request.maxBytes ?? Infinity, MAX_MESSAGE_BYTES);
   if (partitions.size === 0) {
     return { entries: [], covered: partitions };
   }
@@ -95,14 +98,15 @@ async function readPage(
     if (!partitions.has(partitionOf(entry.key))) {
       continue;
     }
-    if (entries.length >= maxEntries || bytes > maxBytes) {
+
+    const size = entry.value.length;
+    bytes += headerBytes(entry) + (entry.contentType?.length ?? 0) + (includeValues ? size : 0);
+    if (entries.length >= maxEntries || (entries.length > 0 && bytes > maxBytes)) {
       nextCursor = entries.at(-1)?.key;
       break;
     }
 
-    const size = entry.value.length;
     entries.push({ ...toClientEntry(entry), size, value: includeValues ? entry.value : undefined });
-    bytes += size;
   }
 
   const covered = partitions.intersection(stillInSync());

@@ -36,6 +36,9 @@ import type { RedisContext } from "./context.ts";
 
 const PAGE_KEYS = 1000;
 
+/** A list reads the values from disk, so a count lists no further page beyond this size. */
+const MAX_LISTED_BYTES = 4 * 1024 * 1024;
+
 /**
  * A Redis client cannot ask for a longer timeout, so a read gets up to this many while a replica
  * keeps sending values.
@@ -185,18 +188,25 @@ export class ReplicatedKeyspace implements Keyspace {
     const request = {
       prefix,
       after: "",
-      limit: PAGE_KEYS,
       includeValues: false,
       r,
       priority: "paced" as const,
     };
-    const { entries, nextCursor } = await this.#readPage(clientSignal, (signal) =>
-      replicator.list(request, signal),
-    );
-    if (nextCursor !== undefined) {
-      return this.#countInTurn(prefix, except, clientSignal).catch(this.#report);
+    const listed: ListedEntry[] = [];
+    let listedBytes = 0;
+    // On a link that loses messages, that page arrives in several parts.
+    while (listed.length < PAGE_KEYS && listedBytes < MAX_LISTED_BYTES) {
+      const { entries, nextCursor } = await this.#readPage(clientSignal, (signal) =>
+        replicator.list({ ...request, limit: PAGE_KEYS - listed.length }, signal),
+      );
+      listed.push(...entries);
+      if (nextCursor === undefined) {
+        return countEntries(listed, except);
+      }
+      listedBytes += entries.reduce((sum, { size }) => sum + size, 0);
+      request.after = nextCursor;
     }
-    return countEntries(entries, except);
+    return this.#countInTurn(prefix, except, clientSignal).catch(this.#report);
   }
 
   /**

@@ -2,6 +2,36 @@ import type { Mutant } from "./mutant.ts";
 
 /** Bugs in bulk copies, purges and pacing. */
 export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
+  "a page that is arriving times out": {
+    file: "replication/peers/client.ts",
+    original: "this.reportTransfers([peer], signal)",
+    replacement: "undefined",
+    caughtBy: "export-over-narrow-link",
+  },
+  "a page that is arriving is hedged": {
+    file: "replication/coordinator/list.ts",
+    original: "performance.now() - channel.transferredAt > LIST_HEDGE_DELAY_MS",
+    replacement: "true",
+    caughtBy: "export-over-narrow-link",
+  },
+  "a write whose bytes are arriving times out": {
+    file: "replication/coordinator/quorum.ts",
+    original: "this.#reportTransfers();",
+    replacement: "",
+    caughtBy: "import-over-narrow-link",
+  },
+  "a page that was lost keeps its size": {
+    file: "replication/coordinator/quorum_list.ts",
+    original: "channel.budget.pageBytes",
+    replacement: "MAX_MESSAGE_BYTES",
+    caughtBy: "lost-pages-at-one",
+  },
+  "a poll that was lost keeps its size": {
+    file: "replication/change_feed.ts",
+    original: "budget.pageBytes",
+    replacement: "undefined",
+    caughtBy: "lost-polls",
+  },
   "sessions do not wait for a bulk copy": {
     file: "replication/rebalance/rebalancer.ts",
     original: "this.#copy.delaysSessionsOf(attempt.partition)",

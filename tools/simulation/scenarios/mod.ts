@@ -17,6 +17,7 @@ import { HORIZON_SCENARIOS } from "./horizon.ts";
 import { NODE_REMOVAL_SCENARIOS } from "./node_removal.ts";
 import { PACING_SCENARIOS } from "./pacing.ts";
 import { PIPELINING_SCENARIOS } from "./pipelining.ts";
+import { PAGE_SCENARIOS } from "./pages_on_bad_links.ts";
 import { PURGE_SCENARIOS } from "./purges.ts";
 import { QUARANTINE_SCENARIOS } from "./quarantine.ts";
 import { QUORUM_LIST_SCENARIOS } from "./quorum_lists.ts";
@@ -39,6 +40,7 @@ import { WITHDRAWAL_SCENARIOS } from "./withdrawal.ts";
 export const SCENARIOS: readonly Scenario[] = [
   ...CONSISTENCY_SCENARIOS,
   ...QUORUM_LIST_SCENARIOS,
+  ...PAGE_SCENARIOS,
   ...UPDATE_SCENARIOS,
   ...RUN_SCENARIOS,
   ...SLOPPY_UPDATE_SCENARIOS,
