@@ -24,7 +24,7 @@ export const READ_MUTANTS: Record<string, Mutant> = {
     file: "replication/coordinator/key_read.ts",
     original: "this.#failed?.has(replica) === true",
     replacement: "false",
-    caughtBy: "silent-fetch",
+    caughtBy: "failed-fetch",
   },
   "digest reads: a retry starts its transfer over": {
     file: "replication/peers/read_queue.ts",

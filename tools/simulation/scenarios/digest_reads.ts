@@ -91,6 +91,20 @@ export const DIGEST_READ_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    id: "failed-fetch",
+    title: "turns to another replica if one has the header cached, but cannot read the value",
+    ...FOUR_NODES,
+    async run(cluster) {
+      const [replica, , , outsider] = rankNodes(cluster, KEY);
+      const entry = await putLarge(replica, KEY);
+      cluster.network.maxLatencyMs = 1;
+      replica.disk.shouldFailRead = (kind, row) => kind === "get" && row.endsWith(KEY);
+
+      await assertWithin(100, assertReads(outsider, entry));
+      replica.disk.shouldFailRead = () => false;
+    },
+  },
+  {
     id: "write-before-fetch",
     title: "writes a version back that has reached one replica between a lookup and its fetch",
     ...FOUR_NODES,
