@@ -70,8 +70,8 @@ export const STORAGE_MUTANTS: Record<string, Mutant> = {
   },
   "the hint of an unreadable key is dropped": {
     file: "replication/peers/hint_delivery.ts",
-    original: "[...remainingKeys, ...unreadableKeys]",
-    replacement: "remainingKeys",
+    original: "...unreadableKeys, ...headers",
+    replacement: "...headers",
     caughtBy: "unreadable-hint",
   },
   "a partition with an unreadable key counts as synced": {

@@ -97,6 +97,8 @@ export const HINT_SCENARIOS: readonly Scenario[] = [
       await absent.stop();
       await sleep(DETECTION_MS);
       await put(coordinator, { key: KEY, w: "quorum" });
+      // The third node must learn of the hint, or its session would not wait at all.
+      await sleep(3 * SECOND_MS);
 
       cluster.network.shouldDrop = ({ from, to }) => from === coordinator.id && to === absent.id;
       await absent.start();
