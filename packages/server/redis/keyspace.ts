@@ -203,6 +203,10 @@ export class ReplicatedKeyspace implements Keyspace {
       if (nextCursor === undefined) {
         return countEntries(listed, except);
       }
+      // An empty page has reached the limit on what a replica reads.
+      if (entries.length === 0) {
+        break;
+      }
       listedBytes += entries.reduce((sum, { size }) => sum + size, 0);
       request.after = nextCursor;
     }
