@@ -77,7 +77,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "store/storage/record_reader.ts",
     original: "{ record: indexed && tombstoneOf(indexed) }",
     replacement: "{ record: undefined }",
-    caughtBy: "seed 2",
+    caughtBy: "seed 1",
   },
   "a crash loses writes that the disk has acknowledged": {
     file: "simulation/cluster/disk.ts",
@@ -279,7 +279,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/coordinator/write.ts",
     original: "await queryQuorum(context, key, required, signal)",
     replacement: 'await map.reader.read(key, "header")',
-    caughtBy: "seed 6",
+    caughtBy: "seed 1",
   },
   "a quorum read skips the write-back": {
     file: "replication/coordinator/read.ts",
