@@ -45,6 +45,9 @@ const BYTES_PER_UNIT = 8 * 1024;
 const REQUEST_WEIGHT = 3;
 const MAX_WINDOW_WEIGHT = 1_000;
 
+/** For each operation of an explicit batch, so that four batches of 1,000 fill a window. */
+const OPERATION_WEIGHT = 1 / 4;
+
 /**
  * A write that has waited for its turn is sent only if this share of its timeout is left. With
  * less, it would probably time out in flight, with the outcome `unknown` instead of `not-applied`.
@@ -158,7 +161,7 @@ export class AutoBatcher {
       call,
       queue,
       window: this.#windowOf(call, sizeBytes),
-      weight: weightOf(sizeBytes),
+      weight: weightOf(call, sizeBytes),
       isAlone: !this.#autoBatch || toOperation === undefined || sizeBytes > MAX_CALL_BYTES,
       isSettled: false,
       mayStillRun: false,
@@ -446,7 +449,7 @@ export class AutoBatcher {
       const { queued } = member;
       queued.isAlone = true;
       queued.window = this.#windowOf(queued.call, sizeBytes);
-      queued.weight = weightOf(sizeBytes);
+      queued.weight = weightOf(queued.call, sizeBytes);
       this.#enqueue({ ...member, window: queued.window, weight: queued.weight });
     }
   }
@@ -491,8 +494,8 @@ function endOf({ attempt, startedAt }: Pick<PendingAttempt, "attempt" | "started
   return Math.max(startedAt, attempt.deadline.progressAt) + attempt.timeoutMs;
 }
 
-function weightOf(sizeBytes: number): number {
-  return 1 + Math.floor(sizeBytes / BYTES_PER_UNIT);
+function weightOf({ operationCount = 0 }: KeyCall<unknown>, sizeBytes: number): number {
+  return 1 + Math.floor(sizeBytes / BYTES_PER_UNIT + operationCount * OPERATION_WEIGHT);
 }
 
 /** Raises the weight of a complete, large request to its share of the transfer limit. */

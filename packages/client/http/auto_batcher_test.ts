@@ -135,6 +135,19 @@ describe("AutoBatcher", () => {
     expect(unsent.length).to.be.within(15, 19);
   });
 
+  it("does not limit small explicit batches as it limits large transfers", async () => {
+    const { node } = fixture;
+    const client = createClient({ urls: [node.url] });
+    const deletes = Array.from({ length: 100 }, () => ({ op: "delete", key: "a" }) as const);
+    const batches = Array.from({ length: 20 }, () => rejectionOf(client.batch(deletes)));
+
+    await nextBatch(node);
+    await client.close();
+
+    const unsent = (await Promise.all(batches)).filter(({ outcome }) => outcome === "not-applied");
+    expect(unsent.length).to.equal(0);
+  });
+
   it("holds no plain batch back behind mixed ones that wait for all replicas", async () => {
     const { node } = fixture;
     const client = createClient({ urls: [node.url] });

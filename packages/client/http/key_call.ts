@@ -50,12 +50,6 @@ import type { RequestAttempt, Transport } from "./transport.ts";
 const BATCHABLE_PRECONDITION = /^(\*|\w{1,64})$/;
 
 /**
- * Added to the size of an explicit batch for each operation, as an estimate of the work that it
- * causes on the node. Four batches of 1,000 operations then fill a window.
- */
-const BATCHED_OPERATION_BYTES = 2 * 1024;
-
-/**
  * A request tells the node to give up at 90% of the call's timeout. If less than this share is left
  * when the call is sent, that parameter is recomputed, or the client could time out first.
  */
@@ -68,6 +62,8 @@ export interface KeyCall<T> {
   level: ConsistencyLevel | undefined;
   /** The approximate size of the key and the value. */
   sizeBytes: number;
+  /** Set for an explicit batch. */
+  operationCount?: number;
   /** The call as a request of its own. */
   request: ApiRequest;
   decodeResponse(response: ApiResponse): T;
@@ -240,7 +236,8 @@ export function batchCall(
   return {
     key: "",
     level: strictestOf(kinds.map((kind) => (kind === "read" ? options.r : options.w))),
-    sizeBytes: request.body.length + operations.length * BATCHED_OPERATION_BYTES,
+    sizeBytes: request.body.length,
+    operationCount: operations.length,
     isUpdate: kinds.includes("update"),
     request,
     decodeResponse: decodeResults,
