@@ -79,7 +79,7 @@ export interface PatchOptions extends WriteOptions, Pick<ReadOptions, "raw"> {
   ttlMs?: number;
 }
 
-/** Options for `update()`. The timeout covers all attempts. */
+/** Options for `update()`. The timeout restarts after the first read, and covers all attempts. */
 export interface UpdateOptions
   extends CallOptions, Pick<ReadOptions, "raw">, Pick<PutOptions, "w" | "contentType"> {
   /** The consistency level of each read. Default: the same as `w`. */

@@ -47,7 +47,7 @@ export async function runUpdate<T>(
   options: UpdateOptions & { timeoutMs: number },
 ): Promise<UpdateResult<T>> {
   const { w, r = w, raw, ttlMs, contentType, signal, timeoutMs } = options;
-  const deadline = performance.now() + timeoutMs;
+  let deadline = performance.now() + timeoutMs;
 
   const callOptions = () => {
     const remainingMs = Math.ceil(deadline - performance.now());
@@ -60,6 +60,10 @@ export async function runUpdate<T>(
 
   for (let windowMs = INITIAL_WINDOW_MS; ; windowMs = Math.min(2 * windowMs, MAX_WINDOW_MS)) {
     const current = await store.entry<T>(key, { r, raw, ...callOptions() }).catch(rethrowUnapplied);
+    // On a narrow link, reading a large value can outlast the timeout without ever being silent.
+    if (windowMs === INITIAL_WINDOW_MS) {
+      deadline = performance.now() + timeoutMs;
+    }
     const value = await runUpdater(() => fn(current?.value), { key, ...callOptions() });
     const typed = withContentType(value, { current, contentType });
     const condition = current === undefined ? { ifNoneMatch: "*" } : { ifMatch: current.version };

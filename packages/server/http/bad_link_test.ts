@@ -50,6 +50,11 @@ for (const [name, options] of Object.entries({ "node:http": {}, fetch: { fetch }
       expect(await api.node.get("a")).to.equal(2);
     });
 
+    it("updates a large value", async () => {
+      await client.update<string>("large", (value) => `${value}y`);
+      expect(await api.node.get("large")).to.have.length(LARGE.length + 1);
+    });
+
     it("sends and receives automatic batches", async () => {
       const keys = Array.from({ length: 45 }, (_, index) => `batched/${index}`);
       await Promise.all(keys.map((key) => client.put(key, LARGE.slice(0, 10_000))));
