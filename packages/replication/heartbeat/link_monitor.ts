@@ -80,7 +80,8 @@ export class LinkMonitor {
     context.events.on("rpc", (rpc) => this.#recordRpc(rpc));
     context.events.on("sync", ({ peer }) => this.#linkTo(peer).streaks.delete("sessions"));
     context.events.on("syncFailure", ({ peer, error }) => {
-      if (peer !== undefined) {
+      // A member takes writes while it rebuilds its digests, or cannot read one key.
+      if (peer !== undefined && !hasCode(error, "unavailable", "storage-failed")) {
         this.#recordFailure(peer, "sessions", error);
       }
     });
@@ -186,7 +187,8 @@ export class LinkMonitor {
 
   #recordRpc({ name, peer, error, sentBytes, receivedBytes }: ReplicationEvents["rpc"][0]): void {
     if (error !== undefined) {
-      if (WRITE_RPCS.has(name)) {
+      const isUnreadableKey = name === "Repair" && hasCode(error, "storage-failed");
+      if (WRITE_RPCS.has(name) && !isUnreadableKey) {
         this.#recordFailure(peer, "writes", error, sentBytes);
       }
       return;
@@ -215,9 +217,8 @@ export class LinkMonitor {
   }
 
   #recordFailure(peer: Peer, kind: Kind, error?: unknown, bytes = 0): void {
-    // A member reports its own full disk, and one unreadable key does not fail a whole replica.
-    const isUnreadableKey = kind === "sessions" && hasCode(error, "storage-failed");
-    if (hasCode(error, "storage-full") || isUnreadableKey) {
+    // A member reports its own full disk.
+    if (hasCode(error, "storage-full")) {
       return;
     }
 

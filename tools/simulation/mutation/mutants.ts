@@ -155,6 +155,18 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "intervalMs: Infinity",
     caughtBy: "failing-link-mtu-idle",
   },
+  "health: a rebuild of the digests counts as a failing link": {
+    file: "replication/heartbeat/link_monitor.ts",
+    original: '"unavailable", ',
+    replacement: "",
+    caughtBy: "rebuild-is-not-failing",
+  },
+  "health: an unreadable key counts as a failing link": {
+    file: "replication/heartbeat/link_monitor.ts",
+    original: "!isUnreadableKey",
+    replacement: "true",
+    caughtBy: "unreadable-key-is-not-failing",
+  },
   "health: failed sessions are ignored": {
     file: "replication/heartbeat/link_monitor.ts",
     original: 'this.#recordFailure(peer, "sessions", error)',

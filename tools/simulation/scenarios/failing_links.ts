@@ -6,6 +6,7 @@ import { KBIT } from "../cluster/links.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { SECOND_MS, sleep } from "../virtual_time.ts";
+import { restartWithoutDigests } from "./failing_reads.ts";
 import { KEY, put, textEntry } from "./fixtures.ts";
 import type { Nodes, Scenario } from "./scenario.ts";
 
@@ -103,6 +104,34 @@ export const FAILING_LINK_SCENARIOS: readonly Scenario[] = [
       await restarted.start();
 
       await assertNoLinkIssues(cluster);
+    },
+  },
+  {
+    id: "rebuild-is-not-failing",
+    title: "reports no failing link to a member that takes long to rebuild its digests",
+    size: 3,
+    async run(cluster, [writer, restarted]) {
+      await put(writer, { key: KEY, w: "all" });
+      await restartWithoutDigests(restarted);
+
+      await assertNoLinkIssues(cluster);
+      restarted.disk.shouldFailRead = () => false;
+    },
+  },
+  {
+    id: "unreadable-key-is-not-failing",
+    title: "reports no failing link to a member that cannot read one key",
+    size: 3,
+    async run(cluster, [writer, victim]) {
+      await put(writer, { key: KEY, w: "all" });
+      await victim.stop();
+      await victim.start();
+      await sleep(10 * SECOND_MS);
+      victim.disk.shouldFailRead = (kind, rowName) => kind === "get" && rowName.includes(KEY);
+      await put(writer, { key: KEY });
+
+      await assertNoLinkIssues(cluster);
+      victim.disk.shouldFailRead = () => false;
     },
   },
   {

@@ -206,7 +206,7 @@ function failScansOfIndex({ disk }: SimulatedNode): void {
   disk.shouldFailRead = (kind, rowName) => kind === "scan" && rowName.startsWith("i/");
 }
 
-async function restartWithoutDigests(node: SimulatedNode): Promise<void> {
+export async function restartWithoutDigests(node: SimulatedNode): Promise<void> {
   node.crash();
   failScansOfIndex(node);
   await node.start();
