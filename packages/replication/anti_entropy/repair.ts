@@ -229,12 +229,23 @@ async function push(session: Session, headers: EntryHeader[]): Promise<void> {
       // Once the peer's full disk has refused a value, sending more values is pointless.
       if (session.isPeerFull && isCounted(header) && !isSuspect(header)) {
         session.outcomeOf(partitionOf(header.key)).status = "refused";
+      } else if (yieldsToCatchUp(session, partitionOf(header.key))) {
+        session.unfinished.add(partitionOf(header.key));
       } else {
         values.push(header);
       }
     }
     await moveOrPostpone(session, "pushed", values);
   }
+}
+
+/**
+ * A cycle lasts as long as its slowest session. If this node pushed a peer's backlog over a narrow
+ * link while it catches up from another peer, it would be ready no sooner than the first.
+ */
+function yieldsToCatchUp(session: Session, partition: number): boolean {
+  const isCaughtUp = session.placement.states.stateOf(partition) === "caught-up";
+  return session.shared?.isCatchingUp === true && isCaughtUp && shouldPull(session, partition);
 }
 
 async function pushValues(session: Session, keys: string[]): Promise<void> {

@@ -175,7 +175,13 @@ export class AntiEntropyScheduler {
       sessions: new Map(),
       reconciled: new Map(),
       hasBacklog: false,
-      shared: { admitted: new Set(), cost: 0, lock: pLimit(1), hints: this.#hintDelivery },
+      shared: {
+        admitted: new Set(),
+        cost: 0,
+        lock: pLimit(1),
+        isCatchingUp: false,
+        hints: this.#hintDelivery,
+      },
       routinePeerId,
       priority: isRefusingWrites ? "unpaced" : "paced",
     };
@@ -258,7 +264,9 @@ export class AntiEntropyScheduler {
         deferred.push(partition);
       }
     });
-    placement.transition("catchUp", caughtUp);
+    if (placement.transition("catchUp", caughtUp)) {
+      shared.isCatchingUp = ALL_PARTITIONS.some((partition) => this.#isLagging(partition));
+    }
 
     // A partition that differs for the first time does not count as backlog. While clients write,
     // every session finds such partitions, and the loop would never return to its normal interval.

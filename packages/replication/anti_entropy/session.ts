@@ -31,6 +31,8 @@ export interface SharedRepairs {
   cost: number;
   /** Sessions that repaired at the same time would each fetch the same missing entries. */
   lock: LimitFunction;
+  /** Whether some partitions have caught up in this cycle, and others are waiting for the next. */
+  isCatchingUp: boolean;
   hints: Pick<HintDelivery, "awaitClusterHints">;
 }
 

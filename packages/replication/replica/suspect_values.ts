@@ -4,8 +4,8 @@
 // In a damaged partition, a value from before the purge horizon is therefore *suspect*, and is
 // withheld from every response and push. That hides nothing, because every in-sync replica has all
 // live values of that age. For the same reason, a suspect value that such a replica lacks must have
-// been deleted, and the partition's bootstrap or handoff quarantines it (anti_entropy/sync.ts). The
-// others stay, so one bad block does not cost a copy of the whole store.
+// been deleted, and the partition's bootstrap or handoff quarantines it (anti_entropy/repair.ts).
+// The others stay, so one bad block does not cost a copy of the whole store.
 //
 // Without an in-sync replica, old data is better than none. A sole replica suspects nothing, and
 // the replica that merges the survivors asks for their suspect values too.

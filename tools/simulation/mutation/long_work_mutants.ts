@@ -164,6 +164,12 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
     replacement: "=> after ?? this.#cursors.set(partition, after)",
     caughtBy: "copy-source-crashes",
   },
+  "a catch-up waits for the backlog of another member": {
+    file: "replication/anti_entropy/repair.ts",
+    original: "session.shared?.isCatchingUp === true",
+    replacement: "false",
+    caughtBy: "restart-beside-backlog-by-sessions",
+  },
   "a bulk copy starts over after a crash": {
     file: "replication/rebalance/bulk_copy.ts",
     original: "await placement.save();",

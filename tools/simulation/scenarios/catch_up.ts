@@ -57,6 +57,24 @@ export const CATCH_UP_SCENARIOS: readonly Scenario[] = MEANS.flatMap((means) => 
     },
   },
   {
+    id: `restart-beside-backlog-by-${means}`,
+    title: `lets a member catch up while ${means} fill the narrow link of another`,
+    size: 3,
+    async run(cluster, [absent, restarted, writer]) {
+      await missWrites(cluster, means, new Array<number>(200).fill(50_000));
+      cluster.network.links.shape(absent, { bandwidth: 256 * KBIT });
+      await absent.start();
+      await sleep(10 * SECOND_MS);
+
+      await restarted.stop();
+      const keys = Array.from({ length: 1_000 }, (_, index) => `small/${index}`);
+      await Promise.all(keys.map((key) => writer.map.set(key, Buffer.from(key))));
+      await restarted.start();
+      await awaitThat("it catches up", () => restarted.replicator.hasCaughtUp, MINUTE_MS);
+      cluster.network.heal();
+    },
+  },
+  {
     id: `size-limit-by-${means}`,
     title: `continues its ${means} with smaller messages when the link loses large ones`,
     size: 3,
