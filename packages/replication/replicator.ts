@@ -323,7 +323,7 @@ export class Replicator {
    */
   async executeRun<T extends Operation>(
     run: readonly T[],
-    { r, w, maxValueBytes, signal, priority }: ExecuteOptions = {},
+    { r, w, maxValueBytes, signal, priority, onTransfer }: ExecuteOptions = {},
   ): Promise<PromiseSettledResult<ResultOf<T>>[]> {
     const [first] = run;
     if (first === undefined) {
@@ -344,7 +344,10 @@ export class Replicator {
 
     const context = this.#begin(priority);
     if (kind === "read") {
-      const entry = await this.#coordinate((signal) => read(context, key, { r, signal }), signal);
+      const entry = await this.#coordinate(
+        (signal) => read(context, key, { r, signal, onTransfer }),
+        signal,
+      );
       return run.map(() => ({ status: "fulfilled", value: entry as ResultOf<T> }));
     }
 

@@ -37,6 +37,8 @@ export class KeyRead {
   readonly key: string;
   readonly partition: number;
   readonly detail: ReadDetail;
+  /** Called repeatedly during a fetch, unless it has stalled. */
+  onTransfer: (() => void) | undefined;
   readonly #context: NodeContext;
   readonly #level: ConsistencyLevel | undefined;
   /** The replicas that have failed to deliver a value. */
@@ -135,7 +137,10 @@ export class KeyRead {
 
     this.#countWaiting(1);
     const [entry] = await gatherResponses([fetchAtLeast(source, header, options)], {
-      shouldGiveUp() {
+      shouldGiveUp: () => {
+        if (source.transferredAt !== undefined && !source.isFetchStalled) {
+          this.onTransfer?.();
+        }
         reportProgress(signal, source.transferredAt ?? -Infinity);
         return source.isFetchStalled;
       },

@@ -73,6 +73,8 @@ export interface ExecuteOptions {
   priority?: Extract<Priority, "client" | "unpaced">;
   /** Ends the wait for replicas, but does not undo a write. Default: a timeout of 10 s. */
   signal?: AbortSignal;
+  /** Called while a replica is sending the value of a read, even if `signal` is shared. */
+  onTransfer?: () => void;
 }
 
 /** An acknowledged write. */

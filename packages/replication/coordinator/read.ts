@@ -57,9 +57,15 @@ interface PlainLookupOptions {
 export async function read(
   context: NodeContext,
   key: string,
-  { r = "one", signal }: CoordinatorReadOptions & { signal: AbortSignal },
+  {
+    r = "one",
+    signal,
+    onTransfer,
+  }: CoordinatorReadOptions & { signal: AbortSignal; onTransfer?: () => void },
 ): Promise<Entry | undefined> {
-  const record = await readRecord(context, key, "value", r, signal);
+  const keyRead = new KeyRead(context, key, "value", r);
+  keyRead.onTransfer = onTransfer;
+  const record = await readRecord(context, keyRead, r, signal);
   return isLive(record, context.map.clock.now())
     ? record && toClientEntry(toEntry(record))
     : undefined;
@@ -71,13 +77,8 @@ export async function readHeader(
   key: string,
   { r = "one", signal, includeType }: HeaderReadOptions & { signal: AbortSignal },
 ): Promise<EntryHeader | undefined> {
-  const record = await readRecord(
-    context,
-    key,
-    includeType === true ? "type" : "header",
-    r,
-    signal,
-  );
+  const keyRead = new KeyRead(context, key, includeType === true ? "type" : "header", r);
+  const record = await readRecord(context, keyRead, r, signal);
   if (record === undefined || !isLive(record, context.map.clock.now())) {
     return undefined;
   }
@@ -86,12 +87,10 @@ export async function readHeader(
 
 function readRecord(
   context: NodeContext,
-  key: string,
-  detail: ReadDetail,
+  keyRead: KeyRead,
   r: ConsistencyLevel,
   signal: AbortSignal,
 ): Promise<KeyRecord | undefined> {
-  const keyRead = new KeyRead(context, key, detail, r);
   return needsQuorum(r)
     ? readQuorum(context, keyRead, r, signal)
     : readPlain(context, keyRead, signal);

@@ -29,14 +29,14 @@ export async function execute<T extends Operation>(
   operation: T,
   options: BatchOptions & TransferOptions,
 ): Promise<ResultOf<T>> {
-  const { r, w, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+  const { r, w, onTransfer, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
   if (Number.isNaN(timeoutMs) || timeoutMs <= 0) {
     const message = "Timed out before the operation started: use a longer timeout";
     throw new DndError("timeout", message, { outcome: "not-applied" });
   }
 
   const run = (signal: AbortSignal) =>
-    replicator.executeRun([operation], { r, w, maxValueBytes, signal });
+    replicator.executeRun([operation], { r, w, maxValueBytes, signal, onTransfer });
   const limitTime = valueBytesOf(operation) < LARGE_WRITE_BYTES ? withDeadline : withSilenceTimeout;
   return soleResult(await limitTime(run, options));
 }

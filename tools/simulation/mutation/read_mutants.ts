@@ -14,6 +14,12 @@ export const READ_MUTANTS: Record<string, Mutant> = {
     replacement: "",
     caughtBy: "one-copy-per-read",
   },
+  "digest reads: a fetch is not reported to the caller": {
+    file: "replication/coordinator/key_read.ts",
+    original: "this.onTransfer?.();",
+    replacement: "",
+    caughtBy: "reported-fetch",
+  },
   "digest reads: a silent fetch is not hedged": {
     file: "replication/coordinator/key_read.ts",
     original: "return source.isFetchStalled",

@@ -75,6 +75,20 @@ export const DIGEST_READ_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    id: "reported-fetch",
+    title: "keeps telling the caller of a read that its value is on the way",
+    ...FOUR_NODES,
+    async run(cluster) {
+      const [replica, , , outsider] = rankNodes(cluster, KEY);
+      await putLarge(replica, KEY);
+      cluster.network.links.shape(outsider, { bandwidth: 256_000 });
+
+      let reports = 0;
+      await outsider.replicator.execute({ op: "get", key: KEY }, { onTransfer: () => reports++ });
+      invariant(reports >= 6, `A transfer of six seconds was reported ${reports} times`);
+    },
+  },
+  {
     id: "silent-fetch",
     title: "turns to another replica if one answers a lookup but not the fetch",
     ...FOUR_NODES,
