@@ -192,6 +192,10 @@ export function batched<Item, Result>(
         waiter.reject(NOT_NEEDED);
       }
       if (waiter.state === "waiting" && runningKeys?.has(keyOf?.(waiter.item)) === true) {
+        // Every new item would otherwise search the whole backlog of a hot key again.
+        if (heldBack.length === MAX_BATCH_ITEMS) {
+          break;
+        }
         heldBack.push(waiter);
       } else if (waiter.state === "waiting") {
         bytes += waiter.bytes;
@@ -204,7 +208,7 @@ export function batched<Item, Result>(
       takenCount++;
     }
 
-    queue = heldBack.concat(queue.slice(takenCount));
+    queue.splice(0, takenCount, ...heldBack);
     return batch;
   }
 

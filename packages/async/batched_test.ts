@@ -52,6 +52,22 @@ describe("batched", () => {
     });
   }
 
+  it("does not search the whole backlog of one key for a batch that could overtake it", async () => {
+    let visitCount = 0;
+    const keyOf = (key: string) => {
+      visitCount++;
+      return key;
+    };
+    const submit = batched(() => new Promise<void[]>(() => {}), { transitMs: () => 4, keyOf });
+
+    void submit.all(new Array<string>(20_000).fill("hot"));
+    while (visitCount === 0) {
+      await new Promise((resolve) => setTimeout(resolve));
+    }
+
+    expect(visitCount).to.be.below(2_000);
+  });
+
   it("rejects only the item whose result is an error", async () => {
     const submit = batched(async (items: number[]) =>
       items.map((item) => (item < 0 ? new Error("negative") : item)),
