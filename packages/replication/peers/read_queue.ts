@@ -1,7 +1,14 @@
 // The reads that a coordinator sends to one peer. *Lookups* have small responses, whatever the
 // sizes of their values. The values that they omit are *fetched* through other queues, and so over
 // other connections, where no lookup waits for them.
-import { batched, type BatchQueue, DEFERRED, type ItemResult, type Priority } from "@dnd/async";
+import {
+  batched,
+  type BatchQueue,
+  DEFERRED,
+  InFlightMap,
+  type ItemResult,
+  type Priority,
+} from "@dnd/async";
 import {
   type Entry,
   type EntryHeader,
@@ -45,10 +52,9 @@ interface Fetch {
 
 type FetchResult = Entry | undefined | typeof DEFERRED;
 
-interface RunningFetch {
-  fetches: Fetch[];
-  results: Promise<FetchResult[]>;
-  progressAt: number;
+interface SharedFetch {
+  readers: ReplicaReadOptions[];
+  result: Promise<Entry | undefined>;
 }
 
 type Send = (request: RpcRequest<"Read">, onProgress?: () => void) => Promise<RpcResponse<"Read">>;
@@ -61,7 +67,9 @@ export class ReadQueue {
   readonly #plainLookups = this.#createLookupQueue({ requireCaughtUp: true });
   readonly #mediumFetches = this.#createFetchQueue();
   readonly #largeFetches = this.#createFetchQueue();
-  readonly #running = new Set<RunningFetch>();
+  /** The fetches that are queued or running, by {@linkcode idOf}. */
+  readonly #fetches = new InFlightMap<string, SharedFetch>();
+  readonly #running = new Set<{ progressAt: number }>();
 
   constructor(memberId: string, send: Send, transitMs: () => number | undefined) {
     this.#memberId = memberId;
@@ -80,30 +88,28 @@ export class ReadQueue {
     return enqueue(lookup, options);
   }
 
-  /** Joins a running transfer of the same version, so that a retry does not start it over. */
-  async fetch(header: EntryHeader, options: ReplicaReadOptions): Promise<Entry | undefined> {
-    const isSame = (other: Fetch) => isSameVersion(other.header, header);
-    const running = this.#transferOf(header);
-    if (running !== undefined) {
-      const result = (await running.results)[running.fetches.findIndex(isSame)];
-      if (result !== DEFERRED) {
-        return result;
-      }
+  /** The reads of one version share its transfer, be they concurrent or retries. */
+  fetch(header: EntryHeader, options: ReplicaReadOptions): Promise<Entry | undefined> {
+    const id = idOf(header);
+    const shared = this.#fetches.get(id);
+    if (shared !== undefined) {
+      shared.readers.push(options);
+      return shared.result;
     }
 
+    const readers = [options];
+    const isNeeded = () => readers.some(isWaiting);
     const isLarge = (header.size ?? 0) > MEDIUM_VALUE_BYTES;
     const enqueue = isLarge ? this.#largeFetches : this.#mediumFetches;
-    return enqueue({ header, priority: options.priority }, options);
+    const result = enqueue({ header, priority: options.priority }, { isNeeded }).finally(() =>
+      this.#fetches.delete(id),
+    );
+    this.#fetches.set(id, { readers, result });
+    return result;
   }
 
   isFetching(header: EntryHeader): boolean {
-    return this.#transferOf(header) !== undefined;
-  }
-
-  #transferOf(header: EntryHeader): RunningFetch | undefined {
-    return [...this.#running].find(({ fetches }) =>
-      fetches.some((other) => isSameVersion(other.header, header)),
-    );
+    return this.#fetches.has(idOf(header));
   }
 
   #createLookupQueue(options: { requireCaughtUp: boolean }): BatchQueue<Lookup, ReadResponse> {
@@ -116,7 +122,7 @@ export class ReadQueue {
   #createFetchQueue(): BatchQueue<Fetch, Entry | undefined> {
     const run = (fetches: Fetch[]) => {
       const results = this.#sendFetches(fetches, () => (running.progressAt = performance.now()));
-      const running: RunningFetch = { fetches, results, progressAt: performance.now() };
+      const running = { progressAt: performance.now() };
       this.#running.add(running);
       return results.finally(() => this.#running.delete(running));
     };
@@ -190,6 +196,10 @@ function remainingKeysOf({ remainingKeys }: RpcResponse<"Read">, keyCount: numbe
   return new Set(remainingKeys);
 }
 
-function isSameVersion(a: EntryHeader, b: EntryHeader): boolean {
-  return a.key === b.key && a.version === b.version;
+function idOf({ key, version }: EntryHeader): string {
+  return `${version} ${key}`;
+}
+
+function isWaiting({ signal, isNeeded }: ReplicaReadOptions): boolean {
+  return signal?.aborted !== true && isNeeded?.() !== false;
 }

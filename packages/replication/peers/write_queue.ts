@@ -70,8 +70,14 @@ export class WriteQueue {
 
   /** Queues a write. The caller has checked {@linkcode hasRoomFor}. */
   add({ entry, priority, routingDigest, cleanAt }: Write): Promise<ReplicaResponse> {
+    // While a value is on its way, every read of its key would repair the peer with another copy.
+    const latest = this.#latest.get(entry.key);
+    if (latest?.response !== undefined && isSameValue(latest.entry, entry)) {
+      return latest.response;
+    }
+
     const isBulk = priority !== "client" || entryBytes(entry) > LARGE_REQUEST_BYTES;
-    const lane = this.#latest.get(entry.key)?.lane ?? (isBulk ? this.#bulkLane : this.#smallLane);
+    const lane = latest?.lane ?? (isBulk ? this.#bulkLane : this.#smallLane);
     const write: QueuedWrite = {
       entry,
       priority,
@@ -121,6 +127,10 @@ export class WriteQueue {
       }
     }
   }
+}
+
+function isSameValue(a: Entry, b: Entry): boolean {
+  return a.version === b.version && a.value !== undefined && b.value !== undefined;
 }
 
 /** The approximate memory use of an entry. */

@@ -19,8 +19,9 @@ function createQueue(transitMs?: number) {
     () => transitMs,
   );
 
+  let version = 0;
   const add = (key: string, bytes = 1, priority: Priority = "client") => {
-    const entry = { key, version: "", value: new Uint8Array(bytes) };
+    const entry = { key, version: String(++version), value: new Uint8Array(bytes) };
     void Promise.allSettled([queue.add({ entry, priority, routingDigest: undefined, cleanAt: 0 })]);
   };
   const sent = async (count: number) => {

@@ -34,9 +34,15 @@ export const READ_MUTANTS: Record<string, Mutant> = {
   },
   "digest reads: a retry starts its transfer over": {
     file: "replication/peers/read_queue.ts",
-    original: "running !== undefined",
+    original: "shared !== undefined",
     replacement: "false",
     caughtBy: "retry-joins-fetch",
+  },
+  "digest reads: each read repair sends a value that is already on its way": {
+    file: "replication/peers/write_queue.ts",
+    original: "isSameValue(latest.entry, entry)",
+    replacement: "false",
+    caughtBy: "hot-key-repair",
   },
   "digest reads: a retry fetches from another replica": {
     file: "replication/coordinator/key_read.ts",

@@ -42,6 +42,36 @@ export const DIGEST_READ_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    id: "hot-key-fetch",
+    title: "fetches a value once for many concurrent reads",
+    ...FOUR_NODES,
+    async run(cluster) {
+      const [replica, , , outsider] = rankNodes(cluster, KEY);
+      const entry = await putLarge(replica, KEY);
+
+      const reads = Array.from({ length: 100 }, () => assertReads(outsider, entry));
+      await assertCopies(cluster, 1, Promise.all(reads));
+    },
+  },
+  {
+    id: "hot-key-repair",
+    title: "sends no further copy for the reads that find a replica still waiting for a write",
+    size: 3,
+    async run({ network }, [coordinator, narrow]) {
+      const { replicator } = coordinator;
+      network.links.shape(narrow, { bandwidth: 500_000 });
+      await replicator.execute({ op: "put", key: KEY, value: VALUE }, { w: "quorum" });
+
+      const read = () => replicator.execute({ op: "get", key: KEY }, { r: "all" });
+      await Promise.all(Array.from({ length: 20 }, read));
+      await sleep(30 * SECOND_MS);
+
+      // A session may send the value too.
+      const copies = Math.floor(network.links.traffic(narrow).receivedBytes / VALUE.length);
+      invariant(copies <= 2, `The value was sent ${copies} times`);
+    },
+  },
+  {
     id: "small-read-among-large",
     title: "answers small reads while large values fill a narrow link",
     ...FOUR_NODES,
