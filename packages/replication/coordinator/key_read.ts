@@ -113,12 +113,14 @@ export class KeyRead {
       .liveReplicas(this.partition)
       .find((peer) => rpc.to(peer).isFetching(record));
     const source = replicaOf(this.#context, sender?.id ?? memberId);
+    const startedAt = performance.now();
     const entry = source && (await this.#fetchFrom(source, record, signal));
     if (entry === undefined && signal.aborted) {
       const message =
         `Cannot read ${JSON.stringify(this.key)}: timed out fetching its ${record.size} bytes ` +
         "from a replica. Use a longer timeout, or read fewer large values at once";
-      const cause = source?.isFetchStalled === false ? STILL_TRANSFERRING : undefined;
+      const hasMoved = (source?.transferredAt ?? -Infinity) > startedAt;
+      const cause = hasMoved ? STILL_TRANSFERRING : undefined;
       throw new DndError("timeout", message, { outcome: "not-applied", cause });
     }
     if (entry === undefined) {

@@ -23,7 +23,6 @@ import {
   type Operation,
   partitionAt,
   type ResultOf,
-  STILL_TRANSFERRING,
   valueBytesOf,
 } from "@dnd/replication";
 import type { FullScan, KeyCount, Keyspace, KeyScan, ScanPage, ValueHeader } from "@dnd/resp";
@@ -38,12 +37,6 @@ const PAGE_KEYS = 1000;
 
 /** A list reads the values from disk, so a count lists no further page beyond this size. */
 const MAX_LISTED_BYTES = 4 * 1024 * 1024;
-
-/**
- * A Redis client cannot ask for a longer timeout, so a read gets up to this many while a replica
- * keeps sending values.
- */
-const MAX_TRANSFER_ATTEMPTS = 30;
 
 /** Bounds the memory of long work, which an idle node's pacer does not. */
 const MAX_CONCURRENT_PAGES = 4;
@@ -82,18 +75,10 @@ export class ReplicatedKeyspace implements Keyspace {
 
   get(key: string, isNeeded?: () => boolean): Promise<StoredValue | undefined> {
     const r = this.#level;
-    const read = async (timeoutMs: number) => {
-      for (let attempt = 1; isNeeded?.() !== false; attempt++) {
-        try {
-          return await execute(this.#context.core, { op: "get", key }, { timeoutMs, r });
-        } catch (error) {
-          if ((error as Error).cause !== STILL_TRANSFERRING || attempt === MAX_TRANSFER_ATTEMPTS) {
-            throw error;
-          }
-        }
-      }
-      return undefined;
-    };
+    const read = (timeoutMs: number) =>
+      isNeeded?.() === false
+        ? Promise.resolve(undefined)
+        : execute(this.#context.core, { op: "get", key }, { timeoutMs, r });
     // A read returns no tombstones, so its entry has a value.
     return this.#admit(queueFor("read", { r }, 0), read) as Promise<StoredValue | undefined>;
   }

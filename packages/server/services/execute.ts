@@ -2,7 +2,13 @@
 // and format, and leave the rest of an operation to the replicator, under one deadline.
 import { type BatchOptions, type CallOptions, DEFAULT_TIMEOUT_MS, DndError } from "@dnd/api";
 import { Deadline, SharedDeadlines } from "@dnd/async";
-import { type Operation, type ResultOf, soleResult, valueBytesOf } from "@dnd/replication";
+import {
+  type Operation,
+  type ResultOf,
+  soleResult,
+  STILL_TRANSFERRING,
+  valueBytesOf,
+} from "@dnd/replication";
 import type { Core } from "../core/core.ts";
 import { toDndError } from "./errors.ts";
 
@@ -38,7 +44,18 @@ export async function execute<T extends Operation>(
   const run = (signal: AbortSignal) =>
     replicator.executeRun([operation], { r, w, maxValueBytes, signal, onTransfer });
   const limitTime = valueBytesOf(operation) < LARGE_WRITE_BYTES ? withDeadline : withSilenceTimeout;
-  return soleResult(await limitTime(run, options));
+  try {
+    return soleResult(await limitTime(run, options));
+  } catch (error) {
+    if (operation.op !== "get" || (error as Error | null)?.cause !== STILL_TRANSFERRING) {
+      throw error;
+    }
+  }
+
+  // A read cannot know its size beforehand, so it begins under a shared deadline, which no transfer
+  // can extend. Its second attempt joins the transfer of the first.
+  options.onTransfer?.();
+  return soleResult(await withSilenceTimeout(run, options));
 }
 
 /**

@@ -1,7 +1,10 @@
-import { rejects } from "node:assert/strict";
+import { equal, rejects } from "node:assert/strict";
 import { once } from "node:events";
 import { DndError } from "@dnd/api";
-import { withDeadline } from "./execute.ts";
+import { reportProgress } from "@dnd/async";
+import { STILL_TRANSFERRING } from "@dnd/replication";
+import type { Core } from "../core/core.ts";
+import { execute, withDeadline } from "./execute.ts";
 
 const hang = () => new Promise<never>(() => undefined);
 
@@ -29,5 +32,27 @@ describe("withDeadline", () => {
     const fail = () => Promise.reject(new TypeError("A bug"));
 
     await rejects(withDeadline(fail), { code: "internal", status: 500 });
+  });
+});
+
+describe("execute", () => {
+  it("lets a read outlast its timeout while a replica is sending the value", async () => {
+    let attemptCount = 0;
+    let transferCount = 0;
+    async function executeRun(_operations: unknown, { signal }: { signal: AbortSignal }) {
+      if (++attemptCount === 1) {
+        throw new DndError("timeout", "Timed out", { cause: STILL_TRANSFERRING });
+      }
+      reportProgress(signal, performance.now() + 1);
+      return [{ status: "fulfilled", value: { key: "large" } }];
+    }
+    const core = { replicator: { executeRun }, settings: {} } as unknown as Core;
+    const onTransfer = () => void transferCount++;
+
+    const entry = await execute(core, { op: "get", key: "large" }, { onTransfer });
+
+    equal(entry?.key, "large");
+    // The client hears of the second attempt at once, and then of its progress.
+    equal(transferCount, 2);
   });
 });

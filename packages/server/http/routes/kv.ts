@@ -115,12 +115,13 @@ export function getRoute(core: Core): Route {
       const key = keyFromPath(ctx);
 
       const { r } = query;
+      const onTransfer = () => sendProcessing(ctx);
       const readHeader = (signal: AbortSignal) =>
         core.replicator.readHeader(key, { r, includeType: true, signal });
       const entry =
         ctx.method === "HEAD"
           ? await withDeadline(readHeader, { timeoutMs })
-          : await execute(core, { op: "get", key }, { r, timeoutMs });
+          : await execute(core, { op: "get", key }, { r, timeoutMs, onTransfer });
       if (entry === undefined) {
         throw keyNotFoundError(key);
       }
