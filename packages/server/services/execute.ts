@@ -54,7 +54,6 @@ export async function execute<T extends Operation>(
 
   // A read cannot know its size beforehand, so it begins under a shared deadline, which no transfer
   // can extend. Its second attempt joins the transfer of the first.
-  options.onTransfer?.();
   return soleResult(await withSilenceTimeout(run, options));
 }
 

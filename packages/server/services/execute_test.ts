@@ -52,7 +52,6 @@ describe("execute", () => {
     const entry = await execute(core, { op: "get", key: "large" }, { onTransfer });
 
     equal(entry?.key, "large");
-    // The client hears of the second attempt at once, and then of its progress.
-    equal(transferCount, 2);
+    equal(transferCount, 1);
   });
 });
