@@ -11,6 +11,9 @@
 // The last two are tested with padded `Echo` RPCs. Those tell a wrong MTU from other causes, keep
 // the verdict steady whatever clients write, and find the fault in an idle cluster.
 //
+// On a link that carries less than the clients write, nothing fails, but the peer falls ever
+// further behind. That shows in the delay of its send queue.
+//
 // The verdict is only reported. Requests still go to the peer, because the small ones work.
 import { hasCode, type Issue } from "@dnd/api";
 import type { RpcName } from "@dnd/protocol";
@@ -43,6 +46,9 @@ const STREAK_EXPIRY_MS = 60_000;
 
 /** A peer that has answered nothing for this long is left to the circuit breaker to report. */
 const OUTAGE_MS = 12_000;
+
+/** A single large value on a narrow link takes less. */
+const MAX_WRITE_DELAY_MS = 40_000;
 
 const WRITE_RPCS: ReadonlySet<RpcName> = new Set(["Replicate", "Repair", "Paxos"]);
 const TRANSFER_RPCS: ReadonlySet<RpcName> = new Set(["Repair", "Read", "Copy"]);
@@ -103,6 +109,13 @@ export class LinkMonitor {
     if (lost.length > 0) {
       const ways = lost.map((direction) => (direction === "send" ? "to" : "from")).join(" and ");
       return `Large messages ${ways} ${name} are lost, although small ones arrive. ${MTU_REMEDY}`;
+    }
+
+    if (this.#context.rpc.to(peer).writeDelayMs > MAX_WRITE_DELAY_MS) {
+      return (
+        `Writes to ${name} have waited for over ${MAX_WRITE_DELAY_MS / 1000} s. ` +
+        "Write less, or give it a faster link or disk"
+      );
     }
 
     const kind = (["writes", "sessions"] as const).find((each) => isLasting(streaks.get(each)));

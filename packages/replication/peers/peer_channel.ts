@@ -143,6 +143,11 @@ export class PeerChannel {
     return this.#reads.isStalled;
   }
 
+  /** How far the peer is behind the writes that this node is sending to it. */
+  get writeDelayMs(): number {
+    return this.#writes.delayMs;
+  }
+
   /** Whether gossip or the circuit breaker has reported an outage for more than a moment. */
   get isKnownUnreachable(): boolean {
     const since = Math.min(this.#downAt ?? Infinity, this.#breaker.openedAt ?? Infinity);

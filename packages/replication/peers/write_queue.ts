@@ -33,6 +33,7 @@ interface Generation {
 }
 
 interface QueuedWrite extends Write {
+  queuedAt: number;
   lane: Lane;
   generation: Generation;
   /** Set as soon as the write is queued. */
@@ -44,19 +45,31 @@ export class WriteQueue {
   readonly #bulkLane: Lane;
   /** The latest unacknowledged write of each key. */
   readonly #latest = new InFlightMap<string, QueuedWrite>();
+  readonly #batchesInFlight = new Set<QueuedWrite[]>();
   #generation: Generation = { pendingCount: 0 };
   #earlierGenerations = Promise.resolve();
 
   /** @param transitMs is the option of {@linkcode batched} */
   constructor(send: SendWrites, transitMs: () => number | undefined) {
+    const sendBatch = (writes: QueuedWrite[]) => {
+      this.#batchesInFlight.add(writes);
+      return send(writes).finally(() => this.#forget(writes));
+    };
     const createLane = (): Lane =>
-      batched((writes: QueuedWrite[]) => send(writes).finally(() => this.#forget(writes)), {
+      batched(sendBatch, {
         sizeOf: ({ entry }) => entryBytes(entry),
         keyOf: ({ entry }) => entry.key,
         transitMs,
       });
     this.#smallLane = createLane();
     this.#bulkLane = createLane();
+  }
+
+  /** How long ago the oldest write in flight was queued, or 0. */
+  get delayMs(): number {
+    const now = performance.now();
+    const queuedAts = [...this.#batchesInFlight].map(([oldest]) => oldest?.queuedAt ?? now);
+    return now - Math.min(now, ...queuedAts);
   }
 
   /** Whether the write would be accepted now. The lanes share their limit in bytes. */
@@ -83,6 +96,7 @@ export class WriteQueue {
       priority,
       routingDigest,
       cleanAt,
+      queuedAt: performance.now(),
       lane,
       generation: this.#generation,
       response: undefined,
@@ -116,7 +130,8 @@ export class WriteQueue {
     await this.#earlierGenerations;
   }
 
-  #forget(writes: readonly QueuedWrite[]): void {
+  #forget(writes: QueuedWrite[]): void {
+    this.#batchesInFlight.delete(writes);
     for (const write of writes) {
       const { entry, generation } = write;
       if (this.#latest.get(entry.key) === write) {

@@ -2,6 +2,12 @@ import type { Mutant } from "./mutant.ts";
 
 /** Bugs that only a distant, narrow or half-broken link reveals. */
 export const LINK_MUTANTS: Record<string, Mutant> = {
+  "a member that falls ever further behind is healthy": {
+    file: "replication/heartbeat/link_monitor.ts",
+    original: "writeDelayMs > MAX_WRITE_DELAY_MS",
+    replacement: "writeDelayMs < 0",
+    caughtBy: "failing-link-too-narrow",
+  },
   "backlog: a timeout cuts off a transfer that is moving": {
     file: "replication/peers/peer_channel.ts",
     original: "restartTimeout();",

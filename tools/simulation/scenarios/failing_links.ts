@@ -42,6 +42,13 @@ const FAULTS: readonly Fault[] = [
     },
   },
   {
+    id: "too-narrow",
+    what: "a link that carries less than the clients write",
+    sizes: [200_000],
+    cause: /have waited/,
+    inject: ({ network }, [, victim]) => network.links.shape(victim, { bandwidth: 256 * KBIT }),
+  },
+  {
     id: "writes",
     what: "large writes that fail for another reason than the MTU",
     sizes: MIXED_SIZES,
