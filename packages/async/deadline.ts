@@ -162,6 +162,10 @@ export class Deadline {
 
   #endWait(fail: (reason: unknown) => void): void {
     this.#waits.delete(fail);
+    this.#unrefIfIdle();
+  }
+
+  #unrefIfIdle(): void {
     if (this.#waits.size === 0) {
       this.#timer?.unref?.();
     }
@@ -175,6 +179,7 @@ export class Deadline {
     const remainingMs = Math.min(this.#progressAt + timeoutMs - performance.now(), MAX_TIMEOUT_MS);
     if (remainingMs > 0) {
       this.#timer = setTimeout(() => this.#expire(timeoutMs), Math.ceil(remainingMs));
+      this.#unrefIfIdle();
       return;
     }
 

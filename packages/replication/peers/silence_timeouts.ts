@@ -3,7 +3,6 @@
 //
 // RPCs are too frequent to afford a timer and a signal each, but cannot share a deadline that one
 // of them may extend. Instead, an RPC that ends in time leaves both to the next one.
-import { DndError } from "@dnd/api";
 import { Deadline, offAbort, onAbort } from "@dnd/async";
 
 /**
@@ -15,86 +14,51 @@ const EARNED_SILENCE = { share: 0.25, maxMs: 20_000 };
 /** The signal may abort after the operation has ended. `onProgress` restarts the timeout. */
 type Operation<T> = (signal: AbortSignal, onProgress: () => void) => Promise<T>;
 
+interface Timeout {
+  deadline: Deadline;
+  timeoutMs: number;
+  /** Reuse ends with the first timer, so that listeners cannot pile up on the signal. */
+  reusableUntil: number;
+}
+
 /** Runs operations for as long as they report progress. */
 export class SilenceTimeouts {
-  readonly #spares: Watchdog[] = [];
+  readonly #spares: Timeout[] = [];
 
   /** @throws {DndError} `timeout` after `timeoutMs` without progress; or the signal's reason */
   async run<T>(operation: Operation<T>, timeoutMs: number, signal?: AbortSignal): Promise<T> {
     signal?.throwIfAborted();
-    const watchdog = this.#spares.pop() ?? new Watchdog();
-    const { deadline } = watchdog;
+    const startedAt = performance.now();
+    const timeout = this.#take(timeoutMs, startedAt);
+    const { deadline } = timeout;
+    const onProgress = () => {
+      const now = performance.now();
+      const earnedMs = Math.min(EARNED_SILENCE.share * (now - startedAt), EARNED_SILENCE.maxMs);
+      deadline.recordProgress(now + Math.max(0, Math.floor(earnedMs) - timeoutMs));
+    };
     const cancel = () => deadline.abort(signal?.reason);
     onAbort(signal, cancel);
 
-    watchdog.start(timeoutMs);
+    deadline.recordProgress(startedAt);
     try {
-      return await deadline.wait(operation(deadline.signal, watchdog.onProgress));
+      return await deadline.wait(operation(deadline.signal, onProgress));
     } finally {
-      watchdog.stop();
       offAbort(signal, cancel);
-      if (watchdog.isReusable) {
-        this.#spares.push(watchdog);
-      }
+      this.#spares.push(timeout);
     }
   }
-}
 
-/** Aborts its deadline after a silence. Its timer is left running, and checks when it fires. */
-class Watchdog {
-  readonly deadline = new Deadline({});
-  #timeoutMs = 0;
-  #startedAt = 0;
-  #progressAt = 0;
-  #isWatching = false;
-  #hasFired = false;
-  #timer: NodeJS.Timeout | undefined;
-
-  constructor() {
-    // This also keeps the signal's listener in place, which each RPC would otherwise add anew.
-    onAbort(this.deadline.signal, () => clearTimeout(this.#timer));
-  }
-
-  readonly onProgress = (): void => {
-    this.#progressAt = performance.now();
-  };
-
-  /** Reuse ends with the first timer, so that listeners cannot pile up on the signal. */
-  get isReusable(): boolean {
-    return !this.#hasFired && !this.deadline.signal.aborted;
-  }
-
-  start(timeoutMs: number): void {
-    if (this.#timer === undefined || timeoutMs < this.#timeoutMs) {
-      clearTimeout(this.#timer);
-      this.#timer = setTimeout(this.#check, timeoutMs);
+  #take(timeoutMs: number, now: number): Timeout {
+    const spare = this.#spares.pop();
+    const isReusable = spare?.timeoutMs === timeoutMs && now < spare.reusableUntil;
+    if (isReusable && !spare.deadline.signal.aborted) {
+      return spare;
     }
-    this.#timer.ref();
-    this.#timeoutMs = timeoutMs;
-    this.#isWatching = true;
-    this.onProgress();
-    this.#startedAt = this.#progressAt;
+    spare?.deadline.release();
+
+    const deadline = new Deadline({ timeoutMs });
+    // This keeps the signal's listener in place, which each RPC would otherwise add anew.
+    onAbort(deadline.signal, () => {});
+    return { deadline, timeoutMs, reusableUntil: now + timeoutMs };
   }
-
-  stop(): void {
-    this.#isWatching = false;
-    this.#timer?.unref();
-  }
-
-  readonly #check = (): void => {
-    this.#timer = undefined;
-    this.#hasFired = true;
-    if (!this.#isWatching) {
-      return;
-    }
-
-    const earnedMs = Math.floor(EARNED_SILENCE.share * (this.#progressAt - this.#startedAt));
-    const limitMs = Math.max(this.#timeoutMs, Math.min(earnedMs, EARNED_SILENCE.maxMs));
-    const remainingMs = this.#progressAt + limitMs - performance.now();
-    if (remainingMs > 0) {
-      this.#timer = setTimeout(this.#check, Math.ceil(remainingMs));
-    } else {
-      this.deadline.abort(new DndError("timeout", `Timed out after ${limitMs} ms of silence`));
-    }
-  };
 }
