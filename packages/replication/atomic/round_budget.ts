@@ -8,15 +8,10 @@ import { Semaphore } from "@dnd/async";
 import { queryOne } from "../coordinator/read.ts";
 import type { NodeContext } from "../peers/context.ts";
 import { valueSizeOf } from "../replica/replica.ts";
+import { MEDIUM_VALUE_BYTES, SMALL_VALUE_BYTES } from "../size_classes.ts";
 
-/** The limit for medium values, and again for large ones. */
+/** The limit for medium values, and again for large ones. Small ones never wait. */
 const MAX_TOTAL_VALUE_BYTES = 4 * 1024 * 1024;
-
-/** A round on a value up to this size never waits for its turn. */
-const SMALL_VALUE_BYTES = 16 * 1024;
-
-/** Values up to this size take turns among themselves, and not behind much larger ones. */
-const MEDIUM_VALUE_BYTES = 128 * 1024;
 
 /** This many rounds may run without a lookup, so that it adds no latency under a light load. */
 const MAX_UNMEASURED_ROUNDS = 4;

@@ -36,18 +36,13 @@ import type {
 } from "../replica/replica.ts";
 import { drainingError } from "../replica/write.ts";
 import { batchPriority, type PeerTransport, priorityOf } from "../rpc/transport.ts";
+import { SMALL_VALUE_BYTES } from "../size_classes.ts";
 import { CircuitBreaker, type ProbeLimit } from "./circuit_breaker.ts";
 import type { HintStore } from "./hint_store.ts";
 import type { LatencyTracker } from "./latency_tracker.ts";
 import { BUDGETED_RPCS, MessageBudget, type MessageInFlight } from "./message_budget.ts";
 import { ReadQueue, type ReplicaReadOptions } from "./read_queue.ts";
-import {
-  ENTRY_OVERHEAD_BYTES,
-  entryBytes,
-  LARGE_REQUEST_BYTES,
-  type Write,
-  WriteQueue,
-} from "./write_queue.ts";
+import { ENTRY_OVERHEAD_BYTES, entryBytes, type Write, WriteQueue } from "./write_queue.ts";
 import { SilenceTimeouts } from "./silence_timeouts.ts";
 
 /** How long an RPC may be silent. One whose bytes keep moving can take much longer. */
@@ -314,7 +309,7 @@ export class PeerChannel {
 
   /** Sends a Prepare or an Accept. One that fails leaves a hint for its register. */
   async vote(message: PaxosMessage): Promise<VoteResponse> {
-    const isLarge = paxosBytes(message) > LARGE_REQUEST_BYTES;
+    const isLarge = paxosBytes(message) > SMALL_VALUE_BYTES;
     try {
       return await (isLarge ? this.#enqueueLargePaxos(message) : this.#enqueuePaxos(message));
     } catch (error) {

@@ -20,9 +20,7 @@ import { PartitionSet } from "../placement/partition_set.ts";
 import { unreadableError } from "../replica/read.ts";
 import type { KeyRecord, ReadDetail, ReadResponse } from "../replica/replica.ts";
 import { batchPriority } from "../rpc/transport.ts";
-
-/** Values up to this size are fetched among themselves, and not behind much larger ones. */
-const MEDIUM_VALUE_BYTES = 128 * 1024;
+import { MEDIUM_VALUE_BYTES } from "../size_classes.ts";
 
 /** A fetch counts as stalled after this much silence, in addition to the round trip. */
 const STALL_THRESHOLD_MS = 1_000;

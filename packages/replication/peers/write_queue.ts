@@ -7,12 +7,10 @@
 import { batched, type BatchQueue, InFlightMap, type Priority } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import type { ReplicaResponse } from "../replica/replica.ts";
+import { SMALL_VALUE_BYTES } from "../size_classes.ts";
 
 /** The approximate memory use of an entry, apart from its key and value. */
 export const ENTRY_OVERHEAD_BYTES = 200;
-
-/** A request above this size does not share a queue with the smaller ones. */
-export const LARGE_REQUEST_BYTES: number = 16 * 1024;
 
 export interface Write {
   entry: Entry;
@@ -89,7 +87,7 @@ export class WriteQueue {
       return latest.response;
     }
 
-    const isBulk = priority !== "client" || entryBytes(entry) > LARGE_REQUEST_BYTES;
+    const isBulk = priority !== "client" || entryBytes(entry) > SMALL_VALUE_BYTES;
     const lane = latest?.lane ?? (isBulk ? this.#bulkLane : this.#smallLane);
     const write: QueuedWrite = {
       entry,

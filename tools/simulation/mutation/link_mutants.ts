@@ -34,7 +34,7 @@ export const LINK_MUTANTS: Record<string, Mutant> = {
   },
   "small writes queue behind large ones": {
     file: "replication/peers/write_queue.ts",
-    original: "entryBytes(entry) > LARGE_REQUEST_BYTES",
+    original: "entryBytes(entry) > SMALL_VALUE_BYTES",
     replacement: "false",
     caughtBy: "small-writes-overtake",
   },
@@ -52,7 +52,7 @@ export const LINK_MUTANTS: Record<string, Mutant> = {
   },
   "small votes queue behind large ones": {
     file: "replication/peers/peer_channel.ts",
-    original: "paxosBytes(message) > LARGE_REQUEST_BYTES",
+    original: "paxosBytes(message) > SMALL_VALUE_BYTES",
     replacement: "false",
     caughtBy: "small-writes-overtake",
   },

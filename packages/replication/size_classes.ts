@@ -1,0 +1,8 @@
+// Writes, votes, fetches and rounds queue with others of their size, so that none waits behind a
+// much larger one.
+
+/** A value up to this size crosses any usable link in a moment. */
+export const SMALL_VALUE_BYTES: number = 16 * 1024;
+
+/** A value above this size is large. */
+export const MEDIUM_VALUE_BYTES: number = 128 * 1024;
