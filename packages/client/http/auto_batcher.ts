@@ -362,7 +362,7 @@ export class AutoBatcher {
       queued.leaveBatch = () => {
         queued.leaveBatch = undefined;
         if (--awaitedCount === 0) {
-          deadline.abort();
+          deadline.abort(attempt.deadline.signal.reason);
         }
       };
     }

@@ -4,7 +4,7 @@
 import type { Agent, ClientRequest, IncomingMessage } from "node:http";
 import type { AgentOptions } from "node:https";
 import type { Duplex, Readable } from "node:stream";
-import { DndError, invalidArgument, PROGRESS_CONNECTION_OPTION } from "@dnd/api";
+import { DndError, hasCode, invalidArgument, PROGRESS_CONNECTION_OPTION } from "@dnd/api";
 import type { HttpClient, HttpRequest, HttpResponse } from "./http_client.ts";
 
 /** Shorter than the keep-alive timeout of common proxies, which close without a response. */
@@ -69,7 +69,9 @@ export function createNodeHttpClient(
         // The option `signal` does the same, at the cost of several more listeners.
         signal.addEventListener("abort", () => {
           if (!request.destroyed) {
-            closeIdleConnections(agent);
+            if (isTimeout(signal.reason)) {
+              closeIdleConnections(agent);
+            }
             request.destroy();
           }
         });
@@ -78,7 +80,9 @@ export function createNodeHttpClient(
         }
         request.on("response", (response) => resolve(toHttpResponse(response, onProgress)));
         request.on("information", onProgress).on("error", (error) => {
-          closeIdleConnections(agent);
+          if (!signal.aborted) {
+            closeIdleConnections(agent);
+          }
           reject(error);
         });
         writeBody(request, body, onProgress);
@@ -88,6 +92,11 @@ export function createNodeHttpClient(
       agents.forEach((agent) => agent.destroy());
     },
   };
+}
+
+/** Includes the reason of a caller's `AbortSignal.timeout()`. */
+function isTimeout(reason: unknown): boolean {
+  return (reason as Error | null)?.name === "TimeoutError" || hasCode(reason, "timeout");
 }
 
 /**

@@ -65,6 +65,25 @@ describe("The HTTP client on Node.js", () => {
     expect(new Set(sockets).size).to.equal(1);
   });
 
+  for (const [name, keepsIdle] of Object.entries({ AbortError: true, TimeoutError: false })) {
+    for (const keys of [["alone"], ["in", "a", "batch"]]) {
+      const verb = keepsIdle ? "keeps" : "closes";
+      it(`${verb} its idle connections after the ${name} of a call ${keys.join(" ")}`, async () => {
+        const earlier = recordSockets();
+        await Promise.all(["a", "b"].map((key) => fixture.client.put(key, "x".repeat(200_000))));
+
+        const controller = new AbortController();
+        const { signal } = controller;
+        fixture.node.respond(() => controller.abort(new DOMException("Aborted", name)));
+        await Promise.allSettled(keys.map((key) => fixture.client.get(key, { signal })));
+
+        const later = recordSockets();
+        await fixture.client.put("k", 1);
+        expect(later.every((socket) => earlier.includes(socket))).to.equal(keepsIdle);
+      });
+    }
+  }
+
   it("does not reuse a connection on which a response arrived while it was idle", async () => {
     const sockets = recordSockets();
     await fixture.client.put("k", 1);
