@@ -37,6 +37,11 @@ export function reportProgress(signal: AbortSignal, at: number): void {
   progressListeners.get(signal)?.(at);
 }
 
+/** Sets the one receiver of a signal's progress, for work that several deadlines wait for. */
+export function setProgressListener(signal: AbortSignal, listener: (at: number) => void): void {
+  progressListeners.set(signal, listener);
+}
+
 /** A time limit for any number of waits. For a single one, use {@linkcode withTimeout}. */
 export class Deadline {
   readonly #graceMs: number;
@@ -86,7 +91,7 @@ export class Deadline {
   /** Lets the operation extend the timeout through its signal, with {@linkcode reportProgress}. */
   measureSilence(onProgress?: () => void): void {
     const startedAt = performance.now();
-    progressListeners.set(this.signal, (at) => {
+    setProgressListener(this.signal, (at) => {
       if (this.#timer !== undefined && at > Math.max(startedAt, this.#progressAt)) {
         this.recordProgress(at);
         onProgress?.();

@@ -29,6 +29,7 @@ export {
   Deadline,
   MAX_TIMEOUT_MS,
   reportProgress,
+  setProgressListener,
   SharedDeadlines,
   type TimeoutOptions,
   withTimeout,

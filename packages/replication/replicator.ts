@@ -32,6 +32,7 @@ import { ChangeFeed } from "./change_feed.ts";
 import { paceWrites } from "./coordinator/bulk_writes.ts";
 import { count, type CountRequest } from "./coordinator/count.ts";
 import { fitToLinks, list } from "./coordinator/list.ts";
+import { mayTransferLong } from "./coordinator/long_transfer.ts";
 import {
   checkOperation,
   type ExecuteOptions,
@@ -382,6 +383,11 @@ export class Replicator {
   /** How many reads of each level are waiting for a replica to send their value. */
   get waitingReads(): ReadonlyMap<ConsistencyLevel, number> {
     return this.#context.waitingReads;
+  }
+
+  /** Whether an operation is known to need a timeout that measures silence. */
+  mayTransferLong(operation: Operation, r?: ExecuteOptions["r"]): boolean {
+    return mayTransferLong(this.#context, operation, r);
   }
 
   /** Whether the updates of a key are taking turns with those of other large values. */

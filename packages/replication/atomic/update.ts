@@ -10,9 +10,10 @@
 //
 // Waiting for the others lets an update build on a plain write that has reached only one replica.
 import { DndError, hasCode } from "@dnd/api";
-import { offAbort, onAbort } from "@dnd/async";
+import { offAbort, onAbort, reportProgress } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import { awaitSecondClock } from "../coordinator/absent_key.ts";
+import { mayTransferLong } from "../coordinator/long_transfer.ts";
 import type { ExecuteOptions, WriteAck, WriteOperation } from "../coordinator/operation.ts";
 import { needsQuorum, requiredResponses } from "../coordinator/quorum.ts";
 import { queryQuorum } from "../coordinator/read.ts";
@@ -56,6 +57,10 @@ export async function update(
     // keys all the time. Any other key may be a lock. Its fencing token could go down if a replica
     // returned with an old tombstone after the others had purged the newer ones.
     request.mayLeaveShortTombstone = operation.op === "increment" && allowsSloppyUpdate;
+    // Other updates keep a fixed timeout, so that a lock is not taken after its client has left.
+    if (mayTransferLong(context, operation)) {
+      request.onProgress = (at) => reportProgress(options.signal, at);
+    }
 
     const result = allowsSloppyUpdate
       ? await updates.submitWithFallback(request, signal)

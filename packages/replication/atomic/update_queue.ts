@@ -17,6 +17,7 @@ import {
   type ItemResult,
   offAbort,
   onAbort,
+  setProgressListener,
   withTimeout,
 } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
@@ -219,6 +220,12 @@ class KeyQueues {
       }
     };
     signals.forEach((signal) => onAbort(signal, handleAbort));
+    if (commands.some(({ request }) => request.onProgress !== undefined)) {
+      setProgressListener(batch.signal, (at) => {
+        const proposed = commands.filter(({ wasProposed }) => wasProposed);
+        proposed.forEach(({ request }) => request.onProgress?.(at));
+      });
+    }
 
     try {
       const { entry: committed, results, acked } = await this.#run(key, commands, batch.signal);

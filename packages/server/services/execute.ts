@@ -2,13 +2,7 @@
 // and format, and leave the rest of an operation to the replicator, under one deadline.
 import { type BatchOptions, type CallOptions, DEFAULT_TIMEOUT_MS, DndError } from "@dnd/api";
 import { Deadline, SharedDeadlines } from "@dnd/async";
-import {
-  type Operation,
-  type ResultOf,
-  soleResult,
-  STILL_TRANSFERRING,
-  valueBytesOf,
-} from "@dnd/replication";
+import { type Operation, type ResultOf, soleResult, STILL_TRANSFERRING } from "@dnd/replication";
 import type { Core } from "../core/core.ts";
 import { toDndError } from "./errors.ts";
 
@@ -17,9 +11,6 @@ import { toDndError } from "./errors.ts";
  * how many replicas acknowledged a write.
  */
 export const GRACE_MS = 250;
-
-/** From this size, writes may spend much of their timeout on a narrow link between nodes. */
-const LARGE_WRITE_BYTES = 64 * 1024;
 
 /** The options of a call whose timeout measures silence. */
 export interface TransferOptions extends CallOptions {
@@ -43,7 +34,7 @@ export async function execute<T extends Operation>(
 
   const run = (signal: AbortSignal) =>
     replicator.executeRun([operation], { r, w, maxValueBytes, signal, onTransfer });
-  const limitTime = valueBytesOf(operation) < LARGE_WRITE_BYTES ? withDeadline : withSilenceTimeout;
+  const limitTime = replicator.mayTransferLong(operation, r) ? withSilenceTimeout : withDeadline;
   try {
     return soleResult(await limitTime(run, options));
   } catch (error) {
@@ -52,8 +43,8 @@ export async function execute<T extends Operation>(
     }
   }
 
-  // A read cannot know its size beforehand, so it begins under a shared deadline, which no transfer
-  // can extend. Its second attempt joins the transfer of the first.
+  // A read of an unknown size begins under a shared deadline, which no transfer can extend.
+  // Its second attempt joins the transfer of the first.
   return soleResult(await withSilenceTimeout(run, options));
 }
 

@@ -46,7 +46,8 @@ describe("execute", () => {
       reportProgress(signal, performance.now() + 1);
       return [{ status: "fulfilled", value: { key: "large" } }];
     }
-    const core = { replicator: { executeRun }, settings: {} } as unknown as Core;
+    const replicator = { executeRun, mayTransferLong: () => false };
+    const core = { replicator, settings: {} } as unknown as Core;
     const onTransfer = () => void transferCount++;
 
     const entry = await execute(core, { op: "get", key: "large" }, { onTransfer });

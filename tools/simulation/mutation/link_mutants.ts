@@ -50,6 +50,12 @@ export const LINK_MUTANTS: Record<string, Mutant> = {
     replacement: "RPC_TIMEOUT_MS",
     caughtBy: "large-proposal-swept",
   },
+  "a round keeps its progress from its updates": {
+    file: "replication/atomic/update_queue.ts",
+    original: "request.onProgress !== undefined",
+    replacement: "false",
+    caughtBy: "update-over-narrow-link",
+  },
   "small votes queue behind large ones": {
     file: "replication/peers/peer_channel.ts",
     original: "paxosBytes(message) > SMALL_VALUE_BYTES",

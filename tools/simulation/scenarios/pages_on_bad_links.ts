@@ -36,6 +36,26 @@ export const PAGE_SCENARIOS: readonly Scenario[] = [
       await putAll(node, 4, MB);
     },
   },
+  {
+    id: "update-over-narrow-link",
+    title: "waits for the updates of a large value for as long as its bytes move",
+    size: 3,
+    async run({ network }, [node]) {
+      const { replicator } = node;
+      network.links.shape(node, { bandwidth: MBIT / 4 });
+
+      for (const operation of [
+        { op: "put", key: "large", value: new Uint8Array(MB / 2), ifNoneMatch: "*" },
+        { op: "touch", key: "large", ttlMs: 3_600 * SECOND_MS },
+      ] as const) {
+        const error = await untilSilent((signal) => replicator.execute(operation, { signal })).then(
+          () => undefined,
+          (thrown: Error) => thrown,
+        );
+        invariant(error === undefined, `The ${operation.op} has failed: ${error?.message}`);
+      }
+    },
+  },
   ...(["one", "quorum"] as const).map((r): Scenario => ({
     id: `lost-pages-at-${r}`,
     title: `continues a list at ${r} with smaller pages if large ones are lost`,
