@@ -84,9 +84,9 @@ describe("HintDelivery", () => {
     const channel = coordinator.rpc.to(coordinator.placement.findPeer(target.id) as Peer);
     const entry = await coordinator.map.set(KEY, "x".repeat(1_000_000));
     const filler = { ...entry, ...createEntry({ key: "filler", value: entry.value }, Date.now()) };
-    const writes = [];
+    const writes: Promise<unknown>[] = [];
     while (channel.hasRoomFor(entry) && writes.length < MAX_QUEUED_ITEMS) {
-      writes.push(channel.replicate(filler));
+      writes.push(channel.replicate({ ...filler, key: `filler${writes.length}` }));
     }
     await Promise.allSettled([...writes, channel.replicate(entry)]);
     expect(target.map.entry(KEY)).to.equal(undefined);
