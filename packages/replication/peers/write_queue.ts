@@ -44,6 +44,7 @@ export class WriteQueue {
   /** The latest unacknowledged write of each key. */
   readonly #latest = new InFlightMap<string, QueuedWrite>();
   readonly #batchesInFlight = new Set<QueuedWrite[]>();
+  readonly #lastQueuedAt = new Map<Lane, number>();
   #generation: Generation = { pendingCount: 0 };
   #earlierGenerations = Promise.resolve();
 
@@ -63,11 +64,15 @@ export class WriteQueue {
     this.#bulkLane = createLane();
   }
 
-  /** How long ago the oldest write in flight was queued, or 0. */
+  /**
+   * How much older a write in flight is than the newest of its lane, at most. It grows while writes
+   * arrive faster than they leave, but not while a burst drains.
+   */
   get delayMs(): number {
-    const now = performance.now();
-    const queuedAts = [...this.#batchesInFlight].map(([oldest]) => oldest?.queuedAt ?? now);
-    return now - Math.min(now, ...queuedAts);
+    const delays = [...this.#batchesInFlight].map(([oldest]) =>
+      oldest === undefined ? 0 : (this.#lastQueuedAt.get(oldest.lane) ?? 0) - oldest.queuedAt,
+    );
+    return Math.max(0, ...delays);
   }
 
   /** Whether the write would be accepted now. The lanes share their limit in bytes. */
@@ -103,6 +108,7 @@ export class WriteQueue {
     write.response = lane(write);
     write.generation.pendingCount++;
     this.#latest.set(entry.key, write);
+    this.#lastQueuedAt.set(lane, write.queuedAt);
     return write.response;
   }
 
