@@ -67,14 +67,17 @@ export function createNodeHttpClient(
         const request = http.request(url, { method, headers, agent });
         request.setHeader("connection", connection);
         // The option `signal` does the same, at the cost of several more listeners.
-        signal.addEventListener("abort", () => {
+        const abort = () => {
           if (!request.destroyed) {
             if (isTimeout(signal.reason)) {
               closeIdleConnections(agent);
             }
             request.destroy();
           }
-        });
+        };
+        signal.addEventListener("abort", abort);
+        // A signal is collected late, and would keep all calls of a batch in memory until then.
+        request.on("close", () => signal.removeEventListener("abort", abort));
         if (!request.reusedSocket) {
           limitConnectTime(request, connectTimeoutMs);
         }
