@@ -50,7 +50,7 @@ const FOLDER_LAYERS = {
     ["placement/"],
     ["rpc/"],
     ["events.ts"],
-    ["peer.ts"],
+    ["peer.ts", "size_classes.ts"],
   ],
   server: [
     ["main.ts", "mod.ts", "testing.ts"],
