@@ -18,6 +18,7 @@ import { createReportDirectory } from "../experiment.ts";
 import { deadConnections, wrongMtu } from "./broken.ts";
 import { concurrentCommands, latencyTable } from "./distant.ts";
 import { catchUp, largeReads, restartedJoin } from "./narrow.ts";
+import { oldCluster } from "./old_cluster.ts";
 import type { Testbed } from "./testbed.ts";
 
 interface Case {
@@ -32,6 +33,7 @@ const CASES: readonly Case[] = [
   { name: "dead-connections", run: deadConnections },
   { name: "distant", run: concurrentCommands },
   { name: "restarted-join", run: restartedJoin },
+  { name: "old-cluster", run: oldCluster },
   { name: "latency-table", run: latencyTable },
 ];
 
