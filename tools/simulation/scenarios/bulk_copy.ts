@@ -186,6 +186,10 @@ export const BULK_COPY_SCENARIOS: readonly Scenario[] = [
     ...THREE_NODES,
     async run(cluster) {
       const { receiver, source, pages } = await beginCopy(cluster);
+      // These keys sort last, so the rest of the copy brings keys that the receiver already has.
+      const lastKeys = Array.from({ length: 20 }, (_, index) => `seeded/${980 + index}`);
+      await Promise.all(lastKeys.map((key) => put(source, { key, w: "quorum" })));
+      await sleep(100);
       receiver.crash();
       const deletedKeys = pages.flatMap(({ keys }) => keys.slice(0, 20));
       await deleteKeys(source, deletedKeys);
