@@ -258,19 +258,16 @@ export class MaintenanceLoop {
   }
 
   async #quarantineOutdated(signal: AbortSignal): Promise<void> {
-    const { placement, quarantine, rpc } = this.#context;
+    const { placement, quarantine } = this.#context;
     // Unless this is saved first, a crash could leave an empty replica that claims to be in sync.
     if (placement.transition("markOutOfSync", ALL_PARTITIONS)) {
       await placement.save();
     }
 
-    // A sweep or a request may have read an old entry, and may leave it in a send queue when it
-    // ends. After the quarantine, the peers would accept that entry.
+    // A sweep or a request may have read an old entry, which the peers would accept after the
+    // quarantine. One that is already in a send queue keeps the old `cleanAt`, and is refused.
     await this.#sweeper.idle();
     await quarantine.awaitReaders(signal);
-    for (const peer of placement.peers) {
-      await rpc.to(peer).awaitPendingWrites(undefined, signal);
-    }
 
     const restorable = this.horizon.findRestorable();
     if (restorable !== undefined) {

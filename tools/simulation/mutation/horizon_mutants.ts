@@ -273,10 +273,10 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     replacement: "Infinity",
     caughtBy: "outdated-store-unaware",
   },
-  "horizon: a quarantine does not wait for the send queues": {
-    file: "replication/maintenance.ts",
-    original: "await rpc.to(peer).awaitPendingWrites(undefined, signal);",
-    replacement: "",
+  "horizon: a queued write counts as clean after a quarantine": {
+    file: "replication/peers/peer_channel.ts",
+    original: "Math.min(...writes.map(({ cleanAt }) => cleanAt))",
+    replacement: "this.#node.quarantine.cleanAt",
     caughtBy: "write-outlasts-quarantine",
   },
   "horizon: a read that learns the horizon returns the local value": {

@@ -160,7 +160,7 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
   },
   {
     id: "write-outlasts-quarantine",
-    title: "does not end a quarantine while a deleted value waits in a send queue",
+    title: "refuses a deleted value that has waited in a send queue throughout a quarantine",
     size: 3,
     async run(cluster, [restored]) {
       await put(restored, { key: KEY, w: "all" });
@@ -168,6 +168,8 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
       const release = cluster.network.hold(({ name }) =>
         ["SyncRoutingTable", "GetDigests", "Read"].includes(name),
       );
+      // To a distant peer, the read repair would overtake the slow write.
+      cluster.network.maxLatencyMs = 0;
       cluster.network.serviceDelayMs = ({ name }) => (name === "Replicate" ? 4.8 * SECOND_MS : 0);
       await sleep(SECOND_MS / 4);
       await restore();
