@@ -174,7 +174,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/atomic/change.ts",
     original: "withoutBallot(version)",
     replacement: "version",
-    caughtBy: "contention",
+    caughtBy: "match-after-update",
   },
   "consensus: a proposal is finished although its base has been purged": {
     file: "replication/atomic/current_state.ts",

@@ -1,6 +1,12 @@
 // Read-modify-writes at `quorum`: competing proposers, unfinished rounds, and plain writes.
 import type { KeyVersion } from "@dnd/protocol";
-import { createEntry, derivedVersion, nextVersion, withBallot } from "@dnd/store/replica";
+import {
+  createEntry,
+  derivedVersion,
+  nextVersion,
+  withBallot,
+  withoutBallot,
+} from "@dnd/store/replica";
 import type { Rpc } from "../cluster/network.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { assertFitForClients } from "../cluster/registers.ts";
@@ -40,6 +46,24 @@ export const CONSENSUS_SCENARIOS: readonly Scenario[] = [
       await race.verify(first);
       const failures = race.count("unknown") + race.count("not-applied");
       invariant(failures === 0, `${failures} operations failed on a healthy cluster`);
+    },
+  },
+  {
+    id: "match-after-update",
+    title: "matches the result of an update by the version that its client has seen",
+    size: 3,
+    async run(_cluster, [first, second]) {
+      const { version } = await put(first, { key: KEY, ifNoneMatch: "*" });
+      const { version: next } = await put(second, { key: KEY, ifMatch: "*" });
+
+      for (const [seen, expected] of [
+        [version, "rejected"],
+        [next, "fulfilled"],
+      ] as const) {
+        const write = put(first, { key: KEY, ifMatch: withoutBallot(seen) });
+        const [{ status }] = await Promise.allSettled([write]);
+        invariant(status === expected, `A write with If-Match ${seen} was ${status}`);
+      }
     },
   },
   {
