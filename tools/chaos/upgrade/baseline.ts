@@ -5,7 +5,7 @@ import { join, resolve } from "node:path";
 import process from "node:process";
 
 /** The commit that last froze the schema. Every later one must share a cluster with it. */
-const BASELINE_COMMIT = "185633e735b68f46e73b5d0c5c83e65d6cb72dd7";
+const BASELINE_COMMIT = "9dce74f7de01fcfecfd5f916d9e7c065aa3e5d1a";
 const REPOSITORY = new URL("../../../..", import.meta.url);
 
 /** Returns the baseline's `dnd.js`, from the checkout in `UPGRADE_BASELINE_DIR` or a new build. */
