@@ -77,7 +77,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "store/storage/record_reader.ts",
     original: "{ record: indexed && tombstoneOf(indexed) }",
     replacement: "{ record: undefined }",
-    caughtBy: "seed 1",
+    caughtBy: "read-after-missed-delete",
   },
   "a crash loses writes that the disk has acknowledged": {
     file: "simulation/cluster/disk.ts",

@@ -4,10 +4,39 @@ import { createEntry } from "@dnd/store/replica";
 import { invariant } from "../invariant_violation.ts";
 import { SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertNotReportedAbsent, assertQuorumReads, assertReads } from "./assertions.ts";
-import { KEY, keyRankedFirstOn, put, rankNodes, rebalanceTo, textEntry } from "./fixtures.ts";
+import {
+  deleteKey,
+  KEY,
+  keyRankedFirstOn,
+  put,
+  rankNodes,
+  rebalanceTo,
+  textEntry,
+} from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
 
 export const CONSISTENCY_SCENARIOS: readonly Scenario[] = [
+  {
+    id: "read-after-missed-delete",
+    title: "finds a tombstone on the disk of the only replica of a quorum that has it",
+    size: 3,
+    async run({ network }, [reader, other, stale]) {
+      await put(reader, { key: KEY, w: "all" });
+      network.shouldDrop = ({ name, from, to }) =>
+        (to === stale.id || from === stale.id) &&
+        ["Replicate", "Repair", "ListVersions"].includes(name);
+      await deleteKey(reader);
+      // The restart empties the cache.
+      await reader.stop();
+      await reader.start();
+      await sleep(2 * SECOND_MS);
+      await other.stop();
+      network.shouldDrop = ({ name }) => name === "Repair" || name === "ListVersions";
+
+      const entry = await reader.replicator.execute({ op: "get", key: KEY }, { r: "quorum" });
+      invariant(entry === undefined, "A quorum read returned a deleted value");
+    },
+  },
   {
     id: "cut-link-tolerance",
     title: "reports no failure tolerance while two other members cannot reach each other",
