@@ -8,6 +8,7 @@ import {
   isNodeJs,
   type TlsOptions,
 } from "./http/node_http_client.ts";
+import { spreadOrder } from "./http/node_selector.ts";
 import { Transport } from "./http/transport.ts";
 
 /** The default port of a node's HTTP API. The Fetch standard blocks it because X11 uses it. */
@@ -16,8 +17,8 @@ const BLOCKED_PORT = "6000";
 /** Options for {@linkcode createClient}. */
 export interface ClientOptions extends TlsOptions {
   /**
-   * Base URLs of nodes in one cluster, such as `http://10.0.0.7:6080`. List several to enable
-   * failover.
+   * Base URLs of nodes in one cluster, such as `http://10.0.0.7:6080`. List them all: clients
+   * spread over the URLs, and fail over between them.
    */
   urls: readonly string[];
   /** The bearer token, if the nodes require authentication. */
@@ -39,6 +40,12 @@ export interface ClientOptions extends TlsOptions {
    * caller. Set `autoBatch` to false if it needs the context of each call.
    */
   fetch?: Fetch;
+  /**
+   * Makes the first URL the home, so that successive `dnd` commands read each other's writes.
+   *
+   * @internal
+   */
+  inOrder?: boolean;
 }
 
 /** The key-value and administration APIs of a cluster, over HTTP. */
@@ -47,8 +54,10 @@ export interface Client extends KeyValue, AdminApi {}
 /**
  * Creates a client for a cluster. No connection is opened until the first call.
  *
- * The client sends every request to one node until that node fails, then fails over to the next
- * URL. Reads are retried. A write is retried only if it is known not to have been applied.
+ * Each client picks one of the URLs as its home, and sends its reads and writes there, so it reads
+ * its own writes. If that node fails, the client uses another until it has recovered. Reads are
+ * retried. A write is retried only if it is known not to have been applied. Administrative calls,
+ * such as `metrics` and `join`, go to the first URL that works.
  *
  * @throws {DndError} `invalid-argument` if `urls` is empty, or contains a URL that is malformed or
  * that a browser blocks; if `ca`, `cert` or `key` is set in a browser or together with `fetch`; or
@@ -70,17 +79,22 @@ export function createClient(options: ClientOptions): Client {
     throw invalidArgument("Cannot create a client: urls must contain at least one URL");
   }
 
-  const transport = new Transport({
-    urls,
+  const shared = {
     token: options.token,
     timeoutMs: options.timeoutMs ?? DEFAULT_TIMEOUT_MS,
     http: createHttpClient(urls, options),
-  });
-  const close = async (): Promise<void> => transport.close();
+  };
+  const transport = new Transport({ ...shared, urls: options.inOrder ? urls : spreadOrder(urls) });
+  // What an administrative call reports or does depends on its node, so that is not left to chance.
+  const adminTransport = new Transport({ ...shared, urls });
+  const close = async (): Promise<void> => {
+    transport.close();
+    adminTransport.close();
+  };
 
   return {
     ...createKeyValueApi(transport, { autoBatch: options.autoBatch ?? true }),
-    ...createAdminApi(transport),
+    ...createAdminApi(adminTransport, transport),
     ready: (callOptions) => waitUntilReady(transport, callOptions),
     close,
     [Symbol.asyncDispose]: close,

@@ -22,8 +22,8 @@ const READINESS_POLL_INTERVAL_MS = 100;
 /** How long `init` waits beyond its timeout for the node's error, which names the silent nodes. */
 const INIT_GRACE_MS = 5_000;
 
-/** Implements {@linkcode AdminApi} over HTTP. */
-export function createAdminApi(transport: Transport): AdminApi {
+/** Implements {@linkcode AdminApi} over HTTP. Exports and imports use `dataTransport`. */
+export function createAdminApi(transport: Transport, dataTransport: Transport): AdminApi {
   async function sendJson(
     request: Omit<ApiRequest, "isWrite">,
     body: object,
@@ -44,8 +44,8 @@ export function createAdminApi(transport: Transport): AdminApi {
       getJson(transport, { path: "/cluster/history", fields: ["traffic"] }, options),
     readiness: (options) => getReadiness(transport, options),
     init: (options) => initCluster(transport, options),
-    export: (options = {}) => exportEntries(transport, options),
-    import: (lines, options) => importEntries(transport, lines, options),
+    export: (options = {}) => exportEntries(dataTransport, options),
+    import: (lines, options) => importEntries(dataTransport, lines, options),
     ring: (options) => getJson(transport, { path: "/ring", fields: ["members"] }, options),
 
     async explain(key, options) {

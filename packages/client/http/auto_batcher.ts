@@ -63,6 +63,9 @@ const MAX_TIMEOUT_RATIO = 1.2;
 /** A node takes up to this long after a timeout to give up on a stalled operation, and respond. */
 const NODE_GRACE_MS = 300;
 
+/** A write with less time left skips the pause before a return, which could make it time out. */
+const MIN_PAUSABLE_MS = 500;
+
 /** A proxy answers with these statuses instead of forwarding a request. */
 const PROXY_REFUSALS = new Set([403, 404, 405, 413]);
 
@@ -150,7 +153,7 @@ export class AutoBatcher {
     this.#maxWindowWeight = isBounded ? MAX_WINDOW_WEIGHT : Infinity;
     // After a failover, blocked calls may fit into the windows for the new node. No queue has
     // changed, so an empty one is scheduled to trigger a flush.
-    transport.onFailover(() => this.#schedule(new Set()));
+    transport.nodes.onChange(() => this.#schedule(new Set()));
   }
 
   /** Sends a call after the earlier calls on its key, and retries it like any other request. */
@@ -214,7 +217,7 @@ export class AutoBatcher {
   }
 
   #isFull({ weights }: Window): boolean {
-    return (weights.get(this.#transport.currentUrl) ?? 0) >= this.#maxWindowWeight;
+    return (weights.get(this.#transport.nodes.currentUrl) ?? 0) >= this.#maxWindowWeight;
   }
 
   #enqueue(pending: PendingAttempt): void {
@@ -264,7 +267,7 @@ export class AutoBatcher {
     }
     changed.forEach((queue) => this.#take(queue, batches));
 
-    const url = this.#transport.currentUrl;
+    const url = this.#transport.nodes.currentUrl;
     const sentAt = performance.now();
     for (const { members, extraWeight } of batches) {
       const [
@@ -303,7 +306,8 @@ export class AutoBatcher {
    */
   #take(queue: KeyQueue, batches: Batch[]): void {
     const now = performance.now();
-    const url = this.#transport.currentUrl;
+    const { nodes } = this.#transport;
+    const url = nodes.currentUrl;
     let batchOfWrite: Batch | undefined;
     let followsRead = false;
 
@@ -322,7 +326,13 @@ export class AutoBatcher {
         window.blocked.add(queue);
         return;
       }
+      if (isWrite && nodes.writePause !== undefined && endOf(unsent) - now > MIN_PAUSABLE_MS) {
+        void nodes.writePause.then(() => this.#schedule(queue));
+        return;
+      }
 
+      // Batches go to the current node, so a read that follows a write elsewhere cannot join one.
+      queued.isAlone ||= nodes.urlFor(call.request) !== url;
       const candidates = batchOfWrite === undefined ? batches : [batchOfWrite];
       let batch = queued.isAlone
         ? undefined
@@ -352,12 +362,13 @@ export class AutoBatcher {
   /** Sends one attempt of each member. It never rejects, since the members get the errors. */
   async #sendBatch(members: PendingAttempt[], level: ConsistencyLevel | undefined): Promise<void> {
     const transport = this.#transport;
+    const url = transport.nodes.currentUrl;
     const deadline = new Deadline({ signal: transport.closing });
 
     // The request is aborted once every call has given up.
     let awaitedCount = members.length;
     for (const { queued, attempt } of members) {
-      attempt.url = transport.currentUrl;
+      attempt.url = url;
       queued.mayStillRun = queued.call.request.isWrite;
       queued.leaveBatch = () => {
         queued.leaveBatch = undefined;
@@ -380,7 +391,7 @@ export class AutoBatcher {
       );
 
       const attempt = { deadline, timeoutMs, onProgress: shareProgress(members) };
-      const response = await deadline.wait(transport.open(request, attempt));
+      const response = await deadline.wait(transport.open(request, attempt, url));
       const body = await deadline.wait(response.bytes());
       // The response is complete, so keep `leaveBatch` from aborting the request, which would close
       // a connection that can be reused.

@@ -224,7 +224,7 @@ describe("AutoBatcher", () => {
   it("fails rejected operations over to the next node, in order", async () => {
     const { node } = fixture;
     const second = await ScriptedNode.start();
-    await using client = createClient({ urls: [node.url, second.url] });
+    await using client = createClient({ urls: [node.url, second.url], inOrder: true });
     const calls = Promise.all([client.put("a", 1), client.put("a", 2)]);
     const retry = nextBatch(second);
 
@@ -298,7 +298,7 @@ describe("AutoBatcher", () => {
   it("fails a read over once the hanging write before it has timed out", async () => {
     const { node } = fixture;
     const second = await ScriptedNode.start();
-    await using client = createClient({ urls: [node.url, second.url] });
+    await using client = createClient({ urls: [node.url, second.url], inOrder: true });
     node.respond(() => {});
 
     const write = rejectionOf(client.put("a", 1, { timeoutMs: 200 }));
@@ -310,7 +310,7 @@ describe("AutoBatcher", () => {
   it("fails other keys over while writes that fill its window hang on a node", async () => {
     const { node } = fixture;
     const second = await ScriptedNode.start();
-    await using client = createClient({ urls: [node.url, second.url] });
+    await using client = createClient({ urls: [node.url, second.url], inOrder: true });
     node.respond(() => {});
     void Promise.allSettled([client.put("large", new Uint8Array(9e6), { timeoutMs: 60_000 })]);
 

@@ -108,6 +108,7 @@ export function batchRequest(
     path: withQuery("/batch", consistencyQuery(options, defaultTimeoutMs)),
     headers: { "content-type": "application/json", ...options.headers },
     body: JSON.stringify({ ops: operations }),
+    operations,
     isWrite: operations.some((operation) => kindOf(operation) !== "read"),
     signal: options.signal,
     timeoutMs: options.timeoutMs,

@@ -275,7 +275,7 @@ function routeCall<T>(
     level: isWrite ? w : r,
     sizeBytes: key.length + (body?.bytes.length ?? 0),
     isUpdate: kind === "update",
-    request: { action, method, path, headers, body: body?.bytes, isWrite, signal, timeoutMs },
+    request: { action, method, path, key, headers, body: body?.bytes, isWrite, signal, timeoutMs },
     decodeResponse,
     toOperation,
     decodeResult,

@@ -16,6 +16,9 @@ const CONNECT_TIMEOUT_MS = 5_000;
 /** A larger body is written in parts of this size. */
 const PART_BYTES = 64 * 1024;
 
+/** Lets a proxy keep a client's connections on one node, and spread clients that share a host. */
+const CLIENT_HEADER = "dnd-client";
+
 const DECOMPRESSORS = new Map<string, "createUnzip" | "createBrotliDecompress">([
   ["gzip", "createUnzip"],
   ["x-gzip", "createUnzip"],
@@ -55,17 +58,21 @@ export function createNodeHttpClient(
   const agents = new Map<string, Agent>();
   const agentOptions = { ca, cert, key, keepAlive: true, timeout: IDLE_TIMEOUT_MS } as AgentOptions;
   const connection = isNodeJs() ? `keep-alive, ${PROGRESS_CONNECTION_OPTION}` : "keep-alive";
+  const clientId = Math.random().toString(36).slice(2);
 
   return {
     request(url, { method, headers, body, signal, onProgress = () => {} }) {
       const moduleName = url.startsWith("https:") ? "node:https" : "node:http";
       const http = process.getBuiltinModule(moduleName as "node:https");
-      const agent = agents.get(moduleName) ?? discardUnsolicited(new http.Agent(agentOptions));
-      agents.set(moduleName, agent);
+      // Each node has its own agent, so that failed checks of one close no connections to another.
+      const origin = url.slice(0, url.indexOf("/", "https://".length));
+      const agent = agents.get(origin) ?? discardUnsolicited(new http.Agent(agentOptions));
+      agents.set(origin, agent);
 
       return new Promise((resolve, reject) => {
         const request = http.request(url, { method, headers, agent });
         request.setHeader("connection", connection);
+        request.setHeader(CLIENT_HEADER, clientId);
         // The option `signal` does the same, at the cost of several more listeners.
         const abort = () => {
           if (!request.destroyed) {

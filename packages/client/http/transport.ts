@@ -1,19 +1,28 @@
-// Failover and retries. Any node can coordinate any request, so the transport stays with one node
-// until that node fails, then moves to the next URL. It tries the URLs in rotations, with
+// Retries. Any node can coordinate any request, so a request that one node fails is tried on the
+// next, which node_selector.ts chooses. The transport tries the URLs in rotations, with
 // exponential backoff and jitter between rotations, and all attempts of a request share one
 // deadline. Failures end a request after a few rotations. Overload (429) is expected to pass, so
 // only the deadline ends it. The deadline measures silence: it moves with every part of a transfer.
 import { DndError } from "@dnd/api";
 import { Backoff, Deadline, sleep } from "@dnd/async";
 import type { HttpClient, HttpResponse } from "./http_client.ts";
+import { NodeSelector } from "./node_selector.ts";
 import type { ApiRequest, ApiResponse } from "./request.ts";
 import { requestError, responseError, unreachableError } from "./request_errors.ts";
 
 /** How many times a request is tried on each URL, unless a node is overloaded. */
 const MAX_ROTATIONS = 3;
 
+/** Without `quorum`, a node that is cut off from its peers would count as recovered. */
+const READINESS_CHECK: ApiRequest = {
+  action: "check readiness",
+  method: "GET",
+  path: "/health/ready?quorum=true",
+  isWrite: false,
+};
+
 export interface TransportOptions {
-  /** At least one base URL, without a trailing slash. */
+  /** At least one base URL, without a trailing slash. The first is preferred. */
   urls: readonly string[];
   token?: string;
   /** The timeout of a request that does not set its own. */
@@ -36,11 +45,15 @@ export interface RequestAttempt {
 export class Transport {
   readonly #options: TransportOptions;
   readonly #closing = new AbortController();
-  readonly #failoverListeners: (() => void)[] = [];
-  #urlIndex = 0;
+  readonly nodes: NodeSelector;
 
   constructor(options: TransportOptions) {
     this.#options = options;
+    this.nodes = new NodeSelector({
+      urls: options.urls,
+      isReady: (url, timeoutMs) => this.#isReady(url, timeoutMs),
+      closing: this.closing,
+    });
   }
 
   get urls(): readonly string[] {
@@ -56,17 +69,8 @@ export class Transport {
     return this.#closing.signal;
   }
 
-  /** The node that gets the next request. */
-  get currentUrl(): string {
-    return String(this.urls[this.#urlIndex]);
-  }
-
   get isClosed(): boolean {
     return this.#closing.signal.aborted;
-  }
-
-  onFailover(listener: () => void): void {
-    this.#failoverListeners.push(listener);
   }
 
   /** Aborts all pending requests. Later requests fail with the code `closed`. */
@@ -111,7 +115,7 @@ export class Transport {
       }
     } catch (error) {
       if (deadline.hasExpired) {
-        this.#failOver(attempt);
+        this.nodes.recordFailure(attempt.url);
       }
       throw this.#translateError(error, request, attempt);
     } finally {
@@ -124,11 +128,19 @@ export class Transport {
     return sleep(delayMs, signal, this.#closing.signal);
   }
 
-  /** Moves to the next URL, unless a concurrent request has already moved past the failed one. */
-  #failOver(failed: RequestAttempt): void {
-    if (failed.url === this.currentUrl) {
-      this.#urlIndex = (this.#urlIndex + 1) % this.urls.length;
-      this.#failoverListeners.forEach((listener) => listener());
+  async #isReady(url: string, timeoutMs: number): Promise<boolean> {
+    const deadline = new Deadline({ timeoutMs, signal: this.closing });
+    try {
+      const response = await deadline.wait(
+        this.open(READINESS_CHECK, { deadline, timeoutMs }, url),
+      );
+      await deadline.wait(response.bytes());
+      return true;
+    } catch {
+      // Whatever the reason, the client stays with the node that works.
+      return false;
+    } finally {
+      deadline.release();
     }
   }
 
@@ -144,6 +156,7 @@ export class Transport {
     // A read keeps half of its time for another node, in case this one hangs. A write that timed
     // out cannot be retried, so it gets all the time.
     const reservesTimeForFailover = !request.isWrite && urlCount > 1;
+    this.nodes.recordUse();
 
     for (let attemptCount = 1; ; attemptCount++) {
       request.signal?.throwIfAborted();
@@ -162,6 +175,7 @@ export class Transport {
       try {
         const result = await deadline.wait(run(attempt));
         deadline.release();
+        this.nodes.recordSuccess(request, String(attempt.url));
         return result;
       } catch (cause) {
         deadline.release();
@@ -169,7 +183,7 @@ export class Transport {
         if (!isNodeFailure(error)) {
           throw error;
         }
-        this.#failOver(attempt);
+        this.nodes.recordFailure(attempt.url);
         const transferMs = Math.max(0, deadline.progressAt - startedAt);
         endsAt += transferMs;
         backoff.extend(transferMs);
@@ -207,8 +221,12 @@ export class Transport {
     }
   }
 
-  /** Sends a request once, to the current node, and throws if the response has an error status. */
-  async open(request: ApiRequest, attempt: RequestAttempt): Promise<HttpResponse> {
+  /** Sends a request once, and throws if the response has an error status. */
+  async open(
+    request: ApiRequest,
+    attempt: RequestAttempt,
+    url: string = this.nodes.urlFor(request),
+  ): Promise<HttpResponse> {
     const { token, http } = this.#options;
     const { method, path, body, acceptedStatus } = request;
     const headers = { ...request.headers };
@@ -216,7 +234,6 @@ export class Transport {
       headers["authorization"] = `Bearer ${token}`;
     }
 
-    const url = this.currentUrl;
     const { signal } = attempt.deadline;
     attempt.url = url;
     const onProgress = () => {

@@ -12,7 +12,7 @@ describe("Transport", () => {
     first = await ScriptedNode.start();
     second = await ScriptedNode.start();
     urls = [first.url, second.url];
-    client = createClient({ urls, fetch: fetchIgnoringSignal });
+    client = createClient({ urls, inOrder: true, fetch: fetchIgnoringSignal });
   });
 
   afterEach(async () => {
@@ -110,7 +110,7 @@ describe("Transport", () => {
   describe("cancellation", () => {
     it("times out a write with an unknown outcome, at the call's own timeout", async () => {
       first.respond(neverRespond);
-      await using clientWithoutTimeout = createClient({ urls, timeoutMs: Infinity });
+      await using clientWithoutTimeout = createClient({ urls, inOrder: true, timeoutMs: Infinity });
 
       const error = await rejectionOf(clientWithoutTimeout.put("k", 1, { timeoutMs: 100 }));
 

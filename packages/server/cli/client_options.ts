@@ -65,6 +65,7 @@ export function toUrls(flags: ClientFlags): string[] {
 export function createClientFromFlags(flags: ClientFlags): Client {
   return createClient({
     urls: toUrls(flags),
+    inOrder: true,
     token: flags.token,
     timeoutMs: flags.timeout,
     ca: readOptionalFile(flags.tlsCa),

@@ -36,7 +36,7 @@ export interface Observations {
 }
 
 const options = workerData as MonitorOptions;
-const client = createClient({ urls: options.urls, token: options.token });
+const client = createClient({ urls: options.urls, inOrder: true, token: options.token });
 let { pids } = options;
 let isStopping = false;
 

@@ -20,6 +20,7 @@ describe("A counter that 50 clients increment at quorum through five nodes", fun
       const otherUrls = shuffle(nodes.map(({ url }) => url).filter((url) => url !== preferredUrl));
       await using client = createClient({
         urls: [preferredUrl, ...otherUrls],
+        inOrder: true,
         timeoutMs: DEADLINE_MS,
       });
 

@@ -39,7 +39,7 @@ async function request(
 }
 
 process.on("disconnect", () => process.exit());
-const dnd = createClient({ urls: process.argv.slice(2) });
+const dnd = createClient({ urls: process.argv.slice(2), inOrder: true });
 
 while (true) {
   {

@@ -1,0 +1,187 @@
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import { type Clock, install } from "@sinonjs/fake-timers";
+import { expect } from "chai";
+import { ScriptedNode } from "../_test_utils.ts";
+import { type Client, type ClientOptions, createClient } from "../create_client.ts";
+
+const urls = ["http://a", "http://b", "http://c"];
+
+type Fault = "refusing" | "silent" | "not-ready" | "failing calls";
+
+describe("NodeSelector", () => {
+  let clock: Clock;
+  let faults: Map<string, Fault>;
+  /** The hosts that calls were sent to. */
+  let hosts: string[];
+  let checkCount: number;
+
+  beforeEach(() => {
+    clock = install({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+    faults = new Map();
+    hosts = [];
+    checkCount = 0;
+  });
+  afterEach(() => clock.uninstall());
+
+  async function fetch(url: string, { body }: RequestInit): Promise<Response> {
+    const { host, pathname } = new URL(url);
+    const isCheck = pathname === "/health/ready";
+    if (isCheck) {
+      checkCount++;
+    } else {
+      hosts.push(host);
+    }
+
+    const fault = faults.get(host);
+    if (fault === "refusing") {
+      throw Object.assign(new Error("refused"), { code: "ECONNREFUSED" });
+    }
+    if (fault === "silent") {
+      return new Promise(() => {});
+    }
+    if (fault === "not-ready" || (fault === "failing calls" && !isCheck)) {
+      return Response.json({ code: "not-ready", outcome: "not-applied" }, { status: 503 });
+    }
+    const { ops } = typeof body === "string" ? (JSON.parse(body) as { ops: [] }) : { ops: [] };
+    const results = ops.map(() => ({ status: 404, code: "not-found" }));
+    return Response.json({ items: [], results }, { headers: { etag: '"1"' } });
+  }
+
+  function connect(options: Partial<ClientOptions> = {}): Client {
+    return createClient({ urls, fetch, ...options });
+  }
+
+  async function hostsOf(...calls: (() => Promise<unknown>)[]): Promise<string> {
+    hosts = [];
+    await Promise.all(calls.map((call) => call()));
+    return hosts.join("");
+  }
+
+  /** Returns a client whose home, a, has just recovered, and that has written `away` through b. */
+  async function failOver(): Promise<Client> {
+    const client = connect({ inOrder: true });
+    faults.set("a", "refusing");
+    await client.put("away", 1);
+    faults.clear();
+    return client;
+  }
+
+  it("spreads clients evenly, and keeps all calls of each on one node", async () => {
+    const homes: string[] = [];
+    for (let index = 0; index < 30; index++) {
+      const client = connect({ urls: index % 2 === 0 ? urls : urls.toReversed() });
+      const used = await hostsOf(
+        () => client.put("k", 1),
+        () => client.list(),
+        () => client.batch([{ op: "get", key: "k" }]),
+      );
+      homes.push(used);
+    }
+
+    const counts = ["aaa", "bbb", "ccc"].map(
+      (home) => homes.filter((each) => each === home).length,
+    );
+    expect(counts).to.deep.equal([10, 10, 10]);
+  });
+
+  it("sends administrative calls to the first URL", async () => {
+    expect(await hostsOf(...urls.map(() => () => connect().metrics()))).to.equal("aaa");
+  });
+
+  for (const fault of ["refusing", "silent", "not-ready"] as const) {
+    it(`sends a ${fault} home no calls until it has recovered`, async () => {
+      const client = await failOver();
+      faults.set("a", fault);
+      await clock.tickAsync(30_000);
+      expect(await hostsOf(() => client.get("k"))).to.equal("b");
+
+      faults.clear();
+      await clock.tickAsync(5_000);
+      expect(await hostsOf(() => client.get("k"))).to.equal("a");
+    });
+  }
+
+  it("reads from the stand-in what it wrote there, until the handover ends", async () => {
+    const client = await failOver();
+    await client.batch([{ op: "delete", key: "batched" }]);
+    await clock.tickAsync(5_000);
+
+    expect(
+      await hostsOf(
+        () => client.get("batched"),
+        () => client.get("other"),
+      ),
+    ).to.equal("ba");
+    expect(await hostsOf(() => client.batch([{ op: "get", key: "away" }]))).to.equal("b");
+    expect(await hostsOf(() => client.list({ prefix: "aw" }))).to.equal("b");
+    await clock.tickAsync(10_000);
+    expect(await hostsOf(() => client.get("away"))).to.equal("a");
+  });
+
+  it("moves a key home with its next write, after a pause and in order", async () => {
+    const client = await failOver();
+    await clock.tickAsync(4_050);
+
+    const used = hostsOf(
+      () => client.put("away", 2),
+      () => client.get("away"),
+    );
+    await new Promise(setImmediate);
+    expect(hosts).to.deep.equal([]);
+    await clock.tickAsync(100);
+    expect(await used).to.equal("aa");
+  });
+
+  it("reads from the home if the stand-in fails during the handover", async () => {
+    const client = await failOver();
+    await clock.tickAsync(5_000);
+    faults.set("b", "refusing");
+
+    expect(await hostsOf(() => client.get("away"))).to.equal("ba");
+  });
+
+  it("returns ever more rarely to a home that passes checks but fails calls", async () => {
+    const client = await failOver();
+    faults.set("a", "failing calls");
+    hosts = [];
+    for (let second = 0; second < 120; second++) {
+      await clock.tickAsync(1_000);
+      await client.get("k");
+    }
+
+    expect(hosts.filter((host) => host === "a")).to.have.length(4);
+  });
+
+  it("stops checking while it is unused, and resumes with the next call", async () => {
+    const client = await failOver();
+    faults.set("a", "refusing");
+    await clock.tickAsync(600_000);
+    expect(checkCount).to.equal(30);
+
+    faults.clear();
+    await client.get("k");
+    await clock.tickAsync(5_000);
+    expect(await hostsOf(() => client.get("k"))).to.equal("a");
+  });
+});
+
+describe("Clients whose home is silent", () => {
+  it("let the process exit without being closed @slow", async () => {
+    const [home, standIn] = [await ScriptedNode.start(), await ScriptedNode.start()];
+    home.respond(() => {});
+    const script = `
+      import { createClient } from "${import.meta.resolve("../mod.js")}";
+      const urls = ["${home.url}", "${standIn.url}"];
+      for (let count = 0; count < 3; count++) {
+        await createClient({ urls, inOrder: true, timeoutMs: 3000 }).get("k");
+      }`;
+
+    const args = ["--input-type=module", "--eval", script];
+    await promisify(execFile)(process.execPath, args, { timeout: 45_000 }).finally(() =>
+      Promise.all([home.stop(), standIn.stop()]),
+    );
+
+    expect(home.requests).to.include("GET /health/ready?quorum=true");
+  });
+});
