@@ -60,7 +60,7 @@ async function curl({ address }: Proxy, path: string, ...args: string[]): Promis
 }
 
 function withRoundRobin(config: string): string {
-  return config.replace(/hash \$remote_addr.*|balance source/, "");
+  return config.replace(/hash \$dnd_client.*|balance hdr.*/, "");
 }
 
 /** Gives a suite a node, and a proxy in front of it. */
@@ -166,6 +166,35 @@ export function describeProxy(program: ProxyProgram): void {
         expect(await write(...sameOrigin)).to.equal("OK 200");
         expect(await write("Origin: https://evil.example")).to.include("origin-not-allowed");
         expect(await write("Host: evil.example")).to.include("host-not-allowed");
+      });
+
+      it("spreads the clients of one host, and keeps each on one node", async () => {
+        const servers = [0, 1, 2].map((index) =>
+          createServer((_, response) => response.end(String(index))),
+        );
+        await Promise.all(
+          servers.map((server) => once(server.listen(0, "127.0.0.1"), "listening")),
+        );
+        const addresses = servers.map(
+          (server) => `127.0.0.1:${(server.address() as AddressInfo).port}`,
+        );
+        const used = new Set<string>();
+
+        try {
+          await using balancer = new Proxy();
+          await balancer.start(program, documentedConfig(program, addresses));
+          const urls = [`https://${balancer.address}/dnd`];
+          for (let count = 0; count < 60; count++) {
+            await using dnd = createClient({ urls, timeoutMs: DEADLINE_MS, ca: CA });
+            // Concurrent requests use separate connections.
+            used.add((await Promise.all([dnd.metrics(), dnd.metrics()])).join());
+          }
+          expect(await curl(balancer, "/kv/a")).to.equal(await curl(balancer, "/kv/b"));
+        } finally {
+          servers.forEach((server) => server.close());
+        }
+
+        expect([...used]).to.have.members(["0,0", "1,1", "2,2"]);
       });
 
       it("repeats a read on the next node, but never a write", async () => {
