@@ -10,7 +10,7 @@ import { sleep } from "@dnd/async";
 import { RecentWrites } from "./recent_writes.ts";
 import type { ApiRequest } from "./request.ts";
 
-/** How many checks in a row the home must pass. It doubles if the home fails soon after a return. */
+/** How many checks in a row the home must pass. It doubles with a failure soon after a return. */
 const MIN_PASSED_CHECKS = 2;
 const MAX_PASSED_CHECKS = 64;
 const RELAPSE_MS = 60_000;
@@ -35,7 +35,7 @@ const nextHomes = new Map<string, number>();
 
 /**
  * Orders URLs for a new client, its home first. The clients of a process take turns, from a random
- * start. The rest is shuffled, so that the clients of a failed node do not all move to the same one.
+ * start. The rest is shuffled, so that the clients of a failed node spread over the others.
  */
 export function spreadOrder(urls: readonly string[]): string[] {
   const remaining = [...new Set(urls)].sort();
