@@ -87,6 +87,7 @@ export function describeMemberState({ state, stalled, keyMismatch }: Member): st
  * - `replacement-blocked`: a member has been down for too long, but replacing it would be unsafe.
  * - `purge-horizon-held`: a member has kept the cluster from purging tombstones for six hours.
  * - `too-few-members`: the cluster has several members, but fewer than its replication factor.
+ * - `shared-host`: the node's host, one of three or more, has most replicas of some partition.
  * - `clock-skew`: the node's clock differs from the cluster's time, or its time is unconfirmed.
  */
 export type IssueCode = (typeof ISSUE_CODES)[number];
@@ -110,6 +111,7 @@ export const ISSUE_CODES = [
   "quorum-unavailable",
   "replacement-blocked",
   "clock-skew",
+  "shared-host",
   "sync-failed",
   "too-few-members",
   "transfer-stalled",

@@ -42,8 +42,7 @@ export function groupIssues(ring: Ring): IssueGroup[] {
   for (const reporter of ring.members) {
     // Catching up is progress, which the member table shows.
     for (const issue of reporter.issues.filter(({ code }) => code !== "catching-up")) {
-      const subject = issue.code === "too-few-members" ? "cluster" : (issue.member ?? reporter.id);
-      const id = `${issue.code}/${subject}`;
+      const id = `${issue.code}/${subjectOf(issue, reporter)}`;
       const group = groups.get(id) ?? { id, issue, reporters: [] };
       group.reporters.push(reporter);
       groups.set(id, group);
@@ -51,6 +50,18 @@ export function groupIssues(ring: Ring): IssueGroup[] {
   }
 
   return [...groups.values()];
+}
+
+function subjectOf({ code, member, message }: Issue, reporter: RingMember): string {
+  switch (code) {
+    case "too-few-members":
+      return "cluster";
+    case "shared-host":
+      // Every node on a host reports it, and only the message identifies the host.
+      return message;
+    default:
+      return member ?? reporter.id;
+  }
 }
 
 /** Checks whether a reachable member has fewer partitions in sync than are assigned to it. */

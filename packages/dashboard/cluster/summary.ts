@@ -74,7 +74,8 @@ export function summarize(state: ClusterState): Summary {
     checkReloads(state) ??
     checkMemberCount(state) ??
     checkPurgeHorizon(state) ??
-    checkRebalancing(state);
+    checkRebalancing(state) ??
+    checkSharedHosts(state);
   const isImpaired = ring.health !== "healthy" || ring.partitionsWithoutQuorum > 0;
   if (condition === undefined && !isImpaired) {
     return describeHealthyCluster(state);
@@ -363,10 +364,25 @@ function checkRebalancing({ ring }: ClusterState): Condition | undefined {
       ? "it is rebalancing"
       : `${formatNames(catchingUp)} ${verb} catching up`;
 
-  if (groupIssues(ring).length > 0) {
+  if (groupIssues(ring).some(({ issue }) => issue.code !== "shared-host")) {
     return { severity: "warning", headline, remedy: "Check the issues below, which may delay it." };
   }
   return { severity: "ok", headline, remedy: "Nothing. It finishes by itself." };
+}
+
+function checkSharedHosts({ ring }: ClusterState): Condition | undefined {
+  // The headline of an unhealthy cluster reads as its cause, which a shared host is not.
+  if (ring.health !== "healthy" || reportersOf(ring, "shared-host").length === 0) {
+    return undefined;
+  }
+
+  return {
+    severity: "warning",
+    headline: "some partitions have a majority of their replicas on one host",
+    effect:
+      "If that host fails, their quorum requests fail. Losing its disks can lose quorum writes.",
+    remedy: "Spread the replicas over the hosts with `--zone`, as the issues below describe.",
+  };
 }
 
 function describeHealthyCluster({ cluster, ring }: ClusterState): Summary {

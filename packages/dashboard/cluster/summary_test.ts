@@ -118,6 +118,17 @@ describe("summarize()", () => {
     expect(facts["Failure tolerance"]).to.match(/^1 member/);
   });
 
+  it("warns of a shared host, without blaming it for other conditions", () => {
+    const issues = [{ code: "shared-host", message: "Any wording" } as const];
+    const summaryOf = (ring: Partial<Ring>) =>
+      summarize(clusterState({ ring, ringMembers: { a: { issues } } }));
+
+    expect(summaryOf({}).severity).to.equal("warning");
+    expect(summaryOf({}).title).to.include("one host");
+    expect(summaryOf(DEGRADED).title).not.to.include("host");
+    expect(summaryOf({ pendingPartitions: 1 }).facts["What to do"]).to.match(/^Nothing/);
+  });
+
   it("suggests forgetting a holder of the purge horizon only if it was replaced", () => {
     const heldBy = (member: string) => {
       const issues = [{ code: "purge-horizon-held", message: "Held", member } as const];

@@ -14,6 +14,7 @@ import type { Logger } from "../../options.ts";
 import { foreignClusterIssue } from "./cluster_id.ts";
 import type { Founding } from "./founding.ts";
 import { readMetadata } from "./metadata.ts";
+import { checkSharedHost } from "./shared_host.ts";
 
 /**
  * The members with which this node replicates. The replicator and the RPC server start before
@@ -23,6 +24,7 @@ export class NodeMembership {
   readonly #logger: Logger;
   #gossip: GossipNode | undefined;
   #founding: Founding | undefined;
+  #replicator: Replicator | undefined;
   #peers: Peer[] = [];
 
   /** What the previous run knew. It applies until gossip is connected. */
@@ -42,11 +44,17 @@ export class NodeMembership {
     return this.#gossip?.clusterId ?? this.#saved?.clusterId;
   }
 
-  /** What this node is waiting for, and the joins that fail because of another cluster id. */
+  /** What this node is waiting for, joins that fail for their cluster id, and a shared host. */
   get issues(): Issue[] {
-    const nodes = this.#gossip?.foreignNodes() ?? [];
-    const refusals = nodes.map((node) => foreignClusterIssue(node, this.clusterId));
-    return [...(this.#founding?.issues ?? []), ...refusals];
+    if (this.#gossip === undefined || this.#replicator === undefined) {
+      return [];
+    }
+
+    return [
+      ...(this.#founding?.issues ?? []),
+      ...this.#gossip.foreignNodes().map((node) => foreignClusterIssue(node, this.clusterId)),
+      ...checkSharedHost(this.#gossip, this.#peers, this.#replicator),
+    ];
   }
 
   /** The other members that are assigned partitions, whether they are alive or not. */
@@ -87,6 +95,7 @@ export class NodeMembership {
 
     this.#gossip = gossip;
     this.#founding = founding;
+    this.#replicator = replicator;
     this.#saved = undefined;
     replicator.discoveryStarted();
     refresh(currentPeers());

@@ -1,0 +1,71 @@
+// Placement spreads replicas over zones, and knows nothing about machines. If several nodes run on
+// one machine without a common zone, that machine can have most replicas of a partition, although
+// the cluster looks as if it could lose any member.
+//
+// A *host* is an advertised address without its port. Nodes that share a machine but have addresses
+// of their own, such as pods, cannot be recognized. The check uses the assignment rather than the
+// current replicas, so that its verdict does not change during a transfer or an outage.
+import type { Issue } from "@dnd/api";
+import { PARTITION_COUNT } from "@dnd/protocol";
+import type { Peer, Replicator } from "@dnd/replication";
+
+/** With fewer hosts, no placement lets quorums survive the loss of each of them. */
+const MIN_HOSTS = 3;
+
+type Member = Pick<Peer, "id" | "address" | "isLeaving">;
+
+/** Returns an issue if this node's host is assigned most of the replicas of some partition. */
+export function checkSharedHost(
+  self: Member,
+  peers: readonly Member[],
+  assignment: Pick<Replicator, "preferenceList" | "replicationFactor">,
+): Issue[] {
+  const host = hostOf(self);
+  const members = [self, ...peers.filter(({ isLeaving }) => isLeaving !== true)];
+  const localIds = new Set(members.filter((each) => hostOf(each) === host).map(({ id }) => id));
+  const hostCount = new Set(members.map(hostOf)).size;
+  if (localIds.size === 1 || hostCount < MIN_HOSTS || assignment.replicationFactor === undefined) {
+    return [];
+  }
+
+  // A sole replica is a majority wherever it is, so there is nothing to remedy.
+  const replicaCount = assignment.preferenceList(0).length;
+  if (replicaCount === 1) {
+    return [];
+  }
+
+  let affectedCount = 0;
+  for (let partition = 0; partition < PARTITION_COUNT; partition++) {
+    const localReplicas = assignment.preferenceList(partition).filter((id) => localIds.has(id));
+    if (localReplicas.length > replicaCount / 2) {
+      affectedCount++;
+    }
+  }
+  if (affectedCount === 0) {
+    return [];
+  }
+
+  const message =
+    `The host ${host} has a majority of the replicas of ${affectedCount} of ${PARTITION_COUNT} ` +
+    `partitions, which lose their quorum if it fails. ${describeRemedy(replicaCount, hostCount)}`;
+  return [{ code: "shared-host", message }];
+}
+
+/** Each zone gets one replica. Any further replicas ignore zones, and may all go to one host. */
+function describeRemedy(replicaCount: number, hostCount: number): string {
+  const maxPerHost = Math.floor(replicaCount / 2);
+  const requiredHosts = replicaCount - maxPerHost + 1;
+  if (hostCount >= requiredHosts) {
+    return "Restart all nodes, one at a time, each with the name of its host as --zone";
+  }
+
+  return (
+    `With ${replicaCount} replicas, run at most ${maxPerHost} nodes on a host, or spread the ` +
+    `nodes over ${requiredHosts} hosts, each with its own --zone`
+  );
+}
+
+/** Advertised addresses are canonical and always have a port, so hosts compare as text. */
+function hostOf({ address }: Member): string {
+  return address.slice(0, address.lastIndexOf(":"));
+}

@@ -1,0 +1,77 @@
+import type { Issue } from "@dnd/api";
+import { type Peer, preferenceList } from "@dnd/replication";
+import { expect } from "chai";
+import { checkSharedHost } from "./shared_host.ts";
+
+interface Layout {
+  /** One character for each node, which is the last digit of its address. */
+  hosts: string;
+  /** One character for each node. */
+  zones?: string;
+  replicas?: number | "all";
+  leavingHost?: string;
+  isIpv6?: boolean;
+}
+
+/** Returns the issues of the first node. */
+function issuesOf({ hosts, zones, replicas = 3, leavingHost, isIpv6 }: Layout): Issue[] {
+  const nodes = [...hosts].map((host, index): Peer => ({
+    id: `db${index}`,
+    address: `${isIpv6 ? `[fd00::${host}]` : `10.0.0.${host}`}:${5000 + index}`,
+    zone: zones?.[index],
+    isAlive: true,
+    isLeaving: host === leavingHost,
+  }));
+  const members = nodes.filter(({ isLeaving }) => !isLeaving);
+
+  return checkSharedHost(nodes[0] as Peer, nodes.slice(1), {
+    replicationFactor: replicas,
+    preferenceList: (partition) =>
+      preferenceList(partition, { members, replicationFactor: replicas }).map(({ id }) => id),
+  });
+}
+
+describe("checkSharedHost", () => {
+  const accepted: Record<string, Layout> = {
+    "one host": { hosts: "111" },
+    "two hosts": { hosts: "1122" },
+    "a third host that is leaving": { hosts: "1123", leavingHost: "3" },
+    "a node that has its host to itself": { hosts: "1223" },
+    "a zone for each host": { hosts: "111222333", zones: "aaabbbccc" },
+    "three zones of several hosts": { hosts: "112345", zones: "aaabbc" },
+    "a single replica": { hosts: "1123", replicas: 1 },
+    "two of five replicas on a host": { hosts: "112233", replicas: 5 },
+    "five replicas in four zones": { hosts: "11122334", zones: "aaabbccd", replicas: 5 },
+  };
+  for (const [name, layout] of Object.entries(accepted)) {
+    it(`accepts ${name}`, () => {
+      expect(issuesOf(layout)).to.deep.equal([]);
+    });
+  }
+
+  const needZones: Record<string, Layout> = {
+    "no zones": { hosts: "1123" },
+    "a zone for each node": { hosts: "1123", zones: "abcd" },
+    "one zone for all hosts": { hosts: "1123", zones: "aaaa" },
+    "two zones for three hosts": { hosts: "1123", zones: "aabb" },
+    "both of two replicas on a host": { hosts: "1123", replicas: 2 },
+  };
+  for (const [name, layout] of Object.entries(needZones)) {
+    it(`reports ${name}, with a remedy that works`, () => {
+      expect(issuesOf(layout)[0]?.message).to.match(/10\.0\.0\.1 .* its host as --zone/);
+      expect(issuesOf({ ...layout, zones: layout.hosts })).to.deep.equal([]);
+    });
+  }
+
+  it("asks for fewer nodes or more hosts if zones cannot help", () => {
+    const [issue] = issuesOf({ hosts: "111222333", zones: "aaabbbccc", replicas: 5 });
+
+    expect(issue?.message).to.include("at most 2 nodes").and.to.include("4 hosts");
+  });
+
+  it("names an IPv6 host, and counts its partitions", () => {
+    const [issue] = issuesOf({ hosts: "11123", replicas: "all", isIpv6: true });
+
+    expect(issue?.message).to.include("[fd00::1] ").and.to.include("1024 of 1024");
+  });
+});
