@@ -161,6 +161,9 @@ function createRouter(
       if (route.role !== "public") {
         checkBrowser(ctx);
         api.access.authorize(ctx, route, route.role);
+      } else if (settings.allowOrigin.includes(ctx.get("origin"))) {
+        // A client in a browser needs the CORS headers to see that its node is ready again.
+        checkOrigin(settings, ctx);
       }
       return api.limits.serve(route, ctx);
     };

@@ -49,4 +49,13 @@ describe("cors", () => {
     expect(response.headers["access-control-allow-origin"]).to.equal(ALLOWED_ORIGIN);
     expect(response.headers["access-control-allow-headers"]).to.include("Last-Event-ID");
   });
+
+  it("serves a health check to any origin, but lets only an allowed one read it", async () => {
+    const check = (Origin: string) => api.request("GET /health/ready", { headers: { Origin } });
+    const [allowed, other] = [await check(ALLOWED_ORIGIN), await check("https://evil.example")];
+
+    expect(allowed.headers["access-control-allow-origin"]).to.equal(ALLOWED_ORIGIN);
+    expect(other.status).to.equal(200);
+    expect(other.headers).not.to.have.property("access-control-allow-origin");
+  });
 });
