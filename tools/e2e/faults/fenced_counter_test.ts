@@ -125,7 +125,7 @@ describe("A counter that is protected by a lock", function () {
   });
 
   it("leaves a lock with its holder if the holder's coordinator is paused", async () => {
-    await using dnd = createClient({ urls: nodes.map(({ url }) => url) });
+    await using dnd = createClient({ urls: nodes.map(({ url }) => url), inOrder: true });
     const lock = await dnd.lock("locks/other");
 
     first.pause();
