@@ -41,7 +41,8 @@ export interface ClientOptions extends TlsOptions {
    */
   fetch?: Fetch;
   /**
-   * Makes the first URL the home, so that successive `dnd` commands read each other's writes.
+   * Makes the first URL the home, and lets a proxy choose the node by the client's address, so that
+   * successive `dnd` commands read each other's writes.
    *
    * @internal
    */
@@ -102,12 +103,13 @@ export function createClient(options: ClientOptions): Client {
 }
 
 /** Chooses the fastest HTTP implementation that supports the URLs and the options. */
-function createHttpClient(urls: string[], { fetch, ca, cert, key }: ClientOptions): HttpClient {
+function createHttpClient(urls: string[], options: ClientOptions): HttpClient {
+  const { fetch, ca, cert, key } = options;
   const hasTlsOptions = (ca ?? cert ?? key) !== undefined;
   const blockedUrl = urls.find((url) => new URL(url).port === BLOCKED_PORT);
   const prefersNodeHttp = isNodeJs() || hasTlsOptions || blockedUrl !== undefined;
   if (fetch === undefined && prefersNodeHttp && hasNodeModules()) {
-    return createNodeHttpClient({ ca, cert, key });
+    return createNodeHttpClient(options);
   }
 
   if (hasTlsOptions) {

@@ -51,7 +51,7 @@ export function isNodeJs(): boolean {
 
 /** Sends requests with `node:http` and `node:https`, over keep-alive connections. */
 export function createNodeHttpClient(
-  { ca, cert, key }: TlsOptions,
+  { ca, cert, key, inOrder }: TlsOptions & { inOrder?: boolean },
   connectTimeoutMs: number = CONNECT_TIMEOUT_MS,
 ): HttpClient {
   checkClientCertificate({ cert, key });
@@ -72,7 +72,9 @@ export function createNodeHttpClient(
       return new Promise((resolve, reject) => {
         const request = http.request(url, { method, headers, agent });
         request.setHeader("connection", connection);
-        request.setHeader(CLIENT_HEADER, clientId);
+        if (inOrder !== true) {
+          request.setHeader(CLIENT_HEADER, clientId);
+        }
         // The option `signal` does the same, at the cost of several more listeners.
         const abort = () => {
           if (!request.destroyed) {

@@ -27,7 +27,7 @@ const IDLE_MS = 60_000;
  */
 const WRITE_PAUSE_MS = 100;
 
-/** How long after a return the stand-in serves the reads of what was written through it. */
+/** How long a former stand-in serves the reads of what was written through it. */
 const HANDOVER_MS = 10_000;
 
 /** For each set of URLs, the position of the next client's home. */
@@ -68,9 +68,8 @@ export class NodeSelector {
   #isChecking = false;
   #requiredChecks = MIN_PASSED_CHECKS;
   #usedAt = -Infinity;
-  #returnedAt = -Infinity;
-  /** Set during the handover that follows a return. */
-  #formerStandIn: string | undefined;
+  /** The time of the return, or of a later write that the stand-in has acknowledged. */
+  #leftStandInAt = -Infinity;
   #writePause: Promise<void> | undefined;
 
   constructor(options: NodeSelectorOptions) {
@@ -98,15 +97,13 @@ export class NodeSelector {
 
   /** The node that should get a request now. */
   urlFor(request: ApiRequest): string {
-    if (this.#formerStandIn !== undefined) {
-      if (performance.now() - this.#returnedAt > HANDOVER_MS) {
-        this.#formerStandIn = undefined;
-        this.#writes.clear();
-      } else if (this.#writes.latestCoordinator(request) === this.#formerStandIn) {
-        return this.#formerStandIn;
-      }
+    if (this.#isAway || this.#writes.isEmpty) {
+      return this.currentUrl;
     }
-    return this.currentUrl;
+    if (performance.now() - this.#leftStandInAt > HANDOVER_MS) {
+      this.#writes.clear();
+    }
+    return this.#writes.latestCoordinator(request) ?? this.currentUrl;
   }
 
   /** Notes that a call has begun, which keeps the checks of a failed home going. */
@@ -120,7 +117,10 @@ export class NodeSelector {
   }
 
   recordSuccess(request: ApiRequest, url: string): void {
-    if (this.#isAway || this.#formerStandIn !== undefined) {
+    if (request.isWrite && url !== this.#options.urls[0]) {
+      this.#leftStandInAt = performance.now();
+      this.#writes.record(request, url);
+    } else if (request.isWrite && !this.#writes.isEmpty) {
       this.#writes.record(request, url);
     }
   }
@@ -130,15 +130,16 @@ export class NodeSelector {
     if (url === this.currentUrl) {
       if (!this.#isAway && !this.#isChecking) {
         // A node can pass its checks and still fail calls. Each return would then cost a timeout.
-        const isRelapse = performance.now() - this.#returnedAt < RELAPSE_MS;
+        const isRelapse = performance.now() - this.#leftStandInAt < RELAPSE_MS;
         const doubled = Math.min(this.#requiredChecks * 2, MAX_PASSED_CHECKS);
         this.#requiredChecks = isRelapse ? doubled : MIN_PASSED_CHECKS;
       }
-      this.#formerStandIn = undefined;
+      this.#writes.clear();
       this.#moveTo((this.#index + 1) % this.#options.urls.length);
       this.recordUse();
-    } else if (url === this.#formerStandIn) {
-      this.#formerStandIn = undefined;
+    } else if (url !== undefined && !this.#isAway) {
+      // The former stand-in has failed, which ends the handover.
+      this.#writes.clear();
     }
   }
 
@@ -164,8 +165,7 @@ export class NodeSelector {
     await this.#writePause;
     this.#writePause = undefined;
     this.#isChecking = false;
-    this.#formerStandIn = this.currentUrl;
-    this.#returnedAt = performance.now();
+    this.#leftStandInAt = performance.now();
     this.#moveTo(0);
   }
 }

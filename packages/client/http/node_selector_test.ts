@@ -1,4 +1,7 @@
 import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { promisify } from "node:util";
 import { type Clock, install } from "@sinonjs/fake-timers";
 import { expect } from "chai";
@@ -7,7 +10,7 @@ import { type Client, type ClientOptions, createClient } from "../create_client.
 
 const urls = ["http://a", "http://b", "http://c"];
 
-type Fault = "refusing" | "silent" | "not-ready" | "failing calls";
+type Fault = "refusing" | "silent" | "slow" | "not-ready" | "failing calls";
 
 describe("NodeSelector", () => {
   let clock: Clock;
@@ -39,6 +42,9 @@ describe("NodeSelector", () => {
     }
     if (fault === "silent") {
       return new Promise(() => {});
+    }
+    if (fault === "slow") {
+      await new Promise((resolve) => setTimeout(resolve, 20_000));
     }
     if (fault === "not-ready" || (fault === "failing calls" && !isCheck)) {
       return Response.json({ code: "not-ready", outcome: "not-applied" }, { status: 503 });
@@ -119,6 +125,30 @@ describe("NodeSelector", () => {
     expect(await hostsOf(() => client.get("away"))).to.equal("a");
   });
 
+  it("follows a write that the stand-in acknowledges long after the return", async () => {
+    const client = await failOver();
+    faults.set("b", "slow");
+    const write = client.put("large", 1, { timeoutMs: 60_000 });
+    await new Promise(setImmediate);
+    await clock.tickAsync(20_000);
+    await write;
+    faults.clear();
+
+    expect(await hostsOf(() => client.get("large"))).to.equal("b");
+  });
+
+  it("follows a write that a batch has taken to the stand-in late in the handover", async () => {
+    const client = await failOver();
+    await clock.tickAsync(14_000);
+    await client.batch([
+      { op: "get", key: "away" },
+      { op: "delete", key: "k" },
+    ]);
+    await clock.tickAsync(200);
+
+    expect(await hostsOf(() => client.get("k"))).to.equal("b");
+  });
+
   it("moves a key home with its next write, after a pause and in order", async () => {
     const client = await failOver();
     await clock.tickAsync(4_050);
@@ -163,6 +193,22 @@ describe("NodeSelector", () => {
     await client.get("k");
     await clock.tickAsync(5_000);
     expect(await hostsOf(() => client.get("k"))).to.equal("a");
+  });
+});
+
+describe("The header Dnd-Client", () => {
+  it("is omitted with inOrder, so that a proxy keeps successive commands on one node", async () => {
+    const server = createServer(({ headers }, response) => response.end(headers["dnd-client"]));
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const urls = [`http://127.0.0.1:${(server.address() as AddressInfo).port}`];
+    await using command = createClient({ urls, inOrder: true });
+    await using application = createClient({ urls });
+
+    const ids = await Promise.all([command.metrics(), application.metrics()]).finally(() =>
+      server.close(),
+    );
+
+    expect(ids.map(Boolean)).to.deep.equal([false, true]);
   });
 });
 

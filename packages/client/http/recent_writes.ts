@@ -15,6 +15,10 @@ export class RecentWrites {
   readonly #writes = new Map<string, Write>();
   #sequence = 0;
 
+  get isEmpty(): boolean {
+    return this.#writes.size === 0;
+  }
+
   record(request: ApiRequest, url: string): void {
     const write = { url, sequence: this.#sequence++ };
     for (const key of keysOf(request, { isWrite: true })) {
