@@ -17,7 +17,7 @@
 const LATE_FACTOR = 3;
 const LATE_MARGIN_MS = 5;
 
-/** The time constant of the moving averages. */
+/** The time constant of the moving averages. The lowest round trip is that of two such windows. */
 const WINDOW_MS = 500;
 
 /** One response must not make a peer slow, however long ago the previous one was. */
@@ -29,9 +29,6 @@ const SLOW_SHARE = { enter: 0.4, remain: 0.15 };
 /** The same for a report, with an average over about ten heartbeats. */
 const REPORT_SHARE = { enter: 0.55, remain: 0.3 };
 const HEARTBEAT_WEIGHT = 0.1;
-
-/** The lowest round trip is that of the current period and the previous one. */
-const ROUND_TRIP_PERIOD_MS = 10_000;
 
 /** A shorter round trip may be only the work of two busy processes. */
 const MIN_DISTANCE_MS = 4;
@@ -72,14 +69,10 @@ export class LatencyTracker {
     this.#othersMs = othersMs;
   }
 
-  /** The lowest recent round trip, or `Infinity` until the first response. */
-  get lowestMs(): number {
-    return Math.min(this.#lowest.currentMs, this.#lowest.previousMs);
-  }
-
   /** The link's round trip, if it is most of the latency: the peer is distant rather than busy. */
   get transitMs(): number | undefined {
-    const { lowestMs, averageMs = Infinity } = this;
+    const { averageMs = Infinity } = this;
+    const lowestMs = Math.min(this.#lowest.currentMs, this.#lowest.previousMs);
     return lowestMs >= MIN_DISTANCE_MS && lowestMs > averageMs / 2 ? lowestMs : undefined;
   }
 
@@ -95,7 +88,7 @@ export class LatencyTracker {
     this.#lastResponseAt = receivedAt;
     this.averageMs = blend(this.averageMs ?? durationMs, durationMs, weight);
 
-    if (receivedAt - this.#lowest.since > ROUND_TRIP_PERIOD_MS) {
+    if (receivedAt - this.#lowest.since > WINDOW_MS) {
       this.#lowest = { since: receivedAt, currentMs: Infinity, previousMs: this.#lowest.currentMs };
     }
     this.#lowest.currentMs = Math.min(this.#lowest.currentMs, durationMs);
