@@ -10,6 +10,9 @@ const MAX_BATCH_BYTES = 4 * 1024 * 1024;
 /** The most batches that run at once, if they spend their time in transit. */
 const PIPELINE_DEPTH = 4;
 
+/** A batch stops lingering at this size, this age, or after this many turns without growth. */
+const LINGER_LIMITS = { items: 16, ms: 100, quietTurns: 2 };
+
 /** Far above an ordinary burst, so that only a lasting backlog fills a queue. */
 export const MAX_QUEUED_ITEMS = 100_000;
 const DEFAULT_MAX_QUEUED_BYTES = 64 * 1024 * 1024;
@@ -36,6 +39,11 @@ export interface BatchedOptions<Item> {
    * batches then run at once, spread evenly over this time. Default: undefined, for one at a time.
    */
   transitMs?: () => number | undefined;
+  /**
+   * Lets a small batch wait for further turns of the event loop while it keeps growing, for up to
+   * 100 ms. The turns of an idle process take no time, so only a busy one waits. Default: false.
+   */
+  lingers?: boolean;
   /** Items with the same key never run in overlapping batches, and so keep their order. */
   keyOf?: (item: Item) => string;
 }
@@ -106,6 +114,7 @@ export function batched<Item, Result>(
   const running: Waiter<Item, Result>[][] = [];
   /** Whether a batch is about to start, or the latest one still holds back the next. */
   let isBusy = false;
+  let previousBatchSize = 0;
   /** When the first item was added since a batch has last started. */
   let firstAddedAt: number | undefined;
 
@@ -150,7 +159,30 @@ export function batched<Item, Result>(
   function scheduleBatch(): void {
     if (!isBusy && queue.length > 0 && running.length < PIPELINE_DEPTH) {
       isBusy = true;
-      setImmediate(runNextBatch);
+      if (options.lingers === true) {
+        setImmediate(linger, performance.now() + LINGER_LIMITS.ms, 0, 0);
+      } else {
+        setImmediate(runNextBatch);
+      }
+    }
+  }
+
+  /**
+   * The more queues a process has, the fewer items one turn adds to each, and a batch costs much
+   * more than an item. Waiting on a timer would also fill them, but would leave the CPU unused.
+   */
+  function linger(deadline: number, previousLength: number, previousQuietTurns: number): void {
+    const quietTurns = queue.length > previousLength ? 0 : previousQuietTurns + 1;
+    const hasConcurrentCallers = queue.length > 1 || previousBatchSize > 1;
+    const isDue =
+      queue.length >= LINGER_LIMITS.items ||
+      quietTurns >= LINGER_LIMITS.quietTurns ||
+      performance.now() >= deadline;
+
+    if (hasConcurrentCallers && !isDue) {
+      setImmediate(linger, deadline, queue.length, quietTurns);
+    } else {
+      runNextBatch();
     }
   }
 
@@ -254,6 +286,7 @@ export function batched<Item, Result>(
 
   function runNextBatch(): void {
     const batch = startBatch();
+    previousBatchSize = batch.length;
     isBusy = batch.length > 0;
     if (isBusy) {
       void runBatch(batch);

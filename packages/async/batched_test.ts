@@ -22,6 +22,39 @@ describe("batched", () => {
     expect(batches).to.deep.equal([[1, 2], [9], [0, 1]]);
   });
 
+  describe("that lingers", () => {
+    const steady = new Array<number>(10).fill(2);
+
+    for (const [name, arrivals, turnMs, expected] of [
+      ["collects items until two turns have added none", [2, 0, 1, 1, 0, 0, 3], 1, [4, 3]],
+      ["does not delay a single caller", [1, 0, 1, 0, 1], 1, [1, 1, 1]],
+      ["delays a single item after a shared batch", [2, 0, 0, 0, 1, 1], 1, [2, 2]],
+      ["starts a batch that is large enough", steady, 1, [16, 4]],
+      ["starts a growing batch after 100 ms", steady, 25, [8, 8, 4]],
+    ] as const) {
+      it(name, async () => {
+        const clock = install({ toFake: ["performance"] });
+        const sizes: number[] = [];
+        const run = async (items: number[]) => {
+          sizes.push(items.length);
+          return items;
+        };
+        const submit = batched(run, { lingers: true });
+
+        try {
+          for (const count of [...arrivals, 0, 0]) {
+            void submit.all(new Array<number>(count).fill(0));
+            clock.tick(turnMs);
+            await new Promise(setImmediate);
+          }
+        } finally {
+          clock.uninstall();
+        }
+        expect(sizes).to.deep.equal(expected);
+      });
+    }
+  });
+
   for (const [name, transitMs, durationMs, expected] of [
     ["runs one batch at a time by default", undefined, 60, [0, 60, 120]],
     ["spreads batches over their time in transit", 60, 60, [0, 15, 30, 45, 60, 75, 90]],

@@ -322,6 +322,7 @@ export class PeerChannel {
     return batched((messages: PaxosMessage[]) => this.#sendPaxos(messages), {
       sizeOf: paxosBytes,
       transitMs: this.#transitMs,
+      lingers: true,
     });
   }
 

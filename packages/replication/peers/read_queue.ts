@@ -114,6 +114,7 @@ export class ReadQueue {
     return batched((lookups: Lookup[]) => this.#sendLookups(lookups, options), {
       sizeOf: ({ key }) => key.length,
       transitMs: () => this.#transitMs(),
+      lingers: true,
     });
   }
 

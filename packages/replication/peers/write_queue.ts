@@ -59,6 +59,7 @@ export class WriteQueue {
         sizeOf: ({ entry }) => entryBytes(entry),
         keyOf: ({ entry }) => entry.key,
         transitMs,
+        lingers: true,
       });
     this.#smallLane = createLane();
     this.#bulkLane = createLane();

@@ -76,6 +76,7 @@ export class GroupCommit {
       sizeOf: (mutation) => mutation.valueBytes ?? 0,
       onWait: (startedAt) => this.#options.pacer.recordWait(startedAt),
       maxQueuedBytes: MAX_QUEUED_BYTES,
+      lingers: true,
     },
   );
   /** The keys of the running commit that have a corrupted or missing row. */
