@@ -1,46 +1,76 @@
-// Measures what bench:service does not: the quarantine of a large store, a cluster that grows to
-// many nodes, and one with millions of tombstones. It runs real processes. Linux only.
+// Measures what bench:service does not: the load that more nodes carry, the quarantine of a large
+// store, and a cluster with millions of tombstones. It runs real processes, on Linux. The CPU
+// quotas of `size` need root.
 //
-//     npx nx run bench:scale                                                all
-//     npx nx run bench:scale -- --only quarantine --keys 200000             a smaller store
-//     npx nx run bench:scale -- --only size --sizes 12 --checkout ../old    another built checkout
-//     npx nx run bench:scale -- --only tombstones --tombstones 200000       fewer tombstones
+//     npx nx run bench:scale                                             all
+//     npx nx run bench:scale -- --only size --publish                    also updates the docs
+//     npx nx run bench:scale -- --only size --sizes 3,12 --p50-ms 10     on a larger machine
+//     npx nx run bench:scale -- --only size --checkout ../old            another built checkout
+//     npx nx run bench:scale -- --only quarantine --keys 200000          a smaller store
+//     npx nx run bench:scale -- --only tombstones --tombstones 200000    fewer tombstones
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { Cluster, parsePositive, runProgram, select } from "@dnd/harness";
-import { measureClusterSize } from "./cluster_size.ts";
+import { describeEnvironment } from "../comparison/environment.ts";
+import { ROOT } from "../pages.ts";
 import { measureQuarantine } from "./quarantine.ts";
+import { measureScaling } from "./scaling/measure.ts";
+import { publish, renderReport } from "./scaling/report.ts";
 import { measureTombstones } from "./tombstones.ts";
 
 await runProgram(async () => {
-  const { keys, sizes, tombstones, only, checkout } = parseArgs({
+  const { values: flags } = parseArgs({
     options: {
       keys: { type: "string", default: "5000000" },
-      sizes: { type: "string", default: "3,12,30" },
+      sizes: { type: "string", default: "3,6,9" },
+      rounds: { type: "string", default: "2" },
+      "p50-ms": { type: "string", default: "100" },
+      "p99-ms": { type: "string", default: "2000" },
       tombstones: { type: "string", default: "2000000" },
       only: { type: "string" },
       checkout: { type: "string" },
+      publish: { type: "boolean", default: false },
     },
-  }).values;
-  const keyCount = Math.ceil(parsePositive("--keys", keys));
-  const tombstoneCount = Math.ceil(parsePositive("--tombstones", tombstones));
-  const nodeCounts = sizes
-    .split(",")
-    .map((size) => Math.ceil(parsePositive("--sizes", size)))
-    .sort((a, b) => a - b);
-  const server =
-    checkout === undefined ? {} : { bin: resolve(checkout, "packages/server/bin/dnd.js") };
+  });
+  if (flags.publish && flags.checkout !== undefined) {
+    throw new RangeError("--publish cannot be combined with --checkout");
+  }
+
+  const parseCount = (flag: string, text: string) => Math.ceil(parsePositive(flag, text));
+  const keyCount = parseCount("--keys", flags.keys);
+  const tombstoneCount = parseCount("--tombstones", flags.tombstones);
+  const settings = {
+    sizes: flags.sizes.split(",").map((size) => parseCount("--sizes", size)),
+    rounds: parseCount("--rounds", flags.rounds),
+    p50Ms: parsePositive("--p50-ms", flags["p50-ms"]),
+    p99Ms: parsePositive("--p99-ms", flags["p99-ms"]),
+  };
+  const checkout = resolve(flags.checkout ?? ROOT);
+  const options = {
+    bin: resolve(checkout, "packages/server/bin/dnd.js"),
+    flags: ["--log-level=error"],
+  };
+
+  async function reportScaling(): Promise<void> {
+    const environment = describeEnvironment([], checkout);
+    const report = { ...environment, settings, results: await measureScaling(options, settings) };
+    console.log(`\n${renderReport(report)}`);
+    if (flags.publish) {
+      await publish(report);
+    }
+  }
+
+  async function onNewCluster(measure: typeof measureQuarantine, count: number): Promise<void> {
+    await using cluster = new Cluster(options);
+    await measure(cluster, count);
+  }
 
   const benchmarks = [
-    { name: "quarantine", measure: (cluster: Cluster) => measureQuarantine(cluster, keyCount) },
-    { name: "size", measure: (cluster: Cluster) => measureClusterSize(cluster, nodeCounts) },
-    {
-      name: "tombstones",
-      measure: (cluster: Cluster) => measureTombstones(cluster, tombstoneCount),
-    },
+    { name: "size", run: reportScaling },
+    { name: "quarantine", run: () => onNewCluster(measureQuarantine, keyCount) },
+    { name: "tombstones", run: () => onNewCluster(measureTombstones, tombstoneCount) },
   ];
-  for (const { measure } of select(benchmarks, only)) {
-    await using cluster = new Cluster({ ...server, flags: ["--log-level=error"] });
-    await measure(cluster);
+  for (const { run } of select(benchmarks, flags.only)) {
+    await run();
   }
 });

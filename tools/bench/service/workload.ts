@@ -12,7 +12,18 @@ import {
 } from "./data_set.ts";
 import type { Options } from "./options.ts";
 
-const MIX = ["get", "set", "get", "expire", "get", "get", "set", "get", "incr", "get"] as const;
+export const MIX = [
+  "get",
+  "set",
+  "get",
+  "expire",
+  "get",
+  "get",
+  "set",
+  "get",
+  "incr",
+  "get",
+] as const;
 
 export const CHURN_SHARE = 0.7;
 
