@@ -128,7 +128,8 @@ export interface KeyValue {
   watch<T = unknown>(options?: WatchOptions): AsyncIterableIterator<Change<T>>;
 
   /**
-   * Waits until the node is ready, which means that its assigned partitions are in sync.
+   * Waits until the node is ready, which means that its assigned partitions are in sync. A client
+   * with several URLs fails over to a node that is ready.
    *
    * @throws {DndError} `not-ready` if the node is still not ready at the timeout
    */

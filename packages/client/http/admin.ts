@@ -90,7 +90,7 @@ export function createAdminApi(transport: Transport, dataTransport: Transport): 
   };
 }
 
-/** Polls the node until it is ready, and throws `not-ready` with its issues at the timeout. */
+/** Fails over until a node is ready. At the timeout, throws `not-ready` with the latest issues. */
 export async function waitUntilReady(
   transport: Transport,
   { signal, timeoutMs = transport.defaultTimeoutMs }: CallOptions = {},
@@ -98,11 +98,13 @@ export async function waitUntilReady(
   const deadline = performance.now() + timeoutMs;
 
   while (true) {
+    const url = transport.nodes.currentUrl;
     const remainingMs = deadline - performance.now();
     const { ready, issues } = await getReadiness(transport, { signal, timeoutMs: remainingMs });
     if (ready) {
       return;
     }
+    transport.nodes.recordFailure(url);
 
     // Another poll needs time for its own request, or it would fail with `timeout` instead.
     if (deadline - performance.now() < 2 * READINESS_POLL_INTERVAL_MS) {

@@ -49,6 +49,9 @@ describe("NodeSelector", () => {
     if (fault === "not-ready" || (fault === "failing calls" && !isCheck)) {
       return Response.json({ code: "not-ready", outcome: "not-applied" }, { status: 503 });
     }
+    if (isCheck) {
+      return Response.json({ ready: true });
+    }
     const { ops } = typeof body === "string" ? (JSON.parse(body) as { ops: [] }) : { ops: [] };
     const results = ops.map(() => ({ status: 404, code: "not-found" }));
     return Response.json({ items: [], results }, { headers: { etag: '"1"' } });
@@ -101,6 +104,20 @@ describe("NodeSelector", () => {
       faults.set("a", fault);
       await clock.tickAsync(30_000);
       expect(await hostsOf(() => client.get("k"))).to.equal("b");
+
+      faults.clear();
+      await clock.tickAsync(5_000);
+      expect(await hostsOf(() => client.get("k"))).to.equal("a");
+    });
+  }
+
+  for (const fault of ["refusing", "silent", "not-ready"] as const) {
+    it(`becomes ready on another node if the home is ${fault}, and returns later`, async () => {
+      const client = connect({ inOrder: true });
+      faults.set("a", fault).set("b", "not-ready");
+      // If each of these calls moved the client on, it would end up where it started.
+      await Promise.all([...urls.map(() => client.ready()), clock.tickAsync(10_000)]);
+      expect(await hostsOf(() => client.get("k"))).to.equal("c");
 
       faults.clear();
       await clock.tickAsync(5_000);
