@@ -11,6 +11,7 @@ const HEADER = [
   "Nodes",
   "Commands a second",
   "Range",
+  "Failed",
   "p50 ms",
   "p99 ms",
   "CPU ms",
@@ -60,6 +61,7 @@ function renderTable(report: ScalingReport, phase: Phase): string {
       String(size),
       formatNumber(meanOf(trials, "rate")),
       `${formatNumber(Math.min(...rates))} to ${formatNumber(Math.max(...rates))}`,
+      String(Math.ceil(meanOf(trials, "failedCount"))),
       ...(["p50Ms", "p99Ms"] as const).map((figure) => formatNumber(meanOf(trials, figure))),
       ...(["cpuMs", "rpcs", "commits"] as const).map((figure) => meanOf(trials, figure).toFixed(2)),
     ];
