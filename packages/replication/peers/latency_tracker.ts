@@ -17,7 +17,7 @@
 const LATE_FACTOR = 3;
 const LATE_MARGIN_MS = 5;
 
-/** The time constant of the moving averages. The lowest round trip is that of two such windows. */
+/** The time constant of the moving averages. */
 const WINDOW_MS = 500;
 
 /** One response must not make a peer slow, however long ago the previous one was. */
@@ -29,6 +29,12 @@ const SLOW_SHARE = { enter: 0.4, remain: 0.15 };
 /** The same for a report, with an average over about ten heartbeats. */
 const REPORT_SHARE = { enter: 0.55, remain: 0.3 };
 const HEARTBEAT_WEIGHT = 0.1;
+
+/**
+ * The lowest round trip is that of the current period and the previous one. A period lasts for a
+ * window, and for at least this many responses, or two slow heartbeats would pass for distance.
+ */
+const MIN_PERIOD_RESPONSES = 5;
 
 /** A shorter round trip may be only the work of two busy processes. */
 const MIN_DISTANCE_MS = 4;
@@ -58,7 +64,7 @@ export class LatencyTracker {
   #lateShare = 0;
   #lateHeartbeatShare = 0;
   #lastResponseAt = -Infinity;
-  #lowest = { since: -Infinity, currentMs: Infinity, previousMs: Infinity };
+  #lowest = { since: -Infinity, count: 0, currentMs: Infinity, previousMs: Infinity };
 
   /** @param othersMs returns the typical latency of the other peers, or `Infinity` without any */
   constructor(
@@ -88,9 +94,11 @@ export class LatencyTracker {
     this.#lastResponseAt = receivedAt;
     this.averageMs = blend(this.averageMs ?? durationMs, durationMs, weight);
 
-    if (receivedAt - this.#lowest.since > WINDOW_MS) {
-      this.#lowest = { since: receivedAt, currentMs: Infinity, previousMs: this.#lowest.currentMs };
+    const { since, count, currentMs } = this.#lowest;
+    if (receivedAt - since > WINDOW_MS && count >= MIN_PERIOD_RESPONSES) {
+      this.#lowest = { since: receivedAt, count: 0, currentMs: Infinity, previousMs: currentMs };
     }
+    this.#lowest.count++;
     this.#lowest.currentMs = Math.min(this.#lowest.currentMs, durationMs);
 
     this.#lateShare = blend(this.#lateShare, Number(this.#isLate(durationMs)), weight);

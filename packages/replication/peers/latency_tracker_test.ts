@@ -28,16 +28,17 @@ describe("LatencyTracker", () => {
   for (const [name, durationsMs, transitMs] of [
     ["an unknown peer", [], undefined],
     ["a near peer", [1, 2, 1], undefined],
+    ["a busy peer", [5, ...repeat(8, [40])], undefined],
     ["a distant peer", [130, 60, 75], 60],
-    ["a peer that has become distant", [1, 60, 60], 60],
+    ["a peer that has become distant", [1, ...repeat(10, [60])], 60],
   ] as const) {
     it(`gives ${name} a time in transit of ${transitMs}`, () => {
       expect(track("Heartbeat", [...durationsMs]).transitMs).to.equal(transitMs);
     });
   }
 
-  it("gives no time in transit to a busy peer, which answers a few reads quickly", () => {
-    expect(track("Read", repeat(10, [5, ...repeat(8, [40])])).transitMs).to.equal(undefined);
+  it("notices from about a second of reads that a peer has become distant", () => {
+    expect(track("Read", [...repeat(600, [1]), ...repeat(18, [60])]).transitMs).to.equal(60);
   });
 
   it("overlooks a single pause", () => {

@@ -27,7 +27,7 @@ export const PIPELINING_SCENARIOS: readonly Scenario[] = [
     async run({ network }, [coordinator]) {
       network.maxLatencyMs = 0;
       network.links.shape(coordinator, { delayMs: ROUND_TRIP_MS / 2 });
-      await sleep(2 * SECOND_MS);
+      await sleep(10 * SECOND_MS);
 
       for (const [name, roundTrips, command] of COMMANDS) {
         const meanMs = await meanLatencyMs((index) => command(coordinator, `${name}/${index}`));
