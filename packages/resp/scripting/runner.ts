@@ -85,8 +85,9 @@ export class ScriptRunner {
     if (!this.#isPenalized(script)) {
       reservedUntil = Math.max(cooldownEndsAt, performance.now()) + RESERVATION_MS;
     }
-    if (this.#delayMs(script) > 0) {
-      await setTimeout(Math.ceil(this.#delayMs(script)));
+    const delayMs = this.#delayMs(script);
+    if (delayMs > 0) {
+      await setTimeout(Math.ceil(delayMs));
     }
   }
 
