@@ -8,8 +8,7 @@ import { LuaEngine } from "./engine.ts";
 const INCREMENT = ["eval", "return redis.call('incr', KEYS[1])", "1", "key"];
 const LOOP = "while true do end";
 
-describe("A script", function () {
-  this.timeout(30_000);
+describe("A script", () => {
   let host: MemoryHost;
   let send: Send;
 

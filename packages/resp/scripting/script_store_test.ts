@@ -10,8 +10,7 @@ const LOAD = ["script", "load", SOURCE];
 const RUN = `evalsha ${SHA} 1 key`;
 const NOSCRIPT = "-NOSCRIPT No matching script. Please use EVAL.";
 
-describe("Stored scripts", function () {
-  this.timeout(30_000);
+describe("Stored scripts", () => {
   let host: MemoryHost;
   let first: Send;
   let second: Send;
