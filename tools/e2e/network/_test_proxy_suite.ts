@@ -150,6 +150,10 @@ export function describeProxy(program: ProxyProgram): void {
         return createClient({ urls, timeoutMs: DEADLINE_MS, ca: CA });
       });
 
+      it("redirects a browser that omits the slash after the prefix", async () => {
+        expect(await curl(proxy, "", "-L", "-H", "Accept: text/html")).to.match(/ 200$/);
+      });
+
       it("forwards paths unchanged", async () => {
         for (const path of ["a//b", "/a", "c%2F%2Fd", "%252F", "a%3Fb", "dnd/a"]) {
           expect(await curl(proxy, `/kv/${path}`, "-d", "1"), path).to.equal("OK 200");
