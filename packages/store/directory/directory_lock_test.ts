@@ -119,6 +119,7 @@ describe("The directory lock", () => {
     await previousOwner.close();
     await using newOwner = await VersionedMap.open(directory);
     await newOwner.set("key", 1);
+    await untilWitnessed(newOwner, directory);
     const filesBefore = statFiles(directory);
 
     await previousOwner.close();
