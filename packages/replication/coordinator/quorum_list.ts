@@ -70,6 +70,11 @@ export async function listQuorum(
     known.map((entry) => [entry.key, entry]),
   );
   const unknown = candidates.filter(({ key }) => !entryByKey.has(key));
+  // If a link has lost the page with these values, it would lose a group of reads too. One key
+  // advances the cursor, and the next page asks for the others in a smaller message.
+  const areValuesLost =
+    unknown.some(({ agreed }) => agreed !== undefined) && hasLossyLink(context, listings);
+  const postponed = areValuesLost ? unknown.splice(1) : [];
   let bytesRead = 0;
   while (unknown.length > 0 && bytesRead <= MAX_MESSAGE_BYTES) {
     const reads = unknown.splice(0, KEYS_PER_READ_GROUP).map(async ({ key }) => {
@@ -80,13 +85,18 @@ export async function listQuorum(
     await Promise.all(reads);
   }
 
-  const [firstUnread] = unknown;
+  const firstUnread = unknown[0] ?? postponed[0];
   const decided =
     firstUnread === undefined ? candidates : candidates.slice(0, candidates.indexOf(firstUnread));
   return {
     entries: decided.flatMap(({ key }) => entryByKey.get(key) ?? []),
     nextCursor: firstUnread === undefined ? nextCursor : decided.at(-1)?.key,
   };
+}
+
+function hasLossyLink({ placement, rpc }: NodeContext, { pages }: Listings): boolean {
+  const peers = [...pages.keys()].flatMap((id) => placement.findPeer(id) ?? []);
+  return peers.some((peer) => rpc.to(peer).budget.pageBytes < MAX_MESSAGE_BYTES);
 }
 
 /**

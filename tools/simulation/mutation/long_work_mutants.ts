@@ -26,6 +26,12 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
     replacement: "MAX_MESSAGE_BYTES",
     caughtBy: "lost-pages-at-one",
   },
+  "the values of a lost page are read in large groups": {
+    file: "replication/coordinator/quorum_list.ts",
+    original: "areValuesLost ? unknown.splice(1) : []",
+    replacement: "[]",
+    caughtBy: "lost-pages-at-quorum",
+  },
   "a poll that was lost keeps its size": {
     file: "replication/change_feed.ts",
     original: "budget.pageBytes",

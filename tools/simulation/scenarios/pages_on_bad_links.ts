@@ -62,8 +62,10 @@ export const PAGE_SCENARIOS: readonly Scenario[] = [
     ...CLUSTER,
     async run({ network }, [node]) {
       await putAll(node, 300, 500);
-      network.links.shape(node, { maxMessageBytes: 10_000 });
-      await assertLists(node, r, 300);
+      for (const maxMessageBytes of [10_000, 4_000]) {
+        network.links.shape(node, { maxMessageBytes });
+        await assertLists(node, r, 300);
+      }
     },
   })),
   {
