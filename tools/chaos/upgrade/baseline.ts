@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import process from "node:process";
 
-/** The commit that last froze the schema. Every later one must share a cluster with it. */
-const BASELINE_COMMIT = "9dce74f7de01fcfecfd5f916d9e7c065aa3e5d1a";
+/** A commit with the frozen schema. Every later one must share a cluster with it. */
+const BASELINE_COMMIT = "6d6c10d98c7b4c86ef059b86a4861bcb28daca90";
 const REPOSITORY = new URL("../../../..", import.meta.url);
 
 /** Returns the baseline's `dnd.js`, from the checkout in `UPGRADE_BASELINE_DIR` or a new build. */
