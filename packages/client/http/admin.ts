@@ -98,13 +98,14 @@ export async function waitUntilReady(
   const deadline = performance.now() + timeoutMs;
 
   while (true) {
-    const url = transport.nodes.currentUrl;
     const remainingMs = deadline - performance.now();
     const { ready, issues } = await getReadiness(transport, { signal, timeoutMs: remainingMs });
     if (ready) {
       return;
     }
-    transport.nodes.recordFailure(url);
+    if (await transport.nodes.moveToReadyNode(deadline - performance.now(), signal)) {
+      return;
+    }
 
     // Another poll needs time for its own request, or it would fail with `timeout` instead.
     if (deadline - performance.now() < 2 * READINESS_POLL_INTERVAL_MS) {

@@ -6,7 +6,7 @@
 // background, so that no call pays for finding out. The return is the client's own choice, and
 // should not cost it its latest writes, which may still be on their way to the home. Writes
 // therefore pause for a moment, and for a while reads follow the writes to the stand-in.
-import { sleep } from "@dnd/async";
+import { sleep, withTimeout } from "@dnd/async";
 import { RecentWrites } from "./recent_writes.ts";
 import type { ApiRequest } from "./request.ts";
 
@@ -141,6 +141,27 @@ export class NodeSelector {
       // The former stand-in has failed, which ends the handover.
       this.#writes.clear();
     }
+  }
+
+  /**
+   * Moves to the first other node that reports itself ready, and returns whether there is one. An
+   * unready node may still serve calls, so it is not given up for one that might be down.
+   */
+  async moveToReadyNode(remainingMs: number, signal: AbortSignal | undefined): Promise<boolean> {
+    const { urls, isReady } = this.#options;
+    const unreadyUrl = this.currentUrl;
+    const timeoutMs = Math.max(1, Math.min(remainingMs / 2, CHECK_TIMEOUT_MS));
+    const checks = urls.map(async (url) => url !== unreadyUrl && isReady(url, timeoutMs));
+
+    for (const [index, check] of checks.entries()) {
+      if ((await withTimeout(check, { signal })) && this.currentUrl === unreadyUrl) {
+        this.#writes.clear();
+        this.#moveTo(index);
+        this.recordUse();
+        return true;
+      }
+    }
+    return false;
   }
 
   #moveTo(index: number): void {

@@ -125,6 +125,17 @@ describe("NodeSelector", () => {
     });
   }
 
+  it("stays on an unready home while no other node is ready", async () => {
+    const client = connect({ inOrder: true });
+    faults.set("a", "not-ready").set("b", "silent").set("c", "not-ready");
+    const ready = client.ready({ timeoutMs: 60_000 }).then(() => "ready");
+    await clock.tickAsync(300);
+    faults.delete("a");
+
+    expect(await Promise.race([ready, clock.tickAsync(2_000)])).to.equal("ready");
+    expect(await hostsOf(() => client.get("k"))).to.equal("a");
+  });
+
   it("reads from the stand-in what it wrote there, until the handover ends", async () => {
     const client = await failOver();
     await client.batch([{ op: "delete", key: "batched" }]);
