@@ -42,6 +42,7 @@ const ASSET_PATHS = {
   "style.css": "site/style.css",
   "search.js": "dist/site/search.js",
   "service.svg": "service.svg",
+  "scaling.svg": "scaling.svg",
   "benchmarks.svg": "benchmarks.svg",
   "benchmarks.json": "benchmarks.json",
 };
