@@ -5,7 +5,7 @@ import { mock } from "node:test";
 import type { Entry } from "@dnd/protocol";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
-import { createDirectory, numberedKeys, waitUntil } from "./_test_utils.ts";
+import { createDirectory, digestsOf, numberedKeys, waitUntil } from "./_test_utils.ts";
 import { WITNESS_FILE } from "./directory/witness_file.ts";
 import { MIN_RESERVE_BYTES } from "./leveldb/disk_space.ts";
 import { PointReader } from "./leveldb/point_reader.ts";
@@ -85,7 +85,7 @@ export async function expectRestoredByMerge(map: VersionedMap, entries: Entry[])
   await healthy.merge(entries);
 
   expect(map.size).to.equal(entries.length);
-  expect(map.digests?.partitions).to.deep.equal(healthy.digests?.partitions);
+  expect(await digestsOf(map)).to.deep.equal(await digestsOf(healthy));
   for (const { key, value } of entries) {
     expect(map.get(key)).to.deep.equal(value);
   }

@@ -6,9 +6,10 @@ import { join } from "node:path";
 import process from "node:process";
 import { setTimeout } from "node:timers/promises";
 import { BUCKET_COUNT } from "@dnd/protocol";
+import FakeTimers from "@sinonjs/fake-timers";
 import { ClassicLevel } from "classic-level";
 import type { Level } from "./leveldb/level.ts";
-import type { VersionedMap } from "./versioned_map.ts";
+import { VersionedMap } from "./versioned_map.ts";
 
 export const HOUR_MS = 3_600_000;
 export const DAY_MS: number = 24 * HOUR_MS;
@@ -169,4 +170,21 @@ export async function withRandom(test: (random: Random) => Promise<void>): Promi
     }
     throw error;
   }
+}
+
+/** Waits for the partition digests, which even a new map builds in the background. */
+export async function digestsOf(map: VersionedMap): Promise<BigUint64Array> {
+  await map.digestsReady;
+  assert(map.digests, "The digests were discarded again");
+  return map.digests.partitions;
+}
+
+/** Opens a map that scrubs and collects garbage only when the test calls `collectGarbage()`. */
+export async function openWithoutMaintenance(
+  ...args: Parameters<typeof VersionedMap.open>
+): Promise<VersionedMap> {
+  const timers = FakeTimers.install({ toFake: ["setInterval"] });
+  const map = await VersionedMap.open(...args).finally(() => timers.uninstall());
+  await map.digestsReady;
+  return map;
 }

@@ -25,14 +25,17 @@ class ModelledReplica {
 
   static async open(now: () => number): Promise<ModelledReplica> {
     const directory = createDirectory();
-    const openMap = () => VersionedMap.open(directory, { sync: false, now });
+    const openMap = async () => {
+      const map = await VersionedMap.open(directory, { sync: false, now });
+      await map.digestsReady;
+      return map;
+    };
     return new ModelledReplica(await openMap(), openMap);
   }
 
   async restart(): Promise<void> {
     await this.map.close();
     this.map = await this.#openMap();
-    await this.map.digestsReady;
   }
 
   updateModel(entries: readonly Entry[]): void {

@@ -138,8 +138,8 @@ export class VersionedMap extends EventEmitter<MapEvents> {
   }
 
   /**
-   * What anti-entropy compares. Undefined while they are being rebuilt, after a crash, a failed
-   * write or corruption. That says nothing about which keys the map has.
+   * What anti-entropy compares. Undefined while they are being built: in a new map, and after a
+   * crash, a failed write or corruption. That says nothing about which keys the map has.
    */
   get digests(): CompleteDigests | undefined {
     return this.#engine.digestTracker.digests;

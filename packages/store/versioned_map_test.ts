@@ -7,6 +7,7 @@ import {
   DAY_MS,
   InstrumentedLevel,
   numberedKeys,
+  openWithoutMaintenance,
 } from "./_test_utils.ts";
 import { VersionedMap } from "./versioned_map.ts";
 
@@ -132,7 +133,7 @@ describe("VersionedMap", () => {
 
     it("does not read the rows of deleted keys", async () => {
       const level = new InstrumentedLevel();
-      await using instrumented = await VersionedMap.open(level);
+      await using instrumented = await openWithoutMaintenance(level);
       const keys = numberedKeys(400);
       await Promise.all(keys.map((key) => instrumented.set(key, 1)));
       await Promise.all(keys.slice(1).map((key) => instrumented.delete(key)));

@@ -5,6 +5,7 @@ import { expect } from "chai";
 import {
   createDirectory,
   DAY_MS,
+  digestsOf,
   HOUR_MS,
   indexedKeys,
   type Random,
@@ -174,7 +175,7 @@ describe("Tombstones", () => {
       }
       for (const { map } of cluster.replicas) {
         expect(await indexedKeys(map)).to.have.length(map.size);
-        expect(map.digests?.partitions).to.deep.equal(first.map.digests?.partitions);
+        expect(await digestsOf(map)).to.deep.equal(await digestsOf(first.map));
         await map.close();
       }
     }));

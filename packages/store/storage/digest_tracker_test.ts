@@ -6,6 +6,7 @@ import {
   indexedKeys,
   InstrumentedLevel,
   numberedKeys,
+  openWithoutMaintenance,
   waitUntil,
 } from "../_test_utils.ts";
 import { VersionedMap } from "../versioned_map.ts";
@@ -125,8 +126,7 @@ describe("The digests of a map", () => {
   });
 
   it("are unavailable until a lost value is out of them, but need no scan", async () => {
-    await using map = await VersionedMap.open(level);
-    await map.digestsReady;
+    await using map = await openWithoutMaintenance(level);
     await corrupt(valueRow(firstKey));
     const { epoch } = map;
     const digestsDuringWrite: unknown[] = [];

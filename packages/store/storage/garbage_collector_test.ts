@@ -7,6 +7,7 @@ import { MemoryLevel } from "memory-level";
 import {
   createDirectory,
   DAY_MS,
+  digestsOf,
   HOUR_MS,
   indexedKeys,
   InstrumentedLevel,
@@ -45,7 +46,7 @@ describe("Garbage collection", () => {
 
     await advanceClock(HOUR_MS / 2, [map]);
     expect(await map.reader.read("user1", "entry")).to.equal(undefined);
-    expect(map.digests?.partitions).to.deep.equal(new BigUint64Array(PARTITION_COUNT));
+    expect(await digestsOf(map)).to.deep.equal(new BigUint64Array(PARTITION_COUNT));
   });
 
   describe("with a purge horizon", () => {

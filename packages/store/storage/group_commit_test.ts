@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import { InstrumentedLevel, numberedKeys } from "../_test_utils.ts";
+import { digestsOf, InstrumentedLevel, numberedKeys } from "../_test_utils.ts";
 import { VersionedMap } from "../versioned_map.ts";
 
 describe("Group commit", () => {
@@ -38,7 +38,7 @@ describe("Group commit", () => {
       await using reference = await VersionedMap.open();
       await reference.merge([firstEntry, retriedEntry]);
       expect(map.size).to.equal(2);
-      expect(map.digests?.partitions).to.deep.equal(reference.digests?.partitions);
+      expect(await digestsOf(map)).to.deep.equal(await digestsOf(reference));
     });
   }
 });

@@ -13,6 +13,7 @@ import {
   HOUR_MS,
   MODULE_URL,
   numberedKeys,
+  openWithoutMaintenance,
   waitUntil,
 } from "../_test_utils.ts";
 import { LevelDatabase } from "../leveldb/level_database.ts";
@@ -30,7 +31,7 @@ describe("Scrubber", () => {
   beforeEach(async () => {
     now = Date.UTC(2026, 0, 1);
     level = new ClassicLevel(createDirectory());
-    map = await VersionedMap.open(level, { now: () => now });
+    map = await openWithoutMaintenance(level, { now: () => now });
     entry = await map.set("user1", randomBytes(9));
   });
 

@@ -14,7 +14,7 @@ import {
   type PopulatedStore,
   watchCorruption,
 } from "../../_test_damage.ts";
-import { collectKeys } from "../../_test_utils.ts";
+import { collectKeys, openWithoutMaintenance } from "../../_test_utils.ts";
 import { indexRow, valueRow } from "../../storage/row_layout.ts";
 import { VersionedMap } from "../../versioned_map.ts";
 
@@ -85,7 +85,7 @@ describeWithBothReadPaths("Database recovery", () => {
   };
   for (const [title, damage] of Object.entries(damages)) {
     it(`finds a table that is ${title} while it is open`, async () => {
-      await using map = await VersionedMap.open(store.directory);
+      await using map = await openWithoutMaintenance(store.directory);
       const corruptions = watchCorruption(map);
       // LevelDB keeps the table open from now on, so reads do not notice a deletion.
       map.get("key0");
