@@ -95,15 +95,19 @@ export async function waitUntilReady(
   transport: Transport,
   { signal, timeoutMs = transport.defaultTimeoutMs }: CallOptions = {},
 ): Promise<void> {
+  const { nodes } = transport;
   const deadline = performance.now() + timeoutMs;
 
   while (true) {
     const remainingMs = deadline - performance.now();
+    const polledUrl = nodes.currentUrl;
     const { ready, issues } = await getReadiness(transport, { signal, timeoutMs: remainingMs });
     if (ready) {
       return;
     }
-    if (await transport.nodes.moveToReadyNode(deadline - performance.now(), signal)) {
+    // After a failover, the response may be from the previous node, and the current one healthy.
+    const isCurrent = polledUrl === nodes.currentUrl;
+    if (isCurrent && (await nodes.moveToReadyNode(deadline - performance.now(), signal))) {
       return;
     }
 

@@ -128,15 +128,7 @@ export class NodeSelector {
   /** Moves to the next URL, unless a concurrent request has already moved past the failed one. */
   recordFailure(url: string | undefined): void {
     if (url === this.currentUrl) {
-      if (!this.#isAway && !this.#isChecking) {
-        // A node can pass its checks and still fail calls. Each return would then cost a timeout.
-        const isRelapse = performance.now() - this.#leftStandInAt < RELAPSE_MS;
-        const doubled = Math.min(this.#requiredChecks * 2, MAX_PASSED_CHECKS);
-        this.#requiredChecks = isRelapse ? doubled : MIN_PASSED_CHECKS;
-      }
-      this.#writes.clear();
-      this.#moveTo((this.#index + 1) % this.#options.urls.length);
-      this.recordUse();
+      this.#failOverTo((this.#index + 1) % this.#options.urls.length);
     } else if (url !== undefined && !this.#isAway) {
       // The former stand-in has failed, which ends the handover.
       this.#writes.clear();
@@ -155,13 +147,37 @@ export class NodeSelector {
 
     for (const [index, check] of checks.entries()) {
       if ((await withTimeout(check, { signal })) && this.currentUrl === unreadyUrl) {
-        this.#writes.clear();
-        this.#moveTo(index);
-        this.recordUse();
+        if (index === 0) {
+          await this.#returnHome();
+        } else {
+          this.#failOverTo(index);
+        }
         return true;
       }
     }
     return false;
+  }
+
+  #failOverTo(index: number): void {
+    if (!this.#isAway && !this.#isChecking) {
+      // A node can pass its checks and still fail calls. Each return would then cost a timeout.
+      const isRelapse = performance.now() - this.#leftStandInAt < RELAPSE_MS;
+      const doubled = Math.min(this.#requiredChecks * 2, MAX_PASSED_CHECKS);
+      this.#requiredChecks = isRelapse ? doubled : MIN_PASSED_CHECKS;
+    }
+    this.#writes.clear();
+    this.#moveTo(index);
+    this.recordUse();
+  }
+
+  /** Pauses the writes, and then starts the handover. Concurrent callers share one pause. */
+  #returnHome(): Promise<void> {
+    this.#writePause ??= sleep(WRITE_PAUSE_MS, this.#options.closing).then(() => {
+      this.#writePause = undefined;
+      this.#leftStandInAt = performance.now();
+      this.#moveTo(0);
+    });
+    return this.#writePause;
   }
 
   #moveTo(index: number): void {
@@ -182,12 +198,8 @@ export class NodeSelector {
       passed = (await isReady(String(urls[0]), CHECK_TIMEOUT_MS)) ? passed + 1 : 0;
     }
 
-    this.#writePause = sleep(WRITE_PAUSE_MS, closing);
-    await this.#writePause;
-    this.#writePause = undefined;
+    await this.#returnHome();
     this.#isChecking = false;
-    this.#leftStandInAt = performance.now();
-    this.#moveTo(0);
   }
 }
 

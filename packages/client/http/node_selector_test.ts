@@ -10,7 +10,14 @@ import { type Client, type ClientOptions, createClient } from "../create_client.
 
 const urls = ["http://a", "http://b", "http://c"];
 
-type Fault = "refusing" | "silent" | "slow" | "not-ready" | "failing calls";
+type Fault =
+  | "refusing"
+  | "silent"
+  | "slow"
+  | "not-ready"
+  | "slowly not-ready"
+  | "failing calls"
+  | "failing checks";
 
 describe("NodeSelector", () => {
   let clock: Clock;
@@ -43,10 +50,10 @@ describe("NodeSelector", () => {
     if (fault === "silent") {
       return new Promise(() => {});
     }
-    if (fault === "slow") {
+    if (fault === "slow" || fault === "slowly not-ready") {
       await new Promise((resolve) => setTimeout(resolve, 20_000));
     }
-    if (fault === "not-ready" || (fault === "failing calls" && !isCheck)) {
+    if (fault?.endsWith("not-ready") || fault === (isCheck ? "failing checks" : "failing calls")) {
       return Response.json({ code: "not-ready", outcome: "not-applied" }, { status: 503 });
     }
     if (isCheck) {
@@ -133,6 +140,39 @@ describe("NodeSelector", () => {
     faults.delete("a");
 
     expect(await Promise.race([ready, clock.tickAsync(2_000)])).to.equal("ready");
+    expect(await hostsOf(() => client.get("k"))).to.equal("a");
+  });
+
+  it("hands its writes over if ready() takes it home from an unready stand-in", async () => {
+    const client = await failOver();
+    faults.set("b", "failing checks");
+    await Promise.all([client.ready(), clock.tickAsync(500)]);
+
+    expect(await hostsOf(() => client.get("other"))).to.equal("a");
+    expect(await hostsOf(() => client.get("away"))).to.equal("b");
+  });
+
+  it("stays on a stand-in that a call has found while ready() waited for the home", async () => {
+    const client = connect({ inOrder: true });
+    faults.set("a", "slowly not-ready");
+    const ready = client.ready({ timeoutMs: 60_000 });
+    faults.set("a", "refusing");
+    await client.put("away", 1);
+    await Promise.all([ready, clock.tickAsync(21_000)]);
+
+    expect(await hostsOf(() => client.get("away"))).to.equal("b");
+  });
+
+  it("returns later if ready() finds that the home has relapsed", async () => {
+    const client = await failOver();
+    await clock.tickAsync(5_000);
+    faults.set("a", "not-ready");
+    await client.ready();
+    faults.clear();
+
+    await clock.tickAsync(5_000);
+    expect(await hostsOf(() => client.get("k"))).to.equal("b");
+    await clock.tickAsync(5_000);
     expect(await hostsOf(() => client.get("k"))).to.equal("a");
   });
 
