@@ -11,6 +11,7 @@ delete process.env.NODE_EXTRA_CA_CERTS;
 
 module.exports = {
   reporter: require.resolve("./tools/mocha_reporter.cjs"),
+  require: require.resolve("./tools/mocha_worker.cjs"),
   // Many tests damage a store on purpose.
   "node-option": ["enable-source-maps", "disable-warning=DND_DATA_LOSS"],
   timeout: 120_000,
