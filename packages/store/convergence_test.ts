@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Entry } from "@dnd/protocol";
 import { expect } from "chai";
-import { createDirectory, type Random, withRandom } from "./_test_utils.ts";
+import { createDirectory, digestsOf, type Random, withRandom } from "./_test_utils.ts";
 import { VersionedMap } from "./versioned_map.ts";
 
 const STEP_COUNT = 200;
@@ -145,7 +145,7 @@ describe("Replicas of a VersionedMap", () => {
 
       const expectedDigests = replicas[0]?.map.digests?.partitions;
       for (const { map } of replicas) {
-        expect(map.digests?.partitions).to.deep.equal(expectedDigests);
+        expect(await digestsOf(map)).to.deep.equal(expectedDigests);
         await map.close();
       }
     }));

@@ -127,7 +127,8 @@ describe("syncWithPeer", () => {
       await sync();
 
       expect(requestedBuckets().length).to.be.above(1);
-      expect(local.map.digests?.partitions).to.deep.equal(remote.map.digests?.partitions);
+      assert(local.map.digests);
+      expect(local.map.digests.partitions).to.deep.equal(remote.map.digests?.partitions);
       expect(keys.filter((key) => local.map.get(key) !== "new")).to.deep.equal([]);
     });
 
