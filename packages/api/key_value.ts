@@ -131,7 +131,8 @@ export interface KeyValue {
    * Waits until the node is ready, which means that its assigned partitions are in sync. A client
    * with several URLs fails over to a node that is ready.
    *
-   * @throws {DndError} `not-ready` if the node is still not ready at the timeout
+   * @throws {DndError} `not-ready` if the node is still not ready at the timeout; `unreachable`,
+   *   without waiting for the timeout, if no node of a client accepts connections
    */
   ready(options?: CallOptions): Promise<void>;
 

@@ -65,7 +65,8 @@ export class NodeSelector {
   readonly #listeners: (() => void)[] = [];
   readonly #writes = new RecentWrites();
   #index = 0;
-  #isChecking = false;
+  /** The running series of checks of the home. A series that is no longer here must not act. */
+  #checks: { passed: number } | undefined;
   #requiredChecks = MIN_PASSED_CHECKS;
   #usedAt = -Infinity;
   /** The time of the return, or of a later write that the stand-in has acknowledged. */
@@ -110,7 +111,7 @@ export class NodeSelector {
   recordUse(): void {
     if (this.#isAway) {
       this.#usedAt = performance.now();
-      if (!this.#isChecking) {
+      if (this.#checks === undefined) {
         void this.#returnWhenReady();
       }
     }
@@ -148,7 +149,8 @@ export class NodeSelector {
     for (const [index, check] of checks.entries()) {
       if ((await withTimeout(check, { signal })) && this.currentUrl === unreadyUrl) {
         if (index === 0) {
-          await this.#returnHome();
+          // One check is enough even after a relapse, since the alternative is an unready node.
+          await withTimeout(this.#returnHome(), { signal });
         } else {
           this.#failOverTo(index);
         }
@@ -159,7 +161,7 @@ export class NodeSelector {
   }
 
   #failOverTo(index: number): void {
-    if (!this.#isAway && !this.#isChecking) {
+    if (!this.#isAway && this.#checks === undefined) {
       // A node can pass its checks and still fail calls. Each return would then cost a timeout.
       const isRelapse = performance.now() - this.#leftStandInAt < RELAPSE_MS;
       const doubled = Math.min(this.#requiredChecks * 2, MAX_PASSED_CHECKS);
@@ -174,6 +176,7 @@ export class NodeSelector {
   #returnHome(): Promise<void> {
     this.#writePause ??= sleep(WRITE_PAUSE_MS, this.#options.closing).then(() => {
       this.#writePause = undefined;
+      this.#checks = undefined;
       this.#leftStandInAt = performance.now();
       this.#moveTo(0);
     });
@@ -187,19 +190,25 @@ export class NodeSelector {
 
   async #returnWhenReady(): Promise<void> {
     const { urls, isReady, closing } = this.#options;
-    this.#isChecking = true;
+    const checks = { passed: 0 };
+    this.#checks = checks;
 
-    for (let passed = 0; passed < this.#requiredChecks;) {
+    while (this.#checks === checks && checks.passed < this.#requiredChecks) {
       await nextCheck();
       if (closing.aborted || !this.#isAway || performance.now() - this.#usedAt > IDLE_MS) {
-        this.#isChecking = false;
-        return;
+        break;
       }
-      passed = (await isReady(String(urls[0]), CHECK_TIMEOUT_MS)) ? passed + 1 : 0;
+      checks.passed = (await isReady(String(urls[0]), CHECK_TIMEOUT_MS)) ? checks.passed + 1 : 0;
     }
 
-    await this.#returnHome();
-    this.#isChecking = false;
+    if (this.#checks !== checks) {
+      return;
+    }
+    if (checks.passed < this.#requiredChecks) {
+      this.#checks = undefined;
+    } else {
+      await this.#returnHome();
+    }
   }
 }
 

@@ -176,6 +176,26 @@ describe("NodeSelector", () => {
     expect(await hostsOf(() => client.get("k"))).to.equal("a");
   });
 
+  it("starts its checks over if the home fails just after ready() has returned to it", async () => {
+    const client = await failOver();
+    await clock.tickAsync(2_100);
+    faults.set("b", "failing checks");
+    await Promise.all([client.ready(), clock.tickAsync(200)]);
+    faults.set("a", "failing calls");
+    expect(await hostsOf(() => client.get("k"))).to.equal("ab");
+
+    await clock.tickAsync(5_000);
+    expect(await hostsOf(() => client.get("k"))).to.equal("b");
+  });
+
+  it("finds the only ready node within a short timeout", async () => {
+    const client = connect({ inOrder: true });
+    faults.set("a", "refusing").set("b", "not-ready");
+    await client.ready({ timeoutMs: 150 });
+
+    expect(await hostsOf(() => client.get("k"))).to.equal("c");
+  });
+
   it("reads from the stand-in what it wrote there, until the handover ends", async () => {
     const client = await failOver();
     await client.batch([{ op: "delete", key: "batched" }]);
