@@ -107,9 +107,6 @@ export async function waitUntilReady(
     }
     // After a failover, the response may be from the previous node, and the current one healthy.
     const isCurrent = polledUrl === nodes.currentUrl;
-    if (!isCurrent && performance.now() < deadline) {
-      continue;
-    }
     if (isCurrent && (await nodes.moveToReadyNode(deadline - performance.now(), signal))) {
       return;
     }

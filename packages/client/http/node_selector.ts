@@ -18,7 +18,7 @@ const RELAPSE_MS = 60_000;
 const CHECK_INTERVAL_MS = 2_000;
 const CHECK_TIMEOUT_MS = 1_500;
 
-/** Checks stop this long after the last call, so that an abandoned client can be collected. */
+/** Failing checks stop this long after the last call, so that an unused client can be collected. */
 const IDLE_MS = 60_000;
 
 /**
@@ -147,7 +147,12 @@ export class NodeSelector {
     const checks = urls.map(async (url) => url !== unreadyUrl && isReady(url, timeoutMs));
 
     for (const [index, check] of checks.entries()) {
-      if ((await withTimeout(check, { signal })) && this.currentUrl === unreadyUrl) {
+      const hasPassed = await withTimeout(check, { signal });
+      if (hasPassed && this.#index === index) {
+        // A concurrent call has already moved there.
+        return true;
+      }
+      if (hasPassed && this.currentUrl === unreadyUrl) {
         if (index === 0) {
           // One check is enough even after a relapse, since the alternative is an unready node.
           await withTimeout(this.#returnHome(), { signal });
@@ -193,9 +198,10 @@ export class NodeSelector {
     const checks = { passed: 0 };
     this.#checks = checks;
 
-    while (this.#checks === checks && checks.passed < this.#requiredChecks) {
+    while (checks.passed < this.#requiredChecks) {
       await nextCheck();
-      if (closing.aborted || !this.#isAway || performance.now() - this.#usedAt > IDLE_MS) {
+      const isIdle = checks.passed === 0 && performance.now() - this.#usedAt > IDLE_MS;
+      if (closing.aborted || !this.#isAway || isIdle || this.#checks !== checks) {
         break;
       }
       checks.passed = (await isReady(String(urls[0]), CHECK_TIMEOUT_MS)) ? checks.passed + 1 : 0;

@@ -188,12 +188,25 @@ describe("NodeSelector", () => {
     expect(await hostsOf(() => client.get("k"))).to.equal("b");
   });
 
-  it("finds the only ready node within a short timeout", async () => {
+  it("resolves concurrent calls of ready() without waiting for a silent node", async () => {
     const client = connect({ inOrder: true });
-    faults.set("a", "refusing").set("b", "not-ready");
-    await client.ready({ timeoutMs: 150 });
+    faults.set("a", "not-ready").set("c", "silent");
+    const ready = Promise.all([client.ready(), client.ready()]).then(() => "ready");
 
-    expect(await hostsOf(() => client.get("k"))).to.equal("c");
+    expect(await Promise.race([ready, clock.tickAsync(1_000)])).to.equal("ready");
+  });
+
+  it("returns after many relapses, even if it makes no call meanwhile", async () => {
+    const client = await failOver();
+    faults.set("a", "failing calls");
+    for (let relapse = 0; relapse < 4; relapse++) {
+      await clock.tickAsync(40_000);
+      expect(await hostsOf(() => client.get("k"))).to.equal("ab");
+    }
+    faults.clear();
+    await clock.tickAsync(130_000);
+
+    expect(await hostsOf(() => client.get("k"))).to.equal("a");
   });
 
   it("reads from the stand-in what it wrote there, until the handover ends", async () => {
