@@ -1,5 +1,6 @@
 import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
+import { describeSimulation } from "../_test_utils.ts";
 import { SimulatedCluster } from "../cluster/cluster.ts";
 import { SimulatedDisk } from "../cluster/disk.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
@@ -7,7 +8,7 @@ import { KEY, textEntry } from "../scenarios/fixtures.ts";
 import { DAY_MS, inVirtualTime, SECOND_MS, sleep } from "../virtual_time.ts";
 import { Checker } from "./checker.ts";
 
-describe("Checker, after an isolated node has dated a delete eight days back", () => {
+describeSimulation("Checker, after an isolated node has dated a delete eight days back", () => {
   /** Resolves to the message of the violation, if the checker finds one. */
   function verify(injectFault?: (other: SimulatedNode) => Promise<void>) {
     return inVirtualTime(1, async () => {
@@ -45,7 +46,7 @@ describe("Checker, after an isolated node has dated a delete eight days back", (
   });
 });
 
-describe("Checker, when a plain write has vanished after the loss of a disk", () => {
+describeSimulation("Checker, when a plain write has vanished after the loss of a disk", () => {
   /** Resolves to the message of the violation, if the checker finds one. */
   function verify(holders: readonly ("lost" | "surviving")[]) {
     return inVirtualTime(1, async () => {

@@ -1,7 +1,8 @@
 import { expect } from "chai";
+import { describeSimulation } from "../_test_utils.ts";
 import { randomRun } from "./random_run.ts";
 
-describe("randomRun", () => {
+describeSimulation("randomRun", () => {
   it("finds no violation up to the first run that replaces a member", async () => {
     let replacedMembers = 0;
     for (let seed = 1; seed <= 20 && replacedMembers === 0; seed++) {
