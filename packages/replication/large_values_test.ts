@@ -33,8 +33,7 @@ function sum(counts: number[]): number {
   return counts.reduce((a, b) => a + b, 0);
 }
 
-describe("Reads of large values", function () {
-  this.timeout(30_000);
+describe("Reads of large values", () => {
   afterEach(() => mock.reset());
 
   it("take few rows per trip, even after many small ones", async () => {

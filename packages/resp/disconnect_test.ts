@@ -42,9 +42,7 @@ async function sendAndClose(host: MemoryHost, ...chunks: string[]): Promise<void
   await connection.closed;
 }
 
-describe("An orderly close during a long read", function () {
-  this.timeout(60_000);
-
+describe("An orderly close during a long read", () => {
   it("runs the writes of the rest of the pipeline, but not its reads", async () => {
     const host = new MemoryHost();
 

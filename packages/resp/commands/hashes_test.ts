@@ -73,7 +73,7 @@ describe("A hash", () => {
     await send("hincrby h count 1", ...Array<string>(20).fill("hkeys h"));
 
     expect(host.keyspace.operations).to.have.length.above(1);
-  }).timeout(30_000);
+  });
 
   it("reserves memory for each copy of a field in a reply", async () => {
     await send(`hset h a ${"x".repeat(5_000)}`);

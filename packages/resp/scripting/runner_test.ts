@@ -21,9 +21,7 @@ function pauseIn(method: "reallocate" | "restore", durationMs: number): void {
   );
 }
 
-describe("A pause of the process", function () {
-  this.timeout(30_000);
-
+describe("A pause of the process", () => {
   // Unlike in a real pause, the other threads keep running, and their time must not count.
   beforeEach(() => void mock.method(process, "cpuUsage", () => ({ user: 0, system: 0 })));
   afterEach(() => mock.reset());

@@ -64,9 +64,7 @@ async function run(ignored?: string) {
   return { problems: [...problems], keyCount: entries.size };
 }
 
-describe("Churn", function () {
-  this.timeout(60_000);
-
+describe("Churn", () => {
   it("accepts a correct store, and creates about as many keys as are seeded", async () => {
     const { problems, keyCount } = await run();
     expect(problems).to.deep.equal([]);

@@ -75,5 +75,5 @@ describe("/cluster/history", () => {
     redis.socket.destroy();
 
     expect(await totalsUntilNow()).to.deep.equal({ requests: 8, errors: 6 });
-  }).timeout(60_000);
+  });
 });
