@@ -16,6 +16,8 @@ module.exports = {
   "node-option": ["enable-source-maps", "disable-warning=DND_DATA_LOSS"],
   timeout: 120_000,
   "forbid-only": true,
+  // A test skips itself if its tool is missing. A release must not pass without such tests.
+  "forbid-pending": process.env.FORBID_SKIPS === "1",
   // Applies with --parallel. Tests mostly wait for timers and child processes, so one job more than
   // there are cores keeps the machine busy without starving the nodes under test.
   jobs: Math.min(availableParallelism() + 1, MAX_JOBS),

@@ -24,7 +24,7 @@ jobs:
       matrix:
         include:
           - target: simulation:run
-            args: 1 1000
+            args: random 1000
           - target: simulation:mutants
           - target: chaos:linearizability
             args: --rounds 5
@@ -48,7 +48,7 @@ jobs:
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq iproute2 nftables protobuf-compiler
       - run: npm ci
       # Network faults need root, to create network namespaces.
-      - run: sudo env "PATH=$PATH" npx nx run ${{ matrix.target }} -- ${{ matrix.args }}
+      - run: sudo env "PATH=$PATH" FORBID_SKIPS=1 npx nx run ${{ matrix.target }} -- ${{ matrix.args }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

@@ -22,7 +22,19 @@ jobs:
         with:
           node-version: "20.20.2"
           registry-url: https://registry.npmjs.org
-      - run: sudo env "PATH=$PATH" .ci/run --all && sudo chown -R "$USER" .
+      # No package manager has this tool of the migration guide.
+      - name: Install RedisShake
+        run: |
+          mkdir "$RUNNER_TEMP/redis-shake"
+          gh release download v4.2.0 --repo tair-opensource/RedisShake \
+            --pattern '*linux-amd64.tar.gz' --output - | tar -xz -C "$RUNNER_TEMP/redis-shake"
+          echo "$RUNNER_TEMP/redis-shake" >> "$GITHUB_PATH"
+        env:
+          GH_TOKEN: ${{ github.token }}
+      - name: Run every test, and fail if one is skipped
+        run: |
+          sudo env "PATH=$PATH" FORBID_SKIPS=1 .ci/run --all
+          sudo chown -R "$USER" .
       - run: npm run compat-check
       - name: Commit and tag the versions and changelogs
         run: |

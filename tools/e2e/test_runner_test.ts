@@ -17,18 +17,41 @@ const FAILING_SUITE = `
     it("does not run", () => {});
   });`;
 
+/** The places from which a test is skipped for a missing tool. */
+const SKIPPING_SUITES = {
+  "a test": `it("needs a tool", function () { this.skip(); });`,
+  "a hook": `describe("A suite", () => {
+    before(function () { this.skip(); });
+    describe("with a nested suite", () => it("needs a tool", () => {}));
+  });`,
+};
+
 describe("A parallel test run", () => {
   let directory: string;
   before(() => (directory = mkdtempSync(join(tmpdir(), "dnd-test-runner-"))));
   after(() => rmSync(directory, { recursive: true }));
 
-  it("names the tests and hooks whose errors contain a bigint", () => {
-    const file = join(directory, "failing.cjs");
-    writeFileSync(file, FAILING_SUITE);
+  function runMocha(source: string, env: NodeJS.ProcessEnv = {}) {
+    const file = join(directory, "suite.cjs");
+    writeFileSync(file, source);
 
-    const args = ["node_modules/mocha/bin/mocha.js", "--parallel", file];
-    const options = { cwd: ROOT, encoding: "utf8", timeout: 60_000 } as const;
-    const { stdout } = spawnSync(process.execPath, args, options);
+    return spawnSync(process.execPath, ["node_modules/mocha/bin/mocha.js", "--parallel", file], {
+      cwd: ROOT,
+      env: { ...process.env, ...env },
+      encoding: "utf8",
+      timeout: 60_000,
+    });
+  }
+
+  for (const [place, source] of Object.entries(SKIPPING_SUITES)) {
+    it(`fails for a skip in ${place} only with FORBID_SKIPS=1`, () => {
+      expect(runMocha(source, { FORBID_SKIPS: "" }).status).to.equal(0);
+      expect(runMocha(source, { FORBID_SKIPS: "1" }).status).to.equal(1);
+    });
+  }
+
+  it("names the tests and hooks whose errors contain a bigint", () => {
+    const { stdout } = runMocha(FAILING_SUITE);
 
     expect(stdout).to.include("FAILED compares digests");
     expect(stdout).to.match(/FAILED .*prepares digests/);

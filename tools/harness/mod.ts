@@ -40,7 +40,7 @@ export {
 } from "./network.ts";
 export { NodeProcess, type NodeProcessOptions } from "./node_process.ts";
 export { anonymousMegabytes, connectedClientPorts, cpuTimeMs, diskBytes } from "./proc.ts";
-export { EXIT_NO_VERDICT, parsePositive, runProgram, select } from "./program.ts";
+export { EXIT_NO_VERDICT, parsePositive, reportSkip, runProgram, select } from "./program.ts";
 export { sample, shuffle } from "./random.ts";
 export { median, percentile } from "./statistics.ts";
 export {

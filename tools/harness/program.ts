@@ -19,6 +19,18 @@ export async function runProgram(main: () => Promise<number | void>): Promise<vo
   }
 }
 
+/**
+ * Prints why a check is left out on this machine.
+ *
+ * @throws {RangeError} instead, if the environment has `FORBID_SKIPS=1`
+ */
+export function reportSkip(reason: string): void {
+  if (process.env["FORBID_SKIPS"] === "1") {
+    throw new RangeError(`Cannot skip a check with FORBID_SKIPS=1: ${reason}`);
+  }
+  console.log(`skipped: ${reason}`);
+}
+
 /** Returns the choices that a comma-separated list names, or all of them if there is no list. */
 export function select<T extends { name: string }>(
   choices: readonly T[],

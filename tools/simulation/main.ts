@@ -1,4 +1,5 @@
 // The simulator's command line. It exits with 1 if a simulation fails or a mutant is not caught.
+import { randomInt } from "node:crypto";
 import process from "node:process";
 import { MUTANTS } from "./mutation/mutants.ts";
 import { runMutant } from "./mutation/run_mutant.ts";
@@ -6,7 +7,11 @@ import { createSuite } from "./suite.ts";
 
 const USAGE = `Usage:
   main.js [first seed] [seed count]   Run the scenarios and random runs (default: seeds 1 to 100)
+  main.js random [seed count]         The same, from a new first seed
   main.js mutants [part of a name]    Check that the simulator catches each mutant`;
+
+/** Leaves room for the following seeds, which must also fit into 32 bits. */
+const MAX_FIRST_SEED = 2 ** 30;
 
 /** Returns whether all simulations passed. */
 async function runSuite(args: readonly string[]): Promise<boolean> {
@@ -15,7 +20,11 @@ async function runSuite(args: readonly string[]): Promise<boolean> {
     return false;
   }
 
-  const [firstSeed, seedCount] = args.map(Number);
+  const [firstSeed = 1, seedCount = 100] = args.map(Number);
+  console.log(
+    `Seeds ${firstSeed} to ${firstSeed + seedCount - 1}. The scenarios use seed ${firstSeed}. ` +
+      "To replay one: npx nx run simulation:run -- <seed> 1",
+  );
   const suite = createSuite({ firstSeed, seedCount });
   let passed = 0;
 
@@ -56,6 +65,9 @@ async function runMutants(filter = ""): Promise<boolean> {
       case "survived":
         console.log("  SURVIVED: add a scenario that catches it");
         break;
+      case "control-failed":
+        console.log(`  NO VERDICT: ${result.simulation} also fails without it: ${result.message}`);
+        break;
       case "crashed":
         console.log(`  CRASHED: ${result.message}`);
         break;
@@ -66,6 +78,16 @@ async function runMutants(filter = ""): Promise<boolean> {
   return caught === selected.length;
 }
 
-const args = process.argv.slice(2);
-const isSuccess = args[0] === "mutants" ? await runMutants(args[1]) : await runSuite(args);
+function run([command, ...rest]: readonly string[]): Promise<boolean> {
+  switch (command) {
+    case "mutants":
+      return runMutants(rest[0]);
+    case "random":
+      return runSuite([String(randomInt(MAX_FIRST_SEED)), ...rest]);
+    default:
+      return runSuite(command === undefined ? [] : [command, ...rest]);
+  }
+}
+
+const isSuccess = await run(process.argv.slice(2));
 process.exitCode = isSuccess ? 0 : 1;

@@ -73,6 +73,7 @@ describe("GossipNode with members in other processes @slow", () => {
   it("interoperates with a member written in Python", async function () {
     const isPythonMissing = spawnSync("python3", ["--version"]).error !== undefined;
     if (isPythonMissing) {
+      console.log("skipped: this test needs python3");
       this.skip();
     }
 

@@ -9,6 +9,7 @@ import {
   isIsolated,
   percentile,
   rerunIsolated,
+  reportSkip,
   runProgram,
   select,
   waitUntilReady,
@@ -90,7 +91,7 @@ async function main(): Promise<number> {
     if (canCreateNamespaces() && canFilterPackets()) {
       return rerunIsolated();
     }
-    console.log("skipped: this benchmark needs root on Linux, with iproute2 and nftables");
+    reportSkip("this benchmark needs root on Linux, with iproute2 and nftables");
     return 0;
   }
 

@@ -12,6 +12,7 @@ import {
   isIsolated,
   parsePositive,
   rerunIsolated,
+  reportSkip,
   runProgram,
   select,
   shuffle,
@@ -67,9 +68,7 @@ async function injectFaults(
   for (let round = 0; round < rounds; round++) {
     for (const fault of shuffle(faults)) {
       if (fault.needsNetwork && cluster.network === undefined) {
-        console.log(
-          `skipped: the ${fault.name} fault needs root on Linux, iproute2, nftables and Python`,
-        );
+        reportSkip(`the ${fault.name} fault needs root on Linux, iproute2, nftables and Python`);
         continue;
       }
 
@@ -99,7 +98,7 @@ async function main(): Promise<number> {
   const options = parseOptions();
 
   if (!isGoInstalled()) {
-    console.log("skipped: the linearizability check needs Go (https://go.dev/doc/install)");
+    reportSkip("the linearizability check needs Go (https://go.dev/doc/install)");
     return 0;
   }
 

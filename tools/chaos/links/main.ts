@@ -11,6 +11,7 @@ import {
   isIsolated,
   NamespaceNetwork,
   rerunIsolated,
+  reportSkip,
   runProgram,
   select,
 } from "@dnd/harness";
@@ -73,7 +74,7 @@ async function main(): Promise<number> {
     if (canDegradeLinks()) {
       return rerunIsolated();
     }
-    console.log("skipped: degraded links need root on Linux, iproute2, nftables and Python");
+    reportSkip("degraded links need root on Linux, iproute2, nftables and Python");
     return 0;
   }
 

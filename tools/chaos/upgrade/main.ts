@@ -9,6 +9,7 @@ import {
   Cluster,
   DND_BIN,
   type NodeProcess,
+  reportSkip,
   runProgram,
   waitUntil,
   waitUntilSettled,
@@ -67,7 +68,7 @@ async function main(): Promise<number> {
   const execArgv = values.mutant === undefined ? [] : mutantExecArgv(values.mutant);
 
   if (!isGoInstalled()) {
-    console.log("skipped: the upgrade check needs Go (https://go.dev/doc/install)");
+    reportSkip("the upgrade check needs Go (https://go.dev/doc/install)");
     return 0;
   }
   const baseline = prepareBaseline();

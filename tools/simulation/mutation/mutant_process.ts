@@ -1,4 +1,5 @@
 // The child process of `runMutant`. Its argument is a mutant, and it prints a result, both as JSON.
+// A second argument restricts the run to the simulation of that name.
 import { register } from "node:module";
 import process from "node:process";
 import { InvariantViolation } from "../invariant_violation.ts";
@@ -6,6 +7,7 @@ import type { Mutant } from "./mutant.ts";
 import type { MutantResult } from "./run_mutant.ts";
 
 const mutant = JSON.parse(process.argv[2] ?? "") as Mutant;
+const only = process.argv[3];
 register("./mutation_loader.js", import.meta.url, { data: mutant });
 
 // Static imports would be loaded before the hooks are registered.
@@ -13,7 +15,7 @@ const { DndError } = await import("@dnd/api");
 const { createSuite } = await import("../suite.ts");
 
 async function runUntilCaught(): Promise<MutantResult> {
-  const suite = createSuite();
+  const suite = createSuite().filter(({ name }) => only === undefined || name === only);
   const expected = suite.filter(({ name }) => name === mutant.caughtBy);
   const others = suite.filter(({ name }) => name !== mutant.caughtBy);
 

@@ -13,6 +13,14 @@ describe("runMutant", () => {
     expect(result).to.include({ status: "caught", caughtBy: mutant.caughtBy });
   });
 
+  it("does not count a mutant as caught if its scenario also fails without it", async () => {
+    const bug = MUTANTS["a full disk fails all writes of an RPC"] as Mutant;
+
+    const result = await runMutant(bug, { baseline: bug });
+
+    expect(result).to.include({ status: "control-failed", simulation: bug.caughtBy });
+  });
+
   it("does not count a syntax error as caught", async () => {
     const result = await runMutant({ ...mutant, replacement: "}{" });
 
