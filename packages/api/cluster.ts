@@ -75,8 +75,9 @@ export function describeMemberState({ state, stalled, keyMismatch }: Member): st
  * - `key-mismatch`: the node's cluster key or encryption setting differs from that of its cluster.
  * - `quorum-unavailable`: most partitions lack a quorum. Only in `GET /health/ready?quorum=true`.
  * - `peer-key-mismatch`: a member or a seed is running, but with another key or encryption setting.
+ * - `incompatible-build`: a member or a seed is running, but with another revision of the protocol.
  * - `foreign-cluster`: a seed, or a node that has this one as a seed, is in another cluster.
- * - `data-loss`: the node has lost data that no other replica could restore.
+ * - `data-loss`: some partitions lost every in-sync replica, so keys may be missing or outdated.
  * - `peer-unreachable`: a member is down, or is alive but RPCs to it fail.
  * - `link-failing`: a member responds, but writes, sessions or large messages keep failing.
  * - `peer-slow`: a member keeps taking over three times as long to respond as the others.
@@ -101,6 +102,7 @@ export const ISSUE_CODES = [
   "disk-full",
   "disk-stalled",
   "foreign-cluster",
+  "incompatible-build",
   "key-mismatch",
   "link-failing",
   "peer-key-mismatch",

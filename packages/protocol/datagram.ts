@@ -1,14 +1,14 @@
 // The framing of gossip datagrams:
 //
 //     byte 0   0xDD, which tells dnd's datagrams apart from stray traffic
-//     byte 1   the protocol version
+//     byte 1   the revision of the protocol
 //     byte 2   the encryption: 0 for none, 1 for AES-256-GCM
 //     rest     a `Packet`, in plain text or as encrypted by `PacketCipher`
 import { Buffer } from "node:buffer";
 import { decode, encode } from "./codec.ts";
 import type { MessageInput, Packet } from "./messages.ts";
 import type { PacketCipher } from "./packet_cipher.ts";
-import { PROTOCOL_VERSION } from "./protocol_version.ts";
+import { PROTOCOL_REVISION } from "./protocol_version.ts";
 
 const MAGIC_BYTE = 0xdd;
 const PLAINTEXT = 0;
@@ -37,7 +37,7 @@ export interface DatagramOptions {
  * The reason why a datagram was rejected.
  *
  * - `malformed`: it is not a dnd datagram, it exceeds 8 KiB, or its packet cannot be decoded.
- * - `unsupported-version`: the sender uses another version of the protocol.
+ * - `unsupported-version`: the sender uses another revision of the protocol.
  * - `not-encrypted`: it is in plain text, but the receiver requires encryption.
  * - `missing-key`: it is encrypted, but the receiver has no key.
  * - `wrong-key`: it was encrypted with a key that the receiver does not have, or was modified.
@@ -72,7 +72,7 @@ export function encodeDatagram(
   { cipher }: DatagramOptions = {},
 ): Uint8Array {
   const plaintext = encode("Packet", packet);
-  const header = Buffer.of(MAGIC_BYTE, PROTOCOL_VERSION, cipher ? ENCRYPTED : PLAINTEXT);
+  const header = Buffer.of(MAGIC_BYTE, PROTOCOL_REVISION, cipher ? ENCRYPTED : PLAINTEXT);
   const body = cipher ? cipher.encrypt(plaintext) : plaintext;
   return Buffer.concat([header, body]);
 }
@@ -106,15 +106,15 @@ export function decodeDatagram(bytes: Uint8Array, { cipher }: DatagramOptions = 
 }
 
 function parseHeader(bytes: Uint8Array): { isEncrypted: boolean } {
-  const [magic, version, encryption] = bytes;
+  const [magic, revision, encryption] = bytes;
   if (bytes.length < DATAGRAM_HEADER_BYTES || magic !== MAGIC_BYTE) {
     throw new DatagramError("malformed", "The datagram is not dnd gossip");
   }
-  if (version !== PROTOCOL_VERSION) {
+  if (revision !== PROTOCOL_REVISION) {
     throw new DatagramError(
       "unsupported-version",
-      `The datagram uses protocol version ${version}, but this node supports only version ` +
-        `${PROTOCOL_VERSION}: run compatible releases on all nodes`,
+      `The datagram uses protocol revision ${revision}, but this node supports only revision ` +
+        `${PROTOCOL_REVISION}: run compatible releases on all nodes`,
     );
   }
   if (encryption !== PLAINTEXT && encryption !== ENCRYPTED) {

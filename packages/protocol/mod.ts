@@ -67,7 +67,7 @@ export {
   POSITIONS_PER_BUCKET,
   positionOf,
 } from "./partition.ts";
-export { PROTOCOL_VERSION } from "./protocol_version.ts";
+export { PROTOCOL_REVISION, PROTOCOL_VERSION } from "./protocol_version.ts";
 export {
   RPC_CONTENT_TYPE,
   RPC_ERROR_STATUS,

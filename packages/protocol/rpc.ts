@@ -49,6 +49,11 @@ export const RPC_HEADERS = {
   clusterId: "Dnd-Cluster-Id",
   /** Optional: the member id of the caller. */
   from: "Dnd-From",
+  /**
+   * The sender's `PROTOCOL_REVISION`. Required with `from`, which only a member needs to send. A
+   * node also states it in every response.
+   */
+  revision: "Dnd-Revision",
   /** Required: the member id of the receiver. It guards against an address that has been reused. */
   to: "Dnd-To",
 } as const;
@@ -57,7 +62,7 @@ export const RPC_HEADERS = {
 export const RPC_ERROR_STATUS = {
   /** The method is not POST, or the path does not name an RPC. */
   "unknown-rpc": 404,
-  /** The path names another version of the protocol. */
+  /** The path names another version of the protocol, or `Dnd-Revision` another revision. */
   "unsupported-version": 400,
   /** The request has an `Origin` header. */
   "browser-request": 403,

@@ -74,11 +74,12 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
       clusterId: "i",
       invitation: { wasMember: true, runningForMs: 2 },
       waitingAddress: "p",
+      ephemeral: true,
     },
     hex:
       "0a03646e6412016118808081b184e9910325efbeadde280130013a020801420c08021080d0eab6b7331a" +
       "01624a0a08031203683a3118f403520208045a060a040102030462210a01631001180220032802320368" +
-      "3a323a016e42027b7d480150015a01615a01626a016270018201016992010408011002a2010170",
+      "3a323a016e42027b7d480150015a01615a01626a016270018201016992010408011002a2010170a80101",
   },
   {
     name: "RpcError",
@@ -138,10 +139,11 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
       entries: [tombstone],
       remainingKeys: ["b"],
       unreadableKeys: [],
+      absentKeys: ["c"],
       status,
       headers: [{ ...tombstone, size: 0 }],
     },
-    hex: "0a060a016b1201761201621a0c0a02018010ffffffffffff3f22080a016b1201761800",
+    hex: "0a060a016b1201761201621a0c0a02018010ffffffffffff3f22080a016b1201761800320163",
   },
   { name: "CopyRequest", message: { partitions: bitmap, after: "a" }, hex: "0a020180120161" },
   {

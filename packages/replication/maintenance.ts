@@ -12,7 +12,7 @@ import { rebuildFromReplicas } from "./anti_entropy/rebuild.ts";
 import { AntiEntropyScheduler } from "./anti_entropy/scheduler.ts";
 import { RegisterSweeper } from "./atomic/register_sweeper.ts";
 import type { Heartbeats } from "./heartbeat/heartbeats.ts";
-import { PurgeHorizon } from "./horizon/purge_horizon.ts";
+import { type HorizonOptions, PurgeHorizon } from "./horizon/purge_horizon.ts";
 import { displayName } from "./peer.ts";
 import type { NodeContext } from "./peers/context.ts";
 import type { HintDelivery } from "./peers/hint_delivery.ts";
@@ -34,7 +34,7 @@ const CYCLE_INTERVAL_MS = 1_000;
 /** The shorter interval while repairs are waiting. */
 const BACKLOG_INTERVAL_MS = 100;
 
-export interface MaintenanceOptions extends RebalancerOptions {
+export interface MaintenanceOptions extends RebalancerOptions, HorizonOptions {
   /** The replication factor of a new cluster. A node that joins one adopts the cluster's. */
   replicationFactor: ReplicationFactor;
   /** Enables automatic re-replication. Default: a member that is down keeps its partitions. */
@@ -76,7 +76,7 @@ export class MaintenanceLoop {
     this.#rebalancer = new Rebalancer(context, reports, options);
     this.#progress = new TransferProgress(context);
     this.replacement = new ReplacementMonitor(context, heartbeats, replacement);
-    this.horizon = new PurgeHorizon(context, heartbeats);
+    this.horizon = new PurgeHorizon(context, heartbeats, options);
     this.#sweeper = new RegisterSweeper(context);
     this.#stopPauseDetector = detectPauses(() => {
       context.placement.transition("markLagging", ALL_PARTITIONS);

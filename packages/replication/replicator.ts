@@ -201,6 +201,7 @@ export class Replicator {
     this.#seal = new SnapshotSeal(map, options);
     this.#options = options;
     const placement = new Placement(this.#seal.placementOptions);
+    placement.states.markComplete(this.#seal.unconfirmedPartitions);
     const context = createComponents(placement, this.events, { ...options, pacer, tasks });
     watchForDamage(context);
     this.#context = context;
@@ -285,7 +286,8 @@ export class Replicator {
 
   /**
    * Tombstones from before this time are purged, in milliseconds since the Unix epoch. In a healthy
-   * cluster it is one to three hours old. Undefined until all members have made their first pass.
+   * cluster it is one to three hours old. Undefined until all members have made their first pass,
+   * and in an ephemeral cluster.
    */
   get purgeHorizon(): number | undefined {
     const { time } = this.#context.placement.routingTable.horizon;
@@ -466,14 +468,20 @@ export class Replicator {
    * Makes this node the first member of a new cluster, unless it has joined one, and saves its
    * placement. The caller must know that the cluster does not exist: silence does not show that.
    *
+   * @param options.isSurvivor whether this node is the last member of a larger cluster, so that its
+   *   partitions may be incomplete. `onInitialize` then reports them. Default: false.
    * @throws {DndError} `storage-failed`
    */
-  async found(): Promise<void> {
+  async found({ isSurvivor = false }: { isSurvivor?: boolean } = {}): Promise<void> {
     const { map, placement } = this.#context;
     if (!placement.hasJoined) {
       placement.setReplicationFactor(this.#options.replicationFactor, map.clock.now());
       // A joiner must find this node in the table, or it would take itself for the sole member.
       placement.transition("startBootstrap", ALL_PARTITIONS);
+      // The rebalancer reports any partition that it finds without an in-sync replica as lost.
+      const isComplete = (partition: number) =>
+        !isSurvivor && !placement.states.isDamaged(partition);
+      placement.transition("finishBootstrap", ALL_PARTITIONS.filter(isComplete));
       this.discoveryStarted();
       this.membersChanged();
     }
@@ -499,7 +507,8 @@ export class Replicator {
     const hour = Math.floor(map.clock.now() / HOUR_MS) * HOUR_MS;
     const cleanAt = map.size > 0 ? Math.max(hour, required) + TOMBSTONE_GRACE_MS : required;
     const isNew = map.cleanAt === 0 && map.size === 0;
-    if ((isNew || isMoving) && map.cleanAt !== cleanAt) {
+    const makesPasses = this.#options.isEphemeral !== true;
+    if (makesPasses && (isNew || isMoving) && map.cleanAt !== cleanAt) {
       await map.saveCleanAt(cleanAt);
     }
 
@@ -680,9 +689,9 @@ export class Replicator {
     return shouldLeave;
   }
 
-  /** Stops the background work. Later requests fail with `closed`. */
-  async close(): Promise<void> {
-    this.#startupGate.close();
+  /** Stops the background work. Later requests fail with the reason, by default `closed`. */
+  async close(reason?: Error): Promise<void> {
+    this.#startupGate.close(reason);
     this.#clockSync.close();
     this.#context.heartbeats.close();
     this.changeFeed.close();

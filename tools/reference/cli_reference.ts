@@ -43,7 +43,7 @@ export function renderOptions(): string {
       "`--data-dir` is `DND_DATA_DIR`, and the seeds of `dnd join` are `DND_SEEDS`, separated by " +
       "commas. Flags take precedence over the environment. `createNode()` takes the options in " +
       "camel case, such as `dataDir`, and has " +
-      "[different defaults](embedding.md#long-running-services).",
+      "[different defaults](embedding.md#a-standalone-node).",
     table(["Option", "Default", "Description"], rows),
   ]);
 }

@@ -99,7 +99,7 @@ export function describeNextStep({ down, ring, now }: Outage): string {
   return `Unless ${name} returns, it is replaced ${when}: its data is copied to the other members.`;
 }
 
-/** Says what the operator should do. It suggests `dnd forget` only where no data is at stake. */
+/** Says what the operator should do. It names `dnd forget` only for members lost for good. */
 export function describeRemedy({ down, ring }: Outage): string {
   const failed = down.filter(({ state }) => state !== "suspect");
   const [first] = failed;
@@ -109,13 +109,7 @@ export function describeRemedy({ down, ring }: Outage): string {
 
   const restart = `Restart ${formatNames(failed)}.`;
   if (ring.health === "unavailable") {
-    if (ring.members.some(({ id, name }) => name === first.name && id !== first.id)) {
-      return (
-        `${first.name} has returned without its data directory, and some keys have no other ` +
-        `replica. Restore that directory or, to give them up, run \`dnd forget --force ${first.id}\`.`
-      );
-    }
-    return `${restart} Some keys have no other replica, so \`dnd forget --force\` would lose them.`;
+    return describeLastResort(failed, ring);
   }
   if (ring.partitionsWithoutQuorum > 0) {
     return `${restart} The latest quorum writes may be on no other member. If a node is lost for good, see "Replacing a dead node" in the docs.`;
@@ -133,6 +127,23 @@ export function describeRemedy({ down, ring }: Outage): string {
   return `${restart} ${ifLost}, run ${forget}.`;
 }
 
+/** The remedy if some partitions have no in-sync replica. They wait for the failed members. */
+function describeLastResort(failed: readonly Member[], ring: Ring): string {
+  const hasNamesake = ({ id, name }: Member) =>
+    ring.members.some((other) => other.name === name && other.id !== id);
+  const commands = failed
+    .slice(0, MAX_DESCRIBED_MEMBERS)
+    .map((member) => `\`dnd forget --force ${hasNamesake(member) ? member.id : member.name}\``);
+  const rest = failed.length > commands.length ? ", and likewise for the others" : "";
+
+  return (
+    `Restart ${formatNames(failed)} on the original data, because some keys have no other ` +
+    "in-sync replica. If that data is gone for good, run " +
+    `${commands.join(", ")}${rest}. The cluster then serves what the remaining members have, ` +
+    "and any other writes are lost."
+  );
+}
+
 /** An ephemeral member loses its partitions as soon as it is dead. */
 function partitionHolders({ down, ring }: Pick<Outage, "down" | "ring">): Member[] {
   const holderIds = new Set(
@@ -146,11 +157,11 @@ function findReplacementObstacle(ring: Ring): string | undefined {
   const { replicas, members, partitionsWithoutQuorum } = ring;
   const reachableCount = members.filter(isResponding).length;
 
-  if (replicas === "all") {
-    return "every member already has every partition";
-  }
   if (partitionsWithoutQuorum > 0) {
     return "it is unsafe without a quorum";
+  }
+  if (replicas === "all") {
+    return "every member already has every partition";
   }
   if (reachableCount < replicas) {
     return `${reachableCount} reachable members are too few for ${replicas} replicas`;

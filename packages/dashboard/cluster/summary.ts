@@ -63,6 +63,8 @@ export function summarize(state: ClusterState): Summary {
   const { ring } = state;
   const condition =
     checkClusterKeys(state) ??
+    checkBuilds(state) ??
+    checkDataLoss(state) ??
     checkDownMembers(state) ??
     checkFullDisks(state) ??
     checkJoin(state) ??
@@ -134,8 +136,8 @@ function describeLostConnection({ cluster, now }: ClusterState): Summary {
 
 /** A node without a cluster cannot judge its health: the cluster may be working elsewhere. */
 function describeWaitingNode(state: ClusterState): Summary {
-  const keyMismatch = checkClusterKeys(state);
-  const cause = keyMismatch === undefined ? "" : `: ${keyMismatch.headline}`;
+  const mismatch = checkClusterKeys(state) ?? checkBuilds(state);
+  const cause = mismatch === undefined ? "" : `: ${mismatch.headline}`;
 
   return {
     severity: "error",
@@ -143,7 +145,7 @@ function describeWaitingNode(state: ClusterState): Summary {
     facts: {
       Requests: "This node refuses all data requests.",
       "What to do":
-        keyMismatch?.remedy ??
+        mismatch?.remedy ??
         "Start the members, or check the seeds with `dnd doctor`. If the cluster is new, run `dnd init`.",
     },
   };
@@ -169,6 +171,34 @@ function checkClusterKeys({ cluster, ring, now }: ClusterState): Condition | und
     down: down.length === 0 ? undefined : describeSince({ down, ring, now }),
     effect: "Nodes whose cluster keys or encryption settings differ cannot communicate.",
     remedy: `Give ${toCorrect || "the nodes that the issues below name"} the cluster's key file.`,
+  };
+}
+
+/** A member with another revision of the protocol also looks dead. */
+function checkBuilds({ ring }: ClusterState): Condition | undefined {
+  if (reportersOf(ring, "incompatible-build").length === 0) {
+    return undefined;
+  }
+
+  return {
+    severity: "warning",
+    headline: "some nodes run an incompatible build",
+    effect: "Nodes with different revisions of the protocol refuse each other.",
+    remedy: "Stop all nodes, and start them with the same release of dnd.",
+  };
+}
+
+function checkDataLoss({ ring }: ClusterState): Condition | undefined {
+  // The report lasts until it is dismissed, and must not hide the cause of a later outage.
+  if (ring.health !== "healthy" || reportersOf(ring, "data-loss").length === 0) {
+    return undefined;
+  }
+
+  return {
+    severity: "error",
+    headline: "it may have lost data",
+    effect: "Some partitions lost every in-sync replica, so keys may be missing or outdated.",
+    remedy: "Check the data or import a backup. The issues below say how to dismiss this report.",
   };
 }
 

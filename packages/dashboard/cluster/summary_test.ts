@@ -143,7 +143,7 @@ describe("summarize()", () => {
     expect(heldBy("b").facts["What to do"]).not.to.include("forget");
   });
 
-  it("does not suggest the restart of a last replica that has returned with an empty disk", () => {
+  it("names a last replica by its id if a new member has its name", () => {
     const state = clusterState({
       members: { b: { state: "dead" } },
       ringMembers: { c: { name: "b" } },
@@ -224,10 +224,12 @@ describe("summarize()", () => {
     expect(facts.Requests).to.match(/reads.*20%/i);
   });
 
-  it("advises a restart when forgetting a member would lose keys", () => {
+  it("advises a restart first, and then names every member that would have to be forgotten", () => {
     const state = clusterState({ ring: UNAVAILABLE, members: { c: DEAD, d: DEAD, e: DEAD } });
 
-    expect(summarize(state).facts["What to do"]).to.match(/restart c, d and e.*lose/i);
+    expect(summarize(state).facts["What to do"]).to.match(
+      /^Restart c, d and e.*--force c.*--force d.*--force e.*lost/,
+    );
   });
 
   it("warns about a healthy cluster with too few members", () => {

@@ -69,6 +69,9 @@ export interface ForeignNode {
   /** The id of its cluster. */
   readonly clusterId: string;
 
+  /** Whether it has no persistent state. */
+  readonly ephemeral: boolean;
+
   /** Whether it is a seed of this node. */
   readonly isSeed: boolean;
 

@@ -65,6 +65,7 @@ function randomPacket(): Packet {
     sender: pick(IDS),
     recipient: pick(IDS),
     join: random.chance(0.3),
+    ephemeral: false,
     incarnation: pick(NUMBERS),
     membershipDigest: random.integerBelow(2 ** 32),
     requestState: random.chance(0.3),

@@ -82,7 +82,7 @@ export class PacketHandler {
    */
   #refuse(packet: Packet, from: string): void {
     const { environment, identity, table, disseminator, pinger } = this.#context;
-    const { sender, recipient, clusterId, waitingAddress, ping, ack } = packet;
+    const { sender, recipient, clusterId, ephemeral, waitingAddress, ping, ack } = packet;
     if (ping !== undefined) {
       const mayJoin = identity.id !== undefined && (packet.join || waitingAddress !== "");
       const updates = mayJoin ? [table.self.update] : [];
@@ -101,7 +101,7 @@ export class PacketHandler {
       environment.notify({ type: "node-waiting", address: waitingAddress });
     } else if (identity.id !== undefined && packet.join) {
       const wasMember = packet.invitation?.wasMember ?? false;
-      const node = { id: sender, address: from, clusterId, isSeed: false, wasMember };
+      const node = { id: sender, address: from, clusterId, ephemeral, isSeed: false, wasMember };
       this.#foreignNodes.recordRefusal(node);
     } else if (recipient !== "" && recipient !== table.self.update.id) {
       environment.notify({ type: "packet-misdirected", from });

@@ -111,6 +111,9 @@ def read_value(address, cluster, key):
     if response.entries:
         return live_value(response.entries[0])
 
+    if key not in response.absent_keys:
+        raise ReadError("the response says nothing about the key")
+
     # Only an in-sync replica can confirm that a key is absent.
     partition = partition_of(key)
     if not contains_partition(response.status.in_sync_partitions, partition):

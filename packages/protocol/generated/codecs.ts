@@ -694,6 +694,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             Packet.prototype.clusterId = "";
             Packet.prototype.invitation = null;
             Packet.prototype.waitingAddress = "";
+            Packet.prototype.ephemeral = false;
 
             let $oneOfFields;
 
@@ -775,6 +776,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     $root.dnd.v1.Invitation.encode(message.invitation, writer.uint32(146).fork(), _depth + 1).ldelim();
                 if (message.waitingAddress != null && $Object.hasOwnProperty.call(message, "waitingAddress") && message.waitingAddress !== "")
                     writer.uint32(162).string(message.waitingAddress);
+                if (message.ephemeral != null && $Object.hasOwnProperty.call(message, "ephemeral") && message.ephemeral !== false)
+                    writer.uint32(168).bool(message.ephemeral);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -948,6 +951,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 delete message.waitingAddress;
                             continue;
                         }
+                    case 21: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.ephemeral = value;
+                            else
+                                delete message.ephemeral;
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -1052,6 +1064,9 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (object.waitingAddress != null)
                     if (typeof object.waitingAddress !== "string" || object.waitingAddress.length)
                         message.waitingAddress = $String(object.waitingAddress);
+                if (object.ephemeral != null)
+                    if (object.ephemeral)
+                        message.ephemeral = $Boolean(object.ephemeral);
                 return message;
             };
 
@@ -1080,6 +1095,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.join = false;
                     object.clusterId = "";
                     object.waitingAddress = "";
+                    object.ephemeral = false;
                 }
                 if (message.cluster != null && $Object.hasOwnProperty.call(message, "cluster"))
                     object.cluster = message.cluster;
@@ -1123,6 +1139,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.invitation = $root.dnd.v1.Invitation.toObject(message.invitation, options, _depth + 1);
                 if (message.waitingAddress != null && $Object.hasOwnProperty.call(message, "waitingAddress"))
                     object.waitingAddress = message.waitingAddress;
+                if (message.ephemeral != null && $Object.hasOwnProperty.call(message, "ephemeral"))
+                    object.ephemeral = message.ephemeral;
                 return object;
             };
 
@@ -5127,6 +5145,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 this.remainingKeys = [];
                 this.headers = [];
                 this.unreadableKeys = [];
+                this.absentKeys = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -5138,6 +5157,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ReadResponse.prototype.status = null;
             ReadResponse.prototype.headers = $util.emptyArray;
             ReadResponse.prototype.unreadableKeys = $util.emptyArray;
+            ReadResponse.prototype.absentKeys = $util.emptyArray;
 
             let $oneOfFields;
 
@@ -5168,6 +5188,9 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (message.unreadableKeys != null && message.unreadableKeys.length)
                     for (let i = 0; i < message.unreadableKeys.length; ++i)
                         writer.uint32(42).string(message.unreadableKeys[i]);
+                if (message.absentKeys != null && message.absentKeys.length)
+                    for (let i = 0; i < message.absentKeys.length; ++i)
+                        writer.uint32(50).string(message.absentKeys[i]);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -5240,6 +5263,14 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.unreadableKeys.push(reader.stringVerify());
                             continue;
                         }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.absentKeys && message.absentKeys.length))
+                                message.absentKeys = [];
+                            message.absentKeys.push(reader.stringVerify());
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -5306,6 +5337,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let i = 0; i < object.unreadableKeys.length; ++i)
                         message.unreadableKeys[i] = $String(object.unreadableKeys[i]);
                 }
+                if (object.absentKeys) {
+                    if (!$Array.isArray(object.absentKeys))
+                        throw $TypeError(".dnd.v1.ReadResponse.absentKeys: array expected");
+                    message.absentKeys = $Array(object.absentKeys.length);
+                    for (let i = 0; i < object.absentKeys.length; ++i)
+                        message.absentKeys[i] = $String(object.absentKeys[i]);
+                }
                 return message;
             };
 
@@ -5322,6 +5360,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.remainingKeys = [];
                     object.headers = [];
                     object.unreadableKeys = [];
+                    object.absentKeys = [];
                 }
                 if (message.entries && message.entries.length) {
                     object.entries = $Array(message.entries.length);
@@ -5344,6 +5383,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.unreadableKeys = $Array(message.unreadableKeys.length);
                     for (let j = 0; j < message.unreadableKeys.length; ++j)
                         object.unreadableKeys[j] = message.unreadableKeys[j];
+                }
+                if (message.absentKeys && message.absentKeys.length) {
+                    object.absentKeys = $Array(message.absentKeys.length);
+                    for (let j = 0; j < message.absentKeys.length; ++j)
+                        object.absentKeys[j] = message.absentKeys[j];
                 }
                 return object;
             };

@@ -326,6 +326,12 @@ export declare namespace dnd {
              * never accepted.
              */
             waitingAddress: string;
+
+            /**
+             * The sender's MemberUpdate.ephemeral, for receivers that have no update about it. dnd nodes with
+             * and without a data directory refuse to share a cluster.
+             */
+            ephemeral: boolean;
         }
 
         namespace Packet {
@@ -398,6 +404,12 @@ export declare namespace dnd {
                  * never accepted.
                  */
                 waitingAddress?: string;
+
+                /**
+                 * The sender's MemberUpdate.ephemeral, for receivers that have no update about it. dnd nodes with
+                 * and without a data directory refuse to share a cluster.
+                 */
+                ephemeral?: boolean;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1132,7 +1144,7 @@ export declare namespace dnd {
             /** The id of the member. */
             memberId: string;
 
-            /** Its name. A successor with this name releases the hold. */
+            /** Its name, for messages. */
             name: string;
 
             /** When it was removed, in Unix milliseconds. Of two holds of a member, the later one wins. */
@@ -1150,7 +1162,7 @@ export declare namespace dnd {
                 /** The id of the member. */
                 memberId?: string;
 
-                /** Its name. A successor with this name releases the hold. */
+                /** Its name, for messages. */
                 name?: string;
 
                 /** When it was removed, in Unix milliseconds. Of two holds of a member, the later one wins. */
@@ -1739,9 +1751,8 @@ export declare namespace dnd {
             $unknowns?: Uint8Array[];
 
             /**
-             * The entries that the receiver has, including tombstones. A requested key that is nowhere in the
-             * response is unknown to the receiver. That proves the key absent only if its partition is in
-             * `status.in_sync_partitions`.
+             * The entries that the receiver has, including tombstones. Every requested key is in at least one
+             * of this response's lists. If one is in none, the caller must treat the RPC as failed.
              */
             entries: dnd.v1.Entry[];
 
@@ -1756,6 +1767,12 @@ export declare namespace dnd {
 
             /** The keys that the receiver has failed to read, and may have. See `allow_unreadable`. */
             unreadableKeys: string[];
+
+            /**
+             * The keys of which the receiver has no record that it may pass on. That proves a key absent only
+             * if its partition is in `status.in_sync_partitions`.
+             */
+            absentKeys: string[];
         }
 
         namespace ReadResponse {
@@ -1764,9 +1781,8 @@ export declare namespace dnd {
             interface $Properties {
 
                 /**
-                 * The entries that the receiver has, including tombstones. A requested key that is nowhere in the
-                 * response is unknown to the receiver. That proves the key absent only if its partition is in
-                 * `status.in_sync_partitions`.
+                 * The entries that the receiver has, including tombstones. Every requested key is in at least one
+                 * of this response's lists. If one is in none, the caller must treat the RPC as failed.
                  */
                 entries?: dnd.v1.Entry.$Properties[];
 
@@ -1781,6 +1797,12 @@ export declare namespace dnd {
 
                 /** The keys that the receiver has failed to read, and may have. See `allow_unreadable`. */
                 unreadableKeys?: string[];
+
+                /**
+                 * The keys of which the receiver has no record that it may pass on. That proves a key absent only
+                 * if its partition is in `status.in_sync_partitions`.
+                 */
+                absentKeys?: string[];
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

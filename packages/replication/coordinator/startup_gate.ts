@@ -48,6 +48,7 @@ export class StartupGate {
   readonly #waiting = new Set<() => void>();
   #endsAt = this.#startedAt + MAX_STARTUP_MS;
   #state: "starting" | "running" | "closed" = "starting";
+  #closeReason: Error | undefined;
 
   constructor(placement: Placement, progress: Progress) {
     this.#placement = placement;
@@ -105,7 +106,10 @@ export class StartupGate {
     }
 
     if (this.#state === "closed") {
-      throw new DndError("closed", "The node is closed", { outcome: "not-applied" });
+      throw (
+        this.#closeReason ??
+        new DndError("closed", "The node is closed", { outcome: "not-applied" })
+      );
     }
     return request();
   }
@@ -121,7 +125,9 @@ export class StartupGate {
     this.#resumeAll();
   }
 
-  close(): void {
+  /** @param reason what requests fail with from now on. Default: `closed`. */
+  close(reason?: Error): void {
+    this.#closeReason = reason;
     this.#state = "closed";
     clearInterval(this.#pollTimer);
     this.#resumeAll();

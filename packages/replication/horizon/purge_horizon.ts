@@ -10,6 +10,9 @@
 // A member that is down therefore holds the horizon. So does one that was replaced automatically,
 // for a week, because nobody has decided that its data is lost. A store that the horizon has passed
 // all the same is outdated (replica/quarantine.ts).
+//
+// An ephemeral cluster has no horizon. It removes a member as soon as that seems dead, so each side
+// of a network partition could advance the horizon, and make the other side discard its data.
 import type { Issue } from "@dnd/api";
 import { HOUR_MS, isClearlyAhead, TOMBSTONE_GRACE_MS } from "@dnd/store/replica";
 import type { HeartbeatResult, Heartbeats } from "../heartbeat/heartbeats.ts";
@@ -34,8 +37,17 @@ const SLOW_PASS_MS = HOUR_MS / 2;
 /** How long a restarted sole member gives unknown members to contact it. */
 const SOLE_MEMBER_WAIT_MS = 10 * 60_000;
 
+export interface HorizonOptions {
+  /**
+   * Whether the members lose their data when they stop. They then make no passes, and keep each
+   * tombstone for its whole grace period. All members must agree on this. Default: false.
+   */
+  isEphemeral?: boolean;
+}
+
 export class PurgeHorizon {
   readonly #context: NodeContext;
+  readonly #isEphemeral: boolean;
   readonly #startedAt = performance.now();
   readonly #isNewStore: boolean;
   /** The latest heartbeat of each live peer, if it was sent after the members last changed. */
@@ -44,8 +56,13 @@ export class PurgeHorizon {
   #pass: Pass | undefined;
   #obstacle: Obstacle | undefined;
 
-  constructor(context: NodeContext, heartbeats: Heartbeats) {
+  constructor(
+    context: NodeContext,
+    heartbeats: Heartbeats,
+    { isEphemeral = false }: HorizonOptions,
+  ) {
     this.#context = context;
+    this.#isEphemeral = isEphemeral;
     this.#isNewStore = context.map.cleanAt === 0 && context.map.size === 0;
     heartbeats.on("response", (result) => this.#recordHeartbeat(result));
     heartbeats.on("failure", ({ id }) => this.#heartbeats.delete(id));
@@ -75,7 +92,7 @@ export class PurgeHorizon {
     const horizon = purgeHorizonOf(this.#context);
     const ageMs =
       horizon === 0 ? performance.now() - this.#startedAt : this.#context.map.clock.now() - horizon;
-    if (ageMs < HELD_AFTER_MS) {
+    if (this.#isEphemeral || ageMs < HELD_AFTER_MS) {
       return [];
     }
 
@@ -129,9 +146,8 @@ export class PurgeHorizon {
    */
   async update(sweptUpTo: number): Promise<void> {
     const { map, placement } = this.#context;
-    if (map.clock.isConfirmed) {
+    if (map.clock.isConfirmed && !this.#isEphemeral) {
       await this.#continuePass(sweptUpTo);
-      await this.#releaseSucceeded();
       await this.#advance();
     }
     // A node that forgot a horizon in a crash would accept the values whose tombstones it purged.
@@ -190,7 +206,7 @@ export class PurgeHorizon {
   /** A `cleanAt` from the future is replaced too, once that would not make the store outdated. */
   #needsPass(hour: number): boolean {
     const { map, placement } = this.#context;
-    if (this.#mayBeCutOff) {
+    if (this.#mayBeCopyOfFounder) {
       return false;
     }
 
@@ -199,24 +215,13 @@ export class PurgeHorizon {
   }
 
   /**
-   * Whether the cluster may be running without this node, although it reaches all its peers: it has
-   * removed half of the members, or may be a copy from before they joined. After a pass, its old
-   * values would look current, and its horizon could make the others look outdated.
+   * Whether this sole member may be a copy from before the other members joined. After a pass, its
+   * old values would look current, and its horizon could make the others look outdated.
    */
-  get #mayBeCutOff(): boolean {
-    const { peers } = this.#context.placement;
-    const mayBeCopy =
+  get #mayBeCopyOfFounder(): boolean {
+    const hasJustRestarted =
       !this.#isNewStore && performance.now() - this.#startedAt < SOLE_MEMBER_WAIT_MS;
-    return this.holds.length > peers.length || (peers.length === 0 && mayBeCopy);
-  }
-
-  /** A replaced member needs no hold once a successor has taken its name. */
-  async #releaseSucceeded(): Promise<void> {
-    for (const { memberId, name } of this.holds) {
-      if ([...this.#heartbeats.values()].some(({ peer }) => peer.name === name)) {
-        await this.release(memberId);
-      }
-    }
+    return this.#context.placement.peers.length === 0 && hasJustRestarted;
   }
 
   async #advance(): Promise<void> {

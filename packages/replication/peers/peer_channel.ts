@@ -26,7 +26,7 @@ import { displayName, type Peer } from "../peer.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
 import type { Quarantine } from "../replica/quarantine.ts";
-import { unreadableError } from "../replica/read.ts";
+import { unansweredKeys, unreadableError } from "../replica/read.ts";
 import { registerKey } from "../replica/registers.ts";
 import type {
   ReadDetail,
@@ -219,6 +219,14 @@ export class PeerChannel {
       throw error;
     }
 
+    // A peer that has not understood a request responds as if it had none of the keys.
+    const isIncomplete =
+      name === "Read" &&
+      unansweredKeys(request as RpcRequest<"Read">, response as RpcResponse<"Read">).length > 0;
+    if (isIncomplete) {
+      throw new Error(`${displayName(this.#peer)} did not answer every key of a read`);
+    }
+
     const { status, table } = response as { status?: ReplicaStatus; table?: RoutingTableMessage };
     if (table !== undefined) {
       await placement.mergeRoutingTable(table);
@@ -350,6 +358,9 @@ export class PeerChannel {
         // Behind slow transfers, a write can wait until its key has been deleted and purged.
         cleanAtMs: Math.min(...writes.map(({ cleanAt }) => cleanAt)),
       });
+      if (response.status === undefined) {
+        throw new Error(`${displayName(this.#peer)} did not acknowledge ${entries.length} writes`);
+      }
     } catch (error) {
       entries.forEach(({ key }) => this.#node.hints.add(this.#peer.id, key));
       throw error;

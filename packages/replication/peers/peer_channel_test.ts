@@ -1,5 +1,6 @@
-import { decode } from "@dnd/protocol";
-import { createEntry } from "@dnd/store/replica";
+import assert from "node:assert/strict";
+import { decode, encode } from "@dnd/protocol";
+import { createEntry, nextVersion } from "@dnd/store/replica";
 import { expect } from "chai";
 import {
   put,
@@ -12,6 +13,15 @@ import {
 } from "../_test_utils.ts";
 import { read } from "../coordinator/read.ts";
 import type { Peer } from "../peer.ts";
+import { replicaStatus } from "../replica/replica.ts";
+import { RpcClient } from "./client.ts";
+import type { NodeContext } from "./context.ts";
+
+/** Returns a channel to a peer that gives the same response to every request. */
+function channelAnswering(node: NodeContext, peerId: string, response: Uint8Array) {
+  const rpc = new RpcClient({ ...node, transport: () => Promise.resolve(response) });
+  return rpc.to(node.placement.findPeer(peerId) as Peer);
+}
 
 describe("PeerChannel", () => {
   let cluster: StaticCluster;
@@ -31,6 +41,23 @@ describe("PeerChannel", () => {
 
     const request = decode("ReadRequest", rpcsTo(first.id, "Read").at(-1)?.body as Uint8Array);
     expect(request).to.deep.include({ lookups: [{ key: "a", version: "" }], headerKeys: ["b"] });
+  });
+
+  it("does not take a response that ignores a lookup for the absence of its key", async () => {
+    const { outsider, first } = cluster.rolesFor("key");
+    const status = replicaStatus(first.placement);
+    const channel = channelAnswering(outsider, first.id, encode("ReadResponse", { status }));
+
+    await assert.rejects(channel.read("key", "value"), /did not answer/);
+    await assert.rejects(channel.call("Read", { headerKeys: ["key"] }), /did not answer/);
+  });
+
+  it("does not take an empty response for the acknowledgement of a write", async () => {
+    const { outsider, first } = cluster.rolesFor("key");
+    const channel = channelAnswering(outsider, first.id, new Uint8Array());
+
+    const entry = { key: "key", version: nextVersion(Date.now()) };
+    await assert.rejects(channel.replicate(entry), /did not acknowledge/);
   });
 
   it("does not take the wait for a peer's pacer for its latency", async () => {

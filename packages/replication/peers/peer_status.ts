@@ -20,6 +20,7 @@ export interface MemberReplicas {
 }
 
 const UNREACHABLE_CODES: readonly IssueCode[] = [
+  "incompatible-build",
   "link-failing",
   "peer-unreachable",
   "peer-key-mismatch",

@@ -28,6 +28,9 @@
 //
 // A partition is *damaged* from a loss of its local data until its next bootstrap or handoff has
 // finished. See replica/suspect_values.ts.
+//
+// A replica can also fall out of sync although it has lost nothing, as when its peers remove it
+// during a network partition. Its copy is then still *complete*, and the partition is not lost.
 import { ALL_PARTITIONS, PartitionSet } from "./partition_set.ts";
 
 export type PartitionState = "absent" | "bootstrapping" | "lagging" | "caught-up";
@@ -61,6 +64,7 @@ export class PartitionStates {
   readonly #states: PartitionState[] = ALL_PARTITIONS.map(() => "absent");
   readonly #draining = new Set<number>();
   readonly #purging = new Set<number>();
+  readonly #complete = new Set<number>();
   #damaged = PartitionSet.of([]);
   // Most RPC responses carry one of these sets, so they are cached until the next change.
   #inSync: PartitionSet | undefined;
@@ -124,6 +128,11 @@ export class PartitionStates {
     return this.#damaged.has(partition) && this.stateOf(partition) === "bootstrapping";
   }
 
+  /** Whether this replica has been in sync, and has neither lost nor given up entries since. */
+  isComplete(partition: number): boolean {
+    return this.#complete.has(partition) && !this.#damaged.has(partition);
+  }
+
   /**
    * Applies a transition to those of the partitions whose state allows it. The rest are skipped,
    * because their state may have changed while the caller was waiting for a peer.
@@ -141,8 +150,15 @@ export class PartitionStates {
     }
     if (transition === "finishBootstrap") {
       this.clearDamaged(affected);
+      this.markComplete(affected);
+    } else if (transition === "markOutOfSync" || transition === "release") {
+      partitions.forEach((partition) => this.#complete.delete(partition));
     }
     return affected.length > 0;
+  }
+
+  markComplete(partitions: readonly number[]): void {
+    partitions.forEach((partition) => this.#complete.add(partition));
   }
 
   markDamaged(partitions: readonly number[]): void {
@@ -187,6 +203,7 @@ export class PartitionStates {
         this.#states[partition] = "absent";
       }
     }
+    this.markComplete(inSync.toArray());
     this.#clearCache();
   }
 

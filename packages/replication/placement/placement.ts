@@ -319,6 +319,7 @@ export class Placement {
     routingTable.merge(table);
 
     this.#routingTable = routingTable;
+    this.#states.apply("release", ALL_PARTITIONS);
     const registered = routingTable.partitionsOf(this.self.id);
     this.#states.restore({ registered, inSync: PartitionSet.of([]) });
     this.updateAssignment();

@@ -40,6 +40,8 @@ export class SnapshotSeal {
    * The options for a `Placement`. Its snapshot has no seal, and no claim that failed the check.
    */
   readonly placementOptions: PlacementOptions;
+  /** The partitions whose claim has failed the check, although the store is not damaged. */
+  readonly unconfirmedPartitions: readonly number[] = [];
   /**
    * The id of the store when the snapshot was last saved. A store that loses data takes a new id,
    * but this keeps the old one until a snapshot records the loss, so that a crash cannot hide it.
@@ -78,6 +80,9 @@ export class SnapshotSeal {
       this.problem = "store-damaged";
     }
 
+    if (this.problem === "outdated" || this.problem === "store-unflushed") {
+      this.unconfirmedPartitions = PartitionSet.fromBytes(snapshot.inSyncPartitions).toArray();
+    }
     if (this.problem !== undefined) {
       snapshot.inSyncPartitions = new Uint8Array();
     }

@@ -37,11 +37,11 @@ const DRAIN_AGAIN_PROBABILITY = 0.5;
 
 export interface RebalancerOptions {
   /**
-   * Called when this node has become the first in-sync replica of some partitions, before that is
-   * saved. `damaged` counts those in which it has lost data that no replica could restore. Must not
-   * reject.
+   * Called when this node has become the first in-sync replica of partitions that had none left,
+   * before that is saved. `lost` counts those of which its own copy was damaged or never complete,
+   * so that keys may be missing. Must not reject.
    */
-  onInitialize?: (partitionCounts: { total: number; damaged: number }) => Promise<void>;
+  onInitialize?: (partitionCounts: { total: number; lost: number }) => Promise<void>;
 }
 
 export class Rebalancer {
@@ -124,7 +124,7 @@ export class Rebalancer {
     const attempts = [...plan.transfers.values()];
     const evidence = { stateOf: statesIn(this.#context, sessions), hasHeardFromAllPeers };
     const { bootstrapped, initialized, handedOff } = this.#decide(attempts, evidence);
-    const damaged = initialized.filter((partition) => placement.states.isDamaged(partition));
+    const lost = initialized.filter((partition) => !placement.states.isComplete(partition));
     this.#scheduler.recordCycle(plan, sessions);
 
     // Nothing may be awaited between the decisions and this release. A draining replica still
@@ -133,7 +133,7 @@ export class Rebalancer {
     placement.transition("release", handedOff);
     placement.transition("finishBootstrap", bootstrapped);
     if (initialized.length > 0) {
-      await this.#options.onInitialize?.({ total: initialized.length, damaged: damaged.length });
+      await this.#options.onInitialize?.({ total: initialized.length, lost: lost.length });
     }
     if (handedOff.length > 0) {
       await this.#deleteReleased(handedOff, plan.signal);

@@ -83,8 +83,8 @@ export function canUndoBootstrap(transfer: Transfer, latePartnerCount = 0): bool
 }
 
 /**
- * Whether this node may become the first in-sync replica of a partition that has none, as in a new
- * cluster or after all replicas have lost data. That falls to the first live member of the
+ * Whether this node may become the first in-sync replica of a partition that has none, because all
+ * replicas have lost data or were removed. That falls to the first live member of the
  * preference list. A majority of the members must be alive, or each side of a network partition
  * would start its own copy.
  */

@@ -20,7 +20,14 @@ import {
   type RpcName,
 } from "@dnd/protocol";
 import { type Level, VersionedMap } from "@dnd/store";
-import { baseTime, hasValue, TOMBSTONE_GRACE_MS, tombstoneOf } from "@dnd/store/replica";
+import {
+  baseTime,
+  hasValue,
+  isFromConsensus,
+  TOMBSTONE_GRACE_MS,
+  tombstoneOf,
+  versionTime,
+} from "@dnd/store/replica";
 import pLimit from "p-limit";
 import type { ReplicationEmitter } from "../events.ts";
 import type { Peer } from "../peer.ts";
@@ -294,9 +301,8 @@ export class Quarantine {
     { partitions, signal }: { partitions?: PartitionSet; signal?: AbortSignal } = {},
   ): Promise<void> {
     const task = this.#options.tasks.start("quarantine", this.#map.recordCount);
-    // A recent update of an old value would undo the delete of that value just as well.
     const isOld = ({ key, version }: KeyVersion) =>
-      baseTime(version) < cutoff && partitions?.has(partitionOf(key)) !== false;
+      precedesCutoff(version, cutoff) && partitions?.has(partitionOf(key)) !== false;
     const batches = scanOutdated(this.#map, isOld, task);
     let quarantineStore: VersionedMap | undefined;
     let movedCount = 0;
@@ -329,6 +335,17 @@ export class Quarantine {
       await quarantineStore?.close();
     }
   }
+}
+
+/**
+ * Whether an entry could undo a delete from before the cutoff. A recent sloppy update of an old
+ * value could, because its coordinator may have missed the delete. An update that a quorum has
+ * decided since then stays: if most replicas were restored from older snapshots than the rest, and
+ * have served clients before the rest started, they have the only copies of it.
+ */
+function precedesCutoff(version: string, cutoff: number): boolean {
+  const isDecidedSince = isFromConsensus(version) && versionTime(version) >= cutoff;
+  return baseTime(version) < cutoff && !isDecidedSince;
 }
 
 /**

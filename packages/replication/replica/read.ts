@@ -1,5 +1,11 @@
 import { DndError } from "@dnd/api";
-import { type Entry, type Messages, partitionOf, type RpcResponse } from "@dnd/protocol";
+import {
+  type Entry,
+  type Messages,
+  partitionOf,
+  type RpcRequest,
+  type RpcResponse,
+} from "@dnd/protocol";
 import {
   applyExpiry,
   headerOf,
@@ -146,7 +152,24 @@ export async function handleRead(
     }
   }
   unreadableKeys.push(...batch.unreadableKeys);
-  return { status: replicaStatus(placement, covered()), headers, ...batch, unreadableKeys };
+
+  const { entries, remainingKeys } = batch;
+  const status = replicaStatus(placement, covered());
+  const response = { status, entries, headers, remainingKeys, unreadableKeys, absentKeys: [] };
+  return { ...response, absentKeys: unansweredKeys({ keys, headerKeys, lookups }, response) };
+}
+
+/** Returns the requested keys that are in none of a response's lists. */
+export function unansweredKeys(
+  { keys = [], headerKeys = [], lookups = [] }: RpcRequest<"Read">,
+  { entries, headers, remainingKeys, unreadableKeys, absentKeys }: RpcResponse<"Read">,
+): string[] {
+  const answered = new Set([...remainingKeys, ...unreadableKeys, ...absentKeys]);
+  entries.forEach(({ key }) => answered.add(key));
+  headers.forEach(({ key }) => answered.add(key));
+
+  const requested = [...keys, ...headerKeys, ...lookups.map(({ key = "" }) => key)];
+  return requested.filter((key) => !answered.has(key));
 }
 
 /** The error for a key that a replica cannot read. It may reach peers, so it names no key. */

@@ -1,6 +1,7 @@
 // What both ends of a peer connection share: the identity, the TLS options and HTTP bodies.
 import type { IncomingMessage } from "node:http";
-import type { Psk } from "@dnd/protocol";
+import { DndError } from "@dnd/api";
+import { PROTOCOL_REVISION, type Psk, RPC_HEADERS } from "@dnd/protocol";
 
 /** How a node identifies itself to its peers. */
 export interface PeerIdentity {
@@ -19,6 +20,26 @@ export const TLS_OPTIONS = {
   maxVersion: "TLSv1.3",
   ciphers: "TLS_AES_128_GCM_SHA256",
 } as const;
+
+/** The line with which a node states its revision in the response to a handshake. */
+export const REVISION_HEADER: string = `${RPC_HEADERS.revision}: ${PROTOCOL_REVISION}`;
+
+/** Builds with revision 1 did not state it. */
+const UNSTATED_REVISION = "1";
+
+/** Returns the error for a node that has sent this message, unless it has this node's revision. */
+export function findRevisionMismatch({ headers }: IncomingMessage): DndError | undefined {
+  const stated = headers[RPC_HEADERS.revision.toLowerCase()]?.toString() ?? UNSTATED_REVISION;
+  if (stated === String(PROTOCOL_REVISION)) {
+    return undefined;
+  }
+
+  return new DndError(
+    "unsupported-version",
+    `Builds with protocol revisions ${Number(stated)} and ${PROTOCOL_REVISION} cannot share a ` +
+      "cluster. Stop all nodes, and start them with the same release of dnd",
+  );
+}
 
 /**
  * Reads a request or a response to its end.

@@ -1,6 +1,13 @@
 import { DndError } from "@dnd/api";
 import { Semaphore } from "@dnd/async";
-import { decode, type Psk, RPC_ERROR_STATUS, RPC_HEADERS, type RpcErrorCode } from "@dnd/protocol";
+import {
+  decode,
+  PROTOCOL_REVISION,
+  type Psk,
+  RPC_ERROR_STATUS,
+  RPC_HEADERS,
+  type RpcErrorCode,
+} from "@dnd/protocol";
 import { displayName, type Peer } from "../peer.ts";
 import type { PeerIdentity } from "./http.ts";
 import { notDeliveredError, type PeerTransport } from "./transport.ts";
@@ -109,6 +116,7 @@ export class PeerClient {
       [RPC_HEADERS.cluster]: encodeURIComponent(this.#identity.cluster),
       ...(clusterId === undefined ? {} : { [RPC_HEADERS.clusterId]: clusterId }),
       [RPC_HEADERS.from]: this.#identity.id,
+      [RPC_HEADERS.revision]: String(PROTOCOL_REVISION),
       [RPC_HEADERS.to]: peer.id,
     };
   }

@@ -3,10 +3,11 @@ import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import type { DndError } from "@dnd/api";
-import { encode, RPC_CONTENT_TYPE } from "@dnd/protocol";
+import { encode, PROTOCOL_REVISION, RPC_CONTENT_TYPE } from "@dnd/protocol";
 import { expect } from "chai";
 import { WebSocketServer } from "ws";
 import { patiently, until } from "../_test_utils.ts";
+import { REVISION_HEADER } from "./http.ts";
 import { PeerClient } from "./peer_client.ts";
 import { decodeCall, encodeReply } from "./websocket.ts";
 import { MAX_CONNECTIONS } from "./websocket_pool.ts";
@@ -33,8 +34,10 @@ describe("PeerClient", () => {
     crash();
   });
 
-  function acceptUpgrades(): void {
-    new WebSocketServer({ server }).on("connection", (webSocket) => {
+  function acceptUpgrades(headers = [REVISION_HEADER]): void {
+    const webSockets = new WebSocketServer({ server });
+    webSockets.on("headers", (lines) => lines.push(...headers));
+    webSockets.on("connection", (webSocket) => {
       webSocket.on("message", (message: Buffer) => {
         const { body } = decodeCall(message);
         handle(() => webSocket.send(encodeReply({ isError: false, body })));
@@ -58,7 +61,10 @@ describe("PeerClient", () => {
 
   it("reports why a handshake was refused, and tries again with the next call", async () => {
     server.once("request", (_request, response) => {
-      response.writeHead(421, { "Content-Type": RPC_CONTENT_TYPE });
+      response.writeHead(421, {
+        "Content-Type": RPC_CONTENT_TYPE,
+        "Dnd-Revision": PROTOCOL_REVISION,
+      });
       response.end(encode("RpcError", { code: "wrong-node", cluster: "dnd", nodeId: "c" }));
     });
     await assert.rejects(send(), { code: "wrong-node", peer: { cluster: "dnd", nodeId: "c" } });
@@ -66,6 +72,21 @@ describe("PeerClient", () => {
     acceptUpgrades();
     expect(await send("again")).to.equal("again");
   });
+
+  for (const [title, headers] of [
+    ["states no revision", []],
+    ["has a later revision", [`Dnd-Revision: ${PROTOCOL_REVISION + 1}`]],
+  ] as const) {
+    it(`sends no call to a node that ${title}`, async () => {
+      acceptUpgrades([...headers]);
+      let callCount = 0;
+      handle = () => callCount++;
+
+      await assert.rejects(send(), { code: "unsupported-version" });
+      await until("the connection is closed", () => sockets.every(({ readable }) => !readable));
+      expect(callCount).to.equal(0);
+    });
+  }
 
   for (const [title, type, bytes, error] of [
     ["is not from a node", "text/html", 0, /not a dnd peer port.*404/],

@@ -6,6 +6,7 @@ import type { AddressInfo, Socket } from "node:net";
 import { DndError } from "@dnd/api";
 import {
   encode,
+  PROTOCOL_REVISION,
   PROTOCOL_VERSION,
   type Psk,
   RPC_CONTENT_TYPE,
@@ -26,7 +27,13 @@ import {
   type Exchange,
   overloadedError,
 } from "./connection_table.ts";
-import { type PeerIdentity, readBody, TLS_OPTIONS } from "./http.ts";
+import {
+  findRevisionMismatch,
+  type PeerIdentity,
+  readBody,
+  REVISION_HEADER,
+  TLS_OPTIONS,
+} from "./http.ts";
 import { isRpcError, MAX_REQUEST_BYTES, publicReason, type RpcHandler } from "./transport.ts";
 import { decodeCall, supportsWebSockets, unsupportedRuntimeError } from "./websocket.ts";
 import { acceptWebSocket, UpgradableRequest } from "./websocket_server.ts";
@@ -288,6 +295,15 @@ export class PeerServer {
     if (request.headers.origin !== undefined) {
       throw new DndError("browser-request", "The peer port does not accept browser requests");
     }
+
+    // A tool states neither header, and needs only the schema.
+    const isFromMember =
+      (headerOf(request, RPC_HEADERS.from) ?? headerOf(request, RPC_HEADERS.revision)) !==
+      undefined;
+    const mismatch = isFromMember ? findRevisionMismatch(request) : undefined;
+    if (mismatch !== undefined) {
+      throw mismatch;
+    }
     if (headerOf(request, RPC_HEADERS.cluster) !== encodeURIComponent(cluster)) {
       const message = `This node belongs to the cluster ${JSON.stringify(cluster)}`;
       throw new DndError("wrong-cluster", `${message}: check the ${RPC_HEADERS.cluster} header`);
@@ -348,7 +364,11 @@ function headerOf({ headers }: IncomingMessage, name: string): string | undefine
 
 function respond(response: ServerResponse, status: number, body: Uint8Array): void {
   response.sendDate = false;
-  response.writeHead(status, { "Content-Type": RPC_CONTENT_TYPE, "Content-Length": body.length });
+  response.writeHead(status, {
+    "Content-Type": RPC_CONTENT_TYPE,
+    "Content-Length": body.length,
+    [RPC_HEADERS.revision]: PROTOCOL_REVISION,
+  });
   response.end(body);
 }
 
@@ -356,6 +376,7 @@ function refuseUpgrade(socket: Socket, status: number, body: Uint8Array): void {
   const lines = [
     `HTTP/1.1 ${status} ${http.STATUS_CODES[status]}`,
     "Connection: close",
+    REVISION_HEADER,
     `Content-Type: ${RPC_CONTENT_TYPE}`,
     `Content-Length: ${body.length}`,
   ];

@@ -5,7 +5,7 @@ import net, { type Socket } from "node:net";
 import tls, { type ConnectionOptions } from "node:tls";
 import { type Psk, RPC_CONTENT_TYPE, RPC_WEBSOCKET_PATH } from "@dnd/protocol";
 import { WebSocket } from "ws";
-import { readBody, TLS_OPTIONS } from "./http.ts";
+import { findRevisionMismatch, readBody, TLS_OPTIONS } from "./http.ts";
 import type { TransportRequest } from "./transport.ts";
 import {
   decodeReply,
@@ -72,6 +72,13 @@ export class Connection {
       generateMask: (mask) => void mask.fill(0),
     });
 
+    // A node from before the revisions accepts any handshake, so the caller has to check as well.
+    this.#webSocket.on("upgrade", (response) => {
+      const mismatch = findRevisionMismatch(response);
+      if (mismatch !== undefined) {
+        this.close(mismatch);
+      }
+    });
     this.#webSocket.on("message", (message: Buffer) => this.#resolve(decodeReply(message)));
     this.#webSocket.on("pong", (payload) => {
       this.#recordHeard();
@@ -192,11 +199,18 @@ async function readRefusal(response: IncomingMessage, address: string): Promise<
     throw new Error(message);
   }
 
-  return readBody(response, (_bytes, totalBytes) => {
+  const body = await readBody(response, (_bytes, totalBytes) => {
     if (totalBytes > MAX_REFUSAL_BYTES) {
       throw new Error(`${message} with more than ${MAX_REFUSAL_BYTES} bytes`);
     }
   });
+
+  // Whatever reason another build has given, removing it would not make the call work.
+  const mismatch = findRevisionMismatch(response);
+  if (mismatch !== undefined) {
+    throw mismatch;
+  }
+  return body;
 }
 
 function splitAddress(address: string): { host: string; port: number } {

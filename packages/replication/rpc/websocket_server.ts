@@ -7,6 +7,7 @@ import { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { type WebSocket, WebSocketServer } from "ws";
 import { type ConnectionTable, type Exchange, overloadedError } from "./connection_table.ts";
+import { REVISION_HEADER } from "./http.ts";
 import {
   encodeReply,
   MAX_BODY_BYTES,
@@ -55,6 +56,7 @@ export function acceptWebSocket(request: IncomingMessage, head: Buffer, service:
     clientTracking: false,
     maxPayload: MAX_PREFIX_BYTES + MAX_BODY_BYTES,
   });
+  server.on("headers", (lines) => lines.push(REVISION_HEADER));
   server.handleUpgrade(request, socket, head, (webSocket) => serve(webSocket, socket, service));
 }
 

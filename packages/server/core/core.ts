@@ -30,6 +30,8 @@ export interface Core extends WorkContext {
   readonly events: EventLog;
   readonly memberLog: MemberLog;
   readonly keyCheck: KeyCheck;
+  /** See {@linkcode Founding.refusal}. */
+  readonly refusal: AbortSignal;
   /** How often the store has found corrupted data, including while it was being opened. */
   corruptionCount(): number;
   /** Reports whether this node has caught up and its storage works, and lists its issues. */

@@ -9,18 +9,24 @@ import type { Logger } from "../options.ts";
 
 const REPORT_FILE = "DATA-LOSS";
 
-const MESSAGE =
-  "This node's store was damaged, and no in-sync replica was left to restore it. Keys may be " +
-  "missing, outdated or undeleted";
+const DURABLE_MESSAGE =
+  "Some partitions lost every in-sync replica, because disks were damaged, lost or restored, or " +
+  "members were forgotten. Keys may be missing, outdated or undeleted";
+
+const EPHEMERAL_MESSAGE =
+  "Some partitions lost every in-sync replica, because ephemeral members stopped or became " +
+  "unreachable. Their keys are missing, unless those members were only cut off and return";
 
 export class DataLossReport {
   /** Undefined for an ephemeral node. */
   readonly #file: string | undefined;
+  readonly #message: string;
   readonly #logger: Logger;
   #state: "none" | "unsaved" | "saved";
 
   constructor(dataDir: string | undefined, logger: Logger) {
     this.#file = dataDir && resolve(dataDir, REPORT_FILE);
+    this.#message = dataDir === undefined ? EPHEMERAL_MESSAGE : DURABLE_MESSAGE;
     this.#logger = logger;
     this.#state = this.#file !== undefined && existsSync(this.#file) ? "saved" : "none";
 
@@ -40,20 +46,20 @@ export class DataLossReport {
     // Readiness shows issues without a token, so the message does not give the path.
     const dismissal =
       this.#state === "saved" ? `delete ${REPORT_FILE} in its data directory` : "restart the node";
-    const message = `${MESSAGE}. Check them or import a backup, then ${dismissal}`;
+    const message = `${this.#message}. Check them or import a backup, then ${dismissal}`;
     return [{ code: "data-loss", message }];
   }
 
   /** Reports a loss in some partitions. Never rejects. */
   async record(partitions: number): Promise<void> {
-    this.#logger.error({ partitions }, MESSAGE);
+    this.#logger.error({ partitions }, this.#message);
     this.#state = "unsaved";
     if (this.#file === undefined) {
       return;
     }
 
     try {
-      await writeFile(this.#file, `${MESSAGE}. Delete this file to dismiss the report.\n`, {
+      await writeFile(this.#file, `${this.#message}. Delete this file to dismiss the report.\n`, {
         flush: true,
       });
       this.#state = "saved";

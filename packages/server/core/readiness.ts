@@ -70,7 +70,7 @@ export async function checkReadiness(
  * Resolves once the node is ready.
  *
  * @throws {DndError} `not-ready`, listing the remaining issues, if the signal aborts first;
- *   `closed` if the node closes first
+ *   `invalid-argument` if the node must not join its cluster; `closed` if it closes first
  */
 export async function waitUntilReady(core: Core, signal: AbortSignal): Promise<void> {
   while (!core.isClosed()) {
@@ -83,6 +83,7 @@ export async function waitUntilReady(core: Core, signal: AbortSignal): Promise<v
     }
     await setTimeout(POLL_INTERVAL_MS);
   }
+  core.refusal.throwIfAborted();
   throw new DndError("closed", "The node is closed", { outcome: "not-applied" });
 }
 

@@ -63,7 +63,11 @@ async function useCluster(): Promise<void> {
   await writeFile(keyFile, randomBytes(32).toString("base64"));
   const options = { keyFile, profile: "local" } as const;
   const seed = await start("seed", { ...options, dataDir: join(directory, "seed") });
-  const joiner = await start("joiner", { ...options, seeds: [seed.gossipAddress] });
+  const joiner = await start("joiner", {
+    ...options,
+    dataDir: join(directory, "joiner"),
+    seeds: [seed.gossipAddress],
+  });
   await joiner.ready(GENEROUS_TIMEOUT);
 
   const changes = joiner.watch({ after: (await joiner.list({ watch: true })).watchCursor });

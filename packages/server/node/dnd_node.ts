@@ -70,7 +70,8 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   readonly handler: RequestListener;
   /**
    * Resolves once the node has closed. The value is undefined after `close()` or a decommission,
-   * and an error if the node shut itself down because another node has the same id.
+   * and an error if the node shut itself down: another node has the same id, or only one of this
+   * node and its cluster has a data directory.
    */
   readonly closed: Promise<DndError | undefined>;
 
@@ -111,6 +112,14 @@ export class DndNode implements client.KeyValue, client.AdminApi {
       const remedy = "Alternatively, delete node.json in it to keep the data";
       this.#closing ??= this.#close(new DndError("data-directory-in-use", `${message}. ${remedy}`));
     });
+
+    const closeAsRefused = () => {
+      this.#closing ??= this.#close(core.refusal.reason as DndError);
+    };
+    if (core.refusal.aborted) {
+      closeAsRefused();
+    }
+    core.refusal.addEventListener("abort", closeAsRefused);
   }
 
   /** Returns the HTTP API as Koa middleware, for mounting in your own application. */
@@ -258,6 +267,9 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   /**
    * Resolves once the node has joined its cluster and caught up. Rejects with `not-ready` after
    * `timeoutMs`, for example if the node has never reached a seed. The node then keeps trying.
+   *
+   * Rejects at once with `invalid-argument`, and closes the node, if it has a `dataDir` and the
+   * members of its cluster have none, or the reverse.
    */
   ready(options?: client.CallOptions): Promise<void> {
     return withDeadline((signal) => waitUntilReady(this.#core, signal), options);

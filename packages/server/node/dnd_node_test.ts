@@ -3,6 +3,7 @@ import type { AddressInfo } from "node:net";
 import { keyValueContract } from "@dnd/api/contract";
 import { createClient } from "@dnd/client";
 import Router from "@koa/router";
+import { expect } from "chai";
 import Koa from "koa";
 import { createNode } from "./create_node.ts";
 
@@ -29,5 +30,15 @@ describe("DndNode", () => {
     return createClient({
       urls: [`http://127.0.0.1:${(server.address() as AddressInfo).port}/dnd`],
     });
+  });
+});
+
+describe("The last member of a cluster", () => {
+  it("warns that no node has taken over its keys when it leaves", async () => {
+    const node = await createNode();
+
+    const { warning } = await node.leave();
+
+    expect(warning).to.include("--rejoin");
   });
 });

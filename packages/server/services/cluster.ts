@@ -17,11 +17,16 @@ import type { VersionedMap } from "@dnd/store";
 import type { Core } from "../core/core.ts";
 import { checkSeeds } from "../core/membership/check_seeds.ts";
 import { readMetadata } from "../core/membership/metadata.ts";
+import { assertNotMixed } from "../core/membership/mixed_cluster.ts";
+import { pingAll } from "../core/membership/seed_poll.ts";
 import { VERSION } from "../version.ts";
 import { withDeadline } from "./execute.ts";
 import { removeMember } from "./removal.ts";
 
 const DIGESTS_TIMEOUT_MS = 500;
+
+/** A seed that answers later is refused all the same, but `join` can no longer say why. */
+const SEED_CHECK_TIMEOUT_MS = 1_000;
 
 /**
  * Describes this node and the members that it knows.
@@ -82,8 +87,8 @@ function describeMember(core: Core, member: GossipMember): Member {
 /**
  * Founds a cluster, unless this node or one of its seeds already has one.
  *
- * @throws {DndError} `invalid-argument` for an invalid `expect`; `timeout`, naming the nodes that
- *   have not answered or are not in sync
+ * @throws {DndError} `invalid-argument` for an invalid `expect`, or if only some nodes have a data
+ *   directory; `timeout`, naming the nodes that have not answered or are not in sync
  */
 export async function initCluster(core: Core, options: InitOptions = {}): Promise<InitResult> {
   const { expect } = options;
@@ -97,13 +102,16 @@ export async function initCluster(core: Core, options: InitOptions = {}): Promis
  * Adds seeds (`host:port`) to a running node. Waits only briefly for them to respond.
  *
  * @throws {DndError} `invalid-argument` if a seed is malformed or cannot be reached from the
- *   address that the node binds; `foreign-cluster` if a seed is in another cluster
+ *   address that the node binds, or if only one of the two has a data directory; `foreign-cluster` if a seed is in another cluster
  */
 export async function joinCluster(
-  { gossip, settings }: Core,
+  { gossip, settings, credentials }: Core,
   seeds: readonly string[],
 ): Promise<void> {
   await checkSeeds(seeds, settings.address);
+  const signal = AbortSignal.timeout(SEED_CHECK_TIMEOUT_MS);
+  assertNotMixed(settings, await pingAll({ settings, credentials, signal }, seeds));
+
   await gossip.join(seeds).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== "foreign-cluster") {
       rethrowAsInvalidArgument(error);
@@ -170,8 +178,10 @@ async function forgetIfSafe(
         "last-replica",
         `Cannot forget ${member.name}: it may be the last replica of ${atRisk.length} of ` +
           `${PARTITION_COUNT} partitions, for which no reachable node is in sync and has free ` +
-          "disk space. Restart it or another of their replicas, or accept losing their keys with --force " +
-          '("force": true in the API)',
+          "disk space. Restart it or another of their replicas. If those are gone for good, use " +
+          '--force ("force": true in the API). The cluster then serves what its remaining members ' +
+          "have of these partitions, even from a restored copy, and gives up only the writes that " +
+          "none of them has",
       );
     }
   }

@@ -181,6 +181,15 @@ describe("dnd start and dnd join", function () {
       expect(stderr).to.match(/^dnd: [^\n]*in use/);
     });
 
+    it("exits with 2 if it is ephemeral, and joins a node with a data directory", async () => {
+      const flags = ["--ephemeral", "--port=0", "--server-port=0"];
+
+      const { exitCode, stderr } = await runDnd("join", running.gossipAddress, ...flags);
+
+      expect(exitCode).to.equal(2);
+      expect(stderr).to.match(/^dnd: .*--data-dir.*@dnd\/client/m);
+    });
+
     it("prints its ready line, and exits with 2 if it is given a copy of the data", async () => {
       const { exitCode, stdout, stderr } = await runJoin(copy, running);
 

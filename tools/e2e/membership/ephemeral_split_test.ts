@@ -1,6 +1,15 @@
+import { devNull } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
-import { eventually, NodeProcess, startCluster, waitUntil, waitUntilSettled } from "@dnd/harness";
-import { expectKeys, generateKeys, populate } from "../support/steps.ts";
+import {
+  eventually,
+  NodeProcess,
+  runDnd,
+  startCluster,
+  waitUntil,
+  waitUntilSettled,
+} from "@dnd/harness";
+import { expect } from "chai";
+import { expectKeys, generateKeys, populate, readinessIssues } from "../support/steps.ts";
 
 const HOUR_MS = 3_600_000;
 /** Enough for a pass and for the horizon to advance, if nothing prevents that. */
@@ -9,7 +18,7 @@ const PASS_MS = 8_000;
 describe("A cluster of ephemeral nodes", function () {
   this.timeout(180_000);
   const define = (name: string) =>
-    new NodeProcess(name, { flags: ["--replicas=2", "--log-level=error"] });
+    new NodeProcess(name, { flags: ["--replicas=2", "--log-level=error"], logFile: devNull });
   const alone = define("a");
   const others = [define("b"), define("c")];
   const nodes = [alone, ...others];
@@ -27,11 +36,6 @@ describe("A cluster of ephemeral nodes", function () {
     const fullHour = (Math.floor(Date.now() / HOUR_MS) + 3) * HOUR_MS;
     const offsetMs = fullHour - PASS_MS - Date.now();
     await Promise.all(nodes.map((node) => node.stepClock(offsetMs)));
-    await waitUntil(
-      "the horizon has followed the clocks",
-      async () => Number((await alone.client.ring()).purgeHorizon) >= fullHour - 2 * HOUR_MS,
-    );
-
     others.forEach((node) => node.pause());
     await waitUntil("the others are dead", async () => {
       const { members } = await alone.client.cluster();
@@ -42,5 +46,20 @@ describe("A cluster of ephemeral nodes", function () {
 
     await waitUntilSettled(nodes);
     await eventually(() => expectKeys(nodes, keys));
+    expect((await alone.client.ring()).purgeHorizon).to.equal(null);
+  });
+
+  it("logs the loss of every replica of a partition, and shows it in the status", async () => {
+    // The split has already made the first node report a loss.
+    const [survivor, second] = others as [NodeProcess, NodeProcess];
+    expect(await readinessIssues(survivor)).not.to.include("data-loss");
+
+    await Promise.all([alone.kill(), second.kill()]);
+
+    await eventually(async () => {
+      const { stdout } = await runDnd("status", `--url=${survivor.url}`);
+      expect(stdout).to.include("but it may have lost data");
+    });
+    expect(survivor.log.join()).to.include("lost every in-sync replica");
   });
 });

@@ -16,6 +16,7 @@ import { Outages } from "./outages.ts";
 
 const EPISODES = 3;
 const FAULTS_PER_EPISODE = 6;
+const ROUNDS_PER_RESTORE = 4;
 
 /** A summary of a successful run. */
 export interface ChurnSummary {
@@ -26,7 +27,7 @@ export interface ChurnSummary {
 
 /**
  * Alternates between most of a day with faults, and three healthy hours that must purge that day's
- * tombstones.
+ * tombstones. Finally, it restores the whole cluster from snapshots of different moments.
  *
  * @throws {InvariantViolation} if the cluster breaks a guarantee
  */
@@ -40,6 +41,10 @@ export function churnRun(seed: number): Promise<ChurnSummary> {
       clockOffsetsMs: Array.from({ length: size }, randomClockOffsetMs),
       replaceAfterMs: seed % 3 === 0 ? undefined : 3 * SECOND_MS,
     });
+    if (seed % 2 === 0) {
+      // Cloned machines share their host name.
+      cluster.nodes.forEach((node) => (node.name = "clone"));
+    }
     await cluster.startAll();
     await assertBecomesHealthy(cluster.nodes);
 
@@ -65,6 +70,8 @@ export function churnRun(seed: number): Promise<ChurnSummary> {
       assertNoQuarantine(cluster.nodes.filter((node) => !outages.victims.has(node)));
       await clients.verify();
     }
+    await restoreStaggered(cluster, clients);
+    await clients.verify();
     await cluster.close();
 
     return {
@@ -73,6 +80,28 @@ export function churnRun(seed: number): Promise<ChurnSummary> {
       quarantinedEntries: cluster.nodes.reduce((sum, node) => sum + node.quarantinedCount, 0),
     };
   });
+}
+
+/**
+ * Copies most nodes before a pass, and the rest after it. The older copies then serve clients on
+ * their own, until the newer ones start and make them outdated. No client writes between the copies.
+ */
+async function restoreStaggered(cluster: SimulatedCluster, clients: Clients): Promise<void> {
+  const late = new Set([pick(cluster.nodes), pick(cluster.nodes)]);
+  await sleep(10 * SECOND_MS);
+  const restoreEarly = cluster.nodes.filter((node) => !late.has(node)).map((node) => node.backUp());
+  await passHours(1);
+  const restoreLate = [...late].map((node) => node.backUp());
+  cluster.nodes.forEach((node) => node.crash());
+
+  for (const restores of [restoreEarly, ...restoreLate.map((restore) => [restore])]) {
+    await Promise.all(restores.map((restore) => restore()));
+    for (let round = 0; round < ROUNDS_PER_RESTORE; round++) {
+      await sleep(randomInt(5 * SECOND_MS));
+      await clients.sendRequests();
+    }
+  }
+  await assertBecomesHealthy(cluster.nodes, { timeoutMs: 5 * MINUTE_MS });
 }
 
 async function assertNoTombstoneBefore(time: number, { id, map }: SimulatedNode): Promise<void> {

@@ -18,6 +18,8 @@ export interface ClusterOptions {
   zones?: readonly string[] | undefined;
   /** How long a member may be down before it is replaced. Default: it is never replaced. */
   replaceAfterMs?: number | undefined;
+  /** Whether the nodes behave as if they had no data directory. Default: false. */
+  isEphemeral?: boolean | undefined;
 }
 
 interface AddNodeOptions {
@@ -61,6 +63,7 @@ export class SimulatedCluster {
       network: this.network,
       replicationFactor: this.#options.replicationFactor,
       replaceAfterMs: this.#options.replaceAfterMs,
+      isEphemeral: this.#options.isEphemeral,
       clockOffsetMs,
       zone,
       onReplace: (id) => this.replacedIds.add(id),

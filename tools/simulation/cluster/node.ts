@@ -19,6 +19,7 @@ interface NodeOptions {
   zone: string | undefined;
   /** How long a member may be down before this node replaces it. Undefined for never. */
   replaceAfterMs: number | undefined;
+  isEphemeral: boolean | undefined;
   /** Called when this node decides to replace a member. */
   onReplace: (id: string) => void;
   /** Called before this node deletes a record without a tombstone, except for a quarantine. */
@@ -65,6 +66,8 @@ export class SimulatedNode {
   readonly quarantineDisks: SimulatedDisk[] = [];
   /** How many quarantined entries the node has reported. */
   quarantinedCount = 0;
+  /** How many partitions it has reported as having lost every in-sync replica. */
+  lostPartitionCount = 0;
 
   readonly #options: NodeOptions;
   #process: Process | undefined;
@@ -109,7 +112,7 @@ export class SimulatedNode {
 
   /** Starts a new process on the node's disk. */
   async start(): Promise<void> {
-    const { network, replicationFactor, replaceAfterMs } = this.#options;
+    const { network, replicationFactor, replaceAfterMs, isEphemeral } = this.#options;
     const clock = new Clock({ wallClock: () => Date.now() + this.clockOffsetMs });
     const work = { pacer: new Pacer(), tasks: new TaskList() };
     const map = await VersionedMap.open(this.disk, { ...work, clock, witness: this.disk.witness });
@@ -158,6 +161,11 @@ export class SimulatedNode {
       replicationFactor,
       replacement:
         replaceAfterMs === undefined ? undefined : { afterMs: replaceAfterMs, removeMember },
+      isEphemeral,
+      onInitialize: ({ lost }) => {
+        this.lostPartitionCount += lost;
+        return Promise.resolve();
+      },
       peers: () => this.peers,
       snapshot: this.snapshot,
       lacksClusterId: !this.hasClusterId,

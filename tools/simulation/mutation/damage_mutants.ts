@@ -140,4 +140,42 @@ export const DAMAGE_MUTANTS: Record<string, Mutant> = {
     replacement: "",
     caughtBy: "revealed-crash-before-scrub",
   },
+
+  // Reports of lost partitions
+  "loss: only a damaged store is reported": {
+    file: "replication/placement/partition_state.ts",
+    original: "this.#complete.has(partition) &&",
+    replacement: "",
+    caughtBy: "all-replicas-removed",
+  },
+  "loss: a replica stays complete when it gives up its entries": {
+    file: "replication/placement/partition_state.ts",
+    original: '|| transition === "release"',
+    replacement: "",
+    caughtBy: "all-replicas-removed",
+  },
+  "loss: an outdated sole replica is not reported": {
+    file: "replication/placement/partition_state.ts",
+    original: 'transition === "markOutOfSync" ||',
+    replacement: "",
+    caughtBy: "outdated-sole-replica",
+  },
+  "loss: founding a cluster is reported": {
+    file: "replication/replicator.ts",
+    original: "ALL_PARTITIONS.filter(isComplete)",
+    replacement: "[]",
+    caughtBy: "all-replicas-removed",
+  },
+  "loss: the last member of a cluster founds it again silently": {
+    file: "replication/replicator.ts",
+    original: "!isSurvivor &&",
+    replacement: "",
+    caughtBy: "survivor-without-placement",
+  },
+  "loss: an outdated placement is reported": {
+    file: "replication/replicator.ts",
+    original: "markComplete(this.#seal.unconfirmedPartitions)",
+    replacement: "markComplete([])",
+    caughtBy: "placement-older-than-store",
+  },
 };

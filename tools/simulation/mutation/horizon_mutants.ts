@@ -47,15 +47,21 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
   },
   "horizon: the copy of a sole member makes a pass at once": {
     file: "replication/horizon/purge_horizon.ts",
-    original: "peers.length === 0 && mayBeCopy",
-    replacement: "false",
+    original: "peers.length === 0 && hasJustRestarted",
+    replacement: "peers.length < 0",
     caughtBy: "snapshot-of-sole-member",
   },
-  "horizon: a minority that has removed the others makes a pass": {
+  "horizon: an ephemeral node makes passes": {
     file: "replication/horizon/purge_horizon.ts",
-    original: "this.holds.length > peers.length",
-    replacement: "false",
-    caughtBy: "minority-without-members",
+    original: "&& !this.#isEphemeral",
+    replacement: "",
+    caughtBy: "ephemeral-without-horizon",
+  },
+  "horizon: an ephemeral node reports that it has none": {
+    file: "replication/horizon/purge_horizon.ts",
+    original: "this.#isEphemeral ||",
+    replacement: "",
+    caughtBy: "ephemeral-without-horizon",
   },
   "horizon: a pass counts an earlier heartbeat": {
     file: "replication/horizon/pass.ts",
@@ -211,12 +217,6 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     replacement: "true",
     caughtBy: "hold-before-removal",
   },
-  "horizon: reaching a member releases its hold": {
-    file: "replication/horizon/purge_horizon.ts",
-    original: "of this.holds",
-    replacement: "of this.#context.placement.routingTable.horizon.holds",
-    caughtBy: "hold-before-removal",
-  },
   "horizon: heartbeats from before a removal count": {
     file: "replication/horizon/purge_horizon.ts",
     original: "this.#heartbeats.clear();",
@@ -235,11 +235,12 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     replacement: "< Infinity",
     caughtBy: "hold-lapsed",
   },
-  "horizon: a successor does not release a hold": {
+  "horizon: a member with the same name suspends a hold": {
     file: "replication/horizon/purge_horizon.ts",
-    original: "await this.#releaseSucceeded();",
-    replacement: "",
-    caughtBy: "hold-successor",
+    original: "({ memberId, isReleased, sinceMs }) =>",
+    replacement:
+      "({ memberId, isReleased, sinceMs, name }) => placement.peers.every((peer) => peer.name !== name) &&",
+    caughtBy: "hold-with-equal-names",
   },
   "horizon: a member that leaves keeps its hold": {
     file: "replication/horizon/purge_horizon.ts",
@@ -331,6 +332,24 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     file: "store/model/version.ts",
     original: "versionTime(firstStamp(version))",
     replacement: "versionTime(version)",
+    caughtBy: "forgotten-behind-horizon",
+  },
+  "horizon: a quarantine takes what a quorum has decided since": {
+    file: "replication/replica/quarantine.ts",
+    original: "&& !isDecidedSince",
+    replacement: "",
+    caughtBy: "staggered-restore-of-3",
+  },
+  "horizon: a quarantine leaves whatever a quorum has ever decided": {
+    file: "replication/replica/quarantine.ts",
+    original: "&& versionTime(version) >= cutoff",
+    replacement: "",
+    caughtBy: "decided-before-horizon",
+  },
+  "horizon: a sloppy update looks decided": {
+    file: "store/model/version.ts",
+    original: "&& !ballotOf(version).endsWith(SLOPPY_WRITER)",
+    replacement: "",
     caughtBy: "forgotten-behind-horizon",
   },
   "horizon: a quarantine is not reported": {

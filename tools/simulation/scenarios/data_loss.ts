@@ -1,5 +1,5 @@
 // Silent loss of data: a node restarts, and its disk no longer has what it has acknowledged.
-import type { Entry } from "@dnd/protocol";
+import { type Entry, PARTITION_COUNT } from "@dnd/protocol";
 import { SimulatedDisk, WITNESS_LAG_MS } from "../cluster/disk.ts";
 import { assertBecomesHealthy } from "../cluster/health.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
@@ -106,6 +106,63 @@ export const DATA_LOSS_SCENARIOS: readonly Scenario[] = [
       await assertReads(first, entry);
       await assertBecomesHealthy(nodes);
       await assertReads(second, entry);
+      invariant(first.lostPartitionCount > 0, `${first.id} has not reported the damage`);
+    },
+  },
+  {
+    id: "all-replicas-removed",
+    title: "reports exactly the partitions whose replicas were all removed",
+    size: 5,
+    replicationFactor: 2,
+    async run(cluster, [survivor, first, second, third]) {
+      const remove = async (...nodes: SimulatedNode[]) => {
+        nodes.forEach((node) => node.crash());
+        nodes.forEach((node) => cluster.removeNode(node));
+        await sleep(5 * SECOND_MS);
+        await assertBecomesHealthy(cluster.nodes);
+      };
+      await remove(first);
+      assertReportedLoss(cluster.nodes, 0);
+
+      const partitions = Array.from({ length: PARTITION_COUNT }, (_, partition) => partition);
+      const doomed = partitions.filter((partition) =>
+        survivor.replicator
+          .preferenceList(partition)
+          .every((id) => [second.id, third.id].includes(id)),
+      );
+      await remove(second, third);
+      assertReportedLoss(cluster.nodes, doomed.length);
+    },
+  },
+  {
+    id: "survivor-without-placement",
+    title: "reports a loss if its last member founds it again without a placement",
+    size: 3,
+    replicationFactor: 1,
+    async run(cluster, [survivor, ...others]) {
+      cluster.nodes.forEach((node) => node.crash());
+      others.forEach((node) => cluster.removeNode(node));
+      await survivor.backUp()({ keepsPlacement: false });
+      await survivor.replicator.found({ isSurvivor: true });
+
+      await assertBecomesHealthy([survivor]);
+      assertReportedLoss([survivor], PARTITION_COUNT);
+    },
+  },
+  {
+    id: "placement-older-than-store",
+    title: "reports no loss if a sole replica has lost only its newest placement",
+    size: 2,
+    replicationFactor: 1,
+    async run({ nodes }, [node]) {
+      const { snapshot } = node;
+      await node.stop();
+      node.snapshot = snapshot;
+      await node.start();
+      invariant(node.replicator.snapshotProblem === "outdated", "The snapshot is not outdated");
+
+      await assertBecomesHealthy(nodes);
+      assertReportedLoss(nodes, 0);
     },
   },
   {
@@ -145,6 +202,11 @@ export const DATA_LOSS_SCENARIOS: readonly Scenario[] = [
     },
   },
 ];
+
+function assertReportedLoss(nodes: readonly SimulatedNode[], expected: number): void {
+  const count = nodes.reduce((sum, node) => sum + node.lostPartitionCount, 0);
+  invariant(count === expected, `${count} partitions were reported as lost, not ${expected}`);
+}
 
 async function loseEarlierCommit(node: SimulatedNode, before: SimulatedDisk): Promise<void> {
   await put(node, { key: "later", w: "quorum" });

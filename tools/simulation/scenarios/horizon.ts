@@ -413,11 +413,38 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
       await assertHeldUntilHealed(cluster, node);
     },
   },
+  {
+    id: "hold-with-equal-names",
+    title: "keeps the hold of a replaced member whose name other members share",
+    ...REPLACING,
+    async run(cluster) {
+      const [node, absent] = rankNodes(cluster, KEY);
+      cluster.nodes.forEach((clone) => (clone.name = "clone"));
+      await put(node, { key: KEY, w: "all" });
+      await replace(cluster, absent);
+      await Object.assign(cluster.addNode(), { name: "clone" }).start();
+      await deleteKey(node);
+      await assertHeldUntilHealed(cluster, node);
+    },
+  },
+  {
+    id: "ephemeral-without-horizon",
+    title: "of ephemeral nodes has no horizon and no alarm, and keeps tombstones for their week",
+    size: 3,
+    isEphemeral: true,
+    async run(cluster, [node]) {
+      await deleteKey(node);
+      await passHours(7);
+      assertKept(node);
+      const issues = await node.replicator.issues();
+      invariant(issues.length === 0, `${node.id} reports ${JSON.stringify(issues)}`);
+
+      await skipHours(7 * 24);
+      assertPurged(cluster.nodes);
+    },
+  },
   holdEnds("forgotten", "is forgotten", (_, node, { id }) => node.replicator.releaseHorizon(id)),
   holdEnds("lapsed", "has been away for a week", () => skipHours(7 * 24)),
-  holdEnds("successor", "has a successor with its name", async (cluster, _, { id }) => {
-    await Object.assign(cluster.addNode(), { name: id }).start();
-  }),
   holdEnds("left", "returns and leaves", async (cluster, _, replaced) => {
     await replaced.start();
     await assertBecomesHealthy(cluster.nodes);

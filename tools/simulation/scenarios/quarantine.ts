@@ -1,6 +1,7 @@
 // The return of a forgotten member, or of a restored copy of a data directory. These scenarios test
 // replica/quarantine.ts of @dnd/replication.
 import { encode } from "@dnd/protocol";
+import type { WriteOperation } from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
 import { nextVersion } from "@dnd/store/replica";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
@@ -11,18 +12,21 @@ import { passHours, skipHours } from "../cluster/hours.ts";
 import { MemberTable } from "../cluster/member_table.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
-import { abortAfter, SECOND_MS, sleep, YEAR_MS } from "../virtual_time.ts";
+import { abortAfter, MINUTE_MS, SECOND_MS, skipTime, sleep, YEAR_MS } from "../virtual_time.ts";
 import {
   assertFails,
   assertNoQuarantine,
   assertNoStaleQuorumRead,
   assertPurged,
+  assertQuorumReads,
   assertStored,
 } from "./assertions.ts";
 import {
+  assertCounts,
   deleteKey,
   KEY,
   keyRankedFirstOn,
+  keysStoredOnlyOn,
   put,
   rankNodes,
   rebalanceTo,
@@ -78,6 +82,17 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
       await put(absent, { key: "new", w: "one" });
       await assertQuarantines(cluster, absent);
       assertStored(cluster.nodes, { key: "new", value: VALUE });
+    },
+  },
+  {
+    id: "decided-before-horizon",
+    title: "quarantines what a quorum decided before the horizon, like any other old value",
+    size: 3,
+    async run(cluster, [restored]) {
+      await assertCounts(restored, 1);
+      const restore = await backUpAndPurge(restored);
+      await restore();
+      await assertQuarantines(cluster, restored);
     },
   },
   {
@@ -234,6 +249,7 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
       await restore();
       await sleep(20 * SECOND_MS);
       assertStored([restored], { key, value: VALUE });
+      invariant(restored.lostPartitionCount > 0, "The later writes were given up silently");
 
       await rebalanceTo(node, 2);
       await backUpAndPurge(node);
@@ -272,25 +288,53 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
       assertStored(cluster.nodes, { key: "new", value: VALUE });
     },
   },
-  {
-    id: "minority-without-members",
-    title: "makes no pass on a node that has removed most members, as if they were ephemeral",
-    size: 3,
-    async run(cluster, [alone, node]) {
-      await put(node, { key: KEY, w: "all" });
-      cluster.network.isolate([alone]);
-      node.members.remove(alone.id);
-      for (const peer of alone.peers) {
-        await alone.replicator.holdHorizon(peer);
-        alone.members.remove(peer.id);
-      }
-      await backUpAndPurge(node);
-      await assertQuarantines(cluster, alone);
-    },
-  },
+  staggeredRestore(3),
+  staggeredRestore(5),
   moveScenario("move-while-horizon-advances", "the horizon advances before its node is known", 0),
   moveScenario("move-with-slow-clock", "the clock of its node is a year behind", -YEAR_MS),
 ];
+
+/** Only the last node's snapshot is from after a pass, and it starts long after the others. */
+function staggeredRestore(size: number): Scenario {
+  return {
+    id: `staggered-restore-of-${size}`,
+    title: `of ${size} keeps what its quorums decide while it is restored from unequal snapshots`,
+    size,
+    replicationFactor: 3,
+    async run(cluster) {
+      const [node, , late] = rankNodes(cluster, KEY);
+      const early = cluster.nodes.filter((other) => other !== late);
+      const update = (operation: WriteOperation) =>
+        node.replicator.execute(operation, { w: "quorum" });
+      const [lock, released] = keysStoredOnlyOn(cluster, rankNodes(cluster, KEY).slice(0, 3));
+      invariant(lock !== undefined && released !== undefined, "Too few keys share the replicas");
+
+      await assertCounts(node, 1);
+      const oldLock = await put(node, { key: lock, w: "all" });
+      const held = await put(node, { key: released, w: "all" });
+      await skipHours(3);
+      const restoreEarly = early.map((each) => each.backUp());
+      await passHours(1);
+      const restoreLate = late.backUp();
+
+      cluster.nodes.forEach((each) => each.crash());
+      await Promise.all(restoreEarly.map((restore) => restore()));
+      await sleep(15 * SECOND_MS);
+      await assertCounts(node, 2);
+      const newLock = await put(node, { key: lock, w: "quorum", ifMatch: oldLock.version });
+      await update({ op: "delete", key: released, ifMatch: held.version });
+      skipTime(20 * MINUTE_MS);
+      await sleep(15 * SECOND_MS);
+
+      await restoreLate();
+      await sleep(5 * SECOND_MS);
+      await assertBecomesHealthy(cluster.nodes);
+      await assertCounts(late, 3);
+      await assertQuorumReads(late, newLock);
+      assertStored(cluster.nodes, { key: released, value: undefined });
+    },
+  };
+}
 
 function moveScenario(id: string, condition: string, clockOffsetMs: number): Scenario {
   return {

@@ -31,6 +31,8 @@ export interface Scenario {
   replaceAfterMs?: number;
   /** How far each node's clock is ahead of the virtual time. Default: 0. */
   clockOffsetsMs?: readonly number[];
+  /** Whether the nodes behave as if they had no data directory. Default: false. */
+  isEphemeral?: boolean;
   /** If true, the script starts the nodes itself. By default, the cluster has already formed. */
   isColdStart?: boolean;
   /** The script. It receives the cluster and its initial nodes. */

@@ -3,7 +3,7 @@ import type { Socket } from "node:dgram";
 import { once } from "node:events";
 import { setImmediate } from "node:timers/promises";
 import { expect } from "chai";
-import { DATAGRAM_HEADER_BYTES, encodeDatagram, PROTOCOL_VERSION } from "@dnd/protocol";
+import { DATAGRAM_HEADER_BYTES, encodeDatagram, PROTOCOL_REVISION } from "@dnd/protocol";
 import {
   recordChanges,
   recordingLogger,
@@ -190,16 +190,16 @@ describe("Engine", () => {
     }
 
     it("refuses an unsupported protocol version, and logs both versions", async () => {
-      const { warnings, replies } = await pingInVersions([PROTOCOL_VERSION + 1]);
+      const { warnings, replies } = await pingInVersions([PROTOCOL_REVISION + 1]);
 
       expect(replies).to.deep.equal([]);
       expect(warnings[0]?.message)
-        .to.include(`version ${PROTOCOL_VERSION + 1}`)
-        .and.include(`version ${PROTOCOL_VERSION}`);
+        .to.include(`revision ${PROTOCOL_REVISION + 1}`)
+        .and.include(`revision ${PROTOCOL_REVISION}`);
     });
 
     it("logs one warning for a burst of packets in unsupported versions", async () => {
-      const versions = Array.from({ length: 20 }, (_, index) => PROTOCOL_VERSION + 1 + index);
+      const versions = Array.from({ length: 20 }, (_, index) => PROTOCOL_REVISION + 1 + index);
 
       const { warnings } = await pingInVersions(versions);
 

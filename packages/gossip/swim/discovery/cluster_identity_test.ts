@@ -231,6 +231,7 @@ describe("Two clusters with the same name", () => {
           id: seed.id,
           address: seed.address,
           clusterId: seed.snapshot().clusterId,
+          ephemeral: false,
           isSeed: true,
           wasMember: false,
         },

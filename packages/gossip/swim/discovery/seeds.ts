@@ -185,7 +185,7 @@ export class Seeds {
 
   #handleRefusal(seed: Seed, packet: Packet): void {
     const { identity, table } = this.#context;
-    const { sender: id, clusterId } = packet;
+    const { sender: id, clusterId, ephemeral } = packet;
     if (clusterId === "") {
       this.#setState(seed, id === table.self.update.id ? "self" : "waiting");
       return;
@@ -195,7 +195,14 @@ export class Seeds {
       this.#setState(seed, "answered");
     } else {
       const { address, wasMember } = seed;
-      this.#foreignNodes.recordRefusal({ id, address, clusterId, isSeed: true, wasMember });
+      this.#foreignNodes.recordRefusal({
+        id,
+        address,
+        clusterId,
+        ephemeral,
+        isSeed: true,
+        wasMember,
+      });
       this.#setState(seed, "foreign");
     }
     if (this.#follows(seed)) {

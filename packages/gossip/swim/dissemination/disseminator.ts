@@ -126,9 +126,9 @@ export class Disseminator {
 
   #senderFields(): OutgoingPacket {
     const { cluster, table, identity } = this.#deps;
-    const { id: sender, incarnation, address } = table.self.update;
+    const { id: sender, incarnation, address, ephemeral } = table.self.update;
     const waitingAddress = identity.id === undefined ? address : undefined;
-    return { cluster, clusterId: identity.id, waitingAddress, sender, incarnation };
+    return { cluster, clusterId: identity.id, waitingAddress, sender, incarnation, ephemeral };
   }
 
   #scheduleGossip(): void {

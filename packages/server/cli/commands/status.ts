@@ -136,7 +136,7 @@ function withReadinessIssues(
 function describeHorizon({ purgeHorizon }: Ring, { replacedMembers }: ClusterInfo): string[] {
   return [
     purgeHorizon === null
-      ? "none yet"
+      ? "none (tombstones are kept for up to a week)"
       : `${new Date(purgeHorizon).toISOString()} (older tombstones are purged)`,
     ...replacedMembers.map(({ name }) => `held for ${name}, which was replaced and may return`),
   ];

@@ -1,10 +1,10 @@
-import { type Keyring, PROTOCOL_VERSION, type RpcName } from "@dnd/protocol";
+import { type Keyring, PROTOCOL_REVISION, type RpcName } from "@dnd/protocol";
 
 /** How long each check waits for the node. An encrypted call takes four round trips. */
 export const CHECK_TIMEOUT_MS = 4000;
 
 /** Both the TCP check and the UDP check can detect this failure. */
-export const UNSUPPORTED_VERSION = `The node does not support protocol version ${PROTOCOL_VERSION}. Run the same dnd release`;
+export const UNSUPPORTED_VERSION = `The node does not support protocol revision ${PROTOCOL_REVISION}. Run the same dnd release`;
 
 /** The result of one check. `dnd doctor --json` prints an array of these. */
 export interface CheckResult {

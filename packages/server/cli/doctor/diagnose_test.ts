@@ -8,7 +8,7 @@ import {
   encode,
   encodeDatagram,
   Keyring,
-  PROTOCOL_VERSION,
+  PROTOCOL_REVISION,
   RPC_CONTENT_TYPE,
   RPC_ERROR_STATUS,
   type RpcErrorCode,
@@ -36,7 +36,10 @@ async function failures(address: string, options: Partial<CheckOptions> = {}): P
 /** Starts a peer port that rejects every RPC with `code`. A healthy node says `wrong-node`. */
 function startPeerPort(code: RpcErrorCode): Promise<StubServer> {
   return startStubServer((_request, response) => {
-    response.writeHead(RPC_ERROR_STATUS[code], { "Content-Type": RPC_CONTENT_TYPE });
+    response.writeHead(RPC_ERROR_STATUS[code], {
+      "Content-Type": RPC_CONTENT_TYPE,
+      "Dnd-Revision": PROTOCOL_REVISION,
+    });
     response.end(encode("RpcError", { code, message: "Rejected", cluster: "dnd", nodeId: "a" }));
   });
 }
@@ -141,16 +144,16 @@ describe("diagnose()", () => {
   it("reports an unsupported RPC version", async () => {
     await using server = await startPeerPort("unsupported-version");
 
-    expect(await failures(server.address)).to.match(/^TCP: .*version 1\b/);
+    expect(await failures(server.address)).to.match(/^TCP: .*revision 2\b/);
   });
 
   it("reports an unsupported datagram version", async () => {
     const datagram = encodeAck(Date.now());
     const versionOffset = 1;
-    datagram[versionOffset] = PROTOCOL_VERSION + 1;
+    datagram[versionOffset] = PROTOCOL_REVISION + 1;
     await using server = await startGossipingPeer(datagram);
 
-    expect(await failures(server.address)).to.match(/^UDP: .*version 1\b/);
+    expect(await failures(server.address)).to.match(/^UDP: .*revision 2\b/);
   });
 
   it("reports a blocked UDP port", async () => {

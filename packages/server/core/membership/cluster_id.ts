@@ -4,11 +4,17 @@ import { invalidArgument, type Issue } from "@dnd/api";
 import type { ForeignNode } from "@dnd/gossip";
 import type { NodeState } from "../node_state.ts";
 import type { StartupContext } from "../startup/startup_context.ts";
+import { assertNotMixed, findMixedCluster } from "./mixed_cluster.ts";
 import { pingAll } from "./seed_poll.ts";
 
 /** Describes a node of another cluster that is a seed of this one, or has this one as a seed. */
-export function foreignClusterIssue(node: ForeignNode, ownClusterId: string | undefined): Issue {
-  return { code: "foreign-cluster", message: describeRefusal(node, ownClusterId) };
+export function foreignClusterIssue(
+  node: ForeignNode,
+  self: { clusterId: string | undefined; ephemeral: boolean },
+): Issue {
+  // The usual remedy, `--move-to`, would be refused between a durable and an ephemeral cluster.
+  const message = findMixedCluster(self, [node])?.message ?? describeRefusal(node, self.clusterId);
+  return { code: "foreign-cluster", message };
 }
 
 function describeRefusal(node: ForeignNode, ownClusterId: string | undefined): string {
@@ -43,7 +49,8 @@ function describeRefusal(node: ForeignNode, ownClusterId: string | undefined): s
  * and so joins the other one like a new node, except that it hands off the entries that it has.
  *
  * @returns the state to start with, which is unchanged if the node is already in that cluster
- * @throws {DndError} `invalid-argument`, before any change, if no seed is in that cluster
+ * @throws {DndError} `invalid-argument`, before any change, if no seed is in that cluster, or if
+ *   only one of the two has data directories
  */
 export async function moveToCluster(
   state: NodeState,
@@ -84,7 +91,9 @@ async function assertSeedIsIn(
   caller: Pick<StartupContext, "settings" | "credentials">,
 ): Promise<void> {
   const answers = await pingAll(caller, seeds);
-  if (answers.some((answer) => "clusterId" in answer && answer.clusterId === clusterId)) {
+  const members = answers.filter((answer) => "id" in answer && answer.clusterId === clusterId);
+  if (members.length > 0) {
+    assertNotMixed(caller.settings, members);
     return;
   }
 

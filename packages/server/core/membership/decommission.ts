@@ -9,6 +9,10 @@ import { type MetadataPublisher, readMetadata } from "./metadata.ts";
 
 const RECHECK_INTERVAL_MS = 5_000;
 
+const LAST_MEMBER_WARNING =
+  "This node was the last member, so no node has taken over its keys. They remain in its data " +
+  "directory, if it has one: start it with --rejoin to serve them again";
+
 interface LeavingNode {
   gossip: GossipNode;
   replicator: Replicator;
@@ -20,7 +24,7 @@ interface LeavingNode {
  * Hands off all partitions and leaves the cluster. If that fails, the node remains a member.
  *
  * @param storeBytes the size of the local store, for which the other nodes must have disk space
- * @returns a warning for each member that has yet to receive its share
+ * @returns a warning for each member that has yet to receive its share, or that there is none
  * @throws {DndError} `not-ready` if no peer is alive or another node is leaving; `storage-full` if
  *   a peer lacks the disk space for its share
  */
@@ -36,7 +40,10 @@ export async function decommission(node: LeavingNode, storeBytes: number): Promi
     throw error;
   }
 
-  const warnings = await warnOfReceivers(node, assignedBefore);
+  const isLastMember = node.gossip.members().length === 1;
+  const warnings = isLastMember
+    ? [LAST_MEMBER_WARNING]
+    : await warnOfReceivers(node, assignedBefore);
 
   // Record the decommission in node.json before leaving. In the other order, a node that crashed
   // between the two steps would rejoin the cluster when it restarts.

@@ -12,6 +12,7 @@ import type { ClusterOffer, GossipNode } from "@dnd/gossip";
 import type { MessageInput } from "@dnd/protocol";
 import type { Replicator } from "@dnd/replication";
 import type { StartupContext } from "../startup/startup_context.ts";
+import { assertNotMixed, findMixedCluster } from "./mixed_cluster.ts";
 import { callNode, decideInit, pollSeeds, WaitingNodes } from "./seed_poll.ts";
 
 /** The mean pause between two attempts of `init`. */
@@ -31,6 +32,7 @@ export class Founding {
   readonly #components: FoundingComponents;
   readonly #waitingNodes = new WaitingNodes();
   readonly #shutdown = new AbortController();
+  readonly #refusal = new AbortController();
 
   /** The founding or the join that is in progress. Never rejects. */
   #change: Promise<unknown> | undefined;
@@ -48,6 +50,14 @@ export class Founding {
 
     const isStandalone = gossip.seeds().length === 0 && !replicator.expectsPeers;
     this.#mustFound = gossip.clusterId === undefined && (isStandalone || replicator.hasJoined);
+  }
+
+  /**
+   * Aborts with a `DndError` if this node has no cluster, and has found one that it must not join.
+   * Waiting would not help, so the node should close.
+   */
+  get refusal(): AbortSignal {
+    return this.#refusal.signal;
   }
 
   /** Says what a node without a cluster is waiting for. */
@@ -77,8 +87,8 @@ export class Founding {
    * Founds a cluster, unless this node or a seed has one, and waits until the nodes that have
    * answered are in sync.
    *
-   * @throws {DndError} `timeout`, with what is missing, if the signal aborts; `storage-failed`;
-   *   `closed`
+   * @throws {DndError} `timeout`, with what is missing, if the signal aborts; `invalid-argument` if
+   *   only some of the nodes have a data directory; `storage-failed`; `closed`
    */
   async init({ expect = 1, signal }: InitOptions & { signal: AbortSignal }): Promise<InitResult> {
     const { gossip } = this.#components;
@@ -97,6 +107,7 @@ export class Founding {
       this.#pollsInFlight++;
       const answers = await pollSeeds(caller, gossip, this.#waitingNodes.addresses);
       this.#pollsInFlight--;
+      assertNotMixed(this.#context.settings, answers);
 
       // A member that is not a seed may have invited this node.
       if (this.#failedJoin !== undefined) {
@@ -145,7 +156,8 @@ export class Founding {
   }
 
   get #isBusy(): boolean {
-    return this.#mustFound || this.#change !== undefined || this.#shutdown.signal.aborted;
+    const isClosing = this.#shutdown.signal.aborted || this.refusal.aborted;
+    return this.#mustFound || this.#change !== undefined || isClosing;
   }
 
   async #foundIfDue(): Promise<void> {
@@ -163,7 +175,8 @@ export class Founding {
     const { gossip, replicator } = this.#components;
     const clusterId = gossip.clusterId ?? randomBytes(8).toString("hex");
 
-    await replicator.found();
+    // The snapshot also lists the members that have left or were forgotten.
+    await replicator.found({ isSurvivor: gossip.snapshot().members.length > 0 });
     if (gossip.clusterId === undefined) {
       await this.#components.enterCluster(clusterId);
       this.#context.logger.info({ clusterId }, "founded a new cluster");
@@ -176,6 +189,15 @@ export class Founding {
   async #accept(offer: ClusterOffer): Promise<void> {
     const { moveTo = offer.clusterId } = this.#context.settings;
     if (this.#isBusy || this.#hasAdmittedNode || moveTo !== offer.clusterId) {
+      return;
+    }
+
+    const mixedCluster = findMixedCluster(this.#context.settings, [offer.member.update]);
+    if (mixedCluster !== undefined) {
+      // A standalone node keeps serving its own data, and reports the other as a foreign node.
+      if (this.#components.gossip.clusterId === undefined) {
+        this.#refusal.abort(mixedCluster);
+      }
       return;
     }
 
@@ -241,6 +263,7 @@ export class Founding {
   }
 
   #throwIfClosed(): void {
+    this.refusal.throwIfAborted();
     if (this.#shutdown.signal.aborted) {
       throw new DndError("closed", "The node is closed");
     }

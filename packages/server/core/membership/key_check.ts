@@ -1,5 +1,5 @@
-// Detects peers that run with another cluster key or encryption setting. To gossip, such a peer
-// looks the same as one that is down.
+// Detects peers that run with another cluster key, encryption setting or revision of the protocol.
+// To gossip, such a peer looks the same as one that is down.
 //
 // Counting the packets that fail to decrypt would be simpler, but anybody can send those. So the
 // only evidence is the outcome of connections that this node opens to its own members and seeds.
@@ -33,7 +33,10 @@ const PROBE_TIMEOUT_MS = 2_000;
  */
 const MAX_CONCURRENT_CHECKS = 4;
 
-const DESCRIPTIONS: Record<KeyMismatch, string> = {
+const DESCRIPTIONS: Record<KeyMismatch | "other-revision", string> = {
+  "other-revision":
+    "runs a build with another revision of the protocol, which cannot share a cluster with this " +
+    "one. Stop all nodes, and start them with the same release of dnd",
   "other-key": "has a key mismatch: it is running with another cluster key than this node",
   unencrypted:
     "has a key mismatch: it is running without encryption, while this node has a cluster key",
@@ -48,7 +51,7 @@ interface KeyCheckOptions {
   logger: Logger;
 }
 
-type Verdict = KeyMismatch | "match" | "unknown";
+type Verdict = KeyMismatch | "other-revision" | "match" | "unknown";
 
 /** A member, or else a seed, and how its keys compare with this node's. */
 interface Finding {
@@ -76,14 +79,19 @@ export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
     this.#keyring = options.keyring;
   }
 
-  /** `peer-key-mismatch` for each node that differs, and `key-mismatch` if the fault is here. */
+  /**
+   * `peer-key-mismatch` or `incompatible-build` for each node that differs, and `key-mismatch` if
+   * the fault is here.
+   */
   get issues(): readonly Issue[] {
     return this.#issues;
   }
 
   /** Whether a member is running with another key or encryption setting. */
   differs(memberId: string): boolean {
-    return this.#issues.some(({ member }) => member === memberId);
+    return this.#issues.some(
+      ({ code, member }) => code === "peer-key-mismatch" && member === memberId,
+    );
   }
 
   start(gossip: GossipNode, replicator: Replicator): void {
@@ -208,6 +216,9 @@ export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
     const result = await this.#withTimeout((signal) =>
       probePeerPort(address, { ...options, signal }),
     ).catch(() => undefined);
+    if (result?.type === "rejection" && result.error.code === "unsupported-version") {
+      return "other-revision";
+    }
     if (result?.type !== "mismatch") {
       return "unknown";
     }
@@ -223,12 +234,13 @@ export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
 
   #conclude(findings: readonly Finding[], clusterSize: number): void {
     const issues = findings.flatMap((finding) => peerIssue(finding) ?? []);
-    const differingMembers = issues.filter(({ member }) => member !== undefined).length;
+    const mismatches = issues.filter(({ code }) => code === "peer-key-mismatch");
+    const differingMembers = mismatches.filter(({ member }) => member !== undefined).length;
     const confirmedPeers = this.#confirmedIds.size;
     // This node's side is its confirmed peers plus itself. Seeds are not counted on the other side,
     // so a seed that differs puts this node at fault only if no member has accepted its keys.
     const isOnSmallerSide = confirmedPeers === 0 || confirmedPeers + 1 <= differingMembers;
-    if (issues.length > 0 && (isOnSmallerSide || differingMembers > clusterSize / 2)) {
+    if (mismatches.length > 0 && (isOnSmallerSide || differingMembers > clusterSize / 2)) {
       issues.unshift(ownIssue(this.#keyring));
     }
 
@@ -251,7 +263,7 @@ function peerIssue({ address, member, verdict }: Finding): Issue | undefined {
     return undefined;
   }
 
-  const code = "peer-key-mismatch";
+  const code = verdict === "other-revision" ? "incompatible-build" : "peer-key-mismatch";
   return member === undefined
     ? { code, message: `The seed ${address} ${DESCRIPTIONS[verdict]}` }
     : { code, message: `${member.name} ${DESCRIPTIONS[verdict]}`, member: member.id };

@@ -2,12 +2,13 @@ import { randomBytes } from "node:crypto";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { createServer } from "node:net";
+import { createServer as createHttpServer } from "node:http";
+import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describeMemberState } from "@dnd/api";
 import { parseHostPort } from "@dnd/gossip";
-import { encodeDatagram, Keyring, PacketCipher } from "@dnd/protocol";
+import { encode, encodeDatagram, Keyring, PacketCipher, RPC_CONTENT_TYPE } from "@dnd/protocol";
 import { expect } from "chai";
 import { eventually, GENEROUS_TIMEOUT, TEST_TIMEOUT_MS } from "../../_test_utils.ts";
 import { createNode } from "../../node/create_node.ts";
@@ -80,6 +81,27 @@ describe("KeyCheck @slow", function () {
       "key-mismatch",
       ...Array<string>(peerCount).fill("peer-key-mismatch"),
     ]);
+
+  it("reports a seed of an earlier build, and does not blame its own key", async () => {
+    // Such a node drops this node's gossip, and states no revision when it refuses a handshake.
+    const seed = createHttpServer((_request, response) => {
+      response.writeHead(421, { "Content-Type": RPC_CONTENT_TYPE });
+      response.end(encode("RpcError", { code: "wrong-node" }));
+    });
+    await once(seed.listen(0, "127.0.0.1"), "listening");
+
+    try {
+      const { port } = seed.address() as AddressInfo;
+      const node = await start("a", undefined, { seeds: [`127.0.0.1:${port}`] });
+      await eventually(async () => {
+        const { issues = [] } = await node.readiness();
+        const codes = issues.map(({ code }) => code);
+        expect(codes).to.have.members(["incompatible-build", "awaiting-cluster"]);
+      });
+    } finally {
+      seed.close();
+    }
+  });
 
   for (const { title, theirs, ours, message } of MISMATCHES) {
     it(`blames only a node that restarts or joins with ${title}`, async () => {

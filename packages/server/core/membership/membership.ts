@@ -11,6 +11,7 @@ import {
 import { type Peer, type Replicator, supportsWebSockets } from "@dnd/replication";
 import type { VersionedMap } from "@dnd/store";
 import type { Logger } from "../../options.ts";
+import type { StartupContext } from "../startup/startup_context.ts";
 import { foreignClusterIssue } from "./cluster_id.ts";
 import type { Founding } from "./founding.ts";
 import { readMetadata } from "./metadata.ts";
@@ -22,6 +23,7 @@ import { checkSharedHost } from "./shared_host.ts";
  */
 export class NodeMembership {
   readonly #logger: Logger;
+  readonly #ephemeral: boolean;
   #gossip: GossipNode | undefined;
   #founding: Founding | undefined;
   #replicator: Replicator | undefined;
@@ -31,8 +33,12 @@ export class NodeMembership {
   #saved: { clusterId: string | undefined; departedIds: Set<string> } | undefined;
 
   /** @param snapshot the membership that the previous run of this node saved, if any */
-  constructor(snapshot: MembershipSnapshot | undefined, logger: Logger) {
+  constructor(
+    snapshot: MembershipSnapshot | undefined,
+    { logger, settings }: Pick<StartupContext, "logger" | "settings">,
+  ) {
     this.#logger = logger;
+    this.#ephemeral = settings.ephemeral;
     this.#saved = snapshot && {
       clusterId: snapshot.clusterId,
       departedIds: departedIdsOf(snapshot),
@@ -50,9 +56,10 @@ export class NodeMembership {
       return [];
     }
 
+    const self = { clusterId: this.clusterId, ephemeral: this.#ephemeral };
     return [
       ...(this.#founding?.issues ?? []),
-      ...this.#gossip.foreignNodes().map((node) => foreignClusterIssue(node, this.clusterId)),
+      ...this.#gossip.foreignNodes().map((node) => foreignClusterIssue(node, self)),
       ...checkSharedHost(this.#gossip, this.#peers, this.#replicator),
     ];
   }
@@ -60,6 +67,11 @@ export class NodeMembership {
   /** The other members that are assigned partitions, whether they are alive or not. */
   get peers(): Peer[] {
     return this.#peers;
+  }
+
+  /** Undefined until gossip is connected. */
+  get self(): GossipMember | undefined {
+    return this.#gossip?.members().find(({ self }) => self);
   }
 
   get isConnected(): boolean {
@@ -110,9 +122,7 @@ export class NodeMembership {
 
       const wasRemoved = !member.self && !isPeer(member);
       if (wasRemoved) {
-        const cutOff = member.state === "dead" ? findPossiblyCutOff(gossip, replicator) : [];
-        const holds = cutOff.map((peer) => replicator.holdHorizon(peer));
-        Promise.all([...holds, replicator.memberRemoved(member.id)]).catch((error: unknown) => {
+        replicator.memberRemoved(member.id).catch((error: unknown) => {
           this.#logger.warn({ err: error, id: member.id }, "cannot save the removal of a member");
         });
       }
@@ -124,6 +134,9 @@ export class NodeMembership {
  * Returns gossip's `mayForget` callback. Gossip forgets a dead member after six days, or when this
  * node has taken its name. Both cases need the same last-replica check as `dnd forget`. No member
  * is forgotten while the clock is unconfirmed, since a wrong clock could cut the six days short.
+ *
+ * Cloned machines share their names, so a member with this node's name but another address may still
+ * return with its data. It holds the purge horizon, like one that was replaced automatically.
  */
 export function createLastReplicaGuard(
   {
@@ -135,12 +148,16 @@ export function createLastReplicaGuard(
 ): (member: GossipMember) => Promise<boolean> {
   let warnedIds: string[] = [];
 
-  return async ({ id, name, ephemeral }) => {
+  return async (member) => {
+    const { id, name, address, ephemeral } = member;
     if (!map.clock.isConfirmed) {
       return false;
     }
+    if (ephemeral) {
+      return true;
+    }
 
-    const atRisk = ephemeral ? [] : await replicator.partitionsAtRisk(id);
+    const atRisk = await replicator.partitionsAtRisk(id);
     if (atRisk.length > 0 && !warnedIds.includes(id)) {
       const peerIds = membership.peers.map((peer) => peer.id);
       warnedIds = [id, ...warnedIds.filter((warnedId) => peerIds.includes(warnedId))];
@@ -150,7 +167,15 @@ export function createLastReplicaGuard(
           `restart it on its data directory, or run \`dnd forget --force ${id}\``,
       );
     }
-    return atRisk.length === 0;
+    if (atRisk.length > 0) {
+      return false;
+    }
+
+    const { self } = membership;
+    if (name === self?.name && address !== self.address) {
+      await replicator.holdHorizon(toPeer(member));
+    }
+    return true;
   };
 }
 
@@ -169,20 +194,6 @@ export function checkRuntimeSupportsPeers(
         "seeds. Run this node on Node.js",
     );
   }
-}
-
-/**
- * Returns the dead ephemeral members that must hold the purge horizon. In a network partition, each
- * side removes the other, and the first to advance the horizon would make the other discard its
- * data. That is safe only for a majority that has a replica of every partition. A persistent member
- * stays a peer of both sides, and so already stops the one that cannot reach it.
- */
-function findPossiblyCutOff(gossip: GossipNode, { replicationFactor }: Replicator): Peer[] {
-  const members = gossip.members();
-  const dead = members.filter(({ state }) => state === "dead");
-  const replicaCount = typeof replicationFactor === "number" ? replicationFactor : Infinity;
-  const areFew = dead.length < Math.min(members.length / 2, replicaCount);
-  return areFew || members.some(({ ephemeral }) => !ephemeral) ? [] : dead.map(toPeer);
 }
 
 function isPeer({ self, state, ephemeral }: GossipMember | DepartedMember): boolean {

@@ -27,7 +27,14 @@ interface Caller extends Pick<StartupContext, "settings" | "credentials"> {
 /** What the node at an address has answered, or why there was no answer. */
 export type Answer<T> = { address: string } & ({ failure: string } | T);
 
-type InitAnswer = Answer<{ id: string } & RpcResponse<"PrepareInit">>;
+/** What a node says of itself when it acknowledges a ping. A waiting node has an empty cluster id. */
+interface Identity {
+  id: string;
+  clusterId: string;
+  ephemeral: boolean;
+}
+
+type InitAnswer = Answer<Identity & RpcResponse<"PrepareInit">>;
 
 type InitDecision =
   | { type: "exists"; clusterId: string }
@@ -73,7 +80,7 @@ export async function pollSeeds(
   gossip: GossipNode,
   waitingAddresses: readonly string[],
 ): Promise<InitAnswer[]> {
-  const prepare = async (node: Answer<{ id: string }>): Promise<InitAnswer> => {
+  const prepare = async (node: Answer<Identity>): Promise<InitAnswer> => {
     if ("failure" in node) {
       return node;
     }
@@ -100,18 +107,23 @@ export async function pollSeeds(
   return [...seeds, ...(await poll([...unasked].slice(0, MAX_WAITING_NODES)))];
 }
 
-/** Pings every IP address of each `host:port`. The cluster id of a waiting node is empty. */
+/** Pings every IP address of each `host:port`. */
 export async function pingAll(
   { settings, credentials, signal }: Caller,
   addresses: readonly string[],
-): Promise<Answer<{ id: string; clusterId: string }>[]> {
+): Promise<Answer<Identity>[]> {
   const { cluster } = settings;
   const options = { cluster, keyring: credentials.keyring, timeoutMs: ANSWER_TIMEOUT_MS };
 
   const pingHost = (host: HostPort) => {
     const address = formatHostPort(host.host, host.port);
     return withTimeout(ping(host, options), { signal }).then(
-      ({ response }) => ({ address, id: response.sender, clusterId: response.clusterId }),
+      ({ response: { sender, clusterId, ephemeral } }) => ({
+        address,
+        id: sender,
+        clusterId,
+        ephemeral,
+      }),
       () => ({ address, failure: "no response to a ping" }),
     );
   };

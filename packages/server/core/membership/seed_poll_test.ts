@@ -1,7 +1,14 @@
 import { expect } from "chai";
 import { decideInit } from "./seed_poll.ts";
 
-const empty = { id: "b", address: "b:1", clusterId: "", isBusy: false, waitingAddresses: [] };
+const empty = {
+  id: "b",
+  address: "b:1",
+  clusterId: "",
+  ephemeral: false,
+  isBusy: false,
+  waitingAddresses: [],
+};
 const member = { ...empty, id: "c", address: "c:1", clusterId: "c".repeat(16) };
 const silent = { address: "d:1", failure: "no response" };
 

@@ -21,7 +21,10 @@ export function checkSharedHost(
   assignment: Pick<Replicator, "preferenceList" | "replicationFactor">,
 ): Issue[] {
   const host = hostOf(self);
-  const members = [self, ...peers.filter(({ isLeaving }) => isLeaving !== true)];
+  // A member at this node's own address is its predecessor, whose disk was lost, and not a neighbour.
+  const isStaying = ({ isLeaving, address }: Member) =>
+    isLeaving !== true && address !== self.address;
+  const members = [self, ...peers.filter(isStaying)];
   const localIds = new Set(members.filter((each) => hostOf(each) === host).map(({ id }) => id));
   const hostCount = new Set(members.map(hostOf)).size;
   if (localIds.size === 1 || hostCount < MIN_HOSTS || assignment.replicationFactor === undefined) {

@@ -100,7 +100,19 @@ function createCore(
   const { settings, logger, failures, lifecycle, directory, credentials } = context;
   const { map, replicator, gossip, metadata, peerClient, peerServer, keyCheck } = components;
 
-  const closeComponents = () => lifecycle.close().finally(() => directory?.unlock());
+  const { refusal } = components.founding;
+
+  const closeComponents = async () => {
+    try {
+      await lifecycle.close();
+      // The directory has the wrong seeds, which a start without seeds would use again.
+      if (refusal.aborted) {
+        await directory?.removeIfNew();
+      }
+    } finally {
+      directory?.unlock();
+    }
+  };
   let closing: Promise<void> | undefined;
 
   gossip.on("conflict", (message) => {
@@ -124,6 +136,7 @@ function createCore(
     events: components.events,
     memberLog: components.memberLog,
     keyCheck,
+    refusal,
     corruptionCount: components.corruptionCount,
     readiness: (options) => checkReadiness(components, options),
     init: (options) => components.founding.init(options),

@@ -103,7 +103,8 @@ export async function startGossip(
     replicator,
   });
   gossip.on("foreign", (node) => {
-    logger.warn({ ...node }, foreignClusterIssue(node, gossip.clusterId).message);
+    const self = { clusterId: gossip.clusterId, ephemeral: settings.ephemeral };
+    logger.warn({ ...node }, foreignClusterIssue(node, self).message);
   });
   const founding = new Founding(context, { gossip, replicator, enterCluster });
   membership.connect(gossip, replicator, founding);

@@ -60,7 +60,7 @@ export async function startReplication(context: StartupContext): Promise<Replica
   let corruptionCount = 0;
   map.on("corruption", () => corruptionCount++);
 
-  const membership = new NodeMembership(state.membership, logger);
+  const membership = new NodeMembership(state.membership, context);
 
   const peerIdentity = {
     cluster,
@@ -75,6 +75,7 @@ export async function startReplication(context: StartupContext): Promise<Replica
     map,
     self: { id, zone, weight },
     replicationFactor: settings.replicas,
+    isEphemeral: settings.ephemeral,
     peers: () => membership.peers,
     isLoadingMembers: () => !membership.isConnected,
     lacksClusterId: membership.clusterId === undefined,
@@ -90,16 +91,18 @@ export async function startReplication(context: StartupContext): Promise<Replica
     replacement: replacementOptions(settings, membership),
     otherIssues: () => [...keyCheck.issues, ...membership.issues, ...dataLossReport.issues()],
     credentials: () => credentials.status,
-    async onInitialize({ total, damaged }) {
-      if (damaged > 0) {
-        await dataLossReport.record(damaged);
-      } else if (map.dataLoss?.cause === "unflushed") {
-        const message = "no in-sync replica is left: serving the writes that reached any disk";
+    async onInitialize({ total, lost }) {
+      if (lost > 0) {
+        await dataLossReport.record(lost);
+      } else {
+        const message = "no in-sync replica was left: serving the writes that any replica has";
         logger.warn({ partitions: total }, message);
       }
     },
   });
-  lifecycle.onClose(() => replicator.close());
+  lifecycle.onClose(() =>
+    replicator.close(membership.founding?.refusal.reason as Error | undefined),
+  );
   if (logSnapshotProblem({ map, replicator }, logger)) {
     corruptionCount++;
   }

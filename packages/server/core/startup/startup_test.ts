@@ -101,12 +101,17 @@ describe("a node on Bun", () => {
   });
 
   it("refuses a data directory that has peers", async () => {
-    await using founder = await createNode({ profile: "local", dataDir: directory() });
-    await using peer = await createNode({ profile: "local", seeds: [founder.gossipAddress] });
+    const dataDir = join(directory(), "founder");
+    await using founder = await createNode({ profile: "local", dataDir });
+    await using peer = await createNode({
+      profile: "local",
+      dataDir: join(directory(), "peer"),
+      seeds: [founder.gossipAddress],
+    });
     await peer.ready();
     await founder.close();
     process.versions["bun"] = "1.0.0";
 
-    await assert.rejects(createNode({ dataDir: directory() }), refusal);
+    await assert.rejects(createNode({ dataDir }), refusal);
   });
 });
