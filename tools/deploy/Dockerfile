@@ -7,6 +7,7 @@
 
 FROM node:24-slim AS build
 WORKDIR /dnd
+# The .dockerignore at the root is an allowlist, so this copies only sources.
 COPY . .
 RUN npm ci && npx nx run docs:api && npx nx run server:build && npm prune --omit=dev \
     && rm -rf .nx tools

@@ -1,7 +1,7 @@
 // Checks the files in tools/deploy with the programs that consume them.
 import { type ChildProcessWithoutNullStreams, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { cp, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
@@ -170,6 +170,20 @@ describe("The Helm chart", () => {
 
     expect(new Set(names).size).to.equal(3);
     expect(jobName("logLevel=debug")).to.equal(names[0]);
+  });
+
+  it("leaves secrets and exports in its directory out of a package", async () => {
+    const chart = temporaryPath();
+    await cp(join(DEPLOY_DIRECTORY, "helm/dnd"), chart, { recursive: true });
+    for (const name of ["keys", "tokens", ".env", "ca.key", "key.pem", "scripts/backup.ndjson"]) {
+      await writeFile(join(chart, name), "private content");
+    }
+
+    const command = "helm package . && tar -xzOf dnd-*.tgz";
+    const { stdout } = spawnSync("sh", ["-c", command], { cwd: chart, encoding: "utf8" });
+    await rm(chart, { recursive: true });
+
+    expect(stdout).to.include("dnd export").and.not.to.include("private content");
   });
 
   it("rejects misspelled and invalid values", () => {
