@@ -316,7 +316,7 @@ function defineScenario(this: Mocha.Suite, family: IpFamily): void {
     await writeFile(join(directory, "2001-01-01T00-00-00Z.ndjson"), "");
     expect(await runJob("backup")).to.include({ exitCode: 0 });
 
-    const files = await readdir(directory);
+    const files = (await readdir(directory)).filter((name) => name !== ".lock");
     expect(files).to.have.length(2).and.not.to.include("2001-01-01T00-00-00Z.ndjson");
 
     await kubernetes.run("kubectl create job list --from=cronjob/db-dnd-restore");
