@@ -104,7 +104,7 @@ export function extractExamples(markdown: string, directory: string): PageScript
 
     if (language === "ts") {
       writeFileSync(join(directory, `example${match.index}.ts`), `${code}\nexport {};\n`);
-      commands += `node example${match.index}.js\n`;
+      commands += `node ~/example${match.index}.js\n`;
     } else {
       commands += `${manualStep ?? code}\n`;
     }
