@@ -105,6 +105,19 @@ describe("The guide to moving from Redis and back", function () {
     expect(await contentsOf(redis)).to.deep.equal(original);
   });
 
+  it("refuses a target that has keys, as after the move or with swapped arguments", async function () {
+    requirePython(this, "redis");
+    await dnd.pipeline([
+      ["SELECT", "15"],
+      ["SET", "counter", "newer"],
+    ]);
+    const before = await contentsOf(dnd);
+
+    await assert.rejects(runScript(this, "Moving in with"), /already has keys in db15/);
+
+    expect(await contentsOf(dnd)).to.deep.equal(before);
+  });
+
   it("fails if a key cannot be copied", async function () {
     requirePython(this, "redis");
     await redis.send("SETRANGE", "large", "2000000", "x");
