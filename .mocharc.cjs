@@ -9,6 +9,15 @@ const MAX_JOBS = 8;
 process.env.FORCE_COLOR = "0";
 delete process.env.NODE_EXTRA_CA_CERTS;
 
+// In a shell that is set up for a real cluster, the nodes and commands of a test would otherwise use
+// its seeds, its data directory or its URL. The exceptions configure randomized tests.
+const TEST_VARIABLES = ["DND_SEED", "DND_FORMATION_RUNS"];
+for (const name of Object.keys(process.env)) {
+  if (name.startsWith("DND_") && !TEST_VARIABLES.includes(name)) {
+    delete process.env[name];
+  }
+}
+
 module.exports = {
   reporter: require.resolve("./tools/mocha_reporter.cjs"),
   require: require.resolve("./tools/mocha_worker.cjs"),

@@ -57,4 +57,16 @@ describe("A parallel test run", () => {
     expect(stdout).to.match(/FAILED .*prepares digests/);
     expect(stdout).to.include("1 passed, 2 failed");
   });
+
+  it("hides the variables that would lead a test to a real cluster", () => {
+    const file = join(directory, "environment.cjs");
+    writeFileSync(file, `it("prints", () => console.log(JSON.stringify(process.env)));`);
+
+    const args = ["node_modules/mocha/bin/mocha.js", "--parallel", file];
+    const env = { DND_URL: "db1:6080", DND_SEEDS: "db1:5000", DND_DATA_DIR: "db1", DND_SEED: "7" };
+    const options = { cwd: ROOT, env, encoding: "utf8", timeout: 60_000 } as const;
+    const { stdout } = spawnSync(process.execPath, args, options);
+
+    expect(stdout.match(/DND_[A-Z_]+(?=":)/g)).to.deep.equal(["DND_SEED"]);
+  });
 });
