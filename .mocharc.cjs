@@ -9,7 +9,7 @@ const MAX_JOBS = 8;
 process.env.FORCE_COLOR = "0";
 delete process.env.NODE_EXTRA_CA_CERTS;
 
-// In a shell that is set up for a real cluster, the nodes and commands of a test would otherwise use
+// In a shell that is set up for a real cluster, a test's nodes and commands would otherwise use
 // its seeds, its data directory or its URL. The exceptions configure randomized tests.
 const TEST_VARIABLES = ["DND_SEED", "DND_FORMATION_RUNS"];
 for (const name of Object.keys(process.env)) {
