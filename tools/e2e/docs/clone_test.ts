@@ -15,6 +15,8 @@ const PRIVATE_FILES = [
   "keys.new.4711",
   "keys.rotation/1",
   "tokens",
+  "secrets/keys/production",
+  "shake.toml",
   ".env",
   ".env.production",
   ".npmrc",
