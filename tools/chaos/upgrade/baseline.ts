@@ -5,7 +5,7 @@ import { join, resolve } from "node:path";
 import process from "node:process";
 
 /** A commit with the frozen schema. Every later one must share a cluster with it. */
-const BASELINE_COMMIT = "6d6c10d98c7b4c86ef059b86a4861bcb28daca90";
+const BASELINE_COMMIT = "df06c22525a4588b3e070b560c5b56a9b3f35c19";
 const REPOSITORY = new URL("../../../..", import.meta.url);
 
 /** Returns the baseline's `dnd.js`, from the checkout in `UPGRADE_BASELINE_DIR` or a new build. */
