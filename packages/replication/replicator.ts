@@ -613,6 +613,11 @@ export class Replicator {
     return partitionsAtRisk(this.#context, memberId);
   }
 
+  /** Whether the reachable members have every quorum write of a member that is down. */
+  isCoveredByOthers(memberId: string): Promise<boolean> {
+    return this.#maintenance.replacement.isCoveredByOthers(memberId);
+  }
+
   /**
    * The milliseconds until this node replaces a member that is down, unless that is unsafe.
    * Negative once the member is overdue, and undefined if no replacement is scheduled.

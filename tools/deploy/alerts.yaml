@@ -190,6 +190,15 @@ groups:
             lost for good. Otherwise, `dnd status` shows the cause.
           runbook_url: http://dnd:6080/docs/monitoring.md#dndpurgehorizonheld
 
+      - alert: DndDataLoss
+        expr: dnd_data_loss{job="dnd"} == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} reports partitions that lost every in-sync replica"
+          description: >-
+            Keys may be missing or outdated. Check them, or import a backup.
+          runbook_url: http://dnd:6080/docs/monitoring.md#dnddataloss
+
       - alert: DndDataCorruption
         # Damage found at startup is counted before the first scrape, so it may show no increase.
         expr: |

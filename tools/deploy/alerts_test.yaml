@@ -188,6 +188,19 @@ tests:
         eval_time: 90m
         exp_samples: []
 
+  - name: Partitions that have lost every replica
+    interval: 1m
+    input_series:
+      - series: dnd_data_loss{job="dnd", instance="a"}
+        values: 1x5
+      - series: dnd_data_loss{job="dnd", instance="b"}
+        values: 0x5
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - { labels: '{alertname="DndDataLoss"}', value: 1 }
+
   - name: A disk that other files have filled
     interval: 1m
     input_series:

@@ -144,6 +144,18 @@ export class ReplacementMonitor {
     }
   }
 
+  /**
+   * Whether every quorum of a member's partitions includes a reachable in-sync replica, so that its
+   * removal loses no quorum write.
+   */
+  async isCoveredByOthers(memberId: string): Promise<boolean> {
+    const census = await this.#takeCensus();
+    const partitions = this.#context.placement.routingTable.partitionsOf(memberId).toArray();
+    return partitions
+      .map((partition) => this.#countReplicas(partition, census))
+      .every(({ inSync, silent }) => inSync >= silent);
+  }
+
   /** Keeps the tombstones that a member would need if it returned after its removal. */
   async holdHorizon(member: Peer): Promise<void> {
     const { map, placement } = this.#context;
@@ -265,12 +277,17 @@ export class ReplacementMonitor {
   }
 
   /** As in a quorum, silent replicas count towards the total, and bootstrapping ones do not. */
-  #hasInSyncMajority(partition: number, census: Census, ignoredIds = new Set<string>()): boolean {
+  #hasInSyncMajority(partition: number, census: Census, ignoredIds?: Set<string>): boolean {
+    const { inSync, silent } = this.#countReplicas(partition, census, ignoredIds);
+    return inSync > silent;
+  }
+
+  #countReplicas(partition: number, census: Census, ignoredIds = new Set<string>()) {
     const registered = this.#context.placement.routingTable.replicasOf(partition);
     const replicaIds = registered.filter((id) => !ignoredIds.has(id));
     const inSync = replicaIds.filter((id) => census.get(id)?.has(partition) === true).length;
     const silent = replicaIds.filter((id) => !census.has(id)).length;
-    return inSync > silent;
+    return { inSync, silent };
   }
 }
 

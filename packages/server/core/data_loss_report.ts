@@ -1,10 +1,14 @@
 // Data that no replica can restore is lost for good, and an operator has to learn of it even if the
 // node has restarted since. The report is therefore a file in the data directory, and the node
 // lists an issue until the operator deletes that file.
+//
+// An ephemeral node has no such file. It cannot tell a member that has crashed from one that is cut
+// off either, so it withdraws its report if the members that it took for dead all return.
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import type { Issue } from "@dnd/api";
+import type { GossipMember } from "@dnd/gossip";
 import type { Logger } from "../options.ts";
 
 const REPORT_FILE = "DATA-LOSS";
@@ -22,9 +26,13 @@ export class DataLossReport {
   readonly #file: string | undefined;
   readonly #message: string;
   readonly #logger: Logger;
-  #state: "none" | "unsaved" | "saved";
+  readonly #members: () => readonly GossipMember[];
+  #state: "none" | "provisional" | "unsaved" | "saved";
+  /** While the report is provisional: the members whose return would bring the keys back. */
+  readonly #missingIds = new Set<string>();
 
-  constructor(dataDir: string | undefined, logger: Logger) {
+  constructor(dataDir: string | undefined, logger: Logger, members: () => readonly GossipMember[]) {
+    this.#members = members;
     this.#file = dataDir && resolve(dataDir, REPORT_FILE);
     this.#message = dataDir === undefined ? EPHEMERAL_MESSAGE : DURABLE_MESSAGE;
     this.#logger = logger;
@@ -38,6 +46,11 @@ export class DataLossReport {
   issues(): Issue[] {
     if (this.#state === "saved" && !existsSync(this.#file ?? "")) {
       this.#state = "none";
+    }
+    if (this.#state === "provisional") {
+      const alive = this.#members().filter(({ state }) => state === "alive");
+      alive.forEach(({ id }) => this.#missingIds.delete(id));
+      this.#state = this.#missingIds.size === 0 ? "none" : "provisional";
     }
     if (this.#state === "none") {
       return [];
@@ -53,11 +66,14 @@ export class DataLossReport {
   /** Reports a loss in some partitions. Never rejects. */
   async record(partitions: number): Promise<void> {
     this.#logger.error({ partitions }, this.#message);
-    this.#state = "unsaved";
     if (this.#file === undefined) {
+      const dead = this.#members().filter(({ state }) => state === "dead");
+      dead.forEach(({ id }) => this.#missingIds.add(id));
+      this.#state = dead.length === 0 || this.#state === "unsaved" ? "unsaved" : "provisional";
       return;
     }
 
+    this.#state = "unsaved";
     try {
       await writeFile(this.#file, `${this.#message}. Delete this file to dismiss the report.\n`, {
         flush: true,

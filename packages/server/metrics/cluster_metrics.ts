@@ -41,6 +41,15 @@ export function registerMemberMetrics(
     },
   });
 
+  registerGauge(registry, {
+    name: "dnd_data_loss",
+    help: "1 while this node reports that some partitions lost every in-sync replica, else 0",
+    async read() {
+      const issues = await sampleIssues();
+      return issues && Number(issues.some(({ code }) => code === "data-loss"));
+    },
+  });
+
   new Gauge({
     name: "dnd_purge_horizon_held",
     help: "1 for the name of each member that holds a purge horizon older than six hours",

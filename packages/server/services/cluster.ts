@@ -87,7 +87,7 @@ function describeMember(core: Core, member: GossipMember): Member {
 /**
  * Founds a cluster, unless this node or one of its seeds already has one.
  *
- * @throws {DndError} `invalid-argument` for an invalid `expect`, or if only some nodes have a data
+ * @throws {DndError} `invalid-argument` for an invalid `expect`, or if only some seeds have a data
  *   directory; `timeout`, naming the nodes that have not answered or are not in sync
  */
 export async function initCluster(core: Core, options: InitOptions = {}): Promise<InitResult> {
@@ -102,7 +102,8 @@ export async function initCluster(core: Core, options: InitOptions = {}): Promis
  * Adds seeds (`host:port`) to a running node. Waits only briefly for them to respond.
  *
  * @throws {DndError} `invalid-argument` if a seed is malformed or cannot be reached from the
- *   address that the node binds, or if only one of the two has a data directory; `foreign-cluster` if a seed is in another cluster
+ *   address that the node binds, or if only one of the two has a data directory; `foreign-cluster`
+ *   if a seed is in another cluster
  */
 export async function joinCluster(
   { gossip, settings, credentials }: Core,

@@ -64,7 +64,7 @@ export function ballotOf(version: string): string {
 }
 
 /**
- * Returns the ballot for an update that bypasses consensus. It is greater than the ballot of `base`.
+ * Returns the ballot for an update that bypasses consensus. It is greater than that of `base`.
  *
  * @param now milliseconds since the Unix epoch
  * @param base the version of the value that was read, if any

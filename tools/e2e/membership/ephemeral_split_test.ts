@@ -9,7 +9,13 @@ import {
   waitUntilSettled,
 } from "@dnd/harness";
 import { expect } from "chai";
-import { expectKeys, generateKeys, populate, readinessIssues } from "../support/steps.ts";
+import {
+  expectKeys,
+  generateKeys,
+  populate,
+  readinessIssues,
+  scrapeMetrics,
+} from "../support/steps.ts";
 
 const HOUR_MS = 3_600_000;
 /** Enough for a pass and for the horizon to advance, if nothing prevents that. */
@@ -42,17 +48,19 @@ describe("A cluster of ephemeral nodes", function () {
       return members.filter(({ state }) => state === "dead").length === others.length;
     });
     await sleep(PASS_MS);
+    await eventually(async () => expect(await readinessIssues(alone)).to.include("data-loss"));
     others.forEach((node) => node.resume());
 
     await waitUntilSettled(nodes);
     await eventually(() => expectKeys(nodes, keys));
     expect((await alone.client.ring()).purgeHorizon).to.equal(null);
+    for (const node of nodes) {
+      expect(await readinessIssues(node), node.name).not.to.include("data-loss");
+    }
   });
 
   it("logs the loss of every replica of a partition, and shows it in the status", async () => {
-    // The split has already made the first node report a loss.
     const [survivor, second] = others as [NodeProcess, NodeProcess];
-    expect(await readinessIssues(survivor)).not.to.include("data-loss");
 
     await Promise.all([alone.kill(), second.kill()]);
 
@@ -61,5 +69,8 @@ describe("A cluster of ephemeral nodes", function () {
       expect(stdout).to.include("but it may have lost data");
     });
     expect(survivor.log.join()).to.include("lost every in-sync replica");
+    await eventually(async () =>
+      expect(await scrapeMetrics(survivor.client)).to.include({ dnd_data_loss: 1 }),
+    );
   });
 });

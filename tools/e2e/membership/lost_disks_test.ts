@@ -2,6 +2,7 @@ import { rmSync } from "node:fs";
 import { devNull } from "node:os";
 import { join } from "node:path";
 import {
+  becomesTrue,
   DEADLINE_MS,
   eventually,
   type NodeProcess,
@@ -80,5 +81,30 @@ describe("A node that takes the name of a member that is down", function () {
     await dnd(a, "forget", "original");
     expect(await heldNames()).to.deep.equal([]);
     await waitUntilSettled([a, b, clone]);
+  });
+});
+
+describe("A clone of two members that are down, and have the only copies of a write", function () {
+  const { define } = useNodeProcesses(this);
+  const defineClone = (directory: string) => define(directory, { flags: ["--name=vm"] });
+  const nodes = ["a", "b", "c", "d"].map(defineClone);
+  const [a, b, stale, d] = nodes as [NodeProcess, NodeProcess, NodeProcess, NodeProcess];
+
+  it("does not replace them, so no quorum read is stale", async () => {
+    const keys = generateKeys(50);
+    await startCluster(nodes);
+    await stale.kill();
+    await Promise.all(keys.map((key) => a.client.put(key, "new", { w: "quorum" })));
+    await Promise.all([a, b, d].map((node) => node.kill()));
+    await Promise.all([a, stale].map((node) => node.start()));
+
+    await defineClone("e").start([a]);
+    const hasForgotten = async () => (await a.client.cluster()).replacedMembers.length > 0;
+    expect(await becomesTrue(hasForgotten, { timeoutMs: 15_000 })).to.equal(false);
+
+    const reads = await Promise.allSettled(keys.map((key) => a.client.get(key, { r: "quorum" })));
+    expect(
+      reads.filter((read) => read.status === "fulfilled" && read.value !== "new"),
+    ).to.deep.equal([]);
   });
 });

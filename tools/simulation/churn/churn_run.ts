@@ -84,7 +84,7 @@ export function churnRun(seed: number): Promise<ChurnSummary> {
 
 /**
  * Copies most nodes before a pass, and the rest after it. The older copies then serve clients on
- * their own, until the newer ones start and make them outdated. No client writes between the copies.
+ * their own, until the newer ones start and make them outdated. Nothing is written in between.
  */
 async function restoreStaggered(cluster: SimulatedCluster, clients: Clients): Promise<void> {
   const late = new Set([pick(cluster.nodes), pick(cluster.nodes)]);

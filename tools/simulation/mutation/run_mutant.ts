@@ -46,7 +46,7 @@ export async function runMutant(
     : { status: "control-failed", simulation, message: control.message };
 }
 
-/** @throws {Error} if the mutant's file is missing, or its `original` does not occur exactly once */
+/** @throws {Error} unless the mutant's file exists, and has its `original` exactly once */
 export async function checkApplies(mutant: Mutant): Promise<void> {
   applyMutant(await readFile(new URL(mutant.file, PROJECTS_DIRECTORY), "utf8"), mutant);
 }

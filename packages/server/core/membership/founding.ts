@@ -88,10 +88,11 @@ export class Founding {
    * answered are in sync.
    *
    * @throws {DndError} `timeout`, with what is missing, if the signal aborts; `invalid-argument` if
-   *   only some of the nodes have a data directory; `storage-failed`; `closed`
+   *   only one of this node and a seed has a data directory; `storage-failed`; `closed`
    */
   async init({ expect = 1, signal }: InitOptions & { signal: AbortSignal }): Promise<InitResult> {
     const { gossip } = this.#components;
+    const { settings } = this.#context;
     const caller = { ...this.#context, signal };
     let obstacle: string | undefined;
 
@@ -105,22 +106,26 @@ export class Founding {
       // Until this node has decided, it tells other candidates that its `init` is under way. Of two
       // that poll each other, at least one therefore sees the other.
       this.#pollsInFlight++;
-      const answers = await pollSeeds(caller, gossip, this.#waitingNodes.addresses);
+      const { seeds, others } = await pollSeeds(caller, gossip, this.#waitingNodes.addresses);
       this.#pollsInFlight--;
-      assertNotMixed(this.#context.settings, answers);
+      assertNotMixed(settings, seeds);
 
       // A member that is not a seed may have invited this node.
       if (this.#failedJoin !== undefined) {
         return { founded: false, clusterId: this.#failedJoin.clusterId };
       }
 
-      const decision = decideInit(answers, expect);
+      // A stray node of the other kind must not prevent the founding. It is refused afterwards.
+      const compatible = others.filter((node) => findMixedCluster(settings, [node]) === undefined);
+      const decision = decideInit([...seeds, ...compatible], expect);
       if (decision.type === "exists") {
         return { founded: false, clusterId: decision.clusterId };
       }
       if (decision.type === "wait") {
+        const mixedCluster = findMixedCluster(settings, others);
+        const reason = [decision.reason].concat(mixedCluster?.message ?? []).join(". ");
         // A poll that the timeout has cut short would also blame nodes that were about to answer.
-        obstacle = signal.aborted ? (obstacle ?? decision.reason) : decision.reason;
+        obstacle = signal.aborted ? (obstacle ?? reason) : reason;
       } else if (gossip.clusterId === undefined && !this.#isBusy && !signal.aborted) {
         this.#mustFound = true;
         const clusterId = await this.#runChange(() => this.#found());

@@ -69,9 +69,9 @@ export class NodeMembership {
     return this.#peers;
   }
 
-  /** Undefined until gossip is connected. */
-  get self(): GossipMember | undefined {
-    return this.#gossip?.members().find(({ self }) => self);
+  /** All members, including this node and dead ephemeral ones. Empty until gossip is connected. */
+  get members(): GossipMember[] {
+    return this.#gossip?.members() ?? [];
   }
 
   get isConnected(): boolean {
@@ -135,8 +135,9 @@ export class NodeMembership {
  * node has taken its name. Both cases need the same last-replica check as `dnd forget`. No member
  * is forgotten while the clock is unconfirmed, since a wrong clock could cut the six days short.
  *
- * Cloned machines share their names, so a member with this node's name but another address may still
- * return with its data. It holds the purge horizon, like one that was replaced automatically.
+ * Cloned machines share their names, so a member with this node's name but another address may
+ * still return with its data. Like one that is replaced automatically, it is forgotten only if that
+ * loses no quorum write, and then holds the purge horizon.
  */
 export function createLastReplicaGuard(
   {
@@ -171,8 +172,11 @@ export function createLastReplicaGuard(
       return false;
     }
 
-    const { self } = membership;
+    const self = membership.members.find((each) => each.self);
     if (name === self?.name && address !== self.address) {
+      if (!(await replicator.isCoveredByOthers(id))) {
+        return false;
+      }
       await replicator.holdHorizon(toPeer(member));
     }
     return true;

@@ -1,6 +1,6 @@
 // The members of a cluster either all have a data directory, or are all ephemeral. Placement treats
-// all members alike, so in a mixed cluster some partitions would move to ephemeral members only, and
-// a crash of those would lose keys that had been on three disks.
+// all members alike, so in a mixed cluster some partitions would move to ephemeral members only,
+// and a crash of those would lose keys that had been on three disks.
 //
 // Every way into a cluster ends in `Founding`, which accepts no offer from the other kind of node.
 // Operations that change something before they get there ask the other nodes first.

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -42,7 +41,7 @@ for (const [kind, otherKind] of [
       expect((await node.cluster()).members).to.have.length(1);
     }
 
-    it("is refused at its seed, and leaves nothing behind", async () => {
+    it("is refused at its seed, and can then start on its own", async () => {
       const seed = await start(otherKind);
       const node = await start(kind, { seeds: [seed.gossipAddress] });
 
@@ -52,7 +51,7 @@ for (const [kind, otherKind] of [
       ]);
 
       expect(await node.closed).to.include({ code: REFUSAL.code });
-      expect(existsSync(join(directory, kind))).to.equal(false);
+      await (await start(kind)).ready(GENEROUS_TIMEOUT);
       await expectAlone(seed);
     });
 
@@ -73,6 +72,20 @@ for (const [kind, otherKind] of [
       await assert.rejects(node.init({ expect: 2, ...GENEROUS_TIMEOUT }), REFUSAL);
 
       expect((await node.cluster()).clusterId).to.equal(null);
+    });
+
+    it("founds a cluster although the other is waiting for it, which is then refused", async () => {
+      const seed = await start(kind, { name: "seed", seeds: [SILENT_SEED] });
+      const node = await start(kind, { seeds: [seed.gossipAddress] });
+      const stray = await start(otherKind, { seeds: [node.gossipAddress] });
+
+      await eventually(() =>
+        assert.rejects(node.init({ expect: 3, timeoutMs: 1_000 }), { message: REFUSAL.message }),
+      );
+      // The seed never joins, because its own seed is silent, so `init` cannot finish.
+      void node.init(GENEROUS_TIMEOUT).catch(() => undefined);
+
+      await assert.rejects(stray.ready(GENEROUS_TIMEOUT), REFUSAL);
     });
 
     it("declines its invitation, and both say why", async () => {

@@ -27,7 +27,7 @@ interface Caller extends Pick<StartupContext, "settings" | "credentials"> {
 /** What the node at an address has answered, or why there was no answer. */
 export type Answer<T> = { address: string } & ({ failure: string } | T);
 
-/** What a node says of itself when it acknowledges a ping. A waiting node has an empty cluster id. */
+/** What a node states when it acknowledges a ping. A waiting node has an empty cluster id. */
 interface Identity {
   id: string;
   clusterId: string;
@@ -74,12 +74,12 @@ export function decideInit(answers: readonly InitAnswer[], expect: number): Init
   return { type: "found", addressesById };
 }
 
-/** Asks the seeds, and then the waiting nodes that they or this node know of. Never rejects. */
+/** Asks the seeds, and then the other waiting nodes that they or this node know. Never rejects. */
 export async function pollSeeds(
   caller: Caller,
   gossip: GossipNode,
   waitingAddresses: readonly string[],
-): Promise<InitAnswer[]> {
+): Promise<{ seeds: InitAnswer[]; others: InitAnswer[] }> {
   const prepare = async (node: Answer<Identity>): Promise<InitAnswer> => {
     if ("failure" in node) {
       return node;
@@ -104,7 +104,7 @@ export async function pollSeeds(
   for (const { address } of [gossip, ...seeds]) {
     unasked.delete(address);
   }
-  return [...seeds, ...(await poll([...unasked].slice(0, MAX_WAITING_NODES)))];
+  return { seeds, others: await poll([...unasked].slice(0, MAX_WAITING_NODES)) };
 }
 
 /** Pings every IP address of each `host:port`. */

@@ -21,7 +21,7 @@ export function checkSharedHost(
   assignment: Pick<Replicator, "preferenceList" | "replicationFactor">,
 ): Issue[] {
   const host = hostOf(self);
-  // A member at this node's own address is its predecessor, whose disk was lost, and not a neighbour.
+  // A member at this node's own address is no neighbour, but a predecessor that has lost its disk.
   const isStaying = ({ isLeaving, address }: Member) =>
     isLeaving !== true && address !== self.address;
   const members = [self, ...peers.filter(isStaying)];

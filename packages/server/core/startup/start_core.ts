@@ -100,19 +100,7 @@ function createCore(
   const { settings, logger, failures, lifecycle, directory, credentials } = context;
   const { map, replicator, gossip, metadata, peerClient, peerServer, keyCheck } = components;
 
-  const { refusal } = components.founding;
-
-  const closeComponents = async () => {
-    try {
-      await lifecycle.close();
-      // The directory has the wrong seeds, which a start without seeds would use again.
-      if (refusal.aborted) {
-        await directory?.removeIfNew();
-      }
-    } finally {
-      directory?.unlock();
-    }
-  };
+  const closeComponents = () => lifecycle.close().finally(() => directory?.unlock());
   let closing: Promise<void> | undefined;
 
   gossip.on("conflict", (message) => {
@@ -136,7 +124,7 @@ function createCore(
     events: components.events,
     memberLog: components.memberLog,
     keyCheck,
-    refusal,
+    refusal: components.founding.refusal,
     corruptionCount: components.corruptionCount,
     readiness: (options) => checkReadiness(components, options),
     init: (options) => components.founding.init(options),

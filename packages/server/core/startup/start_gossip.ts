@@ -50,13 +50,15 @@ export async function startGossip(
   let entered: Pick<MembershipSnapshot, "clusterId" | "members"> | undefined;
   // A burst of changes, such as the member list that a new node receives, shares one snapshot.
   const writeState = batched<void, void>(async (requests) => {
+    // A refused node does not keep its new seeds, which a start without seeds would use again.
+    const isRefused = membership.founding?.refusal.aborted === true;
     await directory?.writeNodeState({
       id: state.id,
       cluster: state.cluster,
       storeId: replicator.storeId,
       address: gossip.address,
       lastInMajorityAt: replicator.quarantine.lastInMajorityAt,
-      membership: { ...gossip.snapshot(), ...entered },
+      membership: isRefused ? state.membership : { ...gossip.snapshot(), ...entered },
       isDecommissioned,
     });
     return requests;

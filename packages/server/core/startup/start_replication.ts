@@ -52,15 +52,14 @@ export async function startReplication(context: StartupContext): Promise<Replica
   const { cluster, dataDir, zone, weight } = settings;
   const { id, lastInMajorityAt } = state;
   const placement = await directory?.readPlacement();
-  const dataLossReport = new DataLossReport(dataDir, logger);
+  const membership = new NodeMembership(state.membership, context);
+  const dataLossReport = new DataLossReport(dataDir, logger, () => membership.members);
 
   // No I/O may be awaited between opening the store and creating the replicator, which has to be
   // listening when the store reports corruption that it found while opening.
   const map = await openStore(context);
   let corruptionCount = 0;
   map.on("corruption", () => corruptionCount++);
-
-  const membership = new NodeMembership(state.membership, context);
 
   const peerIdentity = {
     cluster,
