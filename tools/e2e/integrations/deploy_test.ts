@@ -32,6 +32,7 @@ interface GrafanaDashboard {
 describe("Monitoring with Prometheus", function () {
   this.timeout(TEST_TIMEOUT_MS);
   const directory = temporaryPath();
+  const dataRoot = temporaryPath();
   let node: DndNode;
   let peer: DndNode;
   let prometheus: ChildProcessWithoutNullStreams | undefined;
@@ -40,9 +41,10 @@ describe("Monitoring with Prometheus", function () {
   before(async function () {
     requirePrograms(this, ["prometheus", "promtool"]);
 
-    node = await createNode({ http: {} });
+    // An ephemeral node has no purge horizon.
+    node = await createNode({ http: {}, dataDir: join(dataRoot, "node") });
     // A node without a peer has no RPC or anti-entropy metrics.
-    peer = await createNode({ seeds: [node.gossipAddress] });
+    peer = await createNode({ seeds: [node.gossipAddress], dataDir: join(dataRoot, "peer") });
     await waitUntilSettled([node, peer]);
     await node.put("key", "value");
     prometheus = await spawnPrometheus(directory, { target: node });
@@ -55,6 +57,7 @@ describe("Monitoring with Prometheus", function () {
     }
     await peer?.close();
     await node?.close();
+    await rm(dataRoot, { recursive: true, force: true });
     await rm(directory, { recursive: true, force: true });
   });
 
