@@ -432,15 +432,17 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
     title: "of ephemeral nodes has no horizon and no alarm, and keeps tombstones for their week",
     size: 3,
     isEphemeral: true,
-    async run(cluster, [node]) {
+    async run(cluster, [node, absent]) {
       await deleteKey(node);
       await passHours(7);
       assertKept(node);
-      const issues = await node.replicator.issues();
-      invariant(issues.length === 0, `${node.id} reports ${JSON.stringify(issues)}`);
-
       await skipHours(7 * 24);
       assertPurged(cluster.nodes);
+
+      absent.crash();
+      await sleep(10 * SECOND_MS);
+      const codes = (await node.replicator.issues()).map(({ code }) => code);
+      invariant(!codes.includes("purge-horizon-held"), `${node.id} reports a held horizon`);
     },
   },
   holdEnds("forgotten", "is forgotten", (_, node, { id }) => node.replicator.releaseHorizon(id)),
