@@ -53,7 +53,7 @@ export const FOUNDING_MUTANTS: Record<string, Mutant> = {
   "founding: a joiner stays in sync for what it had on its own": {
     file: "replication/placement/placement.ts",
     original:
-      "this.#states.restore({ registered, inSync: PartitionSet.of([]) }); this.updateAssignment();",
+      'this.#states.apply("release", ALL_PARTITIONS); const registered = routingTable.partitionsOf(this.self.id); this.#states.restore({ registered, inSync: PartitionSet.of([]) }); this.updateAssignment();',
     replacement: "this.updateAssignment();",
     caughtBy: "standalone-node-joins",
   },

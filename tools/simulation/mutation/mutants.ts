@@ -488,7 +488,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   "update: a sloppy update inherits its ballot": {
     file: "replication/atomic/sloppy_update.ts",
     original: "const ballot =",
-    replacement: 'const ballot = secondStamp(current?.version ?? "") ||',
+    replacement: "const ballot = current?.version.slice(19, 38) ||",
     caughtBy: "sloppy-count-past-proposal",
   },
   "update: a delete skips an expired value": {
