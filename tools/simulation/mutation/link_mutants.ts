@@ -12,13 +12,13 @@ export const LINK_MUTANTS: Record<string, Mutant> = {
     file: "replication/peers/peer_channel.ts",
     original: "restartTimeout();",
     replacement: "",
-    caughtBy: "backlog 1",
+    caughtBy: "one-value-by-sessions",
   },
   "backlog: every peer sends the same values": {
     file: "replication/peers/value_transfer.ts",
     original: "offer === undefined || bytes < minBytes",
     replacement: "true",
-    caughtBy: "backlog 2",
+    caughtBy: "many-values-by-hints",
   },
   "sessions with nothing to repair run in every cycle": {
     file: "replication/anti_entropy/scheduler.ts",

@@ -591,7 +591,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/rebalance/transfer.ts",
     original: "hasNoInSyncReplica && isMajorityAlive && isFirstLiveMember",
     replacement: "false",
-    caughtBy: "monotonic-quorum-reads",
+    caughtBy: "all-replicas-removed",
   },
   "a partition is initialized without waiting for discovery or for peers": {
     file: "replication/rebalance/transfer.ts",

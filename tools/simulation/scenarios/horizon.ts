@@ -62,8 +62,9 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
     async run({ network, nodes }, [node, peer]) {
       const write = (key: string, bytes: number) =>
         node.replicator.execute({ op: "put", key, value: new Uint8Array(bytes) }, { w: "one" });
-      // Each of these fills a batch, and holds up the queue until it times out.
-      network.shouldDrop = ({ name, body }) => name === "Replicate" && body.length > 1_000_000;
+      // Each of these fills a batch, and holds up the queue until just before it would time out.
+      network.serviceDelayMs = ({ name, body }) =>
+        name === "Replicate" && body.length > 1_000_000 ? 4.5 * SECOND_MS : 0;
       for (let count = 0; count < 12; count++) {
         await write("large", 4_200_000);
       }
