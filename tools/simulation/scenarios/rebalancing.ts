@@ -200,13 +200,14 @@ export const REBALANCING_SCENARIOS: readonly Scenario[] = [
     title: "does not acknowledge an entry that a draining replica has refused",
     size: 2,
     async run(cluster, [oldReplica, newReplica]) {
-      const movingKey = keyRankedFirstOn(cluster, newReplica);
       const stayingKey = keyRankedFirstOn(cluster, oldReplica);
       const newEntry = (key: string) => createEntry(textEntry(key), oldReplica.map.clock.now());
       await oldReplica.replicator.setReplicationFactor(1);
 
       let refusals = 0;
-      const send = async () => {
+      const send = async (index: number) => {
+        // With one key for all requests, a later entry could hide that an earlier one was dropped.
+        const movingKey = keyRankedFirstOn(cluster, newReplica, `moving/${index}`);
         const entry = newEntry(movingKey);
         const refused = await sendReplicate(oldReplica, [entry, newEntry(stayingKey)]);
 
@@ -214,19 +215,19 @@ export const REBALANCING_SCENARIOS: readonly Scenario[] = [
           refusals += Number(!stores(oldReplica, entry));
           return true;
         }
-        return (oldReplica.map.entry(movingKey)?.version ?? "") >= entry.version;
+        return oldReplica.disk.hasEverStored(movingKey, entry.version);
       };
 
       // The staying key makes each request wait for the disk. The requests overlap, so that one is
       // in progress even between two commits.
       const requests: Promise<boolean>[] = [];
       while (requests.length < 2_000) {
-        requests.push(send());
+        requests.push(send(requests.length));
         await sleep(2);
       }
       const isEachStoredOrRefused = (await Promise.all(requests)).every(Boolean);
       invariant(isEachStoredOrRefused, `${oldReplica.id} acknowledged a refused entry`);
-      invariant(refusals > 0, `${oldReplica.id} never refused a write of "${movingKey}"`);
+      invariant(refusals > 0, `${oldReplica.id} never refused a write`);
     },
   },
 ];
