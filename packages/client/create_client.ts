@@ -56,9 +56,9 @@ export interface Client extends KeyValue, AdminApi {}
  * Creates a client for a cluster. No connection is opened until the first call.
  *
  * Each client picks one of the URLs as its home, and sends its reads and writes there, so it reads
- * its own writes. If that node fails, the client uses another until it has recovered. Reads are
- * retried. A write is retried only if it is known not to have been applied. Administrative calls,
- * such as `metrics` and `join`, go to the first URL that works.
+ * its own writes. If that node fails or hangs, the client uses another until it has recovered.
+ * Reads are retried. A write is retried only if it is known not to have been applied.
+ * Administrative calls, such as `metrics` and `join`, go to the first URL that works.
  *
  * @throws {DndError} `invalid-argument` if `urls` is empty, or contains a URL that is malformed or
  * that a browser blocks; if `ca`, `cert` or `key` is set in a browser or together with `fetch`; or

@@ -24,7 +24,7 @@ import type { HttpResponse } from "./http_client.ts";
 import { type KeyCall, sendAlone } from "./key_call.ts";
 import { errorFor, resultError } from "./request_errors.ts";
 import { INITIAL_TRANSFER_LIMIT, nextTransferLimit } from "./transfer_limit.ts";
-import type { RequestAttempt, Transport } from "./transport.ts";
+import { remainingMsOf, type RequestAttempt, type Transport } from "./transport.ts";
 
 /** A larger call would delay the others while it is uploaded, and gains little from a batch. */
 const MAX_CALL_BYTES = 16 * 1024;
@@ -124,13 +124,14 @@ interface QueuedCall {
 interface PendingAttempt extends Pick<QueuedCall, "window" | "weight"> {
   queued: QueuedCall;
   attempt: RequestAttempt;
-  startedAt: number;
   resolve: (result: unknown) => void;
   reject: (error: unknown) => void;
 }
 
 /** Attempts that share a request. */
 interface Batch {
+  /** The current node, unless that has just failed these calls. */
+  url: string;
   members: [PendingAttempt, ...PendingAttempt[]];
   bytes: number;
   /** Set for a large request: what it weighs in addition to its calls. */
@@ -176,17 +177,15 @@ export class AutoBatcher {
 
     try {
       return await this.#transport.retry(request, async (attempt) => {
-        const startedAt = performance.now();
         const { window, weight } = queued;
         const result = await new Promise((resolve, reject) =>
-          this.#enqueue({ queued, window, weight, attempt, startedAt, resolve, reject }),
+          this.#enqueue({ queued, window, weight, attempt, resolve, reject }),
         );
         if (!(result instanceof OwnRequest)) {
           return result as T;
         }
         // The request starts here, so that a custom `fetch` sees the context of its caller.
-        const remainingMs = endOf({ attempt, startedAt }) - performance.now();
-        const response = sendAlone(this.#transport, call, attempt, remainingMs);
+        const response = sendAlone(this.#transport, call, attempt);
         return attempt.deadline.wait(response).finally(result.end);
       });
     } finally {
@@ -269,7 +268,8 @@ export class AutoBatcher {
 
     const url = this.#transport.nodes.currentUrl;
     const sentAt = performance.now();
-    for (const { members, extraWeight } of batches) {
+    for (const batch of batches) {
+      const { members, extraWeight } = batch;
       const [
         {
           queued: { window, queue },
@@ -294,7 +294,7 @@ export class AutoBatcher {
         attempt.onProgress = shareProgress(members);
         resolve(new OwnRequest(end));
       } else {
-        void this.#sendBatch(members, window.level).then(end);
+        void this.#sendBatch(batch, window.level).then(end);
       }
     }
   }
@@ -326,21 +326,25 @@ export class AutoBatcher {
         window.blocked.add(queue);
         return;
       }
-      if (isWrite && nodes.writePause !== undefined && endOf(unsent) - now > MIN_PAUSABLE_MS) {
+      const { attempt } = unsent;
+      if (
+        isWrite &&
+        nodes.writePause !== undefined &&
+        remainingMsOf(attempt, now) > MIN_PAUSABLE_MS
+      ) {
         void nodes.writePause.then(() => this.#schedule(queue));
         return;
       }
 
-      // Batches go to the current node, so a read that follows a write elsewhere cannot join one.
-      queued.isAlone ||= nodes.urlFor(call.request) !== url;
+      const destination = nodes.nextUrl(attempt.failedUrls);
       const candidates = batchOfWrite === undefined ? batches : [batchOfWrite];
       let batch = queued.isAlone
         ? undefined
-        : candidates.findLast((each) => mayJoin(each, unsent, now));
+        : candidates.findLast((each) => each.url === destination && mayJoin(each, unsent, now));
       if (batch !== undefined) {
         batch.members.push(unsent);
       } else if (batchOfWrite === undefined) {
-        batch = { members: [unsent], bytes: 0 };
+        batch = { url: destination, members: [unsent], bytes: 0 };
         batches.push(batch);
         addWeight(window, url, REQUEST_WEIGHT);
       } else {
@@ -360,9 +364,8 @@ export class AutoBatcher {
   }
 
   /** Sends one attempt of each member. It never rejects, since the members get the errors. */
-  async #sendBatch(members: PendingAttempt[], level: ConsistencyLevel | undefined): Promise<void> {
+  async #sendBatch({ url, members }: Batch, level: ConsistencyLevel | undefined): Promise<void> {
     const transport = this.#transport;
-    const url = transport.nodes.currentUrl;
     const deadline = new Deadline({ signal: transport.closing });
 
     // The request is aborted once every call has given up.
@@ -381,7 +384,10 @@ export class AutoBatcher {
     try {
       // Give the node a shorter timeout than the calls have, so that it reports a result for each
       // operation in time. Otherwise one hung key would leave the outcome of every write unknown.
-      const remainingMs = Math.min(...members.map(endOf)) - performance.now();
+      const startedAt = performance.now();
+      const remainingMs = Math.min(
+        ...members.map(({ attempt }) => remainingMsOf(attempt, startedAt)),
+      );
       const timeoutMs = Math.max(remainingMs - NODE_GRACE_MS, remainingMs * 0.75, 1);
       const operations = members.map(({ queued }) => queued.call.toOperation?.() as WireOperation);
       const request = batchRequest(
@@ -390,8 +396,16 @@ export class AutoBatcher {
         timeoutMs,
       );
 
-      const attempt = { deadline, timeoutMs, onProgress: shareProgress(members) };
-      const response = await deadline.wait(transport.open(request, attempt, url));
+      const onProgress = shareProgress(members);
+      const attempt = {
+        deadline,
+        startedAt,
+        timeoutMs: remainingMs,
+        failedUrls: [],
+        url,
+        onProgress,
+      };
+      const response = await deadline.wait(transport.open(request, attempt));
       const body = await deadline.wait(response.bytes());
       // The response is complete, so keep `leaveBatch` from aborting the request, which would close
       // a connection that can be reused.
@@ -455,8 +469,8 @@ export class AutoBatcher {
   }
 
   #resendAlone(member: PendingAttempt, sizeBytes = member.queued.call.sizeBytes): void {
-    // A read may have timed out and begun another attempt in the meantime.
-    if (!member.attempt.deadline.hasExpired) {
+    // A read may have given up this attempt and begun another in the meantime.
+    if (!member.attempt.deadline.signal.aborted) {
       const { queued } = member;
       queued.isAlone = true;
       queued.window = this.#windowOf(queued.call, sizeBytes);
@@ -500,11 +514,6 @@ function shareProgress(members: readonly PendingAttempt[]): () => void {
   };
 }
 
-/** When an attempt will time out, unless there is further progress. */
-function endOf({ attempt, startedAt }: Pick<PendingAttempt, "attempt" | "startedAt">): number {
-  return Math.max(startedAt, attempt.deadline.progressAt) + attempt.timeoutMs;
-}
-
 function weightOf({ operationCount = 0 }: KeyCall<unknown>, sizeBytes: number): number {
   return 1 + Math.floor(sizeBytes / BYTES_PER_UNIT + operationCount * OPERATION_WEIGHT);
 }
@@ -524,14 +533,15 @@ function addWeight({ weights }: Window, url: string, weight: number): void {
 function isWorthSending(pending: PendingAttempt, now: number): boolean {
   const { queued, attempt } = pending;
   const { signal, isWrite } = queued.call.request;
-  const isTooLate = isWrite && endOf(pending) - now < attempt.timeoutMs * MIN_REMAINING_SHARE;
+  const isTooLate =
+    isWrite && remainingMsOf(attempt, now) < attempt.timeoutMs * MIN_REMAINING_SHARE;
   return signal?.aborted !== true && !attempt.deadline.hasExpired && !isTooLate;
 }
 
 function mayJoin({ members, bytes }: Batch, next: PendingAttempt, now: number): boolean {
   const [first] = members;
   const hasRoom = members.length < MAX_BATCH_CALLS && bytes < MAX_BATCH_BYTES;
-  const ratio = (endOf(first) - now) / (endOf(next) - now);
+  const ratio = remainingMsOf(first.attempt, now) / remainingMsOf(next.attempt, now);
   const hasSimilarTimeout = ratio < MAX_TIMEOUT_RATIO && ratio > 1 / MAX_TIMEOUT_RATIO;
   const { isAlone, window } = first.queued;
   return !isAlone && window.group === next.queued.window.group && hasSimilarTimeout && hasRoom;

@@ -108,7 +108,6 @@ export function batchRequest(
     path: withQuery("/batch", consistencyQuery(options, defaultTimeoutMs)),
     headers: { "content-type": "application/json", ...options.headers },
     body: JSON.stringify({ ops: operations }),
-    operations,
     isWrite: operations.some((operation) => kindOf(operation) !== "read"),
     signal: options.signal,
     timeoutMs: options.timeoutMs,

@@ -14,8 +14,10 @@ export interface HttpRequest {
   body: Uint8Array<ArrayBuffer> | string | undefined;
   /** Aborts the request, and the reading of its response. */
   signal: AbortSignal;
+  /** Fails the request as unsent if it has no connection by then. `fetch` cannot tell. */
+  connectTimeoutMs?: number | undefined;
   /** Called when a part of the request, or of the response's `bytes()`, has moved. */
-  onProgress?: (() => void) | undefined;
+  onProgress?: ((direction: "sent" | "received") => void) | undefined;
 }
 
 /** A response whose body can be read once, either whole or in chunks. */
@@ -29,6 +31,8 @@ export interface HttpResponse {
 /** The HTTP implementation of a runtime. It neither follows redirects nor uses a cache. */
 export interface HttpClient {
   request(url: string, request: HttpRequest): Promise<HttpResponse>;
+  /** Fails the requests to a base URL that have no connection yet, as if they had timed out. */
+  cancelConnecting(baseUrl: string): void;
   /** Closes the connections that it owns. */
   close(): void;
 }
@@ -63,9 +67,9 @@ export function createFetchClient(fetch: Fetch = globalFetch()): HttpClient {
         chunks: () => readChunks(response, signal),
       };
     },
-    close() {
-      // The connections belong to `fetch`.
-    },
+    // The connections belong to `fetch`.
+    cancelConnecting() {},
+    close() {},
   };
 }
 
@@ -85,7 +89,7 @@ class PresumedUploads {
       remainingBytes ??= new Blob([body]).size;
       remainingBytes -= (PRESUMED_BYTES_PER_MS * PRESUMED_PROGRESS_INTERVAL_MS) / this.#count;
       if (remainingBytes > 0) {
-        onProgress?.();
+        onProgress?.("sent");
       }
     }, PRESUMED_PROGRESS_INTERVAL_MS);
 
@@ -113,7 +117,7 @@ async function readBytes(
   const chunks: Uint8Array[] = [];
   for await (const chunk of readChunks(response, signal)) {
     if (chunks.push(chunk) > 1) {
-      onProgress?.();
+      onProgress?.("received");
     }
   }
   // An abort ends the chunks as if the body were complete.

@@ -41,7 +41,7 @@ import {
 import { isUnsafeInPath, keyPath, type Query, withQuery } from "./paths.ts";
 import type { ApiRequest, ApiResponse } from "./request.ts";
 import { resultError } from "./request_errors.ts";
-import type { RequestAttempt, Transport } from "./transport.ts";
+import { remainingMsOf, type RequestAttempt, type Transport } from "./transport.ts";
 
 /**
  * A precondition that means the same in a batch as in a header: `*` or a single version. A call
@@ -77,19 +77,15 @@ export interface KeyCall<T> {
 /** The options of any call, with the client's default timeout filled in. */
 type Options = ReadOptions & PutOptions & { timeoutMs: number };
 
-/**
- * Makes one attempt to send a call as a request of its own.
- *
- * @param remainingMs what is left of the attempt's time after it has waited for its turn
- */
+/** Makes one attempt to send a call as a request of its own. */
 export async function sendAlone<T>(
   transport: Transport,
   call: KeyCall<T>,
   attempt: RequestAttempt,
-  remainingMs: number,
 ): Promise<T> {
   // The node must still give up before the client does, or it could not report the outcome.
   const { request } = call;
+  const remainingMs = remainingMsOf(attempt);
   const wasHeldBack = remainingMs < attempt.timeoutMs * HELD_BACK_THRESHOLD_SHARE;
   const path = wasHeldBack ? withNodeTimeout(request.path, remainingMs) : request.path;
 
@@ -275,7 +271,7 @@ function routeCall<T>(
     level: isWrite ? w : r,
     sizeBytes: key.length + (body?.bytes.length ?? 0),
     isUpdate: kind === "update",
-    request: { action, method, path, key, headers, body: body?.bytes, isWrite, signal, timeoutMs },
+    request: { action, method, path, headers, body: body?.bytes, isWrite, signal, timeoutMs },
     decodeResponse,
     toOperation,
     decodeResult,

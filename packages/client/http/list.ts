@@ -34,8 +34,6 @@ export async function listPage<T>(
     action: "list keys",
     method: "GET",
     isWrite: false,
-    // A watch cursor is valid only on the node that the watch will use, which is the current one.
-    prefix: watch === true ? undefined : (prefix ?? ""),
     path: withQuery("/kv", { prefix, limit, cursor, values, delimiter, watch, r, timeout }),
     signal,
     timeoutMs,

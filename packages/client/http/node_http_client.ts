@@ -10,8 +10,11 @@ import type { HttpClient, HttpRequest, HttpResponse } from "./http_client.ts";
 /** Shorter than the keep-alive timeout of common proxies, which close without a response. */
 const IDLE_TIMEOUT_MS = 4_000;
 
-/** Includes the TLS handshake. It leaves a call with the default timeout time to fail over. */
-const CONNECT_TIMEOUT_MS = 5_000;
+/** Includes the TLS handshake. A request with little time left has a lower limit. */
+const MAX_CONNECT_MS = 5_000;
+
+/** After a pause this long between two requests, the process may have been blocked or suspended. */
+const PAUSE_MS = 100;
 
 /** A larger body is written in parts of this size. */
 const PART_BYTES = 64 * 1024;
@@ -50,55 +53,97 @@ export function isNodeJs(): boolean {
 }
 
 /** Sends requests with `node:http` and `node:https`, over keep-alive connections. */
-export function createNodeHttpClient(
-  { ca, cert, key, inOrder }: TlsOptions & { inOrder?: boolean },
-  connectTimeoutMs: number = CONNECT_TIMEOUT_MS,
-): HttpClient {
+export function createNodeHttpClient(options: TlsOptions & { inOrder?: boolean }): HttpClient {
+  const { ca, cert, key, inOrder } = options;
   checkClientCertificate({ cert, key });
   const agents = new Map<string, Agent>();
   const agentOptions = { ca, cert, key, keepAlive: true, timeout: IDLE_TIMEOUT_MS } as AgentOptions;
   const connection = isNodeJs() ? `keep-alive, ${PROGRESS_CONNECTION_OPTION}` : "keep-alive";
   const clientId = Math.random().toString(36).slice(2);
 
-  return {
-    request(url, { method, headers, body, signal, onProgress = () => {} }) {
-      const moduleName = url.startsWith("https:") ? "node:https" : "node:http";
-      const http = process.getBuiltinModule(moduleName as "node:https");
-      // Each node has its own agent, so that failed checks of one close no connections to another.
-      const origin = url.slice(0, url.indexOf("/", "https://".length));
-      const agent = agents.get(origin) ?? discardUnsolicited(new http.Agent(agentOptions));
-      agents.set(origin, agent);
+  /** The URLs of the requests that have no connection yet. */
+  const connecting = new Map<ClientRequest, string>();
+  /** By the wall clock, which also runs while the machine is suspended. */
+  let usedAt = Date.now();
+  let resuming: Promise<void> | undefined;
 
-      return new Promise((resolve, reject) => {
-        const request = http.request(url, { method, headers, agent });
-        request.setHeader("connection", connection);
-        if (inOrder !== true) {
-          request.setHeader(CLIENT_HEADER, clientId);
-        }
-        // The option `signal` does the same, at the cost of several more listeners.
-        const abort = () => {
-          if (!request.destroyed) {
-            if (isTimeout(signal.reason)) {
-              closeIdleConnections(agent);
-            }
-            request.destroy();
-          }
-        };
-        signal.addEventListener("abort", abort);
-        // A signal is collected late, and would keep all calls of a batch in memory until then.
-        request.on("close", () => signal.removeEventListener("abort", abort));
-        if (!request.reusedSocket) {
-          limitConnectTime(request, connectTimeoutMs);
-        }
-        request.on("response", (response) => resolve(toHttpResponse(response, onProgress)));
-        request.on("information", onProgress).on("error", (error) => {
-          if (!signal.aborted) {
+  function send(url: string, httpRequest: HttpRequest): Promise<HttpResponse> {
+    const { method, headers, body, signal, onProgress = () => {} } = httpRequest;
+    const onReceived = () => onProgress("received");
+    const moduleName = url.startsWith("https:") ? "node:https" : "node:http";
+    const http = process.getBuiltinModule(moduleName as "node:https");
+    // Each node has its own agent, so that failed checks of one close no connections to another.
+    const origin = url.slice(0, url.indexOf("/", "https://".length));
+    const agent = agents.get(origin) ?? discardUnsolicited(new http.Agent(agentOptions));
+    agents.set(origin, agent);
+
+    return new Promise((resolve, reject) => {
+      signal.throwIfAborted();
+      const request = http.request(url, { method, headers, agent });
+      request.setHeader("connection", connection);
+      if (inOrder !== true) {
+        request.setHeader(CLIENT_HEADER, clientId);
+      }
+      // The option `signal` does the same, at the cost of several more listeners.
+      const abort = () => {
+        if (!request.destroyed) {
+          if (isTimeout(signal.reason)) {
             closeIdleConnections(agent);
           }
-          reject(error);
-        });
-        writeBody(request, body, onProgress);
+          request.destroy();
+        }
+      };
+      signal.addEventListener("abort", abort);
+      // A signal is collected late, and would keep all calls of a batch in memory until then.
+      request.on("close", () => signal.removeEventListener("abort", abort));
+      if (!request.reusedSocket) {
+        const timeoutMs = Math.min(httpRequest.connectTimeoutMs ?? Infinity, MAX_CONNECT_MS);
+        connecting.set(request, url);
+        limitConnectTime(request, { timeoutMs, onEnd: () => connecting.delete(request) });
+      }
+      request.on("response", (response) => resolve(toHttpResponse(response, onReceived)));
+      request.on("information", onReceived).on("error", (error) => {
+        if (!signal.aborted) {
+          closeIdleConnections(agent);
+        }
+        // From `syscall`, the transport knows that nothing was sent, so it may retry a write.
+        reject(connecting.has(request) ? Object.assign(error, { syscall: "connect" }) : error);
       });
+      writeBody(request, body, () => onProgress("sent"));
+    });
+  }
+
+  /**
+   * A process that was blocked has not noticed which connections the nodes have closed meanwhile. A
+   * write on one of them would fail with an unknown outcome, although the cluster is healthy.
+   */
+  async function discardStaleConnections(pauseMs: number): Promise<void> {
+    if (pauseMs > IDLE_TIMEOUT_MS) {
+      agents.forEach(closeIdleConnections);
+    }
+
+    // The event loop is sure to poll the sockets only between two turns.
+    const { setImmediate } = process.getBuiltinModule("node:timers");
+    await new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
+    resuming = undefined;
+  }
+
+  return {
+    request(url, request) {
+      const now = Date.now();
+      const pauseMs = Math.abs(now - usedAt);
+      usedAt = now;
+      if (pauseMs > PAUSE_MS) {
+        resuming = discardStaleConnections(pauseMs);
+      }
+      return resuming === undefined ? send(url, request) : resuming.then(() => send(url, request));
+    },
+    cancelConnecting(baseUrl) {
+      for (const [request, url] of connecting) {
+        if (url.startsWith(`${baseUrl}/`)) {
+          request.destroy(new Error("it accepts no connection"));
+        }
+      }
     },
     close() {
       agents.forEach((agent) => agent.destroy());
@@ -176,14 +221,16 @@ function checkClientCertificate({ cert, key }: TlsOptions): void {
   }
 }
 
-function limitConnectTime(request: ClientRequest, timeoutMs: number): void {
-  const timer = setTimeout(() => {
-    // Imitate the system's connect timeout. From `syscall`, the transport knows that nothing was
-    // sent, so it may retry a write.
-    const details = { code: "ETIMEDOUT", syscall: "connect" };
-    request.destroy(Object.assign(new Error(`no connection after ${timeoutMs} ms`), details));
-  }, timeoutMs);
-  const stop = () => clearTimeout(timer);
+function limitConnectTime(
+  request: ClientRequest,
+  { timeoutMs, onEnd }: { timeoutMs: number; onEnd: () => void },
+): void {
+  const expire = () => request.destroy(new Error(`no connection after ${timeoutMs.toFixed()} ms`));
+  const timer = setTimeout(expire, timeoutMs);
+  const stop = () => {
+    clearTimeout(timer);
+    onEnd();
+  };
 
   request.once("close", stop).once("socket", (socket) => {
     if (socket.connecting) {
@@ -197,14 +244,17 @@ function limitConnectTime(request: ClientRequest, timeoutMs: number): void {
 /**
  * A stopping node writes `503 not-applied` to its idle connections, for a request that may be on
  * its way. An agent would drop that response and reuse the connection, and the next write would
- * fail with an unknown outcome. This closes such a connection instead.
+ * fail with an unknown outcome. This closes such a connection instead, and one that the node has
+ * half closed, which an agent would offer until its own half is closed too.
  */
 function discardUnsolicited(agent: Agent): Agent {
   const keepSocketAlive = agent.keepSocketAlive.bind(agent);
   const reuseSocket = agent.reuseSocket.bind(agent);
 
-  agent.keepSocketAlive = (socket) => keepSocketAlive(socket.on("data", destroySocket));
-  agent.reuseSocket = (socket, request) => reuseSocket(socket.off("data", destroySocket), request);
+  agent.keepSocketAlive = (socket) =>
+    keepSocketAlive(socket.on("data", destroySocket).on("end", destroySocket));
+  agent.reuseSocket = (socket, request) =>
+    reuseSocket(socket.off("data", destroySocket).off("end", destroySocket), request);
   return agent;
 }
 

@@ -46,8 +46,8 @@ describe("The HTTP client on Node.js", () => {
     const urls = [`https://127.0.0.1:${(silent.address() as AddressInfo).port}`];
     const transport = new Transport({
       urls,
-      timeoutMs: 60_000,
-      http: createNodeHttpClient({}, 20),
+      timeoutMs: 1_000,
+      http: createNodeHttpClient({}),
     });
 
     const write = transport.send({ action: "write", method: "PUT", path: "/kv/k", isWrite: true });

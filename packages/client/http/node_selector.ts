@@ -1,14 +1,17 @@
-// Chooses the node for each request. A client has one *home* node, and clients differ in their
-// homes. Spreading one client's keys instead would split its batches, and no node could list what
-// the client has just written: only its coordinator is sure to see a plain write at once.
+// Chooses the node for a client's requests. A client has one *home* node, and clients differ in
+// their homes. Spreading one client's keys instead would split its batches, and no node could list
+// what the client has just written: only its coordinator is sure to see a plain write at once.
 //
-// When the home fails, the next URL stands in, and the client checks the home's readiness in the
-// background, so that no call pays for finding out. The return is the client's own choice, and
-// should not cost it its latest writes, which may still be on their way to the home. Writes
-// therefore pause for a moment, and for a while reads follow the writes to the stand-in.
-import { sleep, withTimeout } from "@dnd/async";
-import { RecentWrites } from "./recent_writes.ts";
-import type { ApiRequest } from "./request.ts";
+//            the node fails                  the home passes its checks
+//     home -------------------> away ------------------------------------> returning
+//       ^                   (on a stand-in)                                    |
+//       +-------------------------- after a pause of the writes ---------------+
+//
+// A failed call does not always show that its node has failed. The caller may have given up, or the
+// key may lack a quorum on every node. So a node that falls silent or refuses a key is *checked*,
+// and is left for a node that is in a better condition. A node that passes its checks is left only
+// if another serves a call that it has failed, or if it fails several keys in a row.
+import { resultWithin, sleep, withTimeout } from "@dnd/async";
 
 /** How many checks in a row the home must pass. It doubles with a failure soon after a return. */
 const MIN_PASSED_CHECKS = 2;
@@ -18,6 +21,12 @@ const RELAPSE_MS = 60_000;
 const CHECK_INTERVAL_MS = 2_000;
 const CHECK_TIMEOUT_MS = 1_500;
 
+/** The current node is checked if it has answered no request for this long, and no more often. */
+export const SILENCE_MS = 500;
+
+/** A node that fails calls on this many keys, and serves none in between, is at fault itself. */
+const MAX_FAILED_KEYS = 3;
+
 /** Failing checks stop this long after the last call, so that an unused client can be collected. */
 const IDLE_MS = 60_000;
 
@@ -26,9 +35,6 @@ const IDLE_MS = 60_000;
  * than the previous one got from the stand-in, and the later write would be discarded.
  */
 const WRITE_PAUSE_MS = 100;
-
-/** How long a former stand-in serves the reads of what was written through it. */
-const HANDOVER_MS = 10_000;
 
 /** For each set of URLs, the position of the next client's home. */
 const nextHomes = new Map<string, number>();
@@ -51,44 +57,64 @@ export function spreadOrder(urls: readonly string[]): string[] {
   return order;
 }
 
+/** The result of a check. An unready node may still serve some calls. */
+export type Condition = "ready" | "unready" | "silent";
+
 interface NodeSelectorOptions {
   /** The home, followed by the other nodes in the order of failover. */
   urls: readonly string[];
-  /** Checks a node's readiness. It never rejects. */
-  isReady: (url: string, timeoutMs: number) => Promise<boolean>;
+  /** Asks a node whether it is ready. It never rejects. */
+  check: (url: string, timeoutMs: number) => Promise<Condition>;
+  /** Called when the client has left a silent node, whose requests are unlikely to be answered. */
+  onSilent: (url: string) => void;
   closing: AbortSignal;
 }
+
+interface Away {
+  name: "away";
+  url: string;
+  /** When the latest call began, by the monotonic clock. */
+  usedAt: number;
+  isCheckingHome: boolean;
+}
+
+type State =
+  | { name: "home"; url: string; returnedAt: number }
+  | Away
+  | { name: "returning"; url: string; pause: Promise<void> };
 
 /** Fails over from a client's home node, and returns to it once it has recovered. */
 export class NodeSelector {
   readonly #options: NodeSelectorOptions;
+  readonly #homeUrl: string;
   readonly #listeners: (() => void)[] = [];
-  readonly #writes = new RecentWrites();
-  #index = 0;
-  /** The running series of checks of the home. A series that is no longer here must not act. */
-  #checks: { passed: number } | undefined;
+  /** The checks of other nodes that are running, which concurrent calls share. */
+  readonly #checks = new Map<string, Promise<Condition>>();
+  /** What the current node has failed since it last served a call. */
+  readonly #failedActions = new Set<string>();
+  #state: State;
   #requiredChecks = MIN_PASSED_CHECKS;
-  #usedAt = -Infinity;
-  /** The time of the return, or of a later write that the stand-in has acknowledged. */
-  #leftStandInAt = -Infinity;
-  #writePause: Promise<void> | undefined;
+  /** When the current node was sent the first request that it has not followed with a response. */
+  #silentSince: number | undefined;
+  #heardAt = -Infinity;
+  #isWatching = false;
+  /** The earliest time of the next check of the current node. Infinite while one is running. */
+  #nextCheckAt = -Infinity;
 
   constructor(options: NodeSelectorOptions) {
     this.#options = options;
+    this.#homeUrl = String(options.urls[0]);
+    this.#state = { name: "home", url: this.#homeUrl, returnedAt: -Infinity };
   }
 
   /** The home, or its stand-in. */
   get currentUrl(): string {
-    return String(this.#options.urls[this.#index]);
+    return this.#state.url;
   }
 
   /** Set while writes should wait for a return. */
   get writePause(): Promise<void> | undefined {
-    return this.#writePause;
-  }
-
-  get #isAway(): boolean {
-    return this.#index !== 0;
+    return this.#state.name === "returning" ? this.#state.pause : undefined;
   }
 
   /** Calls the listener whenever `currentUrl` has changed. */
@@ -96,136 +122,273 @@ export class NodeSelector {
     this.#listeners.push(listener);
   }
 
-  /** The node that should get a request now. */
-  urlFor(request: ApiRequest): string {
-    if (this.#isAway || this.#writes.isEmpty) {
+  /** The node for a call that has just failed on these: the current one, or else the next. */
+  nextUrl(failedUrls: readonly string[]): string {
+    if (!failedUrls.includes(this.currentUrl)) {
       return this.currentUrl;
     }
-    if (performance.now() - this.#leftStandInAt > HANDOVER_MS) {
-      this.#writes.clear();
-    }
-    return this.#writes.latestCoordinator(request) ?? this.currentUrl;
+    return this.#otherUrls().find((url) => !failedUrls.includes(url)) ?? this.currentUrl;
   }
 
   /** Notes that a call has begun, which keeps the checks of a failed home going. */
   recordUse(): void {
-    if (this.#isAway) {
-      this.#usedAt = performance.now();
-      if (this.#checks === undefined) {
-        void this.#returnWhenReady();
+    const state = this.#state;
+    if (state.name === "away") {
+      state.usedAt = performance.now();
+      if (!state.isCheckingHome) {
+        void this.#returnWhenReady(state);
       }
     }
   }
 
-  recordSuccess(request: ApiRequest, url: string): void {
-    if (request.isWrite && url !== this.#options.urls[0]) {
-      this.#leftStandInAt = performance.now();
-      this.#writes.record(request, url);
-    } else if (request.isWrite && !this.#writes.isEmpty) {
-      this.#writes.record(request, url);
+  /** Notes that a node owes a response. It still does if the caller gives up. */
+  recordRequest(url: string): void {
+    if (url === this.currentUrl && this.#options.urls.length > 1) {
+      this.#silentSince ??= performance.now();
+      if (!this.#isWatching) {
+        void this.#watchForSilence();
+      }
     }
   }
 
-  /** Moves to the next URL, unless a concurrent request has already moved past the failed one. */
-  recordFailure(url: string | undefined): void {
+  /** Notes a response of any status, or a part of one. */
+  recordResponse(url: string): void {
     if (url === this.currentUrl) {
-      this.#failOverTo((this.#index + 1) % this.#options.urls.length);
-    } else if (url !== undefined && !this.#isAway) {
-      // The former stand-in has failed, which ends the handover.
-      this.#writes.clear();
+      this.#silentSince = undefined;
+      this.#heardAt = performance.now();
     }
   }
 
   /**
-   * Moves to the first other node that reports itself ready, and returns whether there is one. An
-   * unready node may still serve calls, so it is not given up for one that might be down.
+   * Notes that a node has served a call.
+   *
+   * @param suspectUrl a node that has failed the same call, and is therefore at fault
    */
-  async moveToReadyNode(remainingMs: number, signal: AbortSignal | undefined): Promise<boolean> {
-    const { urls, isReady } = this.#options;
-    const unreadyUrl = this.currentUrl;
-    const timeoutMs = Math.max(1, Math.min(remainingMs / 2, CHECK_TIMEOUT_MS));
-    const checks = urls.map(async (url) => url !== unreadyUrl && isReady(url, timeoutMs));
+  recordSuccess(url: string, suspectUrl: string | undefined): void {
+    if (url === this.currentUrl) {
+      this.#failedActions.clear();
+    } else {
+      this.recordFailure(suspectUrl, url);
+    }
+  }
 
-    for (const [index, check] of checks.entries()) {
-      const hasPassed = await withTimeout(check, { signal });
-      if (hasPassed && this.#index === index) {
-        // A concurrent call has already moved there.
-        return true;
+  /**
+   * Checks a node that has not served a call, which may be due to the node or to the key.
+   *
+   * @param action identifies the key. Absent if the node has named a cause outside itself.
+   */
+  recordSuspicion(url: string | undefined, action?: string): void {
+    if (url !== this.currentUrl || this.#options.urls.length === 1) {
+      return;
+    }
+
+    if (action !== undefined && this.#failedActions.add(action).size >= MAX_FAILED_KEYS) {
+      this.recordFailure(url);
+    } else if (performance.now() >= this.#nextCheckAt) {
+      void this.#checkCurrentNode({ mustBeReady: true });
+    }
+  }
+
+  /**
+   * Returns the other nodes that come before the first one that answers a check, in the order of
+   * failover. A write that is sent to a hung node ends with an unknown outcome.
+   */
+  async findSilentNodes(exceptUrls: readonly string[], timeoutMs: number): Promise<string[]> {
+    const urls = [this.currentUrl, ...this.#otherUrls()].filter((url) => !exceptUrls.includes(url));
+    const checks = urls.map((url) => ({
+      url,
+      result: resultWithin(this.#checkOnce(url), timeoutMs),
+    }));
+
+    const silentUrls: string[] = [];
+    for (const { url, result } of checks) {
+      if (((await result) ?? "silent") !== "silent") {
+        break;
       }
-      if (hasPassed && this.currentUrl === unreadyUrl) {
-        if (index === 0) {
-          // One check is enough even after a relapse, since the alternative is an unready node.
-          await withTimeout(this.#returnHome(), { signal });
-        } else {
-          this.#failOverTo(index);
+      silentUrls.push(url);
+    }
+    return silentUrls;
+  }
+
+  #checkOnce(url: string): Promise<Condition> {
+    const check =
+      this.#checks.get(url) ??
+      this.#options.check(url, CHECK_TIMEOUT_MS).finally(() => this.#checks.delete(url));
+    this.#checks.set(url, check);
+    return check;
+  }
+
+  /**
+   * Leaves a node, unless a concurrent request has already moved past it.
+   *
+   * @param standIn a node that is known to work. Default: the next one.
+   */
+  recordFailure(url: string | undefined, standIn?: string): void {
+    if (url === this.currentUrl) {
+      this.#failOverTo(standIn ?? this.nextUrl([url]));
+    }
+  }
+
+  /** Moves from an unready node to the first that is ready, and returns whether there is one. */
+  async moveToReadyNode(remainingMs: number, signal: AbortSignal | undefined): Promise<boolean> {
+    const timeoutMs = Math.max(1, Math.min(remainingMs / 2, CHECK_TIMEOUT_MS));
+    return withTimeout(this.#moveToBetterNode("unready", timeoutMs), { signal });
+  }
+
+  /** The nodes other than the current one, in the order of failover. */
+  #otherUrls(): string[] {
+    const { urls } = this.#options;
+    const index = urls.indexOf(this.currentUrl);
+    return [...urls.slice(index + 1), ...urls.slice(0, index)];
+  }
+
+  async #watchForSilence(): Promise<void> {
+    this.#isWatching = true;
+    while (this.#silentSince !== undefined && !this.#options.closing.aborted) {
+      const dueAt = Math.max(this.#silentSince + SILENCE_MS, this.#nextCheckAt);
+      const remainingMs = dueAt - performance.now();
+      if (remainingMs > 0) {
+        await idle(Math.min(remainingMs, SILENCE_MS));
+      } else {
+        // A slow call says nothing against an unready node, which `init` or `join` may be using.
+        await this.#checkCurrentNode({ mustBeReady: false });
+      }
+    }
+    this.#isWatching = false;
+  }
+
+  async #checkCurrentNode({ mustBeReady }: { mustBeReady: boolean }): Promise<void> {
+    const { check, onSilent } = this.#options;
+    const url = this.currentUrl;
+    const startedAt = performance.now();
+    this.#silentSince = undefined;
+    this.#nextCheckAt = Infinity;
+
+    const condition = await check(url, CHECK_TIMEOUT_MS);
+    // On a busy link, the check can wait behind responses that show that the node is working.
+    const isSilent = condition === "silent" && this.#heardAt <= startedAt;
+    if (url === this.currentUrl && (isSilent || (condition === "unready" && mustBeReady))) {
+      await this.#moveToBetterNode(isSilent ? "silent" : "unready", CHECK_TIMEOUT_MS);
+    }
+    if (url !== this.currentUrl && condition === "silent") {
+      onSilent(url);
+    }
+    this.#nextCheckAt = performance.now() + SILENCE_MS;
+  }
+
+  /**
+   * Returns whether another node is in a better condition than the current one, and is used now. If
+   * none is, the fault may lie with the whole cluster or with this process, and moving is no help.
+   */
+  async #moveToBetterNode(condition: "unready" | "silent", timeoutMs: number): Promise<boolean> {
+    const { urls, check } = this.#options;
+    const failedUrl = this.currentUrl;
+    const others = urls.filter((url) => url !== failedUrl);
+    const checks = others.map((url) => ({ url, result: check(url, timeoutMs) }));
+    const betterConditions = condition === "silent" ? ["ready", "unready"] : ["ready"];
+
+    for (const wanted of betterConditions) {
+      for (const { url, result } of checks) {
+        if ((await result) !== wanted) {
+          continue;
         }
-        return true;
+        if (this.currentUrl === failedUrl && url === this.#homeUrl) {
+          // One check is enough even after a relapse, since the alternative is a worse node.
+          await this.#returnHome();
+        } else {
+          this.recordFailure(failedUrl, url);
+        }
+        // A concurrent call may have moved the client elsewhere in the meantime.
+        if (this.currentUrl === url) {
+          return true;
+        }
       }
     }
     return false;
   }
 
-  #failOverTo(index: number): void {
-    if (!this.#isAway && this.#checks === undefined) {
+  #failOverTo(url: string): void {
+    const state = this.#state;
+    const now = performance.now();
+
+    if (url === this.#homeUrl) {
+      // This is no return. While all nodes are down, the client passes its home again and again.
+      this.#enter({ name: "home", url, returnedAt: -Infinity });
+      return;
+    }
+    if (state.name === "home") {
       // A node can pass its checks and still fail calls. Each return would then cost a timeout.
-      const isRelapse = performance.now() - this.#leftStandInAt < RELAPSE_MS;
+      const isRelapse = now - state.returnedAt < RELAPSE_MS;
       const doubled = Math.min(this.#requiredChecks * 2, MAX_PASSED_CHECKS);
       this.#requiredChecks = isRelapse ? doubled : MIN_PASSED_CHECKS;
     }
-    this.#writes.clear();
-    this.#moveTo(index);
+
+    // A change of the stand-in does not interrupt the checks of the home, or a return.
+    this.#enter(
+      state.name === "home"
+        ? { name: "away", url, usedAt: now, isCheckingHome: false }
+        : Object.assign(state, { url }),
+    );
     this.recordUse();
   }
 
-  /** Pauses the writes, and then starts the handover. Concurrent callers share one pause. */
+  /** Pauses the writes, and then uses the home. Concurrent callers share one pause. */
   #returnHome(): Promise<void> {
-    this.#writePause ??= sleep(WRITE_PAUSE_MS, this.#options.closing).then(() => {
-      this.#writePause = undefined;
-      this.#checks = undefined;
-      this.#leftStandInAt = performance.now();
-      this.#moveTo(0);
+    if (this.#state.name === "returning") {
+      return this.#state.pause;
+    }
+
+    const pause = sleep(WRITE_PAUSE_MS, this.#options.closing).then(() => {
+      if (this.#state === returning) {
+        this.#enter({ name: "home", url: this.#homeUrl, returnedAt: performance.now() });
+      }
     });
-    return this.#writePause;
+    const returning: State = { name: "returning", url: this.currentUrl, pause };
+    this.#state = returning;
+    return pause;
   }
 
-  #moveTo(index: number): void {
-    this.#index = index;
+  #enter(state: State): void {
+    this.#state = state;
+    this.#silentSince = undefined;
+    this.#failedActions.clear();
     this.#listeners.forEach((listener) => listener());
   }
 
-  async #returnWhenReady(): Promise<void> {
-    const { urls, isReady, closing } = this.#options;
-    const checks = { passed: 0 };
-    this.#checks = checks;
+  async #returnWhenReady(away: Away): Promise<void> {
+    const { check, closing } = this.#options;
+    let passedCount = 0;
+    away.isCheckingHome = true;
 
-    while (checks.passed < this.#requiredChecks) {
-      await nextCheck();
-      const isIdle = checks.passed === 0 && performance.now() - this.#usedAt > IDLE_MS;
-      if (closing.aborted || !this.#isAway || isIdle || this.#checks !== checks) {
-        break;
+    while (passedCount < this.#requiredChecks) {
+      await nextCheckOfHome();
+      const isUnused = passedCount === 0 && performance.now() - away.usedAt > IDLE_MS;
+      if (closing.aborted || this.#state !== away || isUnused) {
+        away.isCheckingHome = false;
+        return;
       }
-      checks.passed = (await isReady(String(urls[0]), CHECK_TIMEOUT_MS)) ? checks.passed + 1 : 0;
+      const isReady = (await check(this.#homeUrl, CHECK_TIMEOUT_MS)) === "ready";
+      passedCount = isReady ? passedCount + 1 : 0;
     }
 
-    if (this.#checks !== checks) {
-      return;
-    }
-    if (checks.passed < this.#requiredChecks) {
-      this.#checks = undefined;
-    } else {
+    if (this.#state === away) {
       await this.#returnHome();
     }
   }
 }
 
 /**
- * Waits without keeping the process alive. A check in flight does keep it alive, so all clients
- * check at the same moments. Overlapping checks of a silent node would never let the process exit.
+ * A check in flight keeps the process alive, so all clients check at the same moments. Overlapping
+ * checks of a silent node would never let the process exit.
  */
-function nextCheck(): Promise<void> {
+function nextCheckOfHome(): Promise<void> {
   const remainingMs = CHECK_INTERVAL_MS - (performance.now() % CHECK_INTERVAL_MS);
   // A timer can fire early, and the same moment must not count as two checks.
-  const delayMs = remainingMs < 10 ? remainingMs + CHECK_INTERVAL_MS : remainingMs;
+  return idle(remainingMs < 10 ? remainingMs + CHECK_INTERVAL_MS : remainingMs);
+}
+
+/** Waits without keeping the process alive. */
+function idle(delayMs: number): Promise<void> {
   // A browser's timer is a number, and has no `unref`.
-  return new Promise((resolve) => void setTimeout(resolve, delayMs).unref?.());
+  return new Promise((resolve) => void setTimeout(resolve, Math.ceil(delayMs)).unref?.());
 }

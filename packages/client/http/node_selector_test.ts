@@ -11,13 +11,7 @@ import { type Client, type ClientOptions, createClient } from "../create_client.
 const urls = ["http://a", "http://b", "http://c"];
 
 type Fault =
-  | "refusing"
-  | "silent"
-  | "slow"
-  | "not-ready"
-  | "slowly not-ready"
-  | "failing calls"
-  | "failing checks";
+  "refusing" | "silent" | "not-ready" | "slowly not-ready" | "failing calls" | "failing checks";
 
 describe("NodeSelector", () => {
   let clock: Clock;
@@ -44,16 +38,16 @@ describe("NodeSelector", () => {
     }
 
     const fault = faults.get(host);
-    if (fault === "refusing") {
+    if (fault === "refusing" || (fault === "failing calls" && !isCheck)) {
       throw Object.assign(new Error("refused"), { code: "ECONNREFUSED" });
     }
     if (fault === "silent") {
       return new Promise(() => {});
     }
-    if (fault === "slow" || fault === "slowly not-ready") {
+    if (fault === "slowly not-ready") {
       await new Promise((resolve) => setTimeout(resolve, 20_000));
     }
-    if (fault?.endsWith("not-ready") || fault === (isCheck ? "failing checks" : "failing calls")) {
+    if (fault?.endsWith("not-ready") || (fault === "failing checks" && isCheck)) {
       return Response.json({ code: "not-ready", outcome: "not-applied" }, { status: 503 });
     }
     if (isCheck) {
@@ -143,13 +137,12 @@ describe("NodeSelector", () => {
     expect(await hostsOf(() => client.get("k"))).to.equal("a");
   });
 
-  it("hands its writes over if ready() takes it home from an unready stand-in", async () => {
+  it("returns at once if ready() finds the stand-in unready", async () => {
     const client = await failOver();
     faults.set("b", "failing checks");
     await Promise.all([client.ready(), clock.tickAsync(500)]);
 
-    expect(await hostsOf(() => client.get("other"))).to.equal("a");
-    expect(await hostsOf(() => client.get("away"))).to.equal("b");
+    expect(await hostsOf(() => client.get("k"))).to.equal("a");
   });
 
   it("stays on a stand-in that a call has found while ready() waited for the home", async () => {
@@ -209,48 +202,7 @@ describe("NodeSelector", () => {
     expect(await hostsOf(() => client.get("k"))).to.equal("a");
   });
 
-  it("reads from the stand-in what it wrote there, until the handover ends", async () => {
-    const client = await failOver();
-    await client.batch([{ op: "delete", key: "batched" }]);
-    await clock.tickAsync(5_000);
-
-    expect(
-      await hostsOf(
-        () => client.get("batched"),
-        () => client.get("other"),
-      ),
-    ).to.equal("ba");
-    expect(await hostsOf(() => client.batch([{ op: "get", key: "away" }]))).to.equal("b");
-    expect(await hostsOf(() => client.list({ prefix: "aw" }))).to.equal("b");
-    await clock.tickAsync(10_000);
-    expect(await hostsOf(() => client.get("away"))).to.equal("a");
-  });
-
-  it("follows a write that the stand-in acknowledges long after the return", async () => {
-    const client = await failOver();
-    faults.set("b", "slow");
-    const write = client.put("large", 1, { timeoutMs: 60_000 });
-    await new Promise(setImmediate);
-    await clock.tickAsync(20_000);
-    await write;
-    faults.clear();
-
-    expect(await hostsOf(() => client.get("large"))).to.equal("b");
-  });
-
-  it("follows a write that a batch has taken to the stand-in late in the handover", async () => {
-    const client = await failOver();
-    await clock.tickAsync(14_000);
-    await client.batch([
-      { op: "get", key: "away" },
-      { op: "delete", key: "k" },
-    ]);
-    await clock.tickAsync(200);
-
-    expect(await hostsOf(() => client.get("k"))).to.equal("b");
-  });
-
-  it("moves a key home with its next write, after a pause and in order", async () => {
+  it("pauses its writes when it returns, and keeps the order of a key", async () => {
     const client = await failOver();
     await clock.tickAsync(4_050);
 
@@ -262,14 +214,6 @@ describe("NodeSelector", () => {
     expect(hosts).to.deep.equal([]);
     await clock.tickAsync(100);
     expect(await used).to.equal("aa");
-  });
-
-  it("reads from the home if the stand-in fails during the handover", async () => {
-    const client = await failOver();
-    await clock.tickAsync(5_000);
-    faults.set("b", "refusing");
-
-    expect(await hostsOf(() => client.get("away"))).to.equal("ba");
   });
 
   it("returns ever more rarely to a home that passes checks but fails calls", async () => {

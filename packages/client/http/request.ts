@@ -1,4 +1,4 @@
-import type { CallOptions, WireOperation } from "@dnd/api";
+import type { CallOptions } from "@dnd/api";
 
 /** A request to the HTTP API, independent of the node that it is sent to. */
 export interface ApiRequest extends CallOptions {
@@ -9,12 +9,6 @@ export interface ApiRequest extends CallOptions {
   path: string;
   headers?: Record<string, string>;
   body?: Uint8Array<ArrayBuffer> | string | undefined;
-  /** The key of a call on one key. With the next two, it lets a read follow an earlier write. */
-  key?: string;
-  /** The operations of a batch. */
-  operations?: readonly WireOperation[];
-  /** The prefix of a list. */
-  prefix?: string | undefined;
   /** A write is retried only if it is known not to have been applied. */
   isWrite: boolean;
   /**

@@ -115,6 +115,48 @@ export function errorFor({ isWrite }: ApiRequest, error: DndError): DndError {
 }
 
 /**
+ * What is at fault for a failed attempt:
+ *
+ * - `request`: nothing that another attempt would change.
+ * - `node`: the node is down, hung or not a dnd node.
+ * - `key-or-node`: the node was slow or busy, or has answered that it cannot serve the request.
+ *   Every node may do the same for this key, as when the key lacks a quorum.
+ */
+type Blame = "request" | "node" | "key-or-node";
+
+/**
+ * @param attempt.hadAllTime whether the attempt had all the time of its call. A working node then
+ *   responds before the client's timeout, if only to report its own.
+ */
+export function blameOf({ code, status }: DndError, attempt: { hadAllTime: boolean }): Blame {
+  if (code === "closed" || (status > 0 && status < 500 && status !== 429)) {
+    return "request";
+  }
+  if (status === 429 || (code === "timeout" && !attempt.hadAllTime)) {
+    return "key-or-node";
+  }
+  return status === 0 || code === "invalid-response" ? "node" : "key-or-node";
+}
+
+/**
+ * Chooses which of two errors of a call to report. A node's own answer describes the cluster, while
+ * a connection that failed says only that one node is down.
+ */
+export function moreInformative(earlier: DndError | undefined, later: DndError): DndError {
+  const rankOf = ({ code, status }: DndError) => {
+    if (code === "unreachable") {
+      return 0;
+    }
+    if (status === 0 || code === "invalid-response") {
+      return 1;
+    }
+    // A node that is starting or stopping knows less than one that has tried the key's replicas.
+    return code === "not-ready" ? 2 : 3;
+  };
+  return earlier !== undefined && rankOf(earlier) > rankOf(later) ? earlier : later;
+}
+
+/**
  * Checks whether an error proves that the request was never sent. `EHOSTUNREACH` alone does not,
  * since it also ends established connections. Browsers give no details, so they never prove it.
  */
