@@ -6,7 +6,15 @@ interface Waiter {
   start(): void;
 }
 
-/** Limits the total weight of concurrent tasks, such as their bytes. Tasks start in order. */
+/** Options of {@linkcode Semaphore.run}. */
+export interface TaskOptions {
+  /** How much of the capacity the task takes. Default: 1. */
+  weight?: number;
+  /** Ends the wait for a turn. It does not affect a task that has started. */
+  signal?: AbortSignal | undefined;
+}
+
+/** Limits the number of concurrent tasks, or their total weight. Tasks start in order. */
 export class Semaphore {
   readonly #capacity: number;
   readonly #waiters: Waiter[] = [];
@@ -16,12 +24,22 @@ export class Semaphore {
     this.#capacity = capacity;
   }
 
+  /** Whether no task is running. */
+  get isIdle(): boolean {
+    return this.#used === 0;
+  }
+
+  /** Whether a task of weight 1 would start at once. */
+  get hasRoom(): boolean {
+    return this.#waiters.length === 0 && this.#hasRoomFor(1);
+  }
+
   /**
    * Runs a task once there is room for it. One that exceeds the capacity runs alone.
    *
    * @throws the reason of the signal, if it aborts while the task is waiting
    */
-  async run<T>(weight: number, task: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+  async run<T>(task: () => Promise<T>, { weight = 1, signal }: TaskOptions = {}): Promise<T> {
     signal?.throwIfAborted();
     if (this.#waiters.length === 0 && this.#hasRoomFor(weight)) {
       this.#used += weight;

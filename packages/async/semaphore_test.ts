@@ -8,12 +8,15 @@ describe("Semaphore", () => {
     const totals: number[] = [];
     let total = 0;
     const run = (weight: number) =>
-      semaphore.run(weight, async () => {
-        totals.push((total += weight));
-        await setImmediate();
-        total -= weight;
-        throw new Error("A failure also frees the weight");
-      });
+      semaphore.run(
+        async () => {
+          totals.push((total += weight));
+          await setImmediate();
+          total -= weight;
+          throw new Error("A failure also frees the weight");
+        },
+        { weight },
+      );
 
     await Promise.allSettled([4, 5, 20, 1].map(run));
 
@@ -23,9 +26,12 @@ describe("Semaphore", () => {
   it("gives the turn of an aborted task to the next one", async () => {
     const semaphore = new Semaphore(10);
     const controller = new AbortController();
-    void semaphore.run(5, () => new Promise(() => {}));
-    const aborted = semaphore.run(10, () => assert.fail("It has started"), controller.signal);
-    const next = semaphore.run(5, () => setImmediate());
+    void semaphore.run(() => new Promise(() => {}), { weight: 5 });
+    const aborted = semaphore.run(() => assert.fail("It has started"), {
+      weight: 10,
+      signal: controller.signal,
+    });
+    const next = semaphore.run(() => setImmediate(), { weight: 5 });
 
     controller.abort();
 

@@ -7,7 +7,7 @@
 import { randomUUID } from "node:crypto";
 import { EventEmitter, once } from "node:events";
 import { hasCode } from "@dnd/api";
-import { resultWithin, sleep, withTimeout } from "@dnd/async";
+import { resultWithin, Semaphore, sleep, withTimeout } from "@dnd/async";
 import {
   type ChangeMessage,
   ChangeType,
@@ -17,7 +17,6 @@ import {
   type PollChangesResponse,
 } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import pLimit from "p-limit";
 import type { Peer } from "./peer.ts";
 import type { RpcClient } from "./peers/client.ts";
 import type { NodeContext } from "./peers/context.ts";
@@ -220,13 +219,13 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
       entry !== undefined && toClientEntry(entry).version >= version;
     const fetchFrom = async (peers: Peer[]) => {
       // The peers that have a large value take turns, so that it is sent only once.
-      const inTurn = pLimit(1);
+      const turns = new Semaphore(1);
       let found: Entry | undefined;
       const reads = peers.map(async (peer) => {
         const channel = this.#rpc.to(peer);
         const { record } = await channel.read(key, "value");
         if (record !== undefined && isRecent(record)) {
-          await inTurn(async () => {
+          await turns.run(async () => {
             const entry =
               found ?? (omitsValue(record) ? await channel.fetch(record, {}) : toEntry(record));
             found = isRecent(entry) ? entry : undefined;

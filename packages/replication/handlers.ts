@@ -132,7 +132,7 @@ function foundingOf({ founding }: HandlerContext): FoundingHandlers {
  *   if a queue of the store is full; also whatever the handler throws
  */
 export function createRpcHandler(context: HandlerContext): RpcHandler {
-  return async function handleRpc(name, body, senderId, inBackground = (rest) => rest()) {
+  return async function handleRpc(name, body, senderId, admit = (respond) => respond()) {
     const { quarantine } = context;
     quarantine.checkRpc(name, senderId);
     const request = decodeRequest(name, body);
@@ -164,12 +164,12 @@ export function createRpcHandler(context: HandlerContext): RpcHandler {
 
     try {
       if (priority === "paced") {
-        return await inBackground(() => context.pacer.run(respond));
+        return await admit(() => context.pacer.run(respond), { isPaced: true });
       }
       if (priority === "client") {
         context.pacer.recordRequest();
       }
-      return await respond();
+      return await admit(respond, { isPaced: false });
     } catch (cause) {
       throw isOverload(cause)
         ? new DndError("overloaded", (cause as Error).message, { cause })

@@ -10,8 +10,7 @@
 //   - A command on whole databases is a barrier. It waits for all earlier commands, and all later
 //     ones wait for it.
 import { DndError } from "@dnd/api";
-import { InFlightMap } from "@dnd/async";
-import pLimit from "p-limit";
+import { InFlightMap, Semaphore } from "@dnd/async";
 import { type Step, tryChange } from "./commands/command.ts";
 import { contentOf, Draft, typeOf, Unloaded } from "./commands/types.ts";
 import { awaitTurn, needsTurn } from "./hash_turns.ts";
@@ -80,7 +79,7 @@ interface Batch {
 export class Scheduler {
   readonly #keyspace: Keyspace;
   readonly #signal: AbortSignal;
-  readonly #limit = pLimit(MAX_CONCURRENT_KEYS);
+  readonly #slots = new Semaphore(MAX_CONCURRENT_KEYS);
   /** The newest unfinished batch of each key, since the last barrier. */
   readonly #batches = new InFlightMap<string, Batch>();
   /** The number of unfinished batches, including those before a barrier. */
@@ -107,7 +106,7 @@ export class Scheduler {
   /** Runs a task after the submitted steps on some keys, and before any later ones on them. */
   withKeys<T>(keys: string[], task: () => Promise<T>): Promise<T> {
     const earlier = keys.map((key) => this.#batches.get(key)?.ended ?? this.#barrier);
-    const result = Promise.all(earlier).then(() => this.#limit(task));
+    const result = Promise.all(earlier).then(() => this.#slots.run(task));
 
     const end = () => keys.forEach((key) => this.#forget(key, batch));
     const batch: Batch = { steps: [], isOpen: false, ended: result.then(end, end) };
@@ -133,7 +132,7 @@ export class Scheduler {
       const value = await getUnloaded(this.#keyspace, key, { includeType: true });
       return value !== undefined && typeOf(value) === type;
     };
-    const results = await Promise.all(keys.map((key) => this.#limit(check, key)));
+    const results = await Promise.all(keys.map((key) => this.#slots.run(() => check(key))));
     return keys.filter((_, index) => results[index]);
   }
 
@@ -146,8 +145,8 @@ export class Scheduler {
     };
     this.#batchCount++;
 
-    // Bypass the concurrency limiter while few keys are in progress, which saves its overhead.
-    const start = () => (this.#batchCount > MAX_CONCURRENT_KEYS ? this.#limit(run) : run());
+    // Bypass the semaphore while few keys are in progress, which saves its overhead.
+    const start = () => (this.#batchCount > MAX_CONCURRENT_KEYS ? this.#slots.run(run) : run());
     const ended = (previous?.ended ?? this.#barrier).then(start);
     const batch: Batch = { steps: [], isOpen: true, ended };
     this.#batches.set(key, batch);

@@ -4,8 +4,7 @@
 // per cycle. A lagging partition is synced with all its replicas in every cycle, and one that is
 // being transferred with the partners that the cycle's plan names.
 import { hasCode } from "@dnd/api";
-import type { Priority } from "@dnd/async";
-import pLimit from "p-limit";
+import { type Priority, Semaphore } from "@dnd/async";
 import type { HeartbeatResult, Heartbeats } from "../heartbeat/heartbeats.ts";
 import type { Peer } from "../peer.ts";
 import type { NodeContext } from "../peers/context.ts";
@@ -115,7 +114,7 @@ export class AntiEntropyScheduler {
   readonly #context: NodeContext;
   readonly #hintDelivery: HintDelivery;
   readonly #peerStates = new Map<string, PeerSyncState>();
-  readonly #limitSessions = pLimit(MAX_CONCURRENT_SESSIONS);
+  readonly #sessionSlots = new Semaphore(MAX_CONCURRENT_SESSIONS);
   /**
    * Incremented by `discardSessionsInFlight`. A session's result is ignored if this has changed.
    */
@@ -178,7 +177,7 @@ export class AntiEntropyScheduler {
       shared: {
         admitted: new Set(),
         cost: 0,
-        lock: pLimit(1),
+        lock: new Semaphore(1),
         isCatchingUp: false,
         hints: this.#hintDelivery,
       },
@@ -209,7 +208,7 @@ export class AntiEntropyScheduler {
       const candidates = peer.id === routinePeerId ? ALL_PARTITIONS : pending;
       const compared = candidates.filter(shouldCompare);
       if (compared.length > 0) {
-        sessions.push(this.#limitSessions(() => this.#runSession(peer, cycle, compared)));
+        sessions.push(this.#sessionSlots.run(() => this.#runSession(peer, cycle, compared)));
       }
     }
 

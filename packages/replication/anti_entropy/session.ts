@@ -1,8 +1,7 @@
 // The plan and the state of an anti-entropy session, which sync.ts and repair.ts share.
-import type { Priority } from "@dnd/async";
+import type { Priority, Semaphore } from "@dnd/async";
 import type { KeyVersion, RpcRequest, RpcResponse } from "@dnd/protocol";
 import type { CompleteDigests } from "@dnd/store/replica";
-import type { LimitFunction } from "p-limit";
 import type { Peer } from "../peer.ts";
 import type { NodeContext } from "../peers/context.ts";
 import type { HintDelivery } from "../peers/hint_delivery.ts";
@@ -30,7 +29,7 @@ export interface SharedRepairs {
   /** How much of `MAX_PARTITIONS_PER_CYCLE` they take. */
   cost: number;
   /** Sessions that repaired at the same time would each fetch the same missing entries. */
-  lock: LimitFunction;
+  lock: Semaphore;
   /** Whether some partitions have caught up in this cycle, and others are waiting for the next. */
   isCatchingUp: boolean;
   hints: Pick<HintDelivery, "awaitClusterHints">;

@@ -125,7 +125,8 @@ export async function syncWithPeer(
     size: estimateSize(context, response),
     outcomeOf: (partition) => outcomes[partition] as PartitionOutcome,
   };
-  const linkError = await (shared?.lock(compareAndRepair, session) ?? compareAndRepair(session));
+  const linkError = await (shared?.lock.run(() => compareAndRepair(session)) ??
+    compareAndRepair(session));
   return { epoch, outcomes, size: session.size, linkError };
 }
 

@@ -3,10 +3,9 @@
 // An old proposal that the entry does not cover was left by a proposer that failed before its
 // commit. It may have been decided, so it is never dropped. A round without commands finishes it,
 // and a later sweep removes the registers of that round.
-import { SLICE_ENTRIES, withTimeout } from "@dnd/async";
+import { Semaphore, SLICE_ENTRIES, withTimeout } from "@dnd/async";
 import { type Entry, ownerOf } from "@dnd/protocol";
 import { versionTime } from "@dnd/store/replica";
-import pLimit from "p-limit";
 import type { NodeContext } from "../peers/context.ts";
 import { RPC_TIMEOUT_MS } from "../peers/peer_channel.ts";
 import { BALLOT_LIFETIME_MS, expiryHorizon, hasExpired, isObsolete } from "../replica/registers.ts";
@@ -45,7 +44,7 @@ export class RegisterSweeper {
 
   async #sweep(signal: AbortSignal): Promise<void> {
     const { map, pacer, tasks, events } = this.#context;
-    const limit = pLimit(CONCURRENCY);
+    const slots = new Semaphore(CONCURRENCY);
     const task = tasks.start("sweep", map.recordCount - map.size - map.tombstoneCount);
     const paced = <T>(slice: () => Promise<T>) =>
       pacer.run(slice, { signal, overdueMs: performance.now() - task.startedAt });
@@ -66,7 +65,9 @@ export class RegisterSweeper {
             this.#purgeObsolete(expired.splice(0, SLICE_ENTRIES)),
           );
           unfinished.forEach(recordLeft);
-          await limit.map(unfinished, (register) => this.#finish(register, signal));
+          await Promise.all(
+            unfinished.map((register) => slots.run(() => this.#finish(register, signal))),
+          );
         }
         task.advance(page.value.length);
       }

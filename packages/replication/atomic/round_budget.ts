@@ -51,7 +51,7 @@ export class RoundBudget {
         return await round();
       }
       this.#keys.add(key);
-      return await bytes.run(size, round, signal);
+      return await bytes.run(round, { weight: size, signal });
     } catch (error) {
       if (signal.aborted && error === signal.reason) {
         throw new DndError("timeout", `Cannot update ${JSON.stringify(key)}: timed out`);

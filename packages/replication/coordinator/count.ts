@@ -5,7 +5,7 @@
 // A count proceeds in attempts. Each surveys the members, and divides the remaining partitions into
 // *chunks* with the same replica. A chunk is counted entirely, or else left for the next attempt.
 import { DndError } from "@dnd/api";
-import { resultWithin, sleep, type Task, withTimeout } from "@dnd/async";
+import { resultWithin, Semaphore, sleep, type Task, withTimeout } from "@dnd/async";
 import {
   bucketOf,
   BUCKETS_PER_PARTITION,
@@ -13,7 +13,6 @@ import {
   PARTITION_COUNT,
   partitionOf,
 } from "@dnd/protocol";
-import pLimit from "p-limit";
 import type { PlacementMember } from "../peer.ts";
 import type { NodeContext } from "../peers/context.ts";
 import { gatherResponses } from "../peers/gather_responses.ts";
@@ -112,7 +111,7 @@ class Count {
   async #runAttempt(): Promise<void> {
     const startedAt = performance.now();
     const chunks = this.#divide(await this.#survey());
-    const limit = pLimit(CONCURRENT_CHUNKS);
+    const slots = new Semaphore(CONCURRENT_CHUNKS);
 
     const tryChunk = async (chunk: Chunk) => {
       this.#request.signal?.throwIfAborted();
@@ -129,7 +128,7 @@ class Count {
         this.#task.error = error as Error;
       }
     };
-    await Promise.all(chunks.map((chunk) => limit(tryChunk, chunk)));
+    await Promise.all(chunks.map((chunk) => slots.run(() => tryChunk(chunk))));
   }
 
   /** Returns the members that have said which partitions they can serve. */

@@ -5,8 +5,8 @@
 // needs the time to decide on a quarantine. A node therefore calls `GetTime` on its peers while its
 // time is unconfirmed, or confirmed only by itself.
 import type { Issue } from "@dnd/api";
+import { Semaphore } from "@dnd/async";
 import type { Clock } from "@dnd/store/replica";
-import pLimit from "p-limit";
 import type { Peer } from "../peer.ts";
 import type { NodeContext } from "../peers/context.ts";
 import type { HeartbeatResult } from "./heartbeats.ts";
@@ -36,7 +36,7 @@ export class ClockSync {
    * cannot supply these, because it drops the samples of wrong clocks, which matter most here.
    */
   readonly #offsetsMs = new Map<string, number>();
-  readonly #limit = pLimit(MAX_CONCURRENT_REQUESTS);
+  readonly #slots = new Semaphore(MAX_CONCURRENT_REQUESTS);
   /** The peers with a request that is in flight or waits for its turn. */
   readonly #askedIds = new Set<string>();
   #isClosed = false;
@@ -145,7 +145,7 @@ export class ClockSync {
     }
 
     this.#askedIds.add(peer.id);
-    await this.#limit(() => this.#askIfNeeded(peer));
+    await this.#slots.run(() => this.#askIfNeeded(peer));
     this.#askedIds.delete(peer.id);
     if (this.#contacts.has(peer.id)) {
       this.#contacts.set(peer.id, "known");

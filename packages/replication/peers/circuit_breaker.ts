@@ -9,7 +9,7 @@
 // Both stages depend on silence, not on latency. A busy peer is slow, but it keeps responding.
 // The progress of a large message counts as a response.
 import { hasCode } from "@dnd/api";
-import { resultWithin, sleep } from "@dnd/async";
+import { resultWithin, type Semaphore, sleep } from "@dnd/async";
 import { isRpcError, notDeliveredError } from "../rpc/transport.ts";
 
 export const SILENCE_THRESHOLD_MS = 250;
@@ -21,9 +21,6 @@ const PROBE_INTERVAL_MS = 250;
  */
 const PROBE_RETRY_MS = 2_000;
 
-/** Starts a probe once few enough others are waiting for their response. */
-export type ProbeLimit = (run: () => Promise<void>) => Promise<void>;
-
 interface RunOptions {
   /** Whether a healthy peer responds within milliseconds, so that a delay counts as silence. */
   isFast: boolean;
@@ -33,7 +30,7 @@ interface RunOptions {
 
 export class CircuitBreaker {
   readonly #probe: () => Promise<boolean>;
-  readonly #limitProbes: ProbeLimit;
+  readonly #probeSlots: Semaphore;
   #failure: Error | undefined;
   #openedAt = 0;
   #responseCount = 0;
@@ -45,11 +42,11 @@ export class CircuitBreaker {
 
   /**
    * @param probe resolves to true if the peer has responded
-   * @param limitProbes is shared by the circuit breakers of a node
+   * @param probeSlots is shared by the circuit breakers of a node
    */
-  constructor(probe: () => Promise<boolean>, limitProbes: ProbeLimit) {
+  constructor(probe: () => Promise<boolean>, probeSlots: Semaphore) {
     this.#probe = probe;
-    this.#limitProbes = limitProbes;
+    this.#probeSlots = probeSlots;
   }
 
   /** The error that opened the circuit. Undefined while it is closed. */
@@ -137,7 +134,7 @@ export class CircuitBreaker {
       // Only the probes of silent peers are limited, because those pile up on an overloaded node. A
       // peer that has merely reset a connection is probed at once, or it would stay unreachable
       // while its probe waits behind theirs.
-      await (isSilent ? this.#limitProbes(probe) : probe());
+      await (isSilent ? this.#probeSlots.run(probe) : probe());
       if (this.#failure !== undefined) {
         await sleep(PROBE_INTERVAL_MS);
       }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { DndError } from "@dnd/api";
+import { Semaphore } from "@dnd/async";
 import { expect } from "chai";
 import { blackhole, until } from "../_test_utils.ts";
 import { CircuitBreaker } from "./circuit_breaker.ts";
@@ -11,10 +12,7 @@ describe("CircuitBreaker", () => {
 
   beforeEach(() => {
     isPeerUp = false;
-    breaker = new CircuitBreaker(
-      async () => isPeerUp,
-      (probe) => probe(),
-    );
+    breaker = new CircuitBreaker(async () => isPeerUp, new Semaphore(1));
   });
   afterEach(() => breaker.stop());
 
@@ -31,19 +29,17 @@ describe("CircuitBreaker", () => {
 
   it("limits the probes of a peer that has reset a connection once one goes unanswered", async () => {
     let probeCount = 0;
-    let unlimitedCount: number | undefined;
-    breaker = new CircuitBreaker(
-      () => new Promise(() => probeCount++),
-      (probe) => {
-        unlimitedCount ??= probeCount;
-        return probe();
-      },
-    );
+    const probeSlots = new Semaphore(1);
+    breaker = new CircuitBreaker(() => new Promise(() => probeCount++), probeSlots);
 
     await fail(new Error("Connection reset"));
-    await until("a second probe is sent", () => probeCount > 1);
+    expect({ probeCount, isLimited: !probeSlots.isIdle }).to.eql({
+      probeCount: 1,
+      isLimited: false,
+    });
 
-    expect(unlimitedCount).to.equal(1);
+    await until("a second probe is sent", () => probeCount > 1);
+    expect(probeSlots.isIdle).to.equal(false);
   });
 
   it("closes when a background probe succeeds", async () => {

@@ -1,6 +1,5 @@
-import { reportProgress } from "@dnd/async";
+import { reportProgress, Semaphore } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
-import pLimit from "p-limit";
 import type { Peer } from "../peer.ts";
 import { LatencyTracker } from "./latency_tracker.ts";
 import { type ChannelOptions, PeerChannel } from "./peer_channel.ts";
@@ -17,7 +16,7 @@ const REPORT_INTERVAL_MS = 100;
 export class RpcClient {
   readonly #options: ChannelOptions;
   readonly #channels = new Map<string, PeerChannel>();
-  readonly #limitProbes = pLimit(MAX_CONCURRENT_PROBES);
+  readonly #probeSlots = new Semaphore(MAX_CONCURRENT_PROBES);
   #isClosed = false;
 
   constructor(options: ChannelOptions) {
@@ -96,7 +95,7 @@ export class RpcClient {
 
   #open(peer: Peer): PeerChannel {
     const latency = new LatencyTracker(() => this.#latencyOfOthersMs(peer), this.#options);
-    const channel = new PeerChannel(peer, this.#options, this.#limitProbes, latency);
+    const channel = new PeerChannel(peer, this.#options, this.#probeSlots, latency);
     this.#channels.set(channelKey(peer), channel);
     if (this.#isClosed) {
       channel.close();

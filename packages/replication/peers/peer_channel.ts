@@ -4,6 +4,7 @@ import {
   DEFERRED,
   type ItemResult,
   type Priority,
+  type Semaphore,
   withTimeout,
 } from "@dnd/async";
 import {
@@ -37,7 +38,7 @@ import type {
 import { drainingError } from "../replica/write.ts";
 import { batchPriority, type PeerTransport, priorityOf } from "../rpc/transport.ts";
 import { SMALL_VALUE_BYTES } from "../size_classes.ts";
-import { CircuitBreaker, type ProbeLimit } from "./circuit_breaker.ts";
+import { CircuitBreaker } from "./circuit_breaker.ts";
 import type { HintStore } from "./hint_store.ts";
 import type { LatencyTracker } from "./latency_tracker.ts";
 import { BUDGETED_RPCS, MessageBudget, type MessageInFlight } from "./message_budget.ts";
@@ -105,9 +106,9 @@ export class PeerChannel {
   /** When gossip reported the peer as down. */
   #downAt: number | undefined;
 
-  constructor(peer: Peer, node: ChannelOptions, limitProbes: ProbeLimit, latency: LatencyTracker) {
+  constructor(peer: Peer, node: ChannelOptions, probeSlots: Semaphore, latency: LatencyTracker) {
     this.latency = latency;
-    this.#breaker = new CircuitBreaker(() => this.#probe(), limitProbes);
+    this.#breaker = new CircuitBreaker(() => this.#probe(), probeSlots);
     this.#peer = peer;
     this.#node = node;
     this.#reads = new ReadQueue(

@@ -11,7 +11,13 @@
 // - A forgotten member may have been absent for the whole grace period. Until it has measured its
 //   absence, in confirmed time, the members refuse its RPCs, and it refuses theirs.
 import { DndError } from "@dnd/api";
-import { sleepInBackground, SLICE_ENTRIES, type Task, type WorkContext } from "@dnd/async";
+import {
+  Semaphore,
+  sleepInBackground,
+  SLICE_ENTRIES,
+  type Task,
+  type WorkContext,
+} from "@dnd/async";
 import {
   BUCKET_COUNT,
   type Entry,
@@ -28,7 +34,6 @@ import {
   tombstoneOf,
   versionTime,
 } from "@dnd/store/replica";
-import pLimit from "p-limit";
 import type { ReplicationEmitter } from "../events.ts";
 import type { Peer } from "../peer.ts";
 import { requiredCleanAt } from "../placement/horizon_state.ts";
@@ -78,7 +83,7 @@ export class Quarantine {
   /** When this process started, by the monotonic clock. */
   readonly #startedAt = performance.now();
   /** Sessions run concurrently, but a directory can be opened only once at a time. */
-  readonly #storeLock = pLimit(1);
+  readonly #storeLock = new Semaphore(1);
   #lastInMajorityAt: number | undefined;
   #lastObservedAt: number;
   #isInProgress = false;
@@ -230,7 +235,7 @@ export class Quarantine {
   /** Quarantines values that damage has revealed. See suspect_values.ts. */
   async moveSuspects(suspects: readonly Entry[]): Promise<void> {
     const cutoff = purgeHorizonOf(this.#replica);
-    await this.#storeLock(async () => {
+    await this.#storeLock.run(async () => {
       const store = await this.#openStore(cutoff);
       await store.merge(suspects).finally(() => store.close());
     });

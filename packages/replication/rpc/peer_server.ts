@@ -4,6 +4,7 @@ import http, { type IncomingMessage, type ServerResponse } from "node:http";
 import https from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import { DndError } from "@dnd/api";
+import { Semaphore } from "@dnd/async";
 import {
   encode,
   PROTOCOL_REVISION,
@@ -18,7 +19,6 @@ import {
   type RpcName,
   rpcPath,
 } from "@dnd/protocol";
-import pLimit from "p-limit";
 import type { RejectionReason } from "../events.ts";
 import {
   type ConnectionLimits,
@@ -48,7 +48,7 @@ const EXPENSIVE_RPCS: readonly RpcName[] = [
   "ListVersions",
 ];
 const MAX_CONCURRENT_PER_RPC = 8;
-const MAX_CONCURRENT_IN_BACKGROUND = 16;
+const MAX_CONCURRENT_PACED = 16;
 
 const RPC_BY_PATH = new Map(RPC_NAMES.map((name) => [rpcPath(name), name]));
 
@@ -67,10 +67,10 @@ export class PeerServer {
   readonly #handler: RpcHandler;
   readonly #server: http.Server | https.Server;
   readonly #connections: ConnectionTable;
-  readonly #limiters = new Map(
-    EXPENSIVE_RPCS.map((name) => [name, pLimit(MAX_CONCURRENT_PER_RPC)]),
+  readonly #slots = new Map(
+    EXPENSIVE_RPCS.map((name) => [name, new Semaphore(MAX_CONCURRENT_PER_RPC)]),
   );
-  readonly #limitBackground = pLimit(MAX_CONCURRENT_IN_BACKGROUND);
+  readonly #pacedSlots = new Semaphore(MAX_CONCURRENT_PACED);
   readonly #options: PeerServerOptions;
   /** The identity of the key that each encrypted connection was opened with. */
   readonly #keyIdBySocket = new Map<Socket, string>();
@@ -259,32 +259,21 @@ export class PeerServer {
 
   #handle(request: IncomingMessage, name: RpcName, body: Uint8Array): Promise<Uint8Array> {
     const senderId = headerOf(request, RPC_HEADERS.from);
-    const ifConnected = async (run: () => Promise<Uint8Array>) => {
-      if (request.socket.destroyed) {
-        throw new DndError("unavailable", "The caller has disconnected");
-      }
-      return run();
-    };
-
+    const slots = this.#slots.get(name);
     // A probe reads no keys, and must not wait behind reads from a stalled disk.
     const isProbe = name === "Read" && body.length === 0;
-    const limiter = this.#limiters.get(name);
-    if (limiter === undefined || isProbe) {
-      return ifConnected(() => this.#handler(name, body, senderId));
+    if (slots === undefined || isProbe) {
+      return this.#handler(name, body, senderId);
     }
 
-    return new Promise((resolve, reject) => {
-      const runInSlot = (releaseSlot: () => void) => {
-        const inBackground = (rest: () => Promise<Uint8Array>) => {
-          releaseSlot();
-          return this.#limitBackground(ifConnected, rest);
-        };
-        void ifConnected(() => this.#handler(name, body, senderId, inBackground))
-          .then(resolve, reject)
-          .then(releaseSlot);
-      };
-      void limiter(() => new Promise<void>(runInSlot));
-    });
+    return this.#handler(name, body, senderId, (respond, { isPaced }) =>
+      (isPaced ? this.#pacedSlots : slots).run(() => {
+        if (request.socket.destroyed) {
+          throw new DndError("unavailable", "The caller has disconnected");
+        }
+        return respond();
+      }),
+    );
   }
 
   #checkHeaders(request: IncomingMessage): void {

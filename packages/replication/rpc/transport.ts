@@ -81,13 +81,16 @@ export type PeerTransport = (peer: Peer, request: TransportRequest) => Promise<U
  * Resolves to the encoded response to an encoded request.
  *
  * @param senderId the member id that the caller states, if any
- * @param inBackground runs the rest of the call without the slot that clients' requests need
+ * @param admit runs the decoded request when it is its turn. Default: at once.
  */
 export type RpcHandler = (
   name: RpcName,
   body: Uint8Array,
   senderId?: string,
-  inBackground?: (rest: () => Promise<Uint8Array>) => Promise<Uint8Array>,
+  admit?: (
+    respond: () => Promise<Uint8Array>,
+    options: { isPaced: boolean },
+  ) => Promise<Uint8Array>,
 ) => Promise<Uint8Array>;
 
 /** The error for an RPC that failed before its request reached the peer, and so had no effect. */

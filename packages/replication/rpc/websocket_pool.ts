@@ -96,7 +96,7 @@ export class WebSocketPool {
           lane,
           request,
         );
-      return await lane.slots.run(1, callNow, request.signal);
+      return await lane.slots.run(callNow, { signal: request.signal });
     } finally {
       this.#callCount--;
     }
@@ -186,7 +186,7 @@ export class WebSocketPool {
     const check: Check = { suspect, startedAt: performance.now(), polls: 0 };
     this.#check = check;
     try {
-      await withTimeout((signal) => this.#checkSlots.run(1, () => this.#probe(signal), signal), {
+      await withTimeout((signal) => this.#checkSlots.run(() => this.#probe(signal), { signal }), {
         timeoutMs: CHECK_TIMEOUT_MS,
         signal: this.#closing.signal,
       });

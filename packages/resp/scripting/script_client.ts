@@ -1,4 +1,4 @@
-import pLimit from "p-limit";
+import { Semaphore } from "@dnd/async";
 import type { Keyspace } from "../host.ts";
 import { ReplyError } from "../reply.ts";
 import { ScriptRunner } from "./runner.ts";
@@ -11,7 +11,7 @@ import { type Script, ScriptStore } from "./script_store.ts";
 export class ScriptClient {
   readonly runner: ScriptRunner = new ScriptRunner();
   readonly #store: ScriptStore;
-  readonly #inOrder = pLimit(1);
+  readonly #inOrder = new Semaphore(1);
 
   constructor(keyspace: Keyspace) {
     this.#store = ScriptStore.of(keyspace);
@@ -19,13 +19,13 @@ export class ScriptClient {
 
   /** Returns a cached script, unless an earlier call, such as a flush, is still in progress. */
   peek(sha: string): Script | undefined {
-    const isIdle = this.#inOrder.activeCount + this.#inOrder.pendingCount === 0;
+    const { isIdle } = this.#inOrder;
     return isIdle ? this.#store.peek(sha) : undefined;
   }
 
   /** @throws {ReplyError} NOSCRIPT */
   find(sha: string): Promise<Script> {
-    return this.#inOrder(async () => {
+    return this.#inOrder.run(async () => {
       const script = this.#store.peek(sha) ?? (await this.#store.get(sha));
       if (script === undefined) {
         throw noScriptError();
@@ -39,7 +39,7 @@ export class ScriptClient {
    * node, which finds the script only if the store has it.
    */
   exist(shas: string[], signal: AbortSignal): Promise<boolean[]> {
-    return this.#inOrder(async () => {
+    return this.#inOrder.run(async () => {
       const results: boolean[] = [];
       for (const sha of shas) {
         signal.throwIfAborted();
@@ -51,7 +51,7 @@ export class ScriptClient {
 
   /** Stores the script of a SCRIPT LOAD. */
   load(script: Script): Promise<void> {
-    return this.#inOrder(async () => {
+    return this.#inOrder.run(async () => {
       await this.#compile(script);
       await this.#store.add(script, { isLoaded: true });
     });
@@ -59,7 +59,7 @@ export class ScriptClient {
 
   /** Stores the script of an EVAL, if that is possible. */
   offer(script: Script): Promise<Script> {
-    return this.#inOrder(async () => {
+    return this.#inOrder.run(async () => {
       if (this.#store.peek(script.sha) === undefined) {
         await this.#compile(script);
         // Ignoring a failure is safe. This EVAL already has the source, and a later EVALSHA gets
@@ -71,7 +71,7 @@ export class ScriptClient {
   }
 
   flush(): Promise<void> {
-    return this.#inOrder(() => this.#store.flush());
+    return this.#inOrder.run(() => this.#store.flush());
   }
 
   /** @throws {ReplyError} if the script is not valid Lua */

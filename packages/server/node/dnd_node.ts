@@ -8,9 +8,9 @@ import {
   encodeValue,
   hasCode,
 } from "@dnd/api";
+import { Semaphore } from "@dnd/async";
 import { acquireLock, runUpdate } from "@dnd/concurrency";
 import type { WriteAck } from "@dnd/replication";
-import pLimit from "p-limit";
 import type { Core } from "../core/core.ts";
 import { waitUntilReady } from "../core/readiness.ts";
 import type { HttpApi, KoaMiddleware } from "../http/http_api.ts";
@@ -84,7 +84,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
    * Runs reloads one at a time. Otherwise a slow reload could finish last, and restore the
    * credentials that a later one has revoked.
    */
-  readonly #reloadQueue = pLimit(1);
+  readonly #reloadQueue = new Semaphore(1);
   readonly #sharedLoading = createSharedLoading();
   /** Aborts when the node starts to close, which ends its locks. */
   readonly #shutdown = new AbortController();
@@ -343,7 +343,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
    * what each member has loaded.
    */
   reload(): Promise<void> {
-    return this.#reloadQueue(async () => {
+    return this.#reloadQueue.run(async () => {
       try {
         await this.#core.credentials.reload();
       } finally {

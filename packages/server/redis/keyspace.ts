@@ -152,7 +152,7 @@ export class ReplicatedKeyspace implements Keyspace {
 
   async deleteAll(keys: string[]): Promise<void> {
     const deletes = keys.map((key): Operation => ({ op: "delete", key }));
-    const results = await this.#pages.run(1, () =>
+    const results = await this.#pages.run(() =>
       runBulkBatch(this.#context.core, deletes, { w: this.#level }),
     );
     const failure = results.find(({ error }) => error !== undefined)?.error;
@@ -254,7 +254,7 @@ export class ReplicatedKeyspace implements Keyspace {
         this.#waitingCounts.delete(id);
         return this.#countAll(prefix, except, signal);
       };
-      const result = Promise.resolve().then(() => this.#counts.run(1, start, signal));
+      const result = Promise.resolve().then(() => this.#counts.run(start, { signal }));
       count = { result, controller, clientCount: 0 };
       this.#waitingCounts.set(id, count);
     }
@@ -278,7 +278,9 @@ export class ReplicatedKeyspace implements Keyspace {
     read: (signal: AbortSignal) => Promise<T>,
   ): Promise<T> {
     return this.#pages
-      .run(1, () => withSilenceTimeout(read, { timeoutMs: PACED_TIMEOUT_MS }), clientSignal)
+      .run(() => withSilenceTimeout(read, { timeoutMs: PACED_TIMEOUT_MS }), {
+        signal: clientSignal,
+      })
       .catch(this.#report);
   }
 

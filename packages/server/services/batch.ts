@@ -261,10 +261,13 @@ class Batch {
       case "write":
         return admit();
       case "update":
-        return this.#loading.run(maxValueBytes, admit);
+        return this.#loading.run(admit, { weight: maxValueBytes });
       case "read": {
         const shared = this.#options.sharedLoading?.[queueFor("read", this.#options, 0)];
-        return (shared ?? this.#loading).run(maxValueBytes, admit, this.#readDeadline.signal);
+        return (shared ?? this.#loading).run(admit, {
+          weight: maxValueBytes,
+          signal: this.#readDeadline.signal,
+        });
       }
     }
   }

@@ -16,11 +16,10 @@
 import { lookup } from "node:dns/promises";
 import { EventEmitter } from "node:events";
 import { hasCode, type Issue } from "@dnd/api";
-import { sleep, withTimeout } from "@dnd/async";
+import { Semaphore, sleep, withTimeout } from "@dnd/async";
 import { formatHostPort, type GossipMember, type GossipNode, parseHostPort } from "@dnd/gossip";
 import { decode, type Keyring } from "@dnd/protocol";
 import type { PeerClient, Replicator } from "@dnd/replication";
-import pLimit from "p-limit";
 import type { Logger } from "../../options.ts";
 import { type KeyMismatch, probePeerPort } from "./probe_peer_port.ts";
 
@@ -67,7 +66,7 @@ interface Finding {
 export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
   readonly #options: KeyCheckOptions;
   readonly #shutdown = new AbortController();
-  readonly #limit = pLimit(MAX_CONCURRENT_CHECKS);
+  readonly #slots = new Semaphore(MAX_CONCURRENT_CHECKS);
   #keyring: Keyring | undefined;
   /** The members that have matched since the keys last changed. */
   readonly #confirmedIds = new Set<string>();
@@ -99,8 +98,8 @@ export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
     // might never have seen its own keys accepted, and would blame itself for the mismatch.
     gossip.on("change", (member) => {
       const isNew = !this.#confirmedIds.has(member.id) && !member.self && member.state === "alive";
-      if (isNew && this.#limit.pendingCount === 0) {
-        void this.#limit(() => this.#checkMember(member));
+      if (isNew && this.#slots.hasRoom) {
+        void this.#slots.run(() => this.#checkMember(member));
       }
     });
     void this.#run(gossip, replicator);
@@ -153,7 +152,9 @@ export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
       issues.some(({ code, member }) => member === id && code !== "peer-slow");
 
     const [memberFindings, seedFindings] = await Promise.all([
-      this.#limit.map(peers.filter(needsCheck), (member) => this.#checkMember(member)),
+      Promise.all(
+        peers.filter(needsCheck).map((member) => this.#slots.run(() => this.#checkMember(member))),
+      ),
       this.#checkSeeds(gossip),
     ]);
     if (keyring === this.#keyring && !this.#shutdown.signal.aborted) {

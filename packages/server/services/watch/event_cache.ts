@@ -3,8 +3,8 @@
 // A watcher holds an event for as long as it is sending it. Evicting an event disconnects the
 // watchers that still hold it. The cache therefore also bounds the memory that slow readers keep
 // alive, even if each of them has stopped at a different event.
+import { Semaphore } from "@dnd/async";
 import type { ChangeFeed } from "@dnd/replication";
-import pLimit from "p-limit";
 import type { KeyEvent, ResetEvent } from "./watch_event.ts";
 import { toItem } from "../item.ts";
 
@@ -45,7 +45,7 @@ export interface SharedEvent {
 /** Shares events between watchers, within a fixed number of bytes. */
 export class EventCache {
   readonly #feed: Pick<ChangeFeed, "fetchEntry">;
-  readonly #limitFetches = pLimit(MAX_CONCURRENT_FETCHES);
+  readonly #fetchSlots = new Semaphore(MAX_CONCURRENT_FETCHES);
   /** Oldest first. */
   readonly #events = new Map<string, SharedEvent>();
   #bytes = 0;
@@ -67,7 +67,9 @@ export class EventCache {
     const shared: SharedEvent = { cacheKey, holders: new Set([holder]), bytes: 0 };
     this.#events.set(cacheKey, shared);
     if (needsValue && event.value === undefined) {
-      shared.fetching = this.#limitFetches(() => this.#fetch(event, shared));
+      shared.fetching = this.#fetchSlots
+        .run(() => this.#fetch(event, shared))
+        .finally(() => (shared.fetching = undefined));
     } else {
       shared.delivery = needsValue ? event : { ...event, value: undefined };
       this.#charge(shared, OVERHEAD_BYTES);
@@ -97,7 +99,6 @@ export class EventCache {
     const isWanted = [...shared.holders].some(({ signal }) => signal?.aborted !== true);
     // A failed fetch is reported to the watchers as a reset.
     const entry = isWanted ? await this.#feed.fetchEntry(item).catch(() => undefined) : undefined;
-    shared.fetching = undefined;
 
     if (entry === undefined) {
       const reason = `the value of ${JSON.stringify(item.key)} is unavailable`;
