@@ -10,11 +10,14 @@ export const PACED_TIMEOUT_MS = 30_000;
 /** The `Priority` header (RFC 9218) that gives a batch of deletes the priority `paced`. */
 export const PACED_PRIORITY = "u=7";
 
+/** Ends the message of a call that has timed out, since a transfer does not extend a timeout. */
+export const TIMEOUT_ADVICE = "Large values or a slow link need a longer timeout";
+
+/** The request header that makes each get of a batch fail if its value has more bytes. */
+export const MAX_VALUE_BYTES_HEADER = "Dnd-Max-Value-Bytes";
+
 /**
  * With this option in its `Connection` header, a client asks for `102 Processing` while bytes of
  * its request move. Proxies do not forward that header, and some cannot handle such a response.
  */
 export const PROGRESS_CONNECTION_OPTION = "dnd-progress";
-
-/** The request header that makes each get of a batch fail if its value has more bytes. */
-export const MAX_VALUE_BYTES_HEADER = "Dnd-Max-Value-Bytes";

@@ -102,6 +102,7 @@ export {
   PACED_PRIORITY,
   PACED_TIMEOUT_MS,
   PROGRESS_CONNECTION_OPTION,
+  TIMEOUT_ADVICE,
 } from "./limits.ts";
 export {
   checkAmount,

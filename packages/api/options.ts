@@ -10,8 +10,8 @@ export interface CallOptions {
   /** Cancels the call, which rejects with the signal's reason. A write may still be applied. */
   signal?: AbortSignal;
   /**
-   * Milliseconds after which the call rejects with the code `timeout`. They start again whenever a
-   * part of a large transfer has arrived, so use `signal` for a hard deadline. Default: 10,000.
+   * Milliseconds after which the call rejects with the code `timeout`. This is its total time,
+   * including retries and the transfer of its values. Default: 10,000.
    */
   timeoutMs?: number;
 }
@@ -79,7 +79,7 @@ export interface PatchOptions extends WriteOptions, Pick<ReadOptions, "raw"> {
   ttlMs?: number;
 }
 
-/** Options for `update()`. The timeout restarts after the first read, and covers all attempts. */
+/** Options for `update()`. The timeout covers the reads and writes of all attempts. */
 export interface UpdateOptions
   extends CallOptions, Pick<ReadOptions, "raw">, Pick<PutOptions, "w" | "contentType"> {
   /** The consistency level of each read. Default: the same as `w`. */
@@ -117,7 +117,7 @@ export interface DeletePrefixOptions extends CallOptions {
   onProgress?: (deleted: number) => void;
 }
 
-/** Options for `entries()`. */
+/** Options for `entries()`. `timeoutMs` is for each page. */
 export interface EntriesOptions extends CallOptions {
   /** Returns only keys with this prefix. Default: all keys. */
   prefix?: string;

@@ -23,10 +23,7 @@ export interface ClientOptions extends TlsOptions {
   urls: readonly string[];
   /** The bearer token, if the nodes require authentication. */
   token?: string;
-  /**
-   * The default timeout of a call, including retries, in milliseconds. A transfer may take longer
-   * while its bytes keep moving. Default: 10,000.
-   */
+  /** The default total time of a call, including retries, in milliseconds. Default: 10,000. */
   timeoutMs?: number;
   /**
    * Whether calls on single keys that are made in the same turn of the event loop share a request.

@@ -8,6 +8,7 @@ import {
   type UpdateOptions,
   type Updater,
   type UpdateResult,
+  TIMEOUT_ADVICE,
 } from "@dnd/api";
 import { Deadline, sleep } from "@dnd/async";
 
@@ -47,12 +48,13 @@ export async function runUpdate<T>(
   options: UpdateOptions & { timeoutMs: number },
 ): Promise<UpdateResult<T>> {
   const { w, r = w, raw, ttlMs, contentType, signal, timeoutMs } = options;
-  let deadline = performance.now() + timeoutMs;
+  const deadline = performance.now() + timeoutMs;
 
   const callOptions = () => {
     const remainingMs = Math.ceil(deadline - performance.now());
     if (remainingMs <= 0) {
-      const message = `Cannot update ${JSON.stringify(key)}: timed out after ${timeoutMs} ms`;
+      const reason = `timed out after ${timeoutMs} ms`;
+      const message = `Cannot update ${JSON.stringify(key)}: ${reason}. ${TIMEOUT_ADVICE}`;
       throw new DndError("timeout", message, { outcome: "not-applied" });
     }
     return { signal, timeoutMs: remainingMs };
@@ -60,10 +62,6 @@ export async function runUpdate<T>(
 
   for (let windowMs = INITIAL_WINDOW_MS; ; windowMs = Math.min(2 * windowMs, MAX_WINDOW_MS)) {
     const current = await store.entry<T>(key, { r, raw, ...callOptions() }).catch(rethrowUnapplied);
-    // On a narrow link, reading a large value can outlast the timeout without ever being silent.
-    if (windowMs === INITIAL_WINDOW_MS) {
-      deadline = performance.now() + timeoutMs;
-    }
     const value = await runUpdater(() => fn(current?.value), { key, ...callOptions() });
     const typed = withContentType(value, { current, contentType });
     const condition = current === undefined ? { ifNoneMatch: "*" } : { ifMatch: current.version };

@@ -7,7 +7,6 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { setTimeout } from "node:timers/promises";
 import { type BytesAsText, bytesToText, type KeyValue, textToBytes } from "@dnd/api";
-import { withTimeout } from "@dnd/async";
 import { StoreCircuitBreaker } from "./circuit_breaker.ts";
 import { MAX_TTL_MS, TagRevalidations } from "./next_tags.ts";
 import { hashedKey } from "./storage_key.ts";
@@ -100,10 +99,7 @@ export function nextCache(options: NextCacheOptions): NextCache {
   }
 
   async function readEntry(key: string, softTags: string[]): Promise<NextCacheEntry | undefined> {
-    // The client's timeout measures silence, but a page should not wait for a slow download.
-    const read = (signal: AbortSignal) =>
-      client.get<StoredEntry>(entryKey(key), { timeoutMs, signal });
-    const stored = await withTimeout(read, { timeoutMs });
+    const stored = await client.get<StoredEntry>(entryKey(key), { timeoutMs });
     if (stored === undefined) {
       return undefined;
     }

@@ -4,7 +4,6 @@
 // A tag has one key for each kind of revalidation, so that marking its entries as stale cannot
 // bring back entries that had already expired.
 import { type CallOptions, DndError, type KeyValue } from "@dnd/api";
-import { withTimeout } from "@dnd/async";
 import { hashedKey } from "./storage_key.ts";
 
 /** Next.js represents "never expires" as more than a century, so TTLs are capped at a year. */
@@ -77,11 +76,7 @@ export class TagRevalidations {
     for (const chunk of inChunks(tags)) {
       const keys = chunk.flatMap((tag) => KINDS.map((kind) => this.#key(kind, tag)));
       const reads = keys.map((key) => ({ op: "get", key }) as const);
-      // The client's timeout measures silence, but a page needs a hard deadline.
-      const results = await withTimeout(
-        (signal) => this.#client.batch<Revalidation>(reads, { ...options, signal }),
-        options,
-      );
+      const results = await this.#client.batch<Revalidation>(reads, options);
 
       for (const { status, item, error } of results) {
         if (error !== undefined && status !== 404) {

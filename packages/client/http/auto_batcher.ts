@@ -8,8 +8,7 @@
 //
 // The requests in flight are limited by a window, and excess calls wait in the client. A call that
 // times out while it waits here is known not to have been applied, whereas one that times out in
-// the queues of a node has an unknown outcome. While a transfer moves, the calls that wait for it
-// do not time out.
+// the queues of a node has an unknown outcome.
 import {
   type ConsistencyLevel,
   DndError,
@@ -23,8 +22,7 @@ import { decodeResults } from "./decode.ts";
 import type { HttpResponse } from "./http_client.ts";
 import { type KeyCall, sendAlone } from "./key_call.ts";
 import { errorFor, resultError } from "./request_errors.ts";
-import { INITIAL_TRANSFER_LIMIT, nextTransferLimit } from "./transfer_limit.ts";
-import { remainingMsOf, type RequestAttempt, type Transport } from "./transport.ts";
+import type { RequestAttempt, Transport } from "./transport.ts";
 
 /** A larger call would delay the others while it is uploaded, and gains little from a batch. */
 const MAX_CALL_BYTES = 16 * 1024;
@@ -33,15 +31,13 @@ const MAX_CALL_BYTES = 16 * 1024;
 const MAX_RESULT_BYTES = 64 * 1024;
 const BATCH_HEADERS = { [MAX_VALUE_BYTES_HEADER]: String(MAX_RESULT_BYTES) };
 
-/** How often a transfer extends the timeouts of the calls that wait for it, which may be many. */
-const EXTENSION_INTERVAL_MS = 100;
-
 /** A node treats a batch within these limits as a small request. */
 const MAX_BATCH_CALLS = 250;
 const MAX_BATCH_BYTES = 128 * 1024;
 
 // A window is measured in units of weight. A call weighs one unit, and another for this many bytes.
-const BYTES_PER_UNIT = 8 * 1024;
+// A full window of 4 MiB crosses a link of 5 Mbit/s within the default timeout.
+const BYTES_PER_UNIT = 4 * 1024;
 const REQUEST_WEIGHT = 3;
 const MAX_WINDOW_WEIGHT = 1_000;
 
@@ -93,15 +89,10 @@ interface Window {
   group: string;
   /** The consistency level of its batches. Undefined for the node's default. */
   level: ConsistencyLevel | undefined;
-  isLarge: boolean;
   /** The weight of the requests in flight, by URL. After a failover, the old ones do not count. */
   weights: Map<string, number>;
   /** The queues that wait for room, the oldest first. */
   blocked: Set<KeyQueue>;
-  /** When a transfer has last extended the timeouts of those queues. */
-  extendedAt: number;
-  /** How many large requests fill the window. */
-  transferLimit: number;
 }
 
 interface QueuedCall {
@@ -134,8 +125,6 @@ interface Batch {
   url: string;
   members: [PendingAttempt, ...PendingAttempt[]];
   bytes: number;
-  /** Set for a large request: what it weighs in addition to its calls. */
-  extraWeight?: number;
 }
 
 /** Sends the calls on single keys, in as few requests as their order and their options allow. */
@@ -205,11 +194,8 @@ export class AutoBatcher {
     const window = this.#windows.get(name) ?? {
       group,
       level: sentLevel,
-      isLarge,
       weights: new Map(),
       blocked: new Set(),
-      extendedAt: -Infinity,
-      transferLimit: INITIAL_TRANSFER_LIMIT,
     };
     this.#windows.set(name, window);
     return window;
@@ -267,31 +253,18 @@ export class AutoBatcher {
     changed.forEach((queue) => this.#take(queue, batches));
 
     const url = this.#transport.nodes.currentUrl;
-    const sentAt = performance.now();
     for (const batch of batches) {
-      const { members, extraWeight } = batch;
-      const [
-        {
-          queued: { window, queue },
-          attempt,
-          resolve,
-        },
-      ] = members;
+      const { members } = batch;
+      const [{ queued, resolve }] = members;
+      const { window, queue } = queued;
       const end = () => {
-        addWeight(window, url, -REQUEST_WEIGHT - (extraWeight ?? 0));
-        if (extraWeight !== undefined) {
-          window.transferLimit = nextTransferLimit(window.transferLimit, {
-            durationMs: performance.now() - sentAt,
-            hasBacklog: window.blocked.size > 0,
-          });
-        }
+        addWeight(window, url, -REQUEST_WEIGHT);
         members.forEach(({ window, weight }) => addWeight(window, url, -weight));
         if (members.some(({ window }) => window.blocked.size > 0)) {
           this.#schedule(queue);
         }
       };
       if (members.length === 1) {
-        attempt.onProgress = shareProgress(members);
         resolve(new OwnRequest(end));
       } else {
         void this.#sendBatch(batch, window.level).then(end);
@@ -327,11 +300,7 @@ export class AutoBatcher {
         return;
       }
       const { attempt } = unsent;
-      if (
-        isWrite &&
-        nodes.writePause !== undefined &&
-        remainingMsOf(attempt, now) > MIN_PAUSABLE_MS
-      ) {
+      if (isWrite && nodes.writePause !== undefined && attempt.endsAt - now > MIN_PAUSABLE_MS) {
         void nodes.writePause.then(() => this.#schedule(queue));
         return;
       }
@@ -353,9 +322,6 @@ export class AutoBatcher {
 
       batch.bytes += call.sizeBytes;
       addWeight(window, url, unsent.weight);
-      if (window.isLarge || batch.bytes >= MAX_BATCH_BYTES) {
-        chargeAsTransfer(batch, url);
-      }
       queued.unsent = undefined;
       if (isWrite) {
         batchOfWrite = batch;
@@ -384,10 +350,8 @@ export class AutoBatcher {
     try {
       // Give the node a shorter timeout than the calls have, so that it reports a result for each
       // operation in time. Otherwise one hung key would leave the outcome of every write unknown.
-      const startedAt = performance.now();
-      const remainingMs = Math.min(
-        ...members.map(({ attempt }) => remainingMsOf(attempt, startedAt)),
-      );
+      const attempts = members.map(({ attempt }) => attempt);
+      const remainingMs = Math.min(...attempts.map(({ endsAt }) => endsAt)) - performance.now();
       const timeoutMs = Math.max(remainingMs - NODE_GRACE_MS, remainingMs * 0.75, 1);
       const operations = members.map(({ queued }) => queued.call.toOperation?.() as WireOperation);
       const request = batchRequest(
@@ -396,16 +360,7 @@ export class AutoBatcher {
         timeoutMs,
       );
 
-      const onProgress = shareProgress(members);
-      const attempt = {
-        deadline,
-        startedAt,
-        timeoutMs: remainingMs,
-        failedUrls: [],
-        url,
-        onProgress,
-      };
-      const response = await deadline.wait(transport.open(request, attempt));
+      const response = await deadline.wait(transport.open(request, attempts, deadline.signal));
       const body = await deadline.wait(response.bytes());
       // The response is complete, so keep `leaveBatch` from aborting the request, which would close
       // a connection that can be reused.
@@ -489,41 +444,8 @@ class OwnRequest {
   }
 }
 
-/** Returns a listener that credits a request's progress to its calls, and to those behind them. */
-function shareProgress(members: readonly PendingAttempt[]): () => void {
-  let extendedAt: number | undefined;
-
-  return () => {
-    const now = performance.now();
-    members.forEach(({ attempt }) => attempt.deadline.recordProgress(now));
-    extendedAt ??= now;
-    if (now - extendedAt < EXTENSION_INTERVAL_MS) {
-      return;
-    }
-
-    extendedAt = now;
-    const extend = (queue: KeyQueue) =>
-      queue.forEach(({ unsent }) => unsent?.attempt.deadline.recordProgress(now));
-    new Set(members.map(({ queued }) => queued.queue)).forEach(extend);
-    for (const { window } of members) {
-      if (now - window.extendedAt >= EXTENSION_INTERVAL_MS) {
-        window.extendedAt = now;
-        window.blocked.forEach(extend);
-      }
-    }
-  };
-}
-
 function weightOf({ operationCount = 0 }: KeyCall<unknown>, sizeBytes: number): number {
   return 1 + Math.floor(sizeBytes / BYTES_PER_UNIT + operationCount * OPERATION_WEIGHT);
-}
-
-/** Raises the weight of a complete, large request to its share of the transfer limit. */
-function chargeAsTransfer(batch: Batch, url: string): void {
-  const [{ window }] = batch.members;
-  const weight = batch.members.reduce((sum, member) => sum + member.weight, REQUEST_WEIGHT);
-  batch.extraWeight = Math.max(Math.ceil(MAX_WINDOW_WEIGHT / window.transferLimit) - weight, 0);
-  addWeight(window, url, batch.extraWeight);
 }
 
 function addWeight({ weights }: Window, url: string, weight: number): void {
@@ -533,15 +455,14 @@ function addWeight({ weights }: Window, url: string, weight: number): void {
 function isWorthSending(pending: PendingAttempt, now: number): boolean {
   const { queued, attempt } = pending;
   const { signal, isWrite } = queued.call.request;
-  const isTooLate =
-    isWrite && remainingMsOf(attempt, now) < attempt.timeoutMs * MIN_REMAINING_SHARE;
+  const isTooLate = isWrite && attempt.endsAt - now < attempt.timeoutMs * MIN_REMAINING_SHARE;
   return signal?.aborted !== true && !attempt.deadline.hasExpired && !isTooLate;
 }
 
 function mayJoin({ members, bytes }: Batch, next: PendingAttempt, now: number): boolean {
   const [first] = members;
   const hasRoom = members.length < MAX_BATCH_CALLS && bytes < MAX_BATCH_BYTES;
-  const ratio = remainingMsOf(first.attempt, now) / remainingMsOf(next.attempt, now);
+  const ratio = (first.attempt.endsAt - now) / (next.attempt.endsAt - now);
   const hasSimilarTimeout = ratio < MAX_TIMEOUT_RATIO && ratio > 1 / MAX_TIMEOUT_RATIO;
   const { isAlone, window } = first.queued;
   return !isAlone && window.group === next.queued.window.group && hasSimilarTimeout && hasRoom;

@@ -135,7 +135,7 @@ describe("AutoBatcher", () => {
     expect(unsent.length).to.be.within(15, 19);
   });
 
-  it("does not limit small explicit batches as it limits large transfers", async () => {
+  it("sends many small explicit batches at once", async () => {
     const { node } = fixture;
     const client = createClient({ urls: [node.url] });
     const deletes = Array.from({ length: 100 }, () => ({ op: "delete", key: "a" }) as const);

@@ -43,6 +43,7 @@ export async function* exportEntries(
     action: "export",
     method: "GET",
     isWrite: false,
+    isLongRead: true,
     path,
     signal,
     timeoutMs,

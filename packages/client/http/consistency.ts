@@ -41,6 +41,13 @@ export function withNodeTimeout(path: string, remainingMs: number): string {
   return `${route}?${parameters.toString()}`;
 }
 
+/** Whether a single hung replica can make the request with this path time out on every node. */
+export function mayNeedAllReplicas(path: string): boolean {
+  const parameters = new URLSearchParams(path.split("?")[1]);
+  const levels = [...parameters.getAll("r"), ...parameters.getAll("w")];
+  return levels.some((level) => level === "all" || Number(level) > 1);
+}
+
 /** Returns the level that may wait for the most replicas. A number may mean all of them. */
 export function strictestOf(
   levels: readonly (ConsistencyLevel | undefined)[],

@@ -148,9 +148,27 @@ describe("A client with three nodes", () => {
         await expectToLeave(home, () => call(client, 300));
       }));
 
+    it("leaves it at the first timeout of a small write, as a short lease needs", () =>
+      withNodes(async ({ nodes: [home, standIn], connect }) => {
+        home.respond(() => {});
+        const client = connect();
+
+        await rejectionOf(client.put("k", 1, { w: "quorum", timeoutMs: 300 }));
+        await client.put("k", 2);
+
+        expect(callsTo(standIn)).to.deep.equal(["PUT /kv/k"]);
+      }));
+
     it("moves a read that is waiting there", () =>
       forEachCase(READS, async ({ nodes: [home], connect }, call) => {
         home.respond(() => {});
+
+        await call(connect());
+      }));
+
+    it("moves a read whose response has stopped halfway", () =>
+      forEachCase(READS, async ({ nodes: [home], connect }, call) => {
+        home.respond((_, response) => response.write(" "));
 
         await call(connect());
       }));
@@ -197,6 +215,24 @@ describe("A client with three nodes", () => {
         await expectToLeave(home, () =>
           client.put(`key${count++}`, 1, { signal: AbortSignal.timeout(700) }),
         );
+      }));
+  }
+
+  for (const [name, keys, value, options] of [
+    ["a large write", ["k"], "x".repeat(100_000), {}],
+    ["writes that wait for all replicas", ["k", "l", "m"], 1, { w: "all" }],
+  ] as const) {
+    it(`stays at a home that passes its checks, after the timeout of ${name}`, () =>
+      withNodes(async ({ nodes: [home, ...others], connect }) => {
+        home.respond(() => {}, { method: "PUT" });
+        const client = connect();
+
+        for (const key of keys) {
+          await rejectionOf(client.put(key, value, { ...options, timeoutMs: 500 }));
+        }
+        await client.get("next");
+
+        expect(others.flatMap(callsTo)).to.deep.equal([]);
       }));
   }
 

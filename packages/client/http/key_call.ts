@@ -41,7 +41,7 @@ import {
 import { isUnsafeInPath, keyPath, type Query, withQuery } from "./paths.ts";
 import type { ApiRequest, ApiResponse } from "./request.ts";
 import { resultError } from "./request_errors.ts";
-import { remainingMsOf, type RequestAttempt, type Transport } from "./transport.ts";
+import type { RequestAttempt, Transport } from "./transport.ts";
 
 /**
  * A precondition that means the same in a batch as in a header: `*` or a single version. A call
@@ -85,11 +85,11 @@ export async function sendAlone<T>(
 ): Promise<T> {
   // The node must still give up before the client does, or it could not report the outcome.
   const { request } = call;
-  const remainingMs = remainingMsOf(attempt);
+  const remainingMs = attempt.endsAt - performance.now();
   const wasHeldBack = remainingMs < attempt.timeoutMs * HELD_BACK_THRESHOLD_SHARE;
   const path = wasHeldBack ? withNodeTimeout(request.path, remainingMs) : request.path;
 
-  const response = await transport.open({ ...request, path }, attempt);
+  const response = await transport.open({ ...request, path }, [attempt]);
   return call.decodeResponse({ headers: response.headers, body: await response.bytes() });
 }
 

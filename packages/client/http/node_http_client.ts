@@ -4,7 +4,7 @@
 import type { Agent, ClientRequest, IncomingMessage } from "node:http";
 import type { AgentOptions } from "node:https";
 import type { Duplex, Readable } from "node:stream";
-import { DndError, hasCode, invalidArgument, PROGRESS_CONNECTION_OPTION } from "@dnd/api";
+import { DndError, hasCode, invalidArgument } from "@dnd/api";
 import type { HttpClient, HttpRequest, HttpResponse } from "./http_client.ts";
 
 /** Shorter than the keep-alive timeout of common proxies, which close without a response. */
@@ -15,9 +15,6 @@ const MAX_CONNECT_MS = 5_000;
 
 /** After a pause this long between two requests, the process may have been blocked or suspended. */
 const PAUSE_MS = 100;
-
-/** A larger body is written in parts of this size. */
-const PART_BYTES = 64 * 1024;
 
 /** Lets a proxy keep a client's connections on one node, and spread clients that share a host. */
 const CLIENT_HEADER = "dnd-client";
@@ -58,18 +55,14 @@ export function createNodeHttpClient(options: TlsOptions & { inOrder?: boolean }
   checkClientCertificate({ cert, key });
   const agents = new Map<string, Agent>();
   const agentOptions = { ca, cert, key, keepAlive: true, timeout: IDLE_TIMEOUT_MS } as AgentOptions;
-  const connection = isNodeJs() ? `keep-alive, ${PROGRESS_CONNECTION_OPTION}` : "keep-alive";
   const clientId = Math.random().toString(36).slice(2);
 
-  /** The URLs of the requests that have no connection yet. */
-  const connecting = new Map<ClientRequest, string>();
   /** By the wall clock, which also runs while the machine is suspended. */
   let usedAt = Date.now();
   let resuming: Promise<void> | undefined;
 
   function send(url: string, httpRequest: HttpRequest): Promise<HttpResponse> {
-    const { method, headers, body, signal, onProgress = () => {} } = httpRequest;
-    const onReceived = () => onProgress("received");
+    const { method, headers, body, signal } = httpRequest;
     const moduleName = url.startsWith("https:") ? "node:https" : "node:http";
     const http = process.getBuiltinModule(moduleName as "node:https");
     // Each node has its own agent, so that failed checks of one close no connections to another.
@@ -80,7 +73,6 @@ export function createNodeHttpClient(options: TlsOptions & { inOrder?: boolean }
     return new Promise((resolve, reject) => {
       signal.throwIfAborted();
       const request = http.request(url, { method, headers, agent });
-      request.setHeader("connection", connection);
       if (inOrder !== true) {
         request.setHeader(CLIENT_HEADER, clientId);
       }
@@ -96,20 +88,20 @@ export function createNodeHttpClient(options: TlsOptions & { inOrder?: boolean }
       signal.addEventListener("abort", abort);
       // A signal is collected late, and would keep all calls of a batch in memory until then.
       request.on("close", () => signal.removeEventListener("abort", abort));
-      if (!request.reusedSocket) {
+      let isConnected = request.reusedSocket;
+      if (!isConnected) {
         const timeoutMs = Math.min(httpRequest.connectTimeoutMs ?? Infinity, MAX_CONNECT_MS);
-        connecting.set(request, url);
-        limitConnectTime(request, { timeoutMs, onEnd: () => connecting.delete(request) });
+        limitConnectTime(request, { timeoutMs, onConnect: () => (isConnected = true) });
       }
-      request.on("response", (response) => resolve(toHttpResponse(response, onReceived)));
-      request.on("information", onReceived).on("error", (error) => {
+      request.on("response", (response) => resolve(toHttpResponse(response)));
+      request.on("error", (error) => {
         if (!signal.aborted) {
           closeIdleConnections(agent);
         }
         // From `syscall`, the transport knows that nothing was sent, so it may retry a write.
-        reject(connecting.has(request) ? Object.assign(error, { syscall: "connect" }) : error);
+        reject(isConnected ? error : Object.assign(error, { syscall: "connect" }));
       });
-      writeBody(request, body, () => onProgress("sent"));
+      request.end(body);
     });
   }
 
@@ -138,13 +130,6 @@ export function createNodeHttpClient(options: TlsOptions & { inOrder?: boolean }
       }
       return resuming === undefined ? send(url, request) : resuming.then(() => send(url, request));
     },
-    cancelConnecting(baseUrl) {
-      for (const [request, url] of connecting) {
-        if (url.startsWith(`${baseUrl}/`)) {
-          request.destroy(new Error("it accepts no connection"));
-        }
-      }
-    },
     close() {
       agents.forEach((agent) => agent.destroy());
     },
@@ -164,38 +149,6 @@ function closeIdleConnections({ freeSockets }: Agent): void {
   for (const socket of Object.values(freeSockets).flat()) {
     socket?.destroy();
   }
-}
-
-/**
- * Behind a proxy, the node sends no `102 Processing`. The only sign that an upload is moving is
- * then that the system accepts its next part.
- */
-function writeBody(
-  request: ClientRequest,
-  body: HttpRequest["body"],
-  onProgress: () => void,
-): void {
-  if (body === undefined || body.length <= PART_BYTES) {
-    request.end(body);
-    return;
-  }
-
-  const writeNextPart = (rest: Uint8Array) => {
-    if (rest.length <= PART_BYTES) {
-      request.end(rest, onProgress);
-      return;
-    }
-    request.write(rest.subarray(0, PART_BYTES), (error) => {
-      // The request also emits the error.
-      if (!error) {
-        onProgress();
-        writeNextPart(rest.subarray(PART_BYTES));
-      }
-    });
-  };
-  const bytes = typeof body === "string" ? Buffer.from(body) : body;
-  request.setHeader("content-length", bytes.length);
-  writeNextPart(bytes);
 }
 
 /**
@@ -223,16 +176,17 @@ function checkClientCertificate({ cert, key }: TlsOptions): void {
 
 function limitConnectTime(
   request: ClientRequest,
-  { timeoutMs, onEnd }: { timeoutMs: number; onEnd: () => void },
+  { timeoutMs, onConnect }: { timeoutMs: number; onConnect: () => void },
 ): void {
   const expire = () => request.destroy(new Error(`no connection after ${timeoutMs.toFixed()} ms`));
   const timer = setTimeout(expire, timeoutMs);
   const stop = () => {
     clearTimeout(timer);
-    onEnd();
+    onConnect();
   };
 
-  request.once("close", stop).once("socket", (socket) => {
+  request.once("close", () => clearTimeout(timer));
+  request.once("socket", (socket) => {
     if (socket.connecting) {
       socket.once(request.protocol === "https:" ? "secureConnect" : "connect", stop);
     } else {
@@ -262,7 +216,7 @@ function destroySocket(this: Duplex): void {
   this.destroy();
 }
 
-function toHttpResponse(response: IncomingMessage, onProgress: () => void): HttpResponse {
+function toHttpResponse(response: IncomingMessage): HttpResponse {
   return {
     status: response.statusCode ?? 0,
     headers: { get: (name) => response.headers[name]?.toString() ?? null },
@@ -270,12 +224,7 @@ function toHttpResponse(response: IncomingMessage, onProgress: () => void): Http
       new Promise((resolve, reject) => {
         const chunks: Buffer[] = [];
         const body = decodedBody(response);
-        body.on("error", reject).on("data", (chunk: Buffer) => {
-          // A response that arrives in one piece, as an error does, gives a retry no extra time.
-          if (chunks.push(chunk) > 1) {
-            onProgress();
-          }
-        });
+        body.on("error", reject).on("data", (chunk: Buffer) => chunks.push(chunk));
         // The copy has its own memory, whereas a `Buffer` may be part of a shared pool.
         body.on("end", () => resolve(new Uint8Array(Buffer.concat(chunks))));
       }),

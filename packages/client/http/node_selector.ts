@@ -83,6 +83,15 @@ type State =
   | Away
   | { name: "returning"; url: string; pause: Promise<void> };
 
+/** Whether the current node is suspected of hanging. */
+type Watch =
+  /** It has answered since it was last sent a request. */
+  | { name: "idle" }
+  /** It owes a response, and is checked when the timer fires. */
+  | { name: "waiting"; timer: ReturnType<typeof setTimeout> }
+  /** A check is running, or has just ended. */
+  | { name: "checking"; hasAnswered: boolean };
+
 /** Fails over from a client's home node, and returns to it once it has recovered. */
 export class NodeSelector {
   readonly #options: NodeSelectorOptions;
@@ -94,17 +103,13 @@ export class NodeSelector {
   readonly #failedActions = new Set<string>();
   #state: State;
   #requiredChecks = MIN_PASSED_CHECKS;
-  /** When the current node was sent the first request that it has not followed with a response. */
-  #silentSince: number | undefined;
-  #heardAt = -Infinity;
-  #isWatching = false;
-  /** The earliest time of the next check of the current node. Infinite while one is running. */
-  #nextCheckAt = -Infinity;
+  #watch: Watch = { name: "idle" };
 
   constructor(options: NodeSelectorOptions) {
     this.#options = options;
     this.#homeUrl = String(options.urls[0]);
     this.#state = { name: "home", url: this.#homeUrl, returnedAt: -Infinity };
+    options.closing.addEventListener("abort", () => this.#setWatch({ name: "idle" }));
   }
 
   /** The home, or its stand-in. */
@@ -143,19 +148,23 @@ export class NodeSelector {
 
   /** Notes that a node owes a response. It still does if the caller gives up. */
   recordRequest(url: string): void {
-    if (url === this.currentUrl && this.#options.urls.length > 1) {
-      this.#silentSince ??= performance.now();
-      if (!this.#isWatching) {
-        void this.#watchForSilence();
-      }
+    if (url === this.currentUrl && this.#options.urls.length > 1 && this.#watch.name === "idle") {
+      // A slow call says nothing against an unready node, which `init` or `join` may be using.
+      const check = () => void this.#checkCurrentNode({ mustBeReady: false });
+      this.#setWatch({ name: "waiting", timer: setIdleTimer(check, SILENCE_MS) });
     }
   }
 
-  /** Notes a response of any status, or a part of one. */
+  /** Notes a complete response of any status. */
   recordResponse(url: string): void {
-    if (url === this.currentUrl) {
-      this.#silentSince = undefined;
-      this.#heardAt = performance.now();
+    if (url !== this.currentUrl) {
+      return;
+    }
+
+    if (this.#watch.name === "checking") {
+      this.#watch.hasAnswered = true;
+    } else {
+      this.#setWatch({ name: "idle" });
     }
   }
 
@@ -165,6 +174,7 @@ export class NodeSelector {
    * @param suspectUrl a node that has failed the same call, and is therefore at fault
    */
   recordSuccess(url: string, suspectUrl: string | undefined): void {
+    this.recordResponse(url);
     if (url === this.currentUrl) {
       this.#failedActions.clear();
     } else {
@@ -175,7 +185,7 @@ export class NodeSelector {
   /**
    * Checks a node that has not served a call, which may be due to the node or to the key.
    *
-   * @param action identifies the key. Absent if the node has named a cause outside itself.
+   * @param action identifies the key. Absent if the cause may lie with another node.
    */
   recordSuspicion(url: string | undefined, action?: string): void {
     if (url !== this.currentUrl || this.#options.urls.length === 1) {
@@ -184,7 +194,7 @@ export class NodeSelector {
 
     if (action !== undefined && this.#failedActions.add(action).size >= MAX_FAILED_KEYS) {
       this.recordFailure(url);
-    } else if (performance.now() >= this.#nextCheckAt) {
+    } else if (this.#watch.name !== "checking") {
       void this.#checkCurrentNode({ mustBeReady: true });
     }
   }
@@ -242,38 +252,33 @@ export class NodeSelector {
     return [...urls.slice(index + 1), ...urls.slice(0, index)];
   }
 
-  async #watchForSilence(): Promise<void> {
-    this.#isWatching = true;
-    while (this.#silentSince !== undefined && !this.#options.closing.aborted) {
-      const dueAt = Math.max(this.#silentSince + SILENCE_MS, this.#nextCheckAt);
-      const remainingMs = dueAt - performance.now();
-      if (remainingMs > 0) {
-        await idle(Math.min(remainingMs, SILENCE_MS));
-      } else {
-        // A slow call says nothing against an unready node, which `init` or `join` may be using.
-        await this.#checkCurrentNode({ mustBeReady: false });
-      }
+  #setWatch(watch: Watch): void {
+    if (this.#watch.name === "waiting") {
+      clearTimeout(this.#watch.timer);
     }
-    this.#isWatching = false;
+    this.#watch = watch;
   }
 
   async #checkCurrentNode({ mustBeReady }: { mustBeReady: boolean }): Promise<void> {
     const { check, onSilent } = this.#options;
     const url = this.currentUrl;
-    const startedAt = performance.now();
-    this.#silentSince = undefined;
-    this.#nextCheckAt = Infinity;
+    const watch: Watch = { name: "checking", hasAnswered: false };
+    this.#setWatch(watch);
 
     const condition = await check(url, CHECK_TIMEOUT_MS);
     // On a busy link, the check can wait behind responses that show that the node is working.
-    const isSilent = condition === "silent" && this.#heardAt <= startedAt;
+    const isSilent = condition === "silent" && !watch.hasAnswered;
     if (url === this.currentUrl && (isSilent || (condition === "unready" && mustBeReady))) {
       await this.#moveToBetterNode(isSilent ? "silent" : "unready", CHECK_TIMEOUT_MS);
     }
     if (url !== this.currentUrl && condition === "silent") {
       onSilent(url);
     }
-    this.#nextCheckAt = performance.now() + SILENCE_MS;
+
+    await idle(SILENCE_MS);
+    if (this.#watch === watch) {
+      this.#setWatch({ name: "idle" });
+    }
   }
 
   /**
@@ -350,7 +355,7 @@ export class NodeSelector {
 
   #enter(state: State): void {
     this.#state = state;
-    this.#silentSince = undefined;
+    this.#setWatch({ name: "idle" });
     this.#failedActions.clear();
     this.#listeners.forEach((listener) => listener());
   }
@@ -387,8 +392,14 @@ function nextCheckOfHome(): Promise<void> {
   return idle(remainingMs < 10 ? remainingMs + CHECK_INTERVAL_MS : remainingMs);
 }
 
-/** Waits without keeping the process alive. */
 function idle(delayMs: number): Promise<void> {
+  return new Promise((resolve) => setIdleTimer(resolve, delayMs));
+}
+
+/** Sets a timer that does not keep the process alive. */
+function setIdleTimer(callback: () => void, delayMs: number): ReturnType<typeof setTimeout> {
+  const timer = setTimeout(callback, Math.ceil(delayMs));
   // A browser's timer is a number, and has no `unref`.
-  return new Promise((resolve) => void setTimeout(resolve, Math.ceil(delayMs)).unref?.());
+  timer.unref?.();
+  return timer;
 }

@@ -118,21 +118,17 @@ export function errorFor({ isWrite }: ApiRequest, error: DndError): DndError {
  * What is at fault for a failed attempt:
  *
  * - `request`: nothing that another attempt would change.
- * - `node`: the node is down, hung or not a dnd node.
+ * - `node`: the node is down, or is not a dnd node.
  * - `key-or-node`: the node was slow or busy, or has answered that it cannot serve the request.
- *   Every node may do the same for this key, as when the key lacks a quorum.
+ *   Every node may do the same for this key, as when the key lacks a quorum or its value is large.
  */
 type Blame = "request" | "node" | "key-or-node";
 
-/**
- * @param attempt.hadAllTime whether the attempt had all the time of its call. A working node then
- *   responds before the client's timeout, if only to report its own.
- */
-export function blameOf({ code, status }: DndError, attempt: { hadAllTime: boolean }): Blame {
+export function blameOf({ code, status }: DndError): Blame {
   if (code === "closed" || (status > 0 && status < 500 && status !== 429)) {
     return "request";
   }
-  if (status === 429 || (code === "timeout" && !attempt.hadAllTime)) {
+  if (status === 429 || code === "timeout") {
     return "key-or-node";
   }
   return status === 0 || code === "invalid-response" ? "node" : "key-or-node";

@@ -3,10 +3,13 @@
 //
 // The transport tries the URLs in rotations, with exponential backoff and jitter between rotations,
 // and all attempts of a request share one deadline. Failures end a request after a few rotations.
-// Overload (429) is expected to pass, so only the deadline ends it. The deadline measures silence:
-// it moves with every part of a transfer.
-import { DndError } from "@dnd/api";
+// Overload (429) is expected to pass, so only the deadline ends it.
+//
+// A read keeps half of its time for another node, until its response begins. A write that timed out
+// cannot be retried, so its attempt gets all the time.
+import { DndError, TIMEOUT_ADVICE } from "@dnd/api";
 import { Backoff, Deadline, sleep, withTimeout } from "@dnd/async";
+import { mayNeedAllReplicas } from "./consistency.ts";
 import type { HttpClient, HttpResponse } from "./http_client.ts";
 import { type Condition, NodeSelector, SILENCE_MS } from "./node_selector.ts";
 import type { ApiRequest, ApiResponse } from "./request.ts";
@@ -27,6 +30,12 @@ const READINESS_PATH = "/health/ready?quorum=true";
 /** An attempt that cannot connect ends this early, so that it is known to have had no effect. */
 const MAX_CONNECT_SHARE = 0.9;
 
+/** How long the first node of a rotation may take to connect. It allows for one lost packet. */
+const FIRST_CONNECT_MS = 2_000;
+
+/** The timeout of a larger write may be due to its transfer, and says little about the node. */
+const SMALL_BODY_BYTES = 16 * 1024;
+
 /** The reason with which a read is taken away from a node that has fallen silent. */
 const NODE_SILENT = new Error("it has stopped responding");
 
@@ -42,32 +51,22 @@ export interface TransportOptions {
 /** One try of a request. */
 export interface RequestAttempt {
   deadline: Deadline;
-  /** By the monotonic clock. */
-  startedAt: number;
+  /** When the attempt times out, by the monotonic clock. */
+  endsAt: number;
   /** The time that the attempt had when it began. */
   timeoutMs: number;
   /** The nodes that have failed the request in this rotation, and are therefore avoided. */
   failedUrls: readonly string[];
   /** The node that the request has been sent to. Until then, it cannot have had any effect. */
   url?: string | undefined;
-  /** Called when bytes of the request or its response have moved. */
-  onProgress?: () => void;
-}
-
-/** How long an attempt has left, unless there is further progress. */
-export function remainingMsOf(
-  { deadline, startedAt, timeoutMs }: RequestAttempt,
-  now: number = performance.now(),
-): number {
-  return Math.max(startedAt, deadline.progressAt) + timeoutMs - now;
 }
 
 /** Sends requests to the nodes of a cluster. */
 export class Transport {
   readonly #options: TransportOptions;
   readonly #closing = new AbortController();
-  /** The attempts of reads that could move to another node. */
-  readonly #movableReads = new Set<RequestAttempt>();
+  /** The attempts of reads that could move to another node, and when their calls time out. */
+  readonly #movableReads = new Map<RequestAttempt, number>();
   readonly nodes: NodeSelector;
 
   constructor(options: TransportOptions) {
@@ -75,7 +74,7 @@ export class Transport {
     this.nodes = new NodeSelector({
       urls: options.urls,
       check: (url, timeoutMs) => this.#check(url, timeoutMs),
-      onSilent: (url) => this.#abandonRequestsTo(url),
+      onSilent: (url) => this.#moveReadsFrom(url),
       closing: this.closing,
     });
   }
@@ -106,7 +105,7 @@ export class Transport {
   /** Sends a request and reads the whole response. */
   send(request: ApiRequest): Promise<ApiResponse> {
     return this.retry(request, async (attempt) => {
-      const response = await this.open(request, attempt);
+      const response = await this.open(request, [attempt]);
       return { headers: response.headers, body: await response.bytes() };
     });
   }
@@ -118,7 +117,7 @@ export class Transport {
    */
   async *stream(request: ApiRequest, idleTimeoutMs: number): AsyncGenerator<string, void> {
     const { attempt, chunks } = await this.retry(request, async (attempt) => {
-      return { attempt, chunks: (await this.open(request, attempt)).chunks() };
+      return { attempt, chunks: (await this.open(request, [attempt])).chunks() };
     });
     const { deadline } = attempt;
     const decoder = new TextDecoder();
@@ -175,10 +174,8 @@ export class Transport {
     }
   }
 
-  /** Ends the attempts at a node that are safe to repeat: reads, and those that are connecting. */
-  #abandonRequestsTo(url: string): void {
-    this.#options.http.cancelConnecting(url);
-    for (const attempt of this.#movableReads) {
+  #moveReadsFrom(url: string): void {
+    for (const attempt of this.#movableReads.keys()) {
       if (attempt.url === url) {
         attempt.deadline.abort(NODE_SILENT);
       }
@@ -201,9 +198,8 @@ export class Transport {
     const silentUrls: string[] = [];
     /** The first node that may have failed because of the key, unless another node serves it. */
     let suspectUrl: string | undefined;
-    // A read keeps half of its time for another node, in case this one hangs. A write that timed
-    // out cannot be retried, so it gets all the time.
     const isMovable = !request.isWrite && urlCount > 1;
+    const keepsReserve = isMovable && request.isLongRead !== true;
     this.nodes.recordUse();
 
     while (true) {
@@ -214,12 +210,13 @@ export class Transport {
       }
 
       const startedAt = performance.now();
-      const timeoutMs = (endsAt - startedAt) / (isMovable ? 2 : 1);
+      const attemptEndsAt = keepsReserve ? (startedAt + endsAt) / 2 : endsAt;
+      const timeoutMs = attemptEndsAt - startedAt;
       const deadline = new Deadline({ timeoutMs, signal: request.signal });
       deadline.abortWith(this.#closing.signal);
-      const attempt: RequestAttempt = { deadline, startedAt, timeoutMs, failedUrls };
+      const attempt: RequestAttempt = { deadline, endsAt: attemptEndsAt, timeoutMs, failedUrls };
       if (isMovable) {
-        this.#movableReads.add(attempt);
+        this.#movableReads.set(attempt, endsAt);
       }
 
       let error: unknown;
@@ -235,27 +232,36 @@ export class Transport {
       }
 
       const url = attempt.url ?? this.nodes.nextUrl(failedUrls);
+      // Calls that another replica can hold up do not add up to a failure of their coordinator.
+      const action = mayNeedAllReplicas(request.path) ? undefined : request.action;
       // The caller's signal may have any reason, even the error of another call.
       if (!(error instanceof DndError) || request.signal?.aborted === true) {
-        if (attempt.url !== undefined && remainingMsOf(attempt) <= timeoutMs - SILENCE_MS) {
-          this.nodes.recordSuspicion(url, request.action);
+        if (attempt.url !== undefined && performance.now() - startedAt >= SILENCE_MS) {
+          this.nodes.recordSuspicion(url, action);
         }
         throw error;
       }
 
+      if (error.status > 0) {
+        this.nodes.recordResponse(url);
+      }
       const lacksQuorum = error.code === "quorum-unavailable";
-      switch (blameOf(error, { hadAllTime: !isMovable })) {
+      switch (blameOf(error)) {
         case "request":
           if (error.status > 0) {
             this.nodes.recordSuccess(url, suspectUrl);
           }
           throw error;
         case "node":
-          this.#leave(attempt);
+          this.nodes.recordFailure(attempt.url);
           break;
         case "key-or-node":
           suspectUrl ??= attempt.url;
-          this.nodes.recordSuspicion(attempt.url, lacksQuorum ? undefined : request.action);
+          this.nodes.recordSuspicion(attempt.url, lacksQuorum ? undefined : action);
+          // The check takes too long for the renewal of a short lease.
+          if (deadline.hasExpired && isQuickWrite(request)) {
+            this.nodes.recordFailure(attempt.url);
+          }
           break;
       }
       if (request.isWrite && error.outcome !== "not-applied") {
@@ -263,13 +269,10 @@ export class Transport {
       }
 
       bestError = moreInformative(bestError, error);
-      if (deadline.hasExpired && !isMovable) {
+      if (deadline.hasExpired && attempt.endsAt === endsAt) {
         throw bestError;
       }
 
-      const transferMs = Math.max(0, deadline.progressAt - startedAt);
-      endsAt += transferMs;
-      backoff.extend(transferMs);
       rejection = error.status === 429 ? error : rejection;
       failedUrls = [...failedUrls, url];
       if (lacksQuorum && failedUrls.length < urlCount) {
@@ -303,48 +306,57 @@ export class Transport {
     }
   }
 
-  #leave({ url, deadline }: RequestAttempt): void {
-    const isHung = deadline.hasExpired && url === this.nodes.currentUrl && this.urls.length > 1;
-    this.nodes.recordFailure(url);
-    if (isHung) {
-      this.#abandonRequestsTo(url);
-    }
-  }
+  /**
+   * Sends a request once, and throws if the response has an error status.
+   *
+   * @param attempts the attempts that share the request. All have the same node.
+   * @param signal aborts the request. Default: that of the first attempt.
+   */
+  async open(
+    request: ApiRequest,
+    attempts: readonly RequestAttempt[],
+    signal?: AbortSignal,
+  ): Promise<HttpResponse> {
+    const { method, path, body, acceptedStatus } = request;
+    const first = attempts[0] as RequestAttempt;
+    const url = (first.url ??= this.nodes.nextUrl(first.failedUrls));
+    signal ??= first.deadline.signal;
 
-  /** Sends a request once, and throws if the response has an error status. */
-  async open(request: ApiRequest, attempt: RequestAttempt): Promise<HttpResponse> {
-    const { method, path, body, acceptedStatus, isWrite } = request;
-    const { nodes } = this;
-    const { signal } = attempt.deadline;
-    const url = (attempt.url ??= nodes.nextUrl(attempt.failedUrls));
-    const onProgress = (direction: "sent" | "received") => {
-      // The operating system accepts a part of an upload even if the node is hung.
-      if (direction === "received") {
-        nodes.recordResponse(url);
-      }
-      attempt.deadline.recordProgress();
-      attempt.onProgress?.();
-    };
-
-    // Unlike a write that was sent, one that has no connection yet can still go to another node.
-    const connectShare = isWrite && this.urls.length > 1 ? 1 / 2 : MAX_CONNECT_SHARE;
-    nodes.recordRequest(url);
+    this.nodes.recordRequest(url);
     const response = await this.#options.http.request(url + path, {
       method,
       headers: this.#headers(request.headers),
       body,
       signal,
-      onProgress,
-      connectTimeoutMs: connectShare * remainingMsOf(attempt),
+      connectTimeoutMs: this.#connectTimeoutMs(first),
     });
-    nodes.recordResponse(url);
     signal.throwIfAborted();
+    attempts.forEach((attempt) => this.#spendReserve(attempt));
 
     const isSuccess = response.status >= 200 && response.status < 300;
     if (!isSuccess && response.status !== acceptedStatus) {
       throw await responseError(request, { url, response });
     }
     return response;
+  }
+
+  /** Unlike a write that was sent, one that has no connection yet can still go to another node. */
+  #connectTimeoutMs({ endsAt, failedUrls }: RequestAttempt): number {
+    const remainingMs = endsAt - performance.now();
+    if (this.urls.length === 1) {
+      return remainingMs * MAX_CONNECT_SHARE;
+    }
+    // Later nodes get more time, in case every connection is slow, for example because of DNS.
+    return Math.min(remainingMs / 2, failedUrls.length === 0 ? FIRST_CONNECT_MS : Infinity);
+  }
+
+  /** Gives a read all the time of its call. Another node would have to start the transfer over. */
+  #spendReserve(attempt: RequestAttempt): void {
+    const callEndsAt = this.#movableReads.get(attempt);
+    if (callEndsAt !== undefined) {
+      attempt.endsAt = callEndsAt;
+      attempt.deadline.restart(callEndsAt - performance.now());
+    }
   }
 
   #headers(headers: Record<string, string> = {}): Record<string, string> {
@@ -366,14 +378,19 @@ export class Transport {
       return requestError(request, { code: "closed", reason, outcome });
     }
     if (url === undefined) {
-      const reason = "it timed out before it was sent, behind earlier calls";
+      const reason = `it timed out before it was sent, behind earlier calls. ${TIMEOUT_ADVICE}`;
       return requestError(request, { code: "timeout", reason, outcome: "not-applied" });
     }
     if (deadline.hasExpired) {
-      const reason = `the request to ${url} timed out`;
+      const reason = `the request to ${url} timed out. ${TIMEOUT_ADVICE}`;
       return requestError(request, { code: "timeout", reason, outcome: "unknown" });
     }
 
     return unreachableError(request, { url, cause });
   }
+}
+
+/** Whether a working node responds before the client's timeout, if only to report its own. */
+function isQuickWrite({ isWrite, body = "", path }: ApiRequest): boolean {
+  return isWrite && body.length <= SMALL_BODY_BYTES && !mayNeedAllReplicas(path);
 }
