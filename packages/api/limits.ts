@@ -15,9 +15,3 @@ export const TIMEOUT_ADVICE = "Large values or a slow link need a longer timeout
 
 /** The request header that makes each get of a batch fail if its value has more bytes. */
 export const MAX_VALUE_BYTES_HEADER = "Dnd-Max-Value-Bytes";
-
-/**
- * With this option in its `Connection` header, a client asks for `102 Processing` while bytes of
- * its request move. Proxies do not forward that header, and some cannot handle such a response.
- */
-export const PROGRESS_CONNECTION_OPTION = "dnd-progress";

@@ -29,11 +29,6 @@ export class TestLink {
     return `127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
   }
 
-  /** How many connections clients have opened. */
-  get connectionCount(): number {
-    return this.#sockets.size / 2;
-  }
-
   /** Discards all further data of the open connections, as a restarted firewall does. */
   dropConnections(): void {
     this.#sockets.forEach((socket) => this.#dead.add(socket));

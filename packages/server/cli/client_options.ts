@@ -47,7 +47,7 @@ export function addClientCommand(
     )
     .option(
       "--timeout <duration>",
-      `time limit without progress, such as 30s (default: ${defaultTimeoutMs / 1000}s)`,
+      `time limit of each request, such as 30s (default: ${defaultTimeoutMs / 1000}s)`,
       parseDurationFlag,
     )
     .addOption(new Option("--tls-ca <file>", "CA certificate to trust").env("DND_TLS_CA"))

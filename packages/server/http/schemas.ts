@@ -78,7 +78,7 @@ export const amountField = z.int({
 export const timeoutParam = durationMs
   .transform((ms) => Math.min(ms, MAX_TIMEOUT_MS))
   .optional()
-  .describe("Time limit. It restarts while a body or a large value is moving. Default: 10s");
+  .describe("Total time limit, including the upload of the body. Default: 10s");
 
 export const writeConsistencyParam = consistencyLevel
   .optional()

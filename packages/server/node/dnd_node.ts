@@ -25,7 +25,7 @@ import {
   joinCluster,
   leaveCluster,
 } from "../services/cluster.ts";
-import { execute, requireCluster, withDeadline, withSilenceTimeout } from "../services/execute.ts";
+import { execute, requireCluster, withDeadline } from "../services/execute.ts";
 import { explainKey } from "../services/explain.ts";
 import { describeHistory } from "../services/history.ts";
 import { toDecodedItem } from "../services/item.ts";
@@ -211,10 +211,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   }
 
   async list<T = unknown>(options: client.ListOptions = {}): Promise<client.Page<T>> {
-    const { entries, ...page } = await withSilenceTimeout(
-      (signal) => listPage(this.#core, this.#changes, { ...options, signal }),
-      options,
-    );
+    const { entries, ...page } = await listPage(this.#core, this.#changes, options);
 
     const items = entries.map((entry) => toListedItem<T>(entry, options));
     return { ...page, items };

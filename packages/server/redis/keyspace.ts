@@ -29,7 +29,7 @@ import type { FullScan, KeyCount, Keyspace, KeyScan, ScanPage, ValueHeader } fro
 import { queueFor, type QueueName, REJECTIONS } from "../limits/admission.ts";
 import { runBulkBatch } from "../services/bulk_batch.ts";
 import { toDndError } from "../services/errors.ts";
-import { execute, withDeadline, withSilenceTimeout } from "../services/execute.ts";
+import { execute, withDeadline } from "../services/execute.ts";
 import { scanEntries } from "../services/list.ts";
 import type { RedisContext } from "./context.ts";
 
@@ -112,7 +112,7 @@ export class ReplicatedKeyspace implements Keyspace {
     const { replicator } = this.#context.core;
     return this.#admit("list", (timeoutMs) => {
       clientSignal?.throwIfAborted();
-      return withSilenceTimeout((signal) => replicator.scan(request, { r: this.#level, signal }), {
+      return withDeadline((signal) => replicator.scan(request, { r: this.#level, signal }), {
         timeoutMs,
       });
     });
@@ -278,7 +278,7 @@ export class ReplicatedKeyspace implements Keyspace {
     read: (signal: AbortSignal) => Promise<T>,
   ): Promise<T> {
     return this.#pages
-      .run(() => withSilenceTimeout(read, { timeoutMs: PACED_TIMEOUT_MS }), {
+      .run(() => withDeadline(read, { timeoutMs: PACED_TIMEOUT_MS }), {
         signal: clientSignal,
       })
       .catch(this.#report);

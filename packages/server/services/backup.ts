@@ -22,13 +22,16 @@ import { z } from "zod";
 import type { Core } from "../core/core.ts";
 import { runBulkBatch } from "./bulk_batch.ts";
 import { toDndError } from "./errors.ts";
-import { requireCluster, type TransferOptions } from "./execute.ts";
+import { requireCluster } from "./execute.ts";
 import { exportEntrySchema, parseImportLine } from "./import_line.ts";
 import { toItem } from "./item.ts";
 import { type ClientCheck, scanAsTask } from "./list.ts";
 
-/** A batch of large values ends at this size, before it has the lines of a whole slice. */
-const MAX_BATCH_CHARACTERS = 4 * 1024 * 1024;
+/**
+ * A batch of large values ends at this size, before it has the lines of a whole slice. Its copies
+ * for all replicas must cross a slow link within the timeout.
+ */
+const MAX_BATCH_CHARACTERS = 1024 * 1024;
 
 /** Refuses an entry that would expire at once, and take the key's current value with it. */
 const EXPIRED = invalidArgument("Cannot import an entry that has expired");
@@ -47,7 +50,7 @@ export const exportLineSchema = z.union([
  */
 export async function* exportLines(
   core: Core,
-  { prefix = "", r = "quorum", ...options }: ExportOptions & ClientCheck & TransferOptions,
+  { prefix = "", r = "quorum", ...options }: ExportOptions & ClientCheck,
 ): AsyncGenerator<ExportLine, void> {
   checkLevel(r);
 
@@ -98,7 +101,7 @@ export async function importLines(
     w = "quorum",
     authorize,
     ...options
-  }: ImportOptions & TransferOptions & { authorize?: (operation: Operation) => void } = {},
+  }: ImportOptions & { authorize?: (operation: Operation) => void } = {},
 ): Promise<ImportResult> {
   checkLevel(w);
   await requireCluster(core, options);

@@ -25,8 +25,8 @@ import {
   REJECTIONS,
   SLOTS_PER_QUEUE,
 } from "../limits/admission.ts";
-import { keyNotFoundError, toDndError } from "./errors.ts";
-import { GRACE_MS, type TransferOptions } from "./execute.ts";
+import { keyNotFoundError, toDndError, withTimeoutAdvice } from "./errors.ts";
+import { GRACE_MS } from "./execute.ts";
 
 export const MAX_OPERATIONS = 1000;
 
@@ -83,12 +83,11 @@ export interface ClientLimits {
 /** Limits on the values that several batches load together, by the replicas that they wait for. */
 type SharedLoading = Partial<Record<QueueName, Semaphore>>;
 
-type Options = BatchOptions &
-  TransferOptions & {
-    limits?: ClientLimits;
-    sharedLoading?: SharedLoading;
-    priority?: "unpaced";
-  };
+type Options = BatchOptions & {
+  limits?: ClientLimits;
+  sharedLoading?: SharedLoading;
+  priority?: "unpaced";
+};
 
 /**
  * Creates the limits for batches that bypass admission control. Only reads of several replicas need
@@ -164,7 +163,7 @@ class Batch {
   readonly #options: Options;
   readonly #results: OperationResult[];
   readonly #deadline: Deadline;
-  readonly #startedAt = performance.now();
+  readonly #endsAt: number;
   /** Also ends once a value does not fit, which drops the reads that wait for a disk or a peer. */
   readonly #readDeadline: Deadline;
   readonly #loading = new Semaphore(MAX_LOADING_BYTES);
@@ -177,21 +176,8 @@ class Batch {
     this.#results = results;
     this.#deadline = new Deadline({ timeoutMs, signal, graceMs: GRACE_MS });
     this.#readDeadline = new Deadline({ timeoutMs, signal, graceMs: GRACE_MS });
-    this.#deadline.measureSilence(this.#onTransfer);
-    this.#readDeadline.measureSilence(this.#onTransfer);
+    this.#endsAt = performance.now() + timeoutMs;
   }
-
-  get #endsAt(): number {
-    const { timeoutMs = DEFAULT_TIMEOUT_MS } = this.#options;
-    return Math.max(this.#startedAt, this.#deadline.progressAt) + timeoutMs;
-  }
-
-  /** Reads and writes may wait for each other, so a transfer of either extends both deadlines. */
-  readonly #onTransfer = (): void => {
-    this.#deadline.recordProgress();
-    this.#readDeadline.recordProgress();
-    this.#options.onTransfer?.();
-  };
 
   async run(keys: Step[][]): Promise<void> {
     const running: Promise<void>[] = [];
@@ -225,7 +211,8 @@ class Batch {
         results = await this.#limitLoading(operations);
       } catch (error) {
         this.#options.limits?.onFailure?.(error);
-        results = operations.map((operation) => toFailedResult(operation, toDndError(error)));
+        const failure = withTimeoutAdvice(toDndError(error));
+        results = operations.map((operation) => toFailedResult(operation, failure));
       }
       run.forEach(({ index }, position) => {
         this.#results[index] = results[position] as OperationResult;
@@ -316,7 +303,7 @@ class Batch {
     return outcomes.map((outcome, position) => {
       const operation = run[position] as Operation;
       if (outcome.status === "rejected") {
-        return toFailedResult(operation, toDndError(outcome.reason));
+        return toFailedResult(operation, withTimeoutAdvice(toDndError(outcome.reason)));
       }
       return isRead
         ? this.#toReadResult(operation, outcome.value as Entry | undefined)

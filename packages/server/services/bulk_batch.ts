@@ -1,15 +1,11 @@
-import { type BatchOptions, DndError } from "@dnd/api";
+import { type BatchOptions, DndError, PACED_TIMEOUT_MS } from "@dnd/api";
 import { Backoff, sleep, SLICE_ENTRIES } from "@dnd/async";
 import type { Operation } from "@dnd/replication";
 import type { Core } from "../core/core.ts";
 import { REJECTIONS } from "../limits/admission.ts";
 import { type ClientLimits, type OperationResult, runBatch } from "./batch.ts";
-import type { TransferOptions } from "./execute.ts";
 
-/** By default, an overloaded node may reject every operation for this long. */
-const OVERLOAD_TIMEOUT_MS = 30_000;
-
-interface Options extends BatchOptions, TransferOptions {
+interface Options extends BatchOptions {
   limits?: ClientLimits;
   /** Called when an operation has its turn. If it throws, that error is the operation's result. */
   check?: (operation: Operation) => void;
@@ -47,7 +43,8 @@ async function runSlice(
   operations: readonly Operation[],
   options: Options,
 ): Promise<OperationResult[]> {
-  const { signal, timeoutMs = OVERLOAD_TIMEOUT_MS } = options;
+  const { signal, timeoutMs = PACED_TIMEOUT_MS } = options;
+  const batchOptions = { ...options, timeoutMs, priority: "unpaced" as const };
   const results: OperationResult[] = [];
   const pending = new Map(operations.entries());
   let backoff = new Backoff(timeoutMs);
@@ -66,10 +63,7 @@ async function runSlice(
 
   while (pending.size > 0) {
     const attemptResults = await core.replicator
-      .paceWrites(
-        () => runBatch(core, [...pending.values()], parse, { ...options, priority: "unpaced" }),
-        signal,
-      )
+      .paceWrites(() => runBatch(core, [...pending.values()], parse, batchOptions), signal)
       .catch(rejectEach);
 
     const indexes = [...pending.keys()];

@@ -1,10 +1,29 @@
-import { DndError, hasCode, invalidArgument } from "@dnd/api";
+import {
+  DndError,
+  type DndErrorCode,
+  type DndErrorOptions,
+  hasCode,
+  invalidArgument,
+  TIMEOUT_ADVICE,
+} from "@dnd/api";
 
-/** A miss is an ordinary result, so its error does without the cost of a stack trace. */
 export function keyNotFoundError(key: string): DndError {
+  return frequentError("not-found", `Key ${JSON.stringify(key)} not found`);
+}
+
+/** Tells the caller what to do about a timeout. Any other error is returned as it is. */
+export function withTimeoutAdvice(error: DndError): DndError {
+  if (error.code !== "timeout") {
+    return error;
+  }
+  return frequentError("timeout", `${error.message}. ${TIMEOUT_ADVICE}`, error);
+}
+
+/** Misses are ordinary and timeouts come in bursts, so they save the cost of a stack trace. */
+function frequentError(code: DndErrorCode, message: string, options?: DndErrorOptions): DndError {
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = 0;
-  const error = new DndError("not-found", `Key ${JSON.stringify(key)} not found`);
+  const error = new DndError(code, message, options);
   Error.stackTraceLimit = stackTraceLimit;
   return error;
 }

@@ -1,8 +1,6 @@
-import { equal, rejects } from "node:assert/strict";
+import { rejects } from "node:assert/strict";
 import { once } from "node:events";
 import { DndError } from "@dnd/api";
-import { reportProgress } from "@dnd/async";
-import { STILL_TRANSFERRING } from "@dnd/replication";
 import type { Core } from "../core/core.ts";
 import { execute, withDeadline } from "./execute.ts";
 
@@ -36,23 +34,11 @@ describe("withDeadline", () => {
 });
 
 describe("execute", () => {
-  it("lets a read outlast its timeout while a replica is sending the value", async () => {
-    let attemptCount = 0;
-    let transferCount = 0;
-    async function executeRun(_operations: unknown, { signal }: { signal: AbortSignal }) {
-      if (++attemptCount === 1) {
-        throw new DndError("timeout", "Timed out", { cause: STILL_TRANSFERRING });
-      }
-      reportProgress(signal, performance.now() + 1);
-      return [{ status: "fulfilled", value: { key: "large" } }];
-    }
-    const replicator = { executeRun, mayTransferLong: () => false };
-    const core = { replicator, settings: {} } as unknown as Core;
-    const onTransfer = () => void transferCount++;
+  it("says what to do about a timeout", async () => {
+    const core = { replicator: { executeRun: hang }, settings: {} } as unknown as Core;
 
-    const entry = await execute(core, { op: "get", key: "large" }, { onTransfer });
+    const write = execute(core, { op: "delete", key: "a" }, { timeoutMs: 1 });
 
-    equal(entry?.key, "large");
-    equal(transferCount, 1);
+    await rejects(write, { code: "timeout", outcome: "unknown", message: /longer timeout/ });
   });
 });

@@ -5,11 +5,13 @@
 // fetch ends inside a common prefix, the next fetch starts after all keys that share that prefix.
 import {
   BulkWrite,
+  type CallOptions,
   checkLevel,
   checkPrefix,
   type ConsistencyLevel,
   DEFAULT_TIMEOUT_MS,
   type DeletePrefixOptions,
+  DndError,
   invalidArgument,
   type ListOptions,
   MAX_KEY_BYTES,
@@ -19,23 +21,24 @@ import type { Priority } from "@dnd/async";
 import type { ListedEntry, Operation } from "@dnd/replication";
 import type { Core } from "../core/core.ts";
 import { runBulkBatch } from "./bulk_batch.ts";
-import { type TransferOptions, withSilenceTimeout } from "./execute.ts";
+import { withTimeoutAdvice } from "./errors.ts";
+import { withDeadline } from "./execute.ts";
 import { valueSize } from "./item.ts";
 import type { ChangeLog } from "./watch/change_log.ts";
 
 const DEFAULT_PAGE_SIZE = 100;
 const MAX_PAGE_SIZE = 1000;
 
-/** A page with values ends once they exceed this size. */
-const MAX_RETURNED_BYTES = 4 * 1024 * 1024;
+/**
+ * A page with values ends once they exceed this size, and no replica sends more for one fetch. The
+ * page has to cross a slow link twice within its timeout: to the coordinator, and to the client.
+ */
+const MAX_RETURNED_BYTES = 1024 * 1024;
 
 /** A page without values is limited too, because the replicas still read the values from disk. */
 const MAX_SCANNED_BYTES = 64 * 1024 * 1024;
 
-/**
- * After this share of its timeout, a page ends with what it has. A client behind a proxy cannot see
- * that bytes are moving between nodes, and would give up on a full page.
- */
+/** After this share of its timeout, a page ends with what it has, to leave time to send it. */
 const FILLING_SHARE_OF_TIMEOUT = 0.2;
 
 /** Fetches with a delimiter start small, since only one key per common prefix is needed. */
@@ -65,9 +68,23 @@ export interface EntryPage {
 /**
  * Lists one page of keys and common prefixes, in UTF-8 byte order.
  *
- * @throws {DndError} `invalid-argument` if the limit is out of range, `quorum-unavailable`
+ * @throws {DndError} `invalid-argument` if the limit is out of range, `quorum-unavailable`,
+ *   `timeout`
  */
 export async function listPage(
+  core: Core,
+  changes: ChangeLog,
+  query: ListOptions & ClientCheck,
+): Promise<EntryPage> {
+  try {
+    return await withDeadline((signal) => fillPage(core, changes, { ...query, signal }), query);
+  } catch (error) {
+    query.signal?.throwIfAborted();
+    throw error instanceof DndError ? withTimeoutAdvice(error) : error;
+  }
+}
+
+async function fillPage(
   { replicator }: Core,
   changes: ChangeLog,
   query: ListOptions & ClientCheck,
@@ -102,7 +119,7 @@ export async function listPage(
     query.checkClient?.();
     const isAtCommonPrefix = commonPrefixOf(position) === position;
     const after = isAtCommonPrefix ? position + MAX_KEY_SUFFIX : position;
-    const range = { prefix, after, limit: fetchSize };
+    const range = { prefix, after, limit: fetchSize, maxBytes: MAX_RETURNED_BYTES };
     // The client library builds its prefix delete on these pages.
     const request = { ...range, includeValues: values, r: query.r, repairsDeletes: true };
     const { entries, nextCursor } = await replicator.list(request, signal);
@@ -168,7 +185,7 @@ function decodeCursor(cursor: string, prefix: string): string {
   return cursor === "" ? "" : prefix + suffix.toString();
 }
 
-interface ScanOptions extends TransferOptions, ClientCheck {
+interface ScanOptions extends CallOptions, ClientCheck {
   values?: boolean;
   r?: ConsistencyLevel;
   repairsDeletes?: boolean;
@@ -189,9 +206,9 @@ export async function* scanEntries(
 
   while (true) {
     callOptions.checkClient?.();
-    const range = { prefix, after, limit: MAX_PAGE_SIZE };
+    const range = { prefix, after, limit: MAX_PAGE_SIZE, maxBytes: MAX_RETURNED_BYTES };
     const request = { ...range, includeValues: values, r, repairsDeletes, priority };
-    const { entries, nextCursor } = await withSilenceTimeout(
+    const { entries, nextCursor } = await withDeadline(
       (signal) => replicator.list(request, signal),
       callOptions,
     );

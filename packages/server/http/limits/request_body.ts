@@ -1,11 +1,11 @@
 // Reads request bodies, and charges them to the byte budget as they arrive. Values are stored byte
 // for byte, so the routes need the raw body rather than the output of a body parser.
 import { isUtf8 } from "node:buffer";
-import { DndError, invalidArgument, isJsonType } from "@dnd/api";
+import { DndError, invalidArgument, isJsonType, TIMEOUT_ADVICE } from "@dnd/api";
 import type { MemoryLease } from "../../limits/byte_budget.ts";
 import { STALL_TIMEOUT_MS } from "../../limits/client_port.ts";
 import { parseBoundedJson, validate } from "../../services/validation.ts";
-import { type RequestContext, sendProcessing } from "../request_context.ts";
+import type { RequestContext } from "../request_context.ts";
 import { bodyContentType, type Route } from "../route.ts";
 import { REJECTIONS } from "../../limits/admission.ts";
 
@@ -46,9 +46,22 @@ const LINE_TOO_LONG = new DndError(
 );
 const LINE_NOT_UTF8 = new DndError("invalid-json", "The line is not valid UTF-8");
 
-/** The size limit of a body, and the error code for exceeding it. */
+const BODY_STALLED = new DndError(
+  "timeout",
+  `Timed out reading the request body: less than ${MIN_PROGRESS_BYTES} bytes arrived in ${STALL_TIMEOUT_MS} ms`,
+  { outcome: "not-applied" },
+);
+const BODY_TIMED_OUT = new DndError(
+  "timeout",
+  `Timed out reading the request body. ${TIMEOUT_ADVICE}`,
+  { outcome: "not-applied" },
+);
+
 interface BodyLimit {
+  /** When the request times out, by the monotonic clock. */
+  endsAt: number;
   maxBytes: number;
+  /** For a body that exceeds `maxBytes`. */
   errorCode: "body-too-large" | "value-too-large";
 }
 
@@ -57,10 +70,11 @@ export async function readBody(
   route: Route,
   ctx: RequestContext,
   lease: MemoryLease,
+  endsAt: number,
 ): Promise<{ bytes: Buffer; body?: unknown }> {
   const { body: schema, maxBodyBytes = DEFAULT_MAX_BODY_BYTES, maxValueBytes } = route;
   if (maxValueBytes !== undefined) {
-    const limit: BodyLimit = { maxBytes: maxValueBytes, errorCode: "value-too-large" };
+    const limit: BodyLimit = { endsAt, maxBytes: maxValueBytes, errorCode: "value-too-large" };
     return { bytes: await receiveBody(ctx, lease, limit) };
   }
   if (schema === undefined) {
@@ -73,7 +87,7 @@ export async function readBody(
     throw new DndError("unsupported-media-type", message);
   }
 
-  const limit: BodyLimit = { maxBytes: maxBodyBytes, errorCode: "body-too-large" };
+  const limit: BodyLimit = { endsAt, maxBytes: maxBodyBytes, errorCode: "body-too-large" };
   const bytes = await receiveBody(ctx, lease, limit);
   return { bytes, body: validate(schema, bytes.length === 0 ? undefined : toJson(bytes, lease)) };
 }
@@ -112,28 +126,23 @@ function receiveBody(ctx: RequestContext, lease: MemoryLease, limit: BodyLimit):
     const chunks: Buffer[] = [];
     let receivedBytes = 0;
     let bytesAtRefresh = 0;
-    let receivedAt = performance.now();
-
-    const timer = setTimeout(() => {
-      const message = `Timed out reading the request body: less than ${MIN_PROGRESS_BYTES} bytes arrived in ${STALL_TIMEOUT_MS} ms`;
-      finish(new DndError("timeout", message, { outcome: "not-applied" }));
-    }, STALL_TIMEOUT_MS);
+    let timer = startTimer();
     const onClose = () => finish(connectionClosedError());
     req.on("data", onData).on("end", finish).on("close", onClose);
 
-    function onData(chunk: Buffer): void {
-      const now = performance.now();
-      ctx.state.uploadPauseMs = Math.max(ctx.state.uploadPauseMs ?? 0, now - receivedAt);
-      receivedAt = now;
+    function startTimer(): NodeJS.Timeout {
+      const remainingMs = Math.max(limit.endsAt - performance.now(), 1);
+      const expire = () => finish(remainingMs > STALL_TIMEOUT_MS ? BODY_STALLED : BODY_TIMED_OUT);
+      return setTimeout(expire, Math.min(remainingMs, STALL_TIMEOUT_MS));
+    }
 
+    function onData(chunk: Buffer): void {
       chunks.push(chunk);
       receivedBytes += chunk.length;
-      if (chunks.length > 1) {
-        sendProcessing(ctx);
-      }
       if (receivedBytes - bytesAtRefresh >= MIN_PROGRESS_BYTES) {
         bytesAtRefresh = receivedBytes;
-        timer.refresh();
+        clearTimeout(timer);
+        timer = startTimer();
       }
 
       if (receivedBytes > limit.maxBytes) {
@@ -186,7 +195,6 @@ export async function* readLines(
 async function* receiveChunks(ctx: RequestContext): AsyncGenerator<Buffer, void> {
   try {
     for await (const chunk of ctx.req.iterator({ destroyOnReturn: false })) {
-      sendProcessing(ctx);
       yield chunk as Buffer;
     }
   } catch {

@@ -97,11 +97,11 @@ export class ResourceLimits {
     const isSmallBatch = op === "batch" && ctx.request.length <= LARGE_REQUEST_BYTES;
     const lease = this.budget.lease(isSmallBatch ? SMALL_BATCH_LEASE_BYTES : undefined);
 
-    const queuedMs = performance.now() - ctx.state.arrivedAt;
+    const endsAt = ctx.state.arrivedAt + (query.timeout ?? DEFAULT_TIMEOUT_MS);
 
     try {
       // The body is read before admission, so that a slow client cannot occupy a slot.
-      const { body, bytes } = await readBody(route, ctx, lease);
+      const { body, bytes } = await readBody(route, ctx, lease, endsAt);
       const lines = () => readLines(ctx, lease);
       const tryReserve = (extraBytes: number) => lease.tryResize(lease.bytes + extraBytes);
       const handle = async (timeoutMs: number) => {
@@ -125,11 +125,7 @@ export class ResourceLimits {
         }
       };
 
-      // A timeout that the client has set measures silence, as it does on the client. A slow upload
-      // is not charged, but after a long pause, the client has given up on the request.
-      const elapsedMs = queuedMs + (ctx.state.uploadPauseMs ?? 0);
-      const timeoutMs =
-        query.timeout === undefined ? DEFAULT_TIMEOUT_MS : query.timeout - elapsedMs;
+      const timeoutMs = endsAt - performance.now();
       const queue = queueOf(op, ctx, query, bytes.length);
       if (queue === undefined) {
         await handle(timeoutMs);

@@ -189,23 +189,23 @@ describe("a node with abusive clients", () => {
     expect(await metric('dnd_http_rejections_total{reason="memory"}')).to.equal(0);
   });
 
-  it("counts a pause in an upload against an explicit timeout", async () => {
-    const socket = openSocket(api.address);
-    sockets.push(socket);
-    socket.write(
-      "PUT /kv/late?timeout=50ms HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n" +
-        "Expect: 100-continue\r\nContent-Length: 1\r\n\r\n",
-    );
-    await once(socket, "data");
-    const continuedAt = performance.now();
-    await eventually(() => expect(performance.now() - continuedAt).to.be.above(200));
-    socket.write("1");
+  for (const route of ["PUT /kv/late", "POST /batch"]) {
+    it(`ends ${route} at its timeout, while the body is still arriving`, async () => {
+      const socket = openSocket(api.address);
+      sockets.push(socket);
+      socket.write(
+        `${route}?timeout=200ms HTTP/1.1\r\nHost: localhost\r\nContent-Length: 100\r\n\r\n`,
+      );
+      const timer = setInterval(() => socket.write(" "), 20);
 
-    expect(await text(socket))
-      .to.include("504")
-      .and.to.include("not-applied");
-    expect((await api.request("GET /kv/late")).status).to.equal(404);
-  });
+      const [response] = (await once(socket, "data").finally(() => clearInterval(timer))) as [
+        Buffer,
+      ];
+
+      expect(String(response)).to.include("504").and.to.include("not-applied");
+      expect(String(response)).to.include("longer timeout");
+    });
+  }
 
   it("counts chunked bodies as they arrive, and leaves room for small requests", async () => {
     const head = "POST /batch HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n";

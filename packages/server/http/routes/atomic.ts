@@ -5,7 +5,7 @@ import { z } from "zod";
 import type { Core } from "../../core/core.ts";
 import { execute } from "../../services/execute.ts";
 import { asBuffer } from "../../services/item.ts";
-import { type RequestContext, sendProcessing } from "../request_context.ts";
+import type { RequestContext } from "../request_context.ts";
 import {
   bodyContentType,
   defineRoute,
@@ -106,7 +106,7 @@ export function patchRoute(core: Core): Route {
       const result = await execute(
         core,
         { op: "patch", key, value, ttlMs: query.ttl, ...toPreconditions(headers) },
-        { w: query.w, timeoutMs, onTransfer: () => sendProcessing(ctx) },
+        { w: query.w, timeoutMs },
       );
       respondWithValue(ctx, result);
     },

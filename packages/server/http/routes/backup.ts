@@ -4,7 +4,7 @@ import { z } from "zod";
 import type { Core } from "../../core/core.ts";
 import { exportLines, exportLineSchema, importLines } from "../../services/backup.ts";
 import type { ApiContext } from "../api_context.ts";
-import { checkConnected, sendProcessing } from "../request_context.ts";
+import { checkConnected } from "../request_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
   consistencyLevel,
@@ -16,9 +16,6 @@ import {
 } from "../schemas.ts";
 
 const NDJSON = "application/x-ndjson";
-
-/** While an export waits for a transfer between nodes, it sends a space this often. */
-const KEEP_ALIVE_INTERVAL_MS = 3_000;
 
 const importResultSchema = z.toZod<ImportResult>()(
   z.strictObject({
@@ -73,23 +70,7 @@ export function exportRoute(core: Core): Route {
     async *handle(ctx, { query }) {
       ctx.type = ctx.accepts(NDJSON, BINARY_TYPE) || NDJSON;
       const checkClient = () => checkConnected(ctx);
-      let sentAt = performance.now();
-      const onTransfer = () => {
-        const { res } = ctx;
-        if (!res.headersSent) {
-          sendProcessing(ctx);
-        } else if (performance.now() - sentAt > KEEP_ALIVE_INTERVAL_MS) {
-          // Chunks end with a line, and JSON allows whitespace before the next one.
-          res.write(" ");
-          sentAt = performance.now();
-        }
-      };
-
-      const lines = exportLines(core, { ...query, checkClient, onTransfer });
-      for await (const chunk of serializeExport(lines)) {
-        yield chunk;
-        sentAt = performance.now();
-      }
+      yield* serializeExport(exportLines(core, { ...query, checkClient }));
     },
   });
 }
@@ -122,8 +103,7 @@ export function importRoute({ core, access }: ApiContext): Route {
     async handle(ctx, { lines, query }) {
       const authorize = access.authorizeOperations(ctx, "write");
       const { signal } = ctx.state.revocation;
-      const onTransfer = () => sendProcessing(ctx);
-      ctx.body = await importLines(core, lines(), { w: query.w, authorize, signal, onTransfer });
+      ctx.body = await importLines(core, lines(), { w: query.w, authorize, signal });
     },
   });
 }

@@ -28,7 +28,6 @@ import { requireCluster } from "../../services/execute.ts";
 import { asBuffer, decodeBytes, toItem, toWireItem, toWireValue } from "../../services/item.ts";
 import type { ApiContext } from "../api_context.ts";
 import { toProblem } from "../problem.ts";
-import { sendProcessing } from "../request_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
   ackedSchema,
@@ -225,7 +224,7 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
         throw error;
       });
 
-      const options = { r, w, timeoutMs, signal, limits, onTransfer: () => sendProcessing(ctx) };
+      const options = { r, w, timeoutMs, signal, limits };
       const results =
         ctx.get("Priority") === PACED_PRIORITY && ops.every(isPlainDelete)
           ? await runBulkBatch(core, ops, { ...options, check: authorize })

@@ -8,7 +8,7 @@ import type { Core } from "../../core/core.ts";
 import { keyNotFoundError } from "../../services/errors.ts";
 import { execute, withDeadline } from "../../services/execute.ts";
 import { asBuffer, toItem, valueSize } from "../../services/item.ts";
-import { type RequestContext, sendProcessing } from "../request_context.ts";
+import type { RequestContext } from "../request_context.ts";
 import { bodyContentType, defineRoute, keyFromPath, keyRoute, type Route } from "../route.ts";
 import {
   preconditionHeader,
@@ -77,7 +77,7 @@ export function putRoute(core: Core, method: keyof typeof PUT_VARIANTS): Route {
       const result = await execute(
         core,
         { op: "put", key, value, contentType, ttlMs: query.ttl, ...toPreconditions(headers) },
-        { w: query.w, timeoutMs, onTransfer: () => sendProcessing(ctx) },
+        { w: query.w, timeoutMs },
       );
 
       setWriteResultHeaders(ctx, result);
@@ -115,13 +115,12 @@ export function getRoute(core: Core): Route {
       const key = keyFromPath(ctx);
 
       const { r } = query;
-      const onTransfer = () => sendProcessing(ctx);
       const readHeader = (signal: AbortSignal) =>
         core.replicator.readHeader(key, { r, includeType: true, signal });
       const entry =
         ctx.method === "HEAD"
           ? await withDeadline(readHeader, { timeoutMs })
-          : await execute(core, { op: "get", key }, { r, timeoutMs, onTransfer });
+          : await execute(core, { op: "get", key }, { r, timeoutMs });
       if (entry === undefined) {
         throw keyNotFoundError(key);
       }

@@ -1,11 +1,10 @@
 // `/kv`: operations on all keys that share a prefix.
 import { z } from "zod";
 import { SLOTS_PER_QUEUE } from "../../limits/admission.ts";
-import { withSilenceTimeout } from "../../services/execute.ts";
 import { toItem, toWireItem } from "../../services/item.ts";
 import { deletePrefix, listPage } from "../../services/list.ts";
 import type { ApiContext } from "../api_context.ts";
-import { checkConnected, sendProcessing } from "../request_context.ts";
+import { checkConnected } from "../request_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
   booleanParam,
@@ -87,13 +86,7 @@ export function listRoute({ core, changes }: ApiContext): Route {
     },
     async handle(ctx, { query, timeoutMs }) {
       const options = { ...query, timeoutMs, checkClient: () => checkConnected(ctx) };
-      const page = await withSilenceTimeout(
-        (signal) => listPage(core, changes, { ...options, signal }),
-        {
-          timeoutMs,
-          onTransfer: () => sendProcessing(ctx),
-        },
-      );
+      const page = await listPage(core, changes, options);
       if (page.watchCursor !== undefined) {
         ctx.set("Dnd-Watch-Cursor", page.watchCursor);
       }
