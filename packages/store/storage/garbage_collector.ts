@@ -262,9 +262,11 @@ export class GarbageCollector {
       return { action: "put", entry: tombstoneOf(current) };
     }
 
-    const { settledAt = Infinity } = this.#options.clock;
-    const wasDelivered =
-      isBehindHorizon(current, purgeHorizon) || confirmedTime - settledAt >= PURGE_DELAY_MS;
+    // A node that is cut off may have the only copy of a tombstone. If no peer shares its time, the
+    // week may have passed only by a wrong clock.
+    const { settledAt = Infinity, isUnsupported } = this.#options.clock;
+    const hasHadItsChance = !isUnsupported && confirmedTime - settledAt >= PURGE_DELAY_MS;
+    const wasDelivered = isBehindHorizon(current, purgeHorizon) || hasHadItsChance;
     const mayPurge = isDueForGc(current, confirmedTime, purgeHorizon) && wasDelivered;
     return { action: mayPurge ? "purge" : "skip" };
   }
