@@ -79,7 +79,7 @@ export function describeMemberState({ state, stalled, keyMismatch }: Member): st
  * - `foreign-cluster`: a seed, or a node that has this one as a seed, is in another cluster.
  * - `data-loss`: some partitions lost every in-sync replica, so keys may be missing or outdated.
  * - `peer-unreachable`: a member is down, or is alive but RPCs to it fail.
- * - `link-failing`: a member responds, but writes, sessions or large messages keep failing.
+ * - `link-failing`: a member responds, but writes or sessions keep failing.
  * - `peer-slow`: a member keeps taking over three times as long to respond as the others.
  * - `peer-unknown`: the node is waiting for a member that it has not discovered yet.
  * - `sync-failed`: the last attempt to synchronize with a peer failed.

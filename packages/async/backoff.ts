@@ -20,17 +20,12 @@ const RESERVED_SHARE = 0.1;
  * ```
  */
 export class Backoff {
-  #retryCutoffAt: number;
+  readonly #retryCutoffAt: number;
   #retries = 0;
 
   /** @param timeoutMs the time from now within which the call must finish */
   constructor(timeoutMs: number) {
     this.#retryCutoffAt = performance.now() + timeoutMs * (1 - RESERVED_SHARE);
-  }
-
-  /** Gives the call more time, for example because an attempt has spent it on a transfer. */
-  extend(extraMs: number): void {
-    this.#retryCutoffAt += extraMs;
   }
 
   /** Returns the delay before the next retry, or undefined if there is no time for one. */

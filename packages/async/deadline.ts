@@ -27,21 +27,6 @@ export interface TimeoutOptions {
   graceMs?: number | undefined;
 }
 
-const progressListeners = new WeakMap<AbortSignal, (at: number) => void>();
-
-/**
- * Tells the deadline behind a signal that the operation has made progress at this monotonic time.
- * It has no effect unless {@linkcode Deadline.measureSilence} was called.
- */
-export function reportProgress(signal: AbortSignal, at: number): void {
-  progressListeners.get(signal)?.(at);
-}
-
-/** Sets the one receiver of a signal's progress, for work that several deadlines wait for. */
-export function setProgressListener(signal: AbortSignal, listener: (at: number) => void): void {
-  progressListeners.set(signal, listener);
-}
-
 /** A time limit for any number of waits. For a single one, use {@linkcode withTimeout}. */
 export class Deadline {
   readonly #graceMs: number;
@@ -52,7 +37,6 @@ export class Deadline {
   #controller: AbortController | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #hasExpired = false;
-  #progressAt = -Infinity;
   /** Why all waits fail. Set by an abort, or once the timeout and its grace period have passed. */
   #end: { reason: unknown } | undefined;
 
@@ -76,27 +60,6 @@ export class Deadline {
   /** Whether the timeout has passed. An abort does not count. */
   get hasExpired(): boolean {
     return this.#hasExpired;
-  }
-
-  /** The time of the latest progress, by the monotonic clock, or `-Infinity`. */
-  get progressAt(): number {
-    return this.#progressAt;
-  }
-
-  /** Makes the timeout count from this moment, so that it measures silence. It sets no timer. */
-  recordProgress(at: number = performance.now()): void {
-    this.#progressAt = at;
-  }
-
-  /** Lets the operation extend the timeout through its signal, with {@linkcode reportProgress}. */
-  measureSilence(onProgress?: () => void): void {
-    const startedAt = performance.now();
-    setProgressListener(this.signal, (at) => {
-      if (this.#timer !== undefined && at > Math.max(startedAt, this.#progressAt)) {
-        this.recordProgress(at);
-        onProgress?.();
-      }
-    });
   }
 
   /**
@@ -167,10 +130,6 @@ export class Deadline {
 
   #endWait(fail: (reason: unknown) => void): void {
     this.#waits.delete(fail);
-    this.#unrefIfIdle();
-  }
-
-  #unrefIfIdle(): void {
     if (this.#waits.size === 0) {
       this.#timer?.unref?.();
     }
@@ -181,13 +140,6 @@ export class Deadline {
   };
 
   #expire(timeoutMs: number): void {
-    const remainingMs = Math.min(this.#progressAt + timeoutMs - performance.now(), MAX_TIMEOUT_MS);
-    if (remainingMs > 0) {
-      this.#timer = setTimeout(() => this.#expire(timeoutMs), Math.ceil(remainingMs));
-      this.#unrefIfIdle();
-      return;
-    }
-
     this.#hasExpired = true;
     const error = timeoutError(timeoutMs);
 

@@ -28,8 +28,6 @@ export {
 export {
   Deadline,
   MAX_TIMEOUT_MS,
-  reportProgress,
-  setProgressListener,
   SharedDeadlines,
   type TimeoutOptions,
   withTimeout,

@@ -41,35 +41,52 @@ export class Semaphore {
    */
   async run<T>(task: () => Promise<T>, { weight = 1, signal }: TaskOptions = {}): Promise<T> {
     signal?.throwIfAborted();
-    if (this.#waiters.length === 0 && this.#hasRoomFor(weight)) {
-      this.#used += weight;
-    } else if (!(await this.#acquire(weight, signal))) {
-      throw signal?.reason;
+    if (!this.tryAcquire(weight)) {
+      await this.acquire({ weight, signal });
     }
 
     try {
       return await task();
     } finally {
-      this.#used -= weight;
-      this.#startWaiters();
+      this.release(weight);
     }
   }
 
-  /** Resolves to false if the signal aborts first. */
-  #acquire(weight: number, signal: AbortSignal | undefined): Promise<boolean> {
-    return new Promise((resolve) => {
+  /** Takes a part of the capacity if that needs no wait. The caller must then release it. */
+  tryAcquire(weight = 1): boolean {
+    const isFree = this.#waiters.length === 0 && this.#hasRoomFor(weight);
+    if (isFree) {
+      this.#used += weight;
+    }
+    return isFree;
+  }
+
+  /**
+   * Waits for a part of the capacity, which the caller must then release.
+   *
+   * @throws the reason of the signal, if it aborts first
+   */
+  acquire({ weight = 1, signal }: TaskOptions = {}): Promise<void> {
+    return new Promise((resolve, reject) => {
+      signal?.throwIfAborted();
       const giveUp = () => {
-        resolve(false);
+        reject(signal?.reason as Error);
         this.#startWaiters();
       };
       const start = () => {
         offAbort(signal, giveUp);
         this.#used += weight;
-        resolve(true);
+        resolve();
       };
       onAbort(signal, giveUp);
       this.#waiters.push({ weight, signal, start });
+      this.#startWaiters();
     });
+  }
+
+  release(weight = 1): void {
+    this.#used -= weight;
+    this.#startWaiters();
   }
 
   #startWaiters(): void {

@@ -11,6 +11,7 @@ import { VersionedMap } from "@dnd/store";
 import { install } from "@sinonjs/fake-timers";
 import { MemoryLevel } from "memory-level";
 import { update } from "./atomic/update.ts";
+import { createComponents, type NodeComponents } from "./components.ts";
 import {
   type ExecuteOptions,
   soleResult,
@@ -24,7 +25,7 @@ import type { Peer } from "./peer.ts";
 import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 import { Placement } from "./placement/placement.ts";
-import { createComponents, type NodeComponents, Replicator } from "./replicator.ts";
+import { Replicator } from "./replicator.ts";
 import { notDeliveredError, type PeerTransport, type TransportRequest } from "./rpc/transport.ts";
 
 const DEADLINE_MS = 60_000;
@@ -264,7 +265,9 @@ export class LiveCluster {
     await node.map.close();
     this.nodes.splice(this.nodes.indexOf(node), 1);
     this.network.detach(node.id);
-    await Promise.all(this.nodes.map(({ replicator }) => replicator.memberRemoved(node.id)));
+    await Promise.all(
+      this.nodes.map(({ replicator }) => replicator.membership.memberRemoved(node.id)),
+    );
   }
 
   /**
@@ -281,7 +284,7 @@ export class LiveCluster {
     this.nodes.push(node);
     this.start(node);
     if (this.nodes.length === 1) {
-      await node.replicator.found();
+      await node.replicator.membership.found();
       await this.untilBalanced();
     }
     return node;
@@ -314,7 +317,7 @@ export class LiveCluster {
     node.replicator = replicator;
     this.network.attach(id, {
       handleRpc: replicator.handleRpc,
-      membersChanged: () => replicator.membersChanged(),
+      membersChanged: () => replicator.membership.membersChanged(),
     });
   }
 
@@ -325,7 +328,7 @@ export class LiveCluster {
 
   untilBalanced(): Promise<void> {
     return until("no partition is pending", () =>
-      this.nodes.every(({ replicator }) => replicator.pendingPartitions === 0),
+      this.nodes.every(({ replicator }) => replicator.status.pendingPartitions === 0),
     );
   }
 

@@ -17,14 +17,13 @@ import {
   type PollChangesResponse,
 } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
+import type { NodeContext } from "./context.ts";
 import type { Peer } from "./peer.ts";
 import type { RpcClient } from "./peers/client.ts";
-import type { NodeContext } from "./peers/context.ts";
 import { gatherResponses } from "./peers/gather_responses.ts";
-import { MessageBudget } from "./peers/message_budget.ts";
 import type { Placement } from "./placement/placement.ts";
-import { countFitting, headerBytes } from "./replica/message_size.ts";
 import { type KeyRecord, omitsValue, toClientEntry, toEntry } from "./replica/replica.ts";
+import { TINY_VALUE_BYTES } from "./size_classes.ts";
 
 const BUFFER_SIZE = 10_000;
 const MAX_CHANGES_PER_POLL = 1_000;
@@ -51,9 +50,6 @@ const BUFFERING_AFTER_POLL_MS = 10 * 60_000;
 
 /** How many cursors of removed members are kept, so that polling can resume if they return. */
 const MAX_ABSENT_CURSORS = 64;
-
-/** Values up to this size travel with their change. Watchers fetch larger ones on demand. */
-const MAX_INLINE_BYTES = 1024;
 
 /** How long a fetch waits for the local store before it queries the peers. */
 const LOCAL_READ_TIMEOUT_MS = 500;
@@ -176,7 +172,7 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
 
   /** Handles the `PollChanges` RPC. Waits a few seconds if there is nothing new. */
   async handlePoll(request: PollChangesRequest): Promise<PollChangesResponse> {
-    const { epoch, afterSequence, subscribedMs, maxBytes = Infinity } = request;
+    const { epoch, afterSequence, subscribedMs } = request;
     this.#buffersUntil = performance.now() + BUFFERING_AFTER_POLL_MS;
     const hasValidCursor = epoch === this.#epoch && afterSequence <= this.#sequence;
     if (hasValidCursor && afterSequence === this.#sequence && !this.#isClosed) {
@@ -196,13 +192,7 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
       { length: end - start },
       (_, index) => this.#buffer[(start + index) % BUFFER_SIZE] as ChangeMessage,
     );
-    changes.length = countFitting(changes, maxBytes, changeBytes);
-    return {
-      epoch: this.#epoch,
-      sequence: start + changes.length,
-      changes,
-      hasGap: start > requested,
-    };
+    return { epoch: this.#epoch, sequence: end, changes, hasGap: start > requested };
   }
 
   /**
@@ -222,12 +212,12 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
       const turns = new Semaphore(1);
       let found: Entry | undefined;
       const reads = peers.map(async (peer) => {
-        const channel = this.#rpc.to(peer);
-        const { record } = await channel.read(key, "value");
+        const replica = this.#rpc.to(peer);
+        const { record } = await replica.read(key, "value");
         if (record !== undefined && isRecent(record)) {
           await turns.run(async () => {
             const entry =
-              found ?? (omitsValue(record) ? await channel.fetch(record, {}) : toEntry(record));
+              found ?? (omitsValue(record) ? await replica.fetch(record, {}) : toEntry(record));
             found = isRecent(entry) ? entry : undefined;
           });
         }
@@ -259,8 +249,6 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
 
   async #pollPeer(id: string, onPolled: () => void): Promise<void> {
     let hasTimedOut = false;
-    // A long poll is slow on any link, so it must not shrink the budget of the peer's other work.
-    const budget = new MessageBudget();
 
     while (this.#isSubscribed) {
       // The peer is looked up each time, because it may have moved to another address.
@@ -271,12 +259,8 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
 
       const cursor = this.#cursors.get(id);
       const subscribedMs = Math.ceil(performance.now() - (this.#subscribedAt ?? 0));
-      const request = { ...cursor, subscribedMs, maxBytes: budget.pageBytes };
-      const channel = this.#rpc.to(peer);
-      const inFlight = budget.begin("PollChanges", 0);
       try {
-        const response = await channel.call("PollChanges", request);
-        inFlight.succeed(response.changes.reduce((sum, change) => sum + changeBytes(change), 0));
+        const response = await this.#rpc.to(peer).call("PollChanges", { ...cursor, subscribedMs });
         this.#cursors.set(id, { epoch: response.epoch, afterSequence: response.sequence });
 
         // A new epoch means that the peer has restarted. If polls timed out before that, it may
@@ -288,8 +272,6 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
         hasTimedOut = false;
         this.#emitNew(response.changes);
       } catch (error) {
-        // An outage says nothing about sizes, and small polls would be slow to catch up after it.
-        inFlight.fail(channel.isKnownUnreachable ? undefined : error);
         // A peer that refuses connections is not running. One that times out may still be.
         hasTimedOut ||= hasCode(error, "timeout");
         await sleep(RETRY_DELAY_MS);
@@ -333,10 +315,6 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
   }
 }
 
-function changeBytes(change: ChangeMessage): number {
-  return headerBytes(change) + change.contentType.length + (change.value?.length ?? 0);
-}
-
 /** An expiration has the same version as the put that has expired. */
 function supersedes(change: ChangeMessage, previous: ChangeMessage): boolean {
   if (change.version === previous.version) {
@@ -351,8 +329,9 @@ function toChange({ key, version, contentType = "", value, expiresAt }: Entry): 
     return { type, key, version, contentType, size: 0, expiresAt };
   }
 
-  // The value is copied, because a view would keep the whole buffer of its request in memory.
-  const inlineValue = value.length <= MAX_INLINE_BYTES ? new Uint8Array(value) : undefined;
+  // Watchers fetch a larger value on demand. A tiny one is copied, because a view would keep the
+  // whole buffer of its request in memory.
+  const inlineValue = value.length <= TINY_VALUE_BYTES ? new Uint8Array(value) : undefined;
   const size = value.length;
   return { type: ChangeType.put, key, version, contentType, size, expiresAt, value: inlineValue };
 }

@@ -1,25 +1,21 @@
 // What operators see of replication: the status of each member, and the replicas of a key.
 import type { Issue, TaskProgress } from "@dnd/api";
-import { withTimeout } from "@dnd/async";
 import { type EntryHeader, partitionOf } from "@dnd/protocol";
 import { checkKey, headerOf, isLive } from "@dnd/store/replica";
+import type { NodeContext } from "./context.ts";
 import type { DiskSample } from "./disk_sampler.ts";
 import { assessHealth, type ClusterHealth } from "./health.ts";
 import { displayName } from "./peer.ts";
-import type { NodeContext } from "./peers/context.ts";
-import { inSyncPartitionsOf } from "./peers/peer_channel.ts";
 import {
   fetchStatuses,
   STATUS_TIMEOUT_MS,
   type StatusResponse,
   toMemberReplicas,
 } from "./peers/peer_status.ts";
+import { inSyncPartitionsOf } from "./peers/remote_replica.ts";
 import { PartitionSet } from "./placement/partition_set.ts";
 import { toClientEntry, toEntry } from "./replica/replica.ts";
 import { publicReason } from "./rpc/transport.ts";
-
-/** The time constant of request rates. */
-const RATE_WINDOW_MS = 5_000;
 
 /** A member's status, as reported by that member. */
 export interface MemberStatus extends DiskSample {
@@ -54,23 +50,6 @@ export interface ReplicaReport {
   error?: Error;
 }
 
-/** An exponentially weighted moving average of an event rate, like a Unix load average. */
-export class EwmaRate {
-  #perSecond = 0;
-  #updatedAt = performance.now();
-
-  get perSecond(): number {
-    const now = performance.now();
-    this.#perSecond *= Math.exp((this.#updatedAt - now) / RATE_WINDOW_MS);
-    this.#updatedAt = now;
-    return this.#perSecond;
-  }
-
-  record(): void {
-    this.#perSecond = this.perSecond + 1000 / RATE_WINDOW_MS;
-  }
-}
-
 /** Returns the issues that do not depend on a cycle of anti-entropy. */
 export async function localIssues({ map, placement, rpc }: NodeContext): Promise<Issue[]> {
   const issues: Issue[] = [];
@@ -91,7 +70,7 @@ export async function localIssues({ map, placement, rpc }: NodeContext): Promise
   }
 
   for (const peer of placement.livePeers) {
-    const { latency, failure } = rpc.to(peer);
+    const { latency, failure } = rpc.to(peer).link;
     if (latency.staysSlow && failure === undefined) {
       const message =
         `${displayName(peer)} responds much more slowly than the other members, in about ` +
@@ -146,10 +125,8 @@ export async function inspectKey(context: NodeContext, key: string): Promise<Rep
     }
 
     try {
-      const response = await withTimeout(
-        (signal) => rpc.to(peer).call("Read", { headerKeys: [key] }, signal),
-        { timeoutMs: STATUS_TIMEOUT_MS + rpc.to(peer).latency.connectMs },
-      );
+      const options = { timeoutMs: STATUS_TIMEOUT_MS };
+      const response = await rpc.to(peer).call("Read", { headerKeys: [key] }, options);
       const isInSync = inSyncPartitionsOf(response).has(partition);
       return { id, header: response.headers.map(toClientEntry)[0], isInSync };
     } catch (error) {

@@ -10,7 +10,7 @@ import {
 } from "@dnd/protocol";
 import type { ChangeFeed } from "./change_feed.ts";
 import type { Heartbeats } from "./heartbeat/heartbeats.ts";
-import type { HintDelivery } from "./peers/hint_delivery.ts";
+import type { HintDelivery } from "./hints/hint_delivery.ts";
 import { PartitionSet } from "./placement/partition_set.ts";
 import { checkMessage, voteOnAll } from "./replica/acceptor.ts";
 import { countLocal } from "./replica/count_page.ts";
@@ -24,8 +24,8 @@ import { type ReplicaContext, replicaStatus } from "./replica/replica.ts";
 import { scanLocal } from "./replica/scan_page.ts";
 import { listVersions } from "./replica/version_pages.ts";
 import { handleReplicate, mergeReplicated } from "./replica/write.ts";
-import { decodeRequest } from "./request_limits.ts";
-import { isOverload, priorityOf, type RpcHandler } from "./rpc/transport.ts";
+import { decodeRequest, priorityOf } from "./rpc/catalog.ts";
+import { isOverload, type RpcHandler } from "./rpc/transport.ts";
 
 /** Serves the RPCs about the cluster id, which the caller of a `Replicator` keeps. */
 export interface FoundingHandlers {
@@ -132,48 +132,49 @@ function foundingOf({ founding }: HandlerContext): FoundingHandlers {
  *   if a queue of the store is full; also whatever the handler throws
  */
 export function createRpcHandler(context: HandlerContext): RpcHandler {
-  return async function handleRpc(name, body, senderId, admit = (respond) => respond()) {
-    const { quarantine } = context;
-    quarantine.checkRpc(name, senderId);
+  return async function handleRpc(name, body, senderId, admit) {
+    context.quarantine.checkRpc(name, senderId);
     const request = decodeRequest(name, body);
     const priority = priorityOf(name, request);
-    const receivedAt = priority === "client" ? undefined : performance.now();
+    if (priority === "client") {
+      context.pacer.recordRequest();
+    }
 
-    // TypeScript cannot tell that the request and the handler belong to the same RPC.
-    const handler = handlers[name] as (
-      context: HandlerContext,
-      request: unknown,
-    ) => Promise<RpcResponse<RpcName>>;
-    const respond = async () => {
-      // Either side may have been removed from the cluster while a paced request was waiting.
-      quarantine.checkRpc(name, senderId);
-      quarantine.checkSource(name, (request as { cleanAtMs?: number }).cleanAtMs);
-
-      // The response states the time from before its read, in case a quarantine ends meanwhile.
-      const { cleanAt } = quarantine;
-      const response = await handler(context, request);
-      const { status } = response as { status?: ReplicaStatus };
-      if (status !== undefined) {
-        status.cleanAtMs = cleanAt;
-        if (receivedAt !== undefined) {
-          status.serviceMs = Math.floor(performance.now() - receivedAt);
-        }
-      }
-      return encode(`${name}Response`, response);
-    };
-
+    const serveNow = () => serve(context, name, request, senderId);
+    const serveInTurn = priority === "paced" ? () => context.pacer.run(serveNow) : serveNow;
     try {
-      if (priority === "paced") {
-        return await admit(() => context.pacer.run(respond), { isPaced: true });
-      }
-      if (priority === "client") {
-        context.pacer.recordRequest();
-      }
-      return await admit(respond, { isPaced: false });
+      return await (admit?.(serveInTurn, priority) ?? serveInTurn());
     } catch (cause) {
       throw isOverload(cause)
         ? new DndError("overloaded", (cause as Error).message, { cause })
         : cause;
     }
   };
+}
+
+async function serve(
+  context: HandlerContext,
+  name: RpcName,
+  request: unknown,
+  senderId: string | undefined,
+): Promise<Uint8Array> {
+  const { quarantine } = context;
+  // Either side may have been removed from the cluster while the request was waiting for its turn.
+  quarantine.checkRpc(name, senderId);
+  quarantine.checkSource(name, (request as { cleanAtMs?: number }).cleanAtMs);
+
+  // TypeScript cannot tell that the request and the handler belong to the same RPC.
+  const handler = handlers[name] as (
+    context: HandlerContext,
+    request: unknown,
+  ) => Promise<RpcResponse<RpcName>>;
+
+  // The response states the time from before its read, in case a quarantine ends meanwhile.
+  const { cleanAt } = quarantine;
+  const response = await handler(context, request);
+  const { status } = response as { status?: ReplicaStatus };
+  if (status !== undefined) {
+    status.cleanAtMs = cleanAt;
+  }
+  return encode(`${name}Response`, response);
 }

@@ -5,13 +5,13 @@ import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import { patiently, StaticCluster, type TestNode, textEntry } from "./_test_utils.ts";
 import type { Peer } from "./peer.ts";
-import type { PeerChannel } from "./peers/peer_channel.ts";
+import type { RemoteReplica } from "./peers/remote_replica.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 
 describe("RPC handlers", () => {
   let cluster: StaticCluster;
   let server: TestNode;
-  let channel: PeerChannel;
+  let channel: RemoteReplica;
 
   beforeEach(async () => {
     cluster = await StaticCluster.create(2);

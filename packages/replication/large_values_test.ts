@@ -5,7 +5,7 @@ import { MemoryLevel } from "memory-level";
 import { applyOperation, fill, patiently, put, StaticCluster } from "./_test_utils.ts";
 import { listQuorum } from "./coordinator/quorum_list.ts";
 import { read } from "./coordinator/read.ts";
-import { PeerChannel } from "./peers/peer_channel.ts";
+import { RemoteReplica } from "./peers/remote_replica.ts";
 import { readBatch } from "./replica/read.ts";
 
 const value = new Uint8Array(1_000_000);
@@ -72,7 +72,7 @@ describe("Reads of large values", () => {
     await put(node, { key: "large", value }, { w: "all", ...patiently() });
     const readLocal = node.localReplica.read.bind(node.localReplica);
     node.localReplica.read = (...args) => sleep(300).then(() => readLocal(...args));
-    const fetch = mock.method(PeerChannel.prototype, "fetch").mock;
+    const fetch = mock.method(RemoteReplica.prototype, "fetch").mock;
 
     for (const r of ["one", "quorum"] as const) {
       expect((await read(node, "large", { r, ...patiently() }))?.value).to.have.length(

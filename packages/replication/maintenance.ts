@@ -11,11 +11,11 @@ import { detectPauses } from "./anti_entropy/pause_detector.ts";
 import { rebuildFromReplicas } from "./anti_entropy/rebuild.ts";
 import { AntiEntropyScheduler } from "./anti_entropy/scheduler.ts";
 import { RegisterSweeper } from "./atomic/register_sweeper.ts";
+import type { NodeContext } from "./context.ts";
 import type { Heartbeats } from "./heartbeat/heartbeats.ts";
+import type { HintDelivery } from "./hints/hint_delivery.ts";
 import { type HorizonOptions, PurgeHorizon } from "./horizon/purge_horizon.ts";
 import { displayName } from "./peer.ts";
-import type { NodeContext } from "./peers/context.ts";
-import type { HintDelivery } from "./peers/hint_delivery.ts";
 import type { ReportTable } from "./peers/report_table.ts";
 import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
@@ -121,7 +121,7 @@ export class MaintenanceLoop {
   get issues(): Issue[] {
     const { placement, rpc } = this.#context;
     const unreachable = placement.peers.filter(
-      (peer) => !peer.isAlive || rpc.to(peer).failure !== undefined,
+      (peer) => !peer.isAlive || rpc.to(peer).link.failure !== undefined,
     );
     const { blockingPeerIds } = this.#rebalancer;
     const blocking = blockingPeerIds.size > 0 && this.pendingPartitions > 0 ? blockingPeerIds : [];
@@ -305,7 +305,7 @@ export class MaintenanceLoop {
       return { code: "peer-unreachable", message, member: id };
     }
 
-    const { failure } = this.#context.rpc.to(peer);
+    const { failure } = this.#context.rpc.to(peer).link;
     if (failure !== undefined) {
       const message = `${displayName(peer)} is alive, but RPCs to it fail: ${failure.message}`;
       return { code: "peer-unreachable", message, member: id };

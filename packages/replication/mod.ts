@@ -22,27 +22,28 @@
  *     saveSnapshot: async () => {},
  *     transport: (peer, { name, body }) => nodes.get(peer.id)!.handleRpc(name, body),
  *   });
- *   await (seed === undefined ? replicator.found() : replicator.join(seed.routingTable));
+ *   const { membership } = replicator;
+ *   await (seed ? membership.join(seed.membership.routingTable) : membership.found());
  *   nodes.set(id, replicator);
- *   nodes.forEach((node) => node.membersChanged());
- *   return { map, replicator };
+ *   nodes.forEach((node) => node.membership.membersChanged());
+ *   return { map, replicator, coordinator: replicator.coordinator };
  * }
  *
  * const a = await addNode("a");
- * await a.replicator.execute({ op: "put", key: "greeting", value: Buffer.from("hello") });
+ * await a.coordinator.execute({ op: "put", key: "greeting", value: Buffer.from("hello") });
  *
  * const b = await addNode("b", a.replicator);
- * const entry = await b.replicator.execute({ op: "get", key: "greeting" }, { r: "quorum" });
+ * const entry = await b.coordinator.execute({ op: "get", key: "greeting" }, { r: "quorum" });
  * console.log(Buffer.from(entry!.value!).toString()); // hello
  *
- * const length = await b.replicator.execute({
+ * const length = await b.coordinator.execute({
  *   op: "modify",
  *   key: "greeting",
  *   change: (current) => ({ next: { value: Buffer.from("bye") }, result: current?.value.length }),
  * });
  * console.log(length); // 5
  *
- * const page = await a.replicator.scan({ prefix: "g", position: 0, count: 10 }, { r: "quorum" });
+ * const page = await a.coordinator.scan({ prefix: "g", position: 0, count: 10 }, { r: "quorum" });
  * console.log(page.keys.join()); // greeting
  *
  * for (const { map, replicator } of [a, b]) {
@@ -58,7 +59,7 @@ export type { ListedEntry } from "@dnd/protocol";
 export type { ChangeFeed } from "./change_feed.ts";
 export type { CountRequest } from "./coordinator/count.ts";
 export { needsQuorum } from "./coordinator/quorum.ts";
-export type { CoordinatorReadOptions } from "./coordinator/read.ts";
+export type { CoordinatorReadOptions, HeaderReadOptions } from "./coordinator/read.ts";
 export { partitionAt, type ScanResult } from "./coordinator/scan.ts";
 export {
   checkOperation,
@@ -75,14 +76,9 @@ export type { ClusterStatus, MemberStatus, ReplicaReport } from "./diagnostics.t
 export { REJECTION_REASONS, type RejectionReason, type ReplicationEvents } from "./events.ts";
 export type { FoundingHandlers } from "./handlers.ts";
 export type { ClusterHealth } from "./health.ts";
+export type { Membership } from "./membership.ts";
+export type { NodeStatus } from "./node_status.ts";
 export type { Peer, PlacementMember } from "./peer.ts";
-export {
-  type Echo,
-  FULL_PACKET_BYTES,
-  LARGE_MESSAGE_BYTES,
-  MTU_REMEDY,
-  probeMtu,
-} from "./heartbeat/mtu_probe.ts";
 export { unreachableMembers } from "./peers/peer_status.ts";
 export type { SnapshotProblem } from "./placement/snapshot_seal.ts";
 export { preferenceList, type ReplicationFactor } from "./placement/consistent_hashing.ts";
@@ -92,6 +88,7 @@ export type { ListRequest, ListResult } from "./replica/list_page.ts";
 export type { QuarantineOptions } from "./replica/quarantine.ts";
 export type { ScanRequest } from "./replica/scan_page.ts";
 export { Replicator, type ReplicatorOptions } from "./replicator.ts";
+export { RequestCoordinator } from "./request_coordinator.ts";
 export type { PeerIdentity } from "./rpc/http.ts";
 export { PeerClient } from "./rpc/peer_client.ts";
 export type { ConnectionLimits } from "./rpc/connection_table.ts";
@@ -103,5 +100,3 @@ export {
   type TransportRequest,
 } from "./rpc/transport.ts";
 export { supportsWebSockets } from "./rpc/websocket.ts";
-export { STILL_TRANSFERRING } from "./coordinator/key_read.ts";
-export type { HeaderReadOptions } from "./coordinator/read.ts";

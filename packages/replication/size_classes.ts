@@ -1,7 +1,10 @@
-// Writes, votes, fetches and rounds queue with others of their size, so that none waits behind a
-// much larger one.
+// The thresholds of a value's size. Writes, votes, fetches and rounds queue with others of their
+// size, so that none waits behind a much larger one.
 
-/** A value up to this size crosses any usable link in a moment. */
+/** A value up to this size travels with its header, because a second request would cost more. */
+export const TINY_VALUE_BYTES = 1024;
+
+/** A value up to this size crosses any supported link in a moment. */
 export const SMALL_VALUE_BYTES: number = 16 * 1024;
 
 /** A value above this size is large. */

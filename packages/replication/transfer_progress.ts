@@ -5,14 +5,14 @@
 // has therefore stalled only if neither its own transfers advance, nor the work that they wait for.
 import type { Issue, TaskProgress } from "@dnd/api";
 import type { Task } from "@dnd/async";
-import type { RpcName } from "@dnd/protocol";
+import type { NodeContext } from "./context.ts";
 import { localIssues } from "./diagnostics.ts";
+import { RPC_TIMEOUT_MS } from "./link/link.ts";
 import { displayName, type Peer } from "./peer.ts";
-import type { NodeContext } from "./peers/context.ts";
-import { RPC_TIMEOUT_MS } from "./peers/peer_channel.ts";
 import { fetchStatus, toMemberReplicas } from "./peers/peer_status.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 import { needsTransfer } from "./rebalance/attempt.ts";
+import { RPCS } from "./rpc/catalog.ts";
 import { publicReason } from "./rpc/transport.ts";
 
 const CHECK_INTERVAL_MS = 15_000;
@@ -20,14 +20,10 @@ const CHECK_INTERVAL_MS = 15_000;
 /** They span a minute. Unlike the time, their count does not grow while the process is paused. */
 const IDLE_CHECKS_OF_STALL = 5;
 
-/** Longer than the timeout of any RPC, so a message of this age must still be moving. */
-const MOVING_MESSAGE_MS = 30_000;
-
 const PARTITION_KINDS = ["bootstrap", "catch-up", "handoff"] as const;
 type PartitionKind = (typeof PARTITION_KINDS)[number];
 
 const TRANSFER_KINDS: readonly string[] = [...PARTITION_KINDS, "copy", "purge"];
-const REPAIR_RPCS: readonly RpcName[] = ["ListVersions", "Repair"];
 
 /** Whether the work that the transfers wait for advances, and otherwise why not, if known. */
 interface Finding {
@@ -47,7 +43,7 @@ export class TransferProgress {
   constructor(context: NodeContext) {
     this.#context = context;
     context.events.on("rpc", ({ name, error }) => {
-      this.#period.hasRepaired ||= error === undefined && REPAIR_RPCS.includes(name);
+      this.#period.hasRepaired ||= error === undefined && RPCS[name].priority === "paced";
     });
     context.events.on("entriesRepaired", () => (this.#period.hasRepaired = true));
     this.#timer = setInterval(() => {
@@ -123,16 +119,13 @@ export class TransferProgress {
   }
 
   async #check(): Promise<void> {
-    const { map, inbound, placement, rpc } = this.#context;
+    const { map } = this.#context;
     const { startedAt, hasNewCycle, hasRepaired } = this.#period;
     this.#period = { startedAt: performance.now(), hasNewCycle: false, hasRepaired: false };
 
     const tasks = this.#tasks;
     const hasAdvanced = tasks.some(({ done, advancedAt }) => done > 0 && advancedAt >= startedAt);
-    // On a narrow link, a single value can take minutes.
-    const links = [inbound, ...placement.livePeers.map((peer) => rpc.to(peer).budget)];
-    const isMoving = links.some(({ longestInFlightMs }) => longestInFlightMs > MOVING_MESSAGE_MS);
-    if (tasks.length === 0 || hasAdvanced || isMoving) {
+    if (tasks.length === 0 || hasAdvanced) {
       this.#idleChecks = 0;
       return;
     }

@@ -4,7 +4,8 @@ import { expect } from "chai";
 import { fill, LiveCluster, type LiveNode, until } from "./_test_utils.ts";
 
 async function stallOf({ replicator }: LiveNode): Promise<string | undefined> {
-  return (await replicator.issues()).find(({ code }) => code === "transfer-stalled")?.message;
+  return (await replicator.status.issues()).find(({ code }) => code === "transfer-stalled")
+    ?.message;
 }
 
 describe("The progress of transfers", () => {
@@ -29,8 +30,8 @@ describe("The progress of transfers", () => {
   afterEach(() => cluster[Symbol.asyncDispose]());
 
   it("reaches the other members", async () => {
-    const { members } = await founder.replicator.clusterStatus();
-    const counts = { done: 0, total: joiner.replicator.pendingPartitions };
+    const { members } = await founder.replicator.status.clusterStatus();
+    const counts = { done: 0, total: joiner.replicator.status.pendingPartitions };
 
     expect(members.get(joiner.id)?.tasks).to.deep.equal([{ kind: "bootstrap", ...counts }]);
     expect(members.get(founder.id)?.tasks).to.deep.equal([{ kind: "handoff", ...counts }]);
@@ -39,7 +40,7 @@ describe("The progress of transfers", () => {
   it("counts each partition once, and ends", async () => {
     const running = () => cluster.nodes.flatMap(({ tasks }) => tasks.running);
     const tasks = running();
-    const total = joiner.replicator.pendingPartitions;
+    const total = joiner.replicator.status.pendingPartitions;
     cluster.network.intercept = () => {};
     await until("the tasks have ended", () => running().length === 0);
 
@@ -71,7 +72,7 @@ describe("The progress of transfers", () => {
   });
 
   it("reports the stall of two new members that lack the same partitions", async () => {
-    await founder.replicator.setReplicationFactor(3);
+    await founder.replicator.membership.setReplicationFactor(3);
     const other = await cluster.add();
     await sleep(100_000);
 

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { setTimeout } from "node:timers/promises";
-import { BUCKET_COUNT } from "@dnd/protocol";
+import { BUCKET_COUNT, type EntryHeader } from "@dnd/protocol";
 import FakeTimers from "@sinonjs/fake-timers";
 import { ClassicLevel } from "classic-level";
 import type { Level } from "./leveldb/level.ts";
@@ -49,8 +49,16 @@ export async function collectKeys(entries: AsyncIterable<{ key: string }>): Prom
 }
 
 /** Returns the keys of all values and tombstones. */
-export function indexedKeys(map: VersionedMap): Promise<string[]> {
-  return collectKeys(map.reader.scanHeaders(0, BUCKET_COUNT));
+export async function indexedKeys(map: VersionedMap): Promise<string[]> {
+  return (await allHeaders(map)).map(({ key }) => key);
+}
+
+async function allHeaders({ reader }: VersionedMap): Promise<EntryHeader[]> {
+  const headers: EntryHeader[] = [];
+  for await (const page of reader.scanHeaderPages(0, BUCKET_COUNT)) {
+    headers.push(...page);
+  }
+  return headers;
 }
 
 /** Runs two-way anti-entropy, without the digests that would make it efficient. */
@@ -61,7 +69,7 @@ export async function synchronize(first: VersionedMap, second: VersionedMap): Pr
 
 async function sendNewerRecords(source: VersionedMap, target: VersionedMap): Promise<void> {
   const newerRecords = [];
-  for await (const { key, version } of source.reader.scanHeaders(0, BUCKET_COUNT)) {
+  for (const { key, version } of await allHeaders(source)) {
     const targetRecord = await target.reader.read(key, "entry");
     if (targetRecord === undefined || version > targetRecord.version) {
       newerRecords.push(await source.reader.read(key, "entry"));

@@ -58,7 +58,6 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     | "readAll"
     | "peek"
     | "peekVersion"
-    | "scanHeaders"
     | "scanHeaderPages"
     | "scanValues"
     | "scanInternalEntries"

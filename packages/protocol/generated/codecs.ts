@@ -2553,19 +2553,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ReplicaStatus.prototype.inSyncPartitions = $util.newBuffer([]);
             ReplicaStatus.prototype.routingDigest = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             ReplicaStatus.prototype.cleanAtMs = null;
-            ReplicaStatus.prototype.serviceMs = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(ReplicaStatus.prototype, "_cleanAtMs", {
                 get: $util.oneOfGetter($oneOfFields = ["cleanAtMs"]),
-                set: $util.oneOfSetter($oneOfFields)
-            });
-
-            // Virtual OneOf for proto3 optional field
-            $Object.defineProperty(ReplicaStatus.prototype, "_serviceMs", {
-                get: $util.oneOfGetter($oneOfFields = ["serviceMs"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -2582,8 +2575,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(16).uint64(message.routingDigest);
                 if (message.cleanAtMs != null && $Object.hasOwnProperty.call(message, "cleanAtMs"))
                     writer.uint32(24).uint64(message.cleanAtMs);
-                if (message.serviceMs != null && $Object.hasOwnProperty.call(message, "serviceMs"))
-                    writer.uint32(32).uint32(message.serviceMs);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -2642,13 +2633,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._cleanAtMs = "cleanAtMs";
                             continue;
                         }
-                    case 4: {
-                            if (wireType !== 0)
-                                break;
-                            message.serviceMs = reader.uint32();
-                            message._serviceMs = "serviceMs";
-                            continue;
-                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -2701,8 +2685,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         message.cleanAtMs = object.cleanAtMs;
                     else if (typeof object.cleanAtMs === "object")
                         message.cleanAtMs = new $util.LongBits(object.cleanAtMs.low >>> 0, object.cleanAtMs.high >>> 0).toNumber(true);
-                if (object.serviceMs != null)
-                    message.serviceMs = object.serviceMs >>> 0;
                 return message;
             };
 
@@ -2744,8 +2726,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         object.cleanAtMs = options.longs === $String ? $String(message.cleanAtMs) : message.cleanAtMs;
                     else
                         object.cleanAtMs = options.longs === $String ? $util.Long.prototype.toString.call(message.cleanAtMs) : options.longs === $Number ? new $util.LongBits(message.cleanAtMs.low >>> 0, message.cleanAtMs.high >>> 0).toNumber(true) : message.cleanAtMs;
-                if (message.serviceMs != null && $Object.hasOwnProperty.call(message, "serviceMs"))
-                    object.serviceMs = message.serviceMs;
                 return object;
             };
 
@@ -5410,19 +5390,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             CopyRequest.prototype.partitions = $util.newBuffer([]);
             CopyRequest.prototype.after = null;
-            CopyRequest.prototype.maxBytes = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(CopyRequest.prototype, "_after", {
                 get: $util.oneOfGetter($oneOfFields = ["after"]),
-                set: $util.oneOfSetter($oneOfFields)
-            });
-
-            // Virtual OneOf for proto3 optional field
-            $Object.defineProperty(CopyRequest.prototype, "_maxBytes", {
-                get: $util.oneOfGetter($oneOfFields = ["maxBytes"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -5437,8 +5410,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(10).bytes(message.partitions);
                 if (message.after != null && $Object.hasOwnProperty.call(message, "after"))
                     writer.uint32(18).string(message.after);
-                if (message.maxBytes != null && $Object.hasOwnProperty.call(message, "maxBytes"))
-                    writer.uint32(24).uint32(message.maxBytes);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -5488,13 +5459,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._after = "after";
                             continue;
                         }
-                    case 3: {
-                            if (wireType !== 0)
-                                break;
-                            message.maxBytes = reader.uint32();
-                            message._maxBytes = "maxBytes";
-                            continue;
-                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -5530,8 +5494,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.partitions = object.partitions;
                 if (object.after != null)
                     message.after = $String(object.after);
-                if (object.maxBytes != null)
-                    message.maxBytes = object.maxBytes >>> 0;
                 return message;
             };
 
@@ -5555,8 +5517,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.partitions = options.bytes === $String ? $util.base64.encode(message.partitions, 0, message.partitions.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.partitions) : message.partitions;
                 if (message.after != null && $Object.hasOwnProperty.call(message, "after"))
                     object.after = message.after;
-                if (message.maxBytes != null && $Object.hasOwnProperty.call(message, "maxBytes"))
-                    object.maxBytes = message.maxBytes;
                 return object;
             };
 
@@ -7231,19 +7191,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             PollChangesRequest.prototype.epoch = null;
             PollChangesRequest.prototype.afterSequence = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             PollChangesRequest.prototype.subscribedMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
-            PollChangesRequest.prototype.maxBytes = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(PollChangesRequest.prototype, "_epoch", {
                 get: $util.oneOfGetter($oneOfFields = ["epoch"]),
-                set: $util.oneOfSetter($oneOfFields)
-            });
-
-            // Virtual OneOf for proto3 optional field
-            $Object.defineProperty(PollChangesRequest.prototype, "_maxBytes", {
-                get: $util.oneOfGetter($oneOfFields = ["maxBytes"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -7260,8 +7213,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(16).uint64(message.afterSequence);
                 if (message.subscribedMs != null && $Object.hasOwnProperty.call(message, "subscribedMs") && (typeof message.subscribedMs === "object" ? message.subscribedMs.low || message.subscribedMs.high : message.subscribedMs !== 0))
                     writer.uint32(24).uint64(message.subscribedMs);
-                if (message.maxBytes != null && $Object.hasOwnProperty.call(message, "maxBytes"))
-                    writer.uint32(32).uint32(message.maxBytes);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7320,13 +7271,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 delete message.subscribedMs;
                             continue;
                         }
-                    case 4: {
-                            if (wireType !== 0)
-                                break;
-                            message.maxBytes = reader.uint32();
-                            message._maxBytes = "maxBytes";
-                            continue;
-                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -7376,8 +7320,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.subscribedMs = object.subscribedMs;
                         else if (typeof object.subscribedMs === "object")
                             message.subscribedMs = new $util.LongBits(object.subscribedMs.low >>> 0, object.subscribedMs.high >>> 0).toNumber(true);
-                if (object.maxBytes != null)
-                    message.maxBytes = object.maxBytes >>> 0;
                 return message;
             };
 
@@ -7417,8 +7359,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         object.subscribedMs = options.longs === $String ? $String(message.subscribedMs) : message.subscribedMs;
                     else
                         object.subscribedMs = options.longs === $String ? $util.Long.prototype.toString.call(message.subscribedMs) : options.longs === $Number ? new $util.LongBits(message.subscribedMs.low >>> 0, message.subscribedMs.high >>> 0).toNumber(true) : message.subscribedMs;
-                if (message.maxBytes != null && $Object.hasOwnProperty.call(message, "maxBytes"))
-                    object.maxBytes = message.maxBytes;
                 return object;
             };
 
@@ -9436,7 +9376,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ListVersionsRequest.prototype.buckets = $util.emptyArray;
             ListVersionsRequest.prototype.after = null;
             ListVersionsRequest.prototype.priority = null;
-            ListVersionsRequest.prototype.maxBytes = null;
 
             let $oneOfFields;
 
@@ -9449,12 +9388,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(ListVersionsRequest.prototype, "_priority", {
                 get: $util.oneOfGetter($oneOfFields = ["priority"]),
-                set: $util.oneOfSetter($oneOfFields)
-            });
-
-            // Virtual OneOf for proto3 optional field
-            $Object.defineProperty(ListVersionsRequest.prototype, "_maxBytes", {
-                get: $util.oneOfGetter($oneOfFields = ["maxBytes"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -9471,8 +9404,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(18).string(message.after);
                 if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
                     writer.uint32(34).string(message.priority);
-                if (message.maxBytes != null && $Object.hasOwnProperty.call(message, "maxBytes"))
-                    writer.uint32(40).uint32(message.maxBytes);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -9534,13 +9465,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._priority = "priority";
                             continue;
                         }
-                    case 5: {
-                            if (wireType !== 0)
-                                break;
-                            message.maxBytes = reader.uint32();
-                            message._maxBytes = "maxBytes";
-                            continue;
-                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -9579,8 +9503,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     message.after = $String(object.after);
                 if (object.priority != null)
                     message.priority = $String(object.priority);
-                if (object.maxBytes != null)
-                    message.maxBytes = object.maxBytes >>> 0;
                 return message;
             };
 
@@ -9603,8 +9525,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.after = message.after;
                 if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
                     object.priority = message.priority;
-                if (message.maxBytes != null && $Object.hasOwnProperty.call(message, "maxBytes"))
-                    object.maxBytes = message.maxBytes;
                 return object;
             };
 

@@ -960,9 +960,6 @@ export declare namespace dnd {
              * horizon has reached it, its entries must not be used; see "Purge horizon" in SPEC.md.
              */
             cleanAtMs: (number|null);
-
-            /** How long the request has waited and run on the replica. Absent at the priority `client`. */
-            serviceMs: (number|null);
         }
 
         namespace ReplicaStatus {
@@ -985,9 +982,6 @@ export declare namespace dnd {
                  * horizon has reached it, its entries must not be used; see "Purge horizon" in SPEC.md.
                  */
                 cleanAtMs?: (number|null);
-
-                /** How long the request has waited and run on the replica. Absent at the priority `client`. */
-                serviceMs?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1836,9 +1830,6 @@ export declare namespace dnd {
 
             /** The `next_cursor` of the previous page, which may have come from another node. */
             after: (string|null);
-
-            /** The approximate size limit of the page. A single entry may exceed it. */
-            maxBytes: (number|null);
         }
 
         namespace CopyRequest {
@@ -1851,9 +1842,6 @@ export declare namespace dnd {
 
                 /** The `next_cursor` of the previous page, which may have come from another node. */
                 after?: (string|null);
-
-                /** The approximate size limit of the page. A single entry may exceed it. */
-                maxBytes?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1960,7 +1948,7 @@ export declare namespace dnd {
             /** See "Priorities" in SPEC.md. Default: `client`. */
             priority: (string|null);
 
-            /** See CopyRequest.max_bytes. */
+            /** The approximate size limit of the page. A single entry may exceed it. Default: 4 MiB. */
             maxBytes: (number|null);
         }
 
@@ -1996,7 +1984,7 @@ export declare namespace dnd {
                 /** See "Priorities" in SPEC.md. Default: `client`. */
                 priority?: (string|null);
 
-                /** See CopyRequest.max_bytes. */
+                /** The approximate size limit of the page. A single entry may exceed it. Default: 4 MiB. */
                 maxBytes?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -2407,9 +2395,6 @@ export declare namespace dnd {
              * receiver responds with only its current position.
              */
             subscribedMs: number;
-
-            /** See CopyRequest.max_bytes. */
-            maxBytes: (number|null);
         }
 
         namespace PollChangesRequest {
@@ -2432,9 +2417,6 @@ export declare namespace dnd {
                  * receiver responds with only its current position.
                  */
                 subscribedMs?: number;
-
-                /** See CopyRequest.max_bytes. */
-                maxBytes?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -3096,9 +3078,6 @@ export declare namespace dnd {
 
             /** See "Priorities" in SPEC.md. Default: `paced`. */
             priority: (string|null);
-
-            /** See CopyRequest.max_bytes. */
-            maxBytes: (number|null);
         }
 
         namespace ListVersionsRequest {
@@ -3117,9 +3096,6 @@ export declare namespace dnd {
 
                 /** See "Priorities" in SPEC.md. Default: `paced`. */
                 priority?: (string|null);
-
-                /** See CopyRequest.max_bytes. */
-                maxBytes?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -3,10 +3,10 @@
 // store may have no digests, and a session ends at the first row that it cannot read.
 import { BUCKETS_PER_PARTITION, type KeyVersion, partitionOf } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
+import type { NodeContext } from "../context.ts";
+import { transferValues } from "../hints/value_transfer.ts";
 import type { Peer } from "../peer.ts";
-import type { NodeContext } from "../peers/context.ts";
 import { fetchReliablePartitions } from "../peers/peer_status.ts";
-import { transferValues } from "../peers/value_transfer.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { readBatch } from "../replica/read.ts";
 import { mayHaveOutlivedTombstone } from "../replica/suspect_values.ts";
@@ -32,10 +32,10 @@ export async function rebuildFromReplicas(
   const push = (versions: KeyVersion[]) =>
     Promise.all(placement.livePeers.map((peer) => pushNewer(context, peer, versions, signal)));
   const batch: KeyVersion[] = [];
-  for await (const { key, version } of readableVersions(map)) {
-    batch.push({ key, version });
-    if (batch.length === MAX_MESSAGE_ENTRIES) {
-      await push(batch.splice(0));
+  for await (const found of readableVersions(map)) {
+    batch.push(...[found].flat().map(({ key, version }) => ({ key, version })));
+    while (batch.length >= MAX_MESSAGE_ENTRIES) {
+      await push(batch.splice(0, MAX_MESSAGE_ENTRIES));
     }
   }
   await push(batch);
@@ -56,20 +56,20 @@ async function peersHaveAllPartitions(context: NodeContext): Promise<boolean> {
   return ALL_PARTITIONS.every((partition) => inSyncSets.some((inSync) => inSync.has(partition)));
 }
 
-/** Yields the readable part of the index and then, if that was not all of it, the values. */
-async function* readableVersions(map: VersionedMap): AsyncGenerator<KeyVersion> {
+/** Yields the readable pages of the index and then, if those were not all of it, each value. */
+async function* readableVersions(map: VersionedMap): AsyncGenerator<KeyVersion[] | KeyVersion> {
   let isIndexComplete = true;
   for (const partition of ALL_PARTITIONS) {
     const from = partition * BUCKETS_PER_PARTITION;
     const to = from + BUCKETS_PER_PARTITION;
-    if (yield* untilUnreadable(map.reader.scanHeaders(from, to))) {
+    if (yield* untilUnreadable(map.reader.scanHeaderPages(from, to))) {
       continue;
     }
 
     // A scan cannot pass an unreadable block, but a new one can start behind it.
     isIndexComplete = false;
     for (let bucket = from; bucket < to; bucket++) {
-      yield* untilUnreadable(map.reader.scanHeaders(bucket, bucket + 1));
+      yield* untilUnreadable(map.reader.scanHeaderPages(bucket, bucket + 1));
     }
   }
 
@@ -103,7 +103,7 @@ async function pushNewer(
   }
 
   const headerKeys = shared.map(({ key }) => key);
-  const { headers } = await rpc.to(peer).call("Read", { headerKeys }, signal);
+  const { headers } = await rpc.to(peer).call("Read", { headerKeys }, { signal });
   const peerVersions = new Map(headers.map(({ key, version }) => [key, version]));
 
   // One unreadable value would fail the read of a whole batch.
@@ -120,11 +120,11 @@ async function pushNewer(
   const send = async (keys: string[]) => {
     while (keys.length > 0) {
       const { entries, remainingKeys } = await readBatch({ map, placement }, keys);
-      await rpc.to(peer).call("Repair", { update: { entries } }, signal);
+      await rpc.to(peer).call("Repair", { update: { entries } }, { signal });
       keys = remainingKeys;
     }
   };
-  await transferValues(newer, { budget: rpc.to(peer).budget, send });
+  await transferValues(newer, { send });
 }
 
 /** What the local store cannot read is lost already, and must not prevent the rebuild. */

@@ -32,7 +32,7 @@ describe("rebuildFromReplicas", () => {
 
   it("pushes the values without digests, and although the index is unreadable", async () => {
     Object.defineProperty(a.map, "digests", { value: undefined });
-    a.map.reader.scanHeaders = async function* () {
+    a.map.reader.scanHeaderPages = async function* () {
       yield await Promise.reject(new DndError("storage-failed", "I/O error"));
     };
 

@@ -14,25 +14,21 @@ import {
   type RpcResponse,
 } from "@dnd/protocol";
 import { diskFullError, hasValue, isCounted, tombstoneOf } from "@dnd/store/replica";
+import { transferValues, type ValueTransfer } from "../hints/value_transfer.ts";
 import { displayName } from "../peer.ts";
-import { isLinkFailure } from "../peers/message_budget.ts";
-import { bySize, transferValues, type ValueTransfer } from "../peers/value_transfer.ts";
 import { countFitting, headerBytes } from "../replica/message_size.ts";
 import { readBatch, withHandoffGrace } from "../replica/read.ts";
 import { trackSuspects } from "../replica/suspect_values.ts";
-import {
-  isAfter,
-  MAX_BUCKETS_PER_PAGE,
-  MIN_VERSIONS_PER_PAGE,
-  scanBuckets,
-  takePage,
-} from "../replica/version_pages.ts";
+import { isAfter, MIN_VERSIONS_PER_PAGE, scanBuckets, takePage } from "../replica/version_pages.ts";
 import { mergeWhatFits } from "../replica/write.ts";
-import { MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
-import { callPeer, type Direction, paced, type Session, shouldPull } from "./session.ts";
+import {
+  BACKGROUND_MESSAGE_BYTES,
+  MAX_BUCKETS_PER_PAGE,
+  MAX_MESSAGE_ENTRIES,
+} from "../rpc/transport.ts";
+import { callPeer, paced, type Session, shouldPull } from "./session.ts";
 
-/** Bounds the memory of a session. A later session finds the other values again. */
-const MAX_POSTPONED_VALUES = 10_000;
+type Direction = "pulled" | "pushed";
 
 /** The range of one page of versions. */
 interface Page {
@@ -47,35 +43,13 @@ export async function repairBuckets(session: Session, buckets: number[]): Promis
   }
 }
 
-/**
- * Moves the postponed values, the smallest first. If the link loses one, the session still counts
- * for the partitions that have none.
- *
- * @returns the failure of the link, if any
- */
-export async function repairPostponed(session: Session): Promise<Error | undefined> {
-  const { pulled, pushed } = session.postponed;
-  try {
-    await moveValues(session, "pulled", pulled.sort(bySize));
-    await moveValues(session, "pushed", pushed.sort(bySize));
-    return undefined;
-  } catch (error) {
-    if (!isLinkFailure(error)) {
-      throw error;
-    }
-    [...pulled, ...pushed].forEach(({ key }) => leaveUnsettled(session, key));
-    return error as Error;
-  }
-}
-
 /** Pages through the peer's versions in ascending buckets, and repairs each page. */
 async function repairInPages(session: Session, buckets: number[]): Promise<void> {
   const { peer, priority } = session;
   let request: Page = { buckets };
 
   while (true) {
-    const maxBytes = session.budget.bytes;
-    const response = await callPeer(session, "ListVersions", { priority, maxBytes, ...request });
+    const response = await callPeer(session, "ListVersions", { priority, ...request });
     const { nextCursor } = response;
     await repairPage(session, request, response);
     if (nextCursor === undefined) {
@@ -129,26 +103,7 @@ async function repairPage(
   for (const slice of chunksOf(tombstones.filter(isWanted), MAX_MESSAGE_ENTRIES)) {
     await storePulled(session, slice);
   }
-  await moveOrPostpone(session, "pulled", versions.filter(isWanted));
-}
-
-async function moveOrPostpone(
-  session: Session,
-  direction: Direction,
-  values: KeyVersion[],
-): Promise<void> {
-  const postponed = session.postponed[direction];
-  const passing: KeyVersion[] = [];
-  for (const value of values) {
-    if (!session.budget.mayNotPass(value)) {
-      passing.push(value);
-    } else if (postponed.length < MAX_POSTPONED_VALUES) {
-      postponed.push(value);
-    } else {
-      session.unfinished.add(partitionOf(value.key));
-    }
-  }
-  await moveValues(session, direction, passing);
+  await moveValues(session, "pulled", versions.filter(isWanted));
 }
 
 async function moveValues(
@@ -156,7 +111,7 @@ async function moveValues(
   direction: Direction,
   values: KeyVersion[],
 ): Promise<void> {
-  const { budget, inbound, signal } = session;
+  const { inbound, signal } = session;
   const { offer, send }: Pick<ValueTransfer, "offer" | "send"> =
     direction === "pulled"
       ? {
@@ -170,7 +125,7 @@ async function moveValues(
 
   // A drain or a shutdown cannot wait for another sender.
   const canWait = session.priority === "paced";
-  const claimed = await transferValues(values, { budget, send, signal, ...(canWait && { offer }) });
+  const claimed = await transferValues(values, { send, signal, ...(canWait && { offer }) });
   claimed.forEach(({ key }) => session.unfinished.add(partitionOf(key)));
 }
 
@@ -217,7 +172,7 @@ async function push(session: Session, headers: EntryHeader[]): Promise<void> {
     .filter((header) => !hasValue(header))
     .map((header) => withHandoffGrace(session, tombstoneOf(header)));
   while (tombstones.length > 0) {
-    const fitting = countFitting(tombstones, session.budget.bytes, headerBytes);
+    const fitting = countFitting(tombstones, BACKGROUND_MESSAGE_BYTES, headerBytes);
     const slice = tombstones.splice(0, Math.min(fitting, MAX_MESSAGE_ENTRIES));
     await sendRepair(session, slice);
   }
@@ -235,7 +190,7 @@ async function push(session: Session, headers: EntryHeader[]): Promise<void> {
         values.push(header);
       }
     }
-    await moveOrPostpone(session, "pushed", values);
+    await moveValues(session, "pushed", values);
   }
 }
 

@@ -5,11 +5,11 @@
 // being transferred with the partners that the cycle's plan names.
 import { hasCode } from "@dnd/api";
 import { type Priority, Semaphore } from "@dnd/async";
+import type { NodeContext } from "../context.ts";
 import type { HeartbeatResult, Heartbeats } from "../heartbeat/heartbeats.ts";
+import type { HintDelivery } from "../hints/hint_delivery.ts";
+import { RPC_TIMEOUT_MS } from "../link/link.ts";
 import type { Peer } from "../peer.ts";
-import type { NodeContext } from "../peers/context.ts";
-import type { HintDelivery } from "../peers/hint_delivery.ts";
-import { RPC_TIMEOUT_MS } from "../peers/peer_channel.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { unreadableError } from "../replica/read.ts";
 import type { PartitionPlan, SharedRepairs } from "./session.ts";
@@ -284,9 +284,7 @@ export class AntiEntropyScheduler {
         state.routineDueAt = startedAt + Math.min(spacingMs, MAX_IDLE_SESSION_SPACING_MS);
       }
     }
-    if (result.linkError !== undefined) {
-      this.#recordFailure(peer, state, result.linkError);
-    } else if (result.outcomes.some(({ status }) => status === "unreadable")) {
+    if (result.outcomes.some(({ status }) => status === "unreadable")) {
       events.emit("syncFailure", { peer, error: unreadableError() });
     } else {
       events.emit("sync", { peer, deferredPartitions: backlog.length });
@@ -404,8 +402,7 @@ function scheduleRepairs(state: PeerSyncState, result: SyncResult): void {
     } else if (isPeerInSync && status === "identical") {
       forgetMismatches(state, [partition], lastStartedAt);
     } else if (isPeerInSync && status !== "skipped") {
-      const isWorthRepeating = hasMovedEntries || result.linkError !== undefined;
-      const backoffMs = isWorthRepeating ? 0 : FRUITLESS_REPAIR_BACKOFF_MS;
+      const backoffMs = hasMovedEntries ? 0 : FRUITLESS_REPAIR_BACKOFF_MS;
       repairDueAt.set(partition, lastStartedAt + backoffMs);
     }
   });

@@ -1,12 +1,11 @@
 // The plan and the state of an anti-entropy session, which sync.ts and repair.ts share.
 import type { Priority, Semaphore } from "@dnd/async";
-import type { KeyVersion, RpcRequest, RpcResponse } from "@dnd/protocol";
+import type { RpcRequest, RpcResponse } from "@dnd/protocol";
 import type { CompleteDigests } from "@dnd/store/replica";
+import type { NodeContext } from "../context.ts";
+import type { HintDelivery } from "../hints/hint_delivery.ts";
 import type { Peer } from "../peer.ts";
-import type { NodeContext } from "../peers/context.ts";
-import type { HintDelivery } from "../peers/hint_delivery.ts";
-import type { MessageBudget } from "../peers/message_budget.ts";
-import { inSyncPartitionsOf } from "../peers/peer_channel.ts";
+import { inSyncPartitionsOf } from "../peers/remote_replica.ts";
 import type { PartitionSet } from "../placement/partition_set.ts";
 import type { SizeEstimate } from "./size_estimate.ts";
 
@@ -53,7 +52,7 @@ export interface PartitionOutcome {
    * - `skipped`: not in the plan, or different because of the peer's bootstrap
    * - `yielded`: different, but perhaps only because of a sweep
    * - `deferred`: different, and left to a later session
-   * - `unreadable`: repaired, apart from keys that either side cannot read, or the link has lost
+   * - `unreadable`: repaired, apart from keys that either side cannot read
    * - `identical`: the digests were equal
    * - `reconciled`: repaired, apart from concurrent writes
    * - `refused`: reconciled, but the peer still lacks values, because its disk is full
@@ -68,11 +67,8 @@ export interface PartitionOutcome {
   isPeerDraining: boolean;
 }
 
-export type Direction = "pulled" | "pushed";
-
 export interface Session extends NodeContext, SessionPlan {
   peer: Peer;
-  budget: MessageBudget;
   digests: CompleteDigests;
   peerDigests: BigUint64Array;
   /** The partitions for which the peer has been in sync in every response. */
@@ -83,8 +79,6 @@ export interface Session extends NodeContext, SessionPlan {
   suspected: Set<number>;
   /** The partitions with a value that is left to another sender, or to a later session. */
   unfinished: Set<number>;
-  /** The values that may be too large for the link. They go last, so that they block no others. */
-  postponed: Record<Direction, KeyVersion[]>;
   isPeerFull: boolean;
   isEitherSweeping: boolean;
   size: SizeEstimate;
@@ -111,7 +105,7 @@ export async function callPeer<Name extends RepairRpc>(
   request: RpcRequest<Name>,
 ): Promise<RpcResponse<Name>> {
   const { rpc, peer, signal, timeoutMs } = session;
-  const response = await rpc.to(peer).call(name, request, signal, timeoutMs);
+  const response = await rpc.to(peer).call(name, request, { signal, timeoutMs });
   session.stillInSync = session.stillInSync.intersection(inSyncPartitionsOf(response));
   return response;
 }

@@ -2,7 +2,7 @@
 // peer tells. The estimate only chooses how to fetch the data, so it may be wrong.
 import { BUCKETS_PER_PARTITION, type RpcResponse } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import { inSyncPartitionsOf } from "../peers/peer_channel.ts";
+import { inSyncPartitionsOf } from "../peers/remote_replica.ts";
 import { EMPTY_DIGEST, mayHaveData, valueRowCount } from "../replica/digests.ts";
 import type { ReplicaContext } from "../replica/replica.ts";
 

@@ -8,14 +8,16 @@
 // This file compares the digests, and repair.ts takes the last two steps.
 import { sleep, SLICE_ENTRIES } from "@dnd/async";
 import { BUCKETS_PER_PARTITION } from "@dnd/protocol";
+import type { NodeContext } from "../context.ts";
+import { CONCURRENT_TRANSFERS } from "../hints/value_transfer.ts";
 import type { Peer } from "../peer.ts";
-import type { NodeContext } from "../peers/context.ts";
-import { inSyncPartitionsOf } from "../peers/peer_channel.ts";
+import { inSyncPartitionsOf } from "../peers/remote_replica.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { decodeDigests, EMPTY_DIGEST, requireDigests, waitForDigests } from "../replica/digests.ts";
 import { isSweeping } from "../replica/registers.ts";
-import { bucketsIn, MAX_BUCKETS_PER_PAGE } from "../replica/version_pages.ts";
-import { repairBuckets, repairPostponed } from "./repair.ts";
+import { bucketsIn } from "../replica/version_pages.ts";
+import { MAX_BUCKETS_PER_PAGE } from "../rpc/transport.ts";
+import { repairBuckets } from "./repair.ts";
 import {
   callPeer,
   type PartitionOutcome,
@@ -24,8 +26,6 @@ import {
   shouldPull,
 } from "./session.ts";
 import { estimateSize, type SizeEstimate } from "./size_estimate.ts";
-
-const DIGEST_BYTES_PER_PARTITION = BUCKETS_PER_PARTITION * BigUint64Array.BYTES_PER_ELEMENT;
 
 /**
  * How often a session polls for hints, for a second each, before it gives way to the next cycle.
@@ -60,8 +60,6 @@ export interface SyncResult {
   /** Indexed by partition. */
   outcomes: readonly PartitionOutcome[];
   size: SizeEstimate;
-  /** Why some large values were left out, if the link has lost one. */
-  linkError?: Error | undefined;
 }
 
 /** Whether a session has left no difference that it could have repaired. */
@@ -97,7 +95,7 @@ export async function syncWithPeer(
 
   // The routing table goes along, because during rebalancing it differs in almost every session.
   const request = { table: placement.routingTable.toMessage() };
-  const response = await rpc.to(peer).call("GetDigests", request, signal, timeoutMs);
+  const response = await rpc.to(peer).call("GetDigests", request, { signal, timeoutMs });
   const peerInSync = inSyncPartitionsOf(response);
   const peerDraining = new Set(response.drainingPartitions);
   const outcomes = ALL_PARTITIONS.map((partition): PartitionOutcome => ({
@@ -112,26 +110,22 @@ export async function syncWithPeer(
     ...plan,
     priority: plan.priority ?? "paced",
     peer,
-    budget: rpc.to(peer).budget,
     digests,
     peerDigests: decodeDigests(response.digests),
     stillInSync: peerInSync,
     unreadable: new Set(),
     suspected: new Set(),
     unfinished: new Set(),
-    postponed: { pulled: [], pushed: [] },
     isPeerFull: false,
     isEitherSweeping: response.isSweeping || isSweeping(context.tasks),
     size: estimateSize(context, response),
     outcomeOf: (partition) => outcomes[partition] as PartitionOutcome,
   };
-  const linkError = await (shared?.lock.run(() => compareAndRepair(session)) ??
-    compareAndRepair(session));
-  return { epoch, outcomes, size: session.size, linkError };
+  await (shared?.lock.run(() => compareAndRepair(session)) ?? compareAndRepair(session));
+  return { epoch, outcomes, size: session.size };
 }
 
-/** @returns the failure of the link that has kept large values from moving, if any */
-async function compareAndRepair(session: Session): Promise<Error | undefined> {
+async function compareAndRepair(session: Session): Promise<void> {
   const { digests, placement, peer, peerDigests } = session;
 
   // The peer is probably repairing the same backlog. Starting from opposite ends divides the work.
@@ -162,19 +156,15 @@ async function compareAndRepair(session: Session): Promise<Error | undefined> {
   // `ListVersions` pages through buckets in ascending order, so undo the reversal.
   toRepair.sort((a, b) => a - b);
 
-  const { concurrency } = session.budget;
-  const shares = Array.from({ length: concurrency }, (_, worker) =>
-    toRepair.filter((_, index) => index % concurrency === worker),
+  const shares = Array.from({ length: CONCURRENT_TRANSFERS }, (_, worker) =>
+    toRepair.filter((_, index) => index % CONCURRENT_TRANSFERS === worker),
   );
 
   // Wait for every worker even if one fails, so that none is still running in the next session.
   const workers = shares.map((partitions) => repairPartitions(session, partitions));
   await Promise.allSettled(workers);
   const repaired = await Promise.all(workers);
-
-  const linkError = await repairPostponed(session);
   recordOutcomes(session, repaired.flat());
-  return linkError;
 }
 
 function admit({ shared, size, placement }: Session, partition: number): boolean {
@@ -253,7 +243,11 @@ function recordOutcomes(session: Session, repaired: number[]): void {
   }
 }
 
-/** Fetches partitions, about a slice at a time. Returns those left when time is up. */
+/**
+ * Fetches partitions, about a slice at a time, and returns those left when time is up. The other
+ * limits of a cycle count keys, and a few hundred large values are too few for a bulk copy. Without
+ * this one, a cycle could take many minutes, and would put no partition into service until its end.
+ */
 async function fetchWhole(session: Session, partitions: number[]): Promise<number[]> {
   const { size } = session;
   const deadline = performance.now() + FETCH_BUDGET_MS;
@@ -275,6 +269,10 @@ async function fetchWhole(session: Session, partitions: number[]): Promise<numbe
  * bucket that matched even once, since it then had every write from before the session.
  */
 async function findDivergedBuckets(session: Session, partitions: number[]): Promise<number[]> {
+  if (partitions.length === 0) {
+    return [];
+  }
+
   const first = await findDifferingBuckets(session, partitions);
   if (first.length === 0) {
     return [];
@@ -286,16 +284,6 @@ async function findDivergedBuckets(session: Session, partitions: number[]): Prom
 }
 
 async function findDifferingBuckets(session: Session, partitions: number[]): Promise<number[]> {
-  const remaining = [...partitions];
-  const buckets: number[][] = [];
-  while (remaining.length > 0) {
-    const count = Math.ceil(session.budget.bytes / DIGEST_BYTES_PER_PARTITION);
-    buckets.push(await compareBuckets(session, remaining.splice(0, count)));
-  }
-  return buckets.flat();
-}
-
-async function compareBuckets(session: Session, partitions: number[]): Promise<number[]> {
   const { digests } = session;
   const response = await callPeer(session, "GetDigests", { partitions });
   const peerDigests = decodeDigests(response.digests);

@@ -16,8 +16,6 @@ export interface UpdateRequest {
   inputBytes?: number | undefined;
   /** Whether the result may be purged an hour after it expires. Default: false. */
   mayLeaveShortTombstone?: boolean;
-  /** Called while bytes move between nodes, once the update has been proposed. */
-  onProgress?: (at: number) => void;
 }
 
 /** What one call of a change has returned or thrown. */

@@ -37,13 +37,14 @@ for (const w of [undefined, "one", "quorum"] as const) {
     let preferred: LiveNode, second: LiveNode, third: LiveNode;
 
     const modify = <T>({ replicator }: LiveNode, change: ChangeFunction<T>, signal?: AbortSignal) =>
-      replicator.execute({ op: "modify", key: KEY, change }, { w, signal });
-    const stored = () => preferred.replicator.execute({ op: "get", key: KEY }, { r: "all" });
+      replicator.coordinator.execute({ op: "modify", key: KEY, change }, { w, signal });
+    const stored = () =>
+      preferred.replicator.coordinator.execute({ op: "get", key: KEY }, { r: "all" });
 
     beforeEach(async () => {
       cluster = new LiveCluster();
       const nodes = await cluster.addBalanced(3);
-      const ids = nodes[0]?.replicator.preferenceList(partitionOf(KEY)) ?? [];
+      const ids = nodes[0]?.replicator.membership.preferenceList(partitionOf(KEY)) ?? [];
       const ranked = ids.map((id) => nodes.find((node) => node.id === id));
       [preferred, second, third] = ranked as [LiveNode, LiveNode, LiveNode];
     });
@@ -112,7 +113,10 @@ for (const w of [undefined, "one", "quorum"] as const) {
         result: (current?.expiresAt ?? Infinity) - now,
       }));
       await sleep(5);
-      await third.replicator.execute({ op: "put", ...textEntry(KEY, "a"), ttlMs }, { w: "all" });
+      await third.replicator.coordinator.execute(
+        { op: "put", ...textEntry(KEY, "a"), ttlMs },
+        { w: "all" },
+      );
       expect(await remaining).to.be.within(1, ttlMs);
     });
 
@@ -144,10 +148,16 @@ for (const w of [undefined, "one", "quorum"] as const) {
     it("accepts the longest key, and no longer one", async () => {
       const key = "k".repeat(MAX_KEY_BYTES);
       expect(
-        await second.replicator.execute({ op: "modify", key, change: increment }, { w }),
+        await second.replicator.coordinator.execute(
+          { op: "modify", key, change: increment },
+          { w },
+        ),
       ).to.equal(1);
       const failure = await failureOf(
-        second.replicator.execute({ op: "modify", key: `${key}k`, change: inspect }, { w }),
+        second.replicator.coordinator.execute(
+          { op: "modify", key: `${key}k`, change: inspect },
+          { w },
+        ),
       );
       expect(failure).to.include({ code: "key-too-large" });
     });
@@ -204,7 +214,8 @@ for (const w of [undefined, "one", "quorum"] as const) {
       await modify(second, store({ value }));
       await cluster.addBalanced(1);
       const outsider = cluster.nodes.find(
-        ({ id, replicator }) => !replicator.preferenceList(partitionOf(KEY)).includes(id),
+        ({ id, replicator }) =>
+          !replicator.membership.preferenceList(partitionOf(KEY)).includes(id),
       );
       assert(outsider);
       for (const node of cluster.nodes.filter((other) => other !== outsider)) {

@@ -3,18 +3,16 @@ import { DndError } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { type Entry, partitionOf, type PaxosMessage, type Vote } from "@dnd/protocol";
 import { diskFullError } from "@dnd/store/replica";
+import type { NodeContext } from "../context.ts";
 import { awaitQuorum, type QuorumHooks } from "../coordinator/quorum.ts";
-import { SILENCE_THRESHOLD_MS } from "../peers/circuit_breaker.ts";
-import type { NodeContext } from "../peers/context.ts";
+import { SILENCE_THRESHOLD_MS } from "../link/circuit_breaker.ts";
 import { EMPTY_VOTE } from "../replica/acceptor.ts";
 import { mayHaveData } from "../replica/digests.ts";
 import { restoreKnownValues } from "../replica/known_values.ts";
 import { registerKey } from "../replica/registers.ts";
 import type { VoteResponse } from "../replica/replica.ts";
 import { trackSuspects } from "../replica/suspect_values.ts";
-
-/** A smaller value costs less in the votes than reading it before the Prepare would. */
-const MIN_KNOWN_VALUE_BYTES = 4 * 1024;
+import { TINY_VALUE_BYTES } from "../size_classes.ts";
 
 /** How long a Prepare waits for the local disk, which a quorum does not need. */
 const LOCAL_READ_TIMEOUT_MS = 50;
@@ -71,7 +69,7 @@ export async function pollQuorum(
   return [...responses.map(({ vote }) => vote), ...extraVotes];
 }
 
-/** Returns the local entry of a large value, so that the acceptors need not send their copies. */
+/** Returns the local entry, unless it is tiny, so that the acceptors need not send their copies. */
 async function readKnownValue(
   { map, placement }: NodeContext,
   key: string,
@@ -91,7 +89,7 @@ async function readKnownValue(
     cached === undefined
       ? await resultWithin(reader.read(key, "header"), LOCAL_READ_TIMEOUT_MS)
       : cached.record;
-  if ((header?.size ?? 0) < MIN_KNOWN_VALUE_BYTES) {
+  if ((header?.size ?? 0) <= TINY_VALUE_BYTES) {
     return undefined;
   }
   const entry = await resultWithin(reader.read(key, "entry"), LOCAL_READ_TIMEOUT_MS);

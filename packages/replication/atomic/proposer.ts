@@ -36,11 +36,11 @@
 import { DndError, hasCode } from "@dnd/api";
 import { partitionOf, type PaxosMessage } from "@dnd/protocol";
 import { diskFullError, versionTime } from "@dnd/store/replica";
+import type { NodeContext } from "../context.ts";
 import { requiredResponses } from "../coordinator/quorum.ts";
 import { readRepair } from "../coordinator/read_repair.ts";
 import { commitToQuorum } from "../coordinator/replicate.ts";
 import { countAcks } from "../coordinator/write.ts";
-import type { NodeContext } from "../peers/context.ts";
 import { BALLOT_LIFETIME_MS, expiryHorizon } from "../replica/registers.ts";
 import { purgeHorizonOf } from "../replica/replica.ts";
 import { Ballots } from "./ballots.ts";

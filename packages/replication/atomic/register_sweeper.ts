@@ -6,8 +6,8 @@
 import { Semaphore, SLICE_ENTRIES, withTimeout } from "@dnd/async";
 import { type Entry, ownerOf } from "@dnd/protocol";
 import { versionTime } from "@dnd/store/replica";
-import type { NodeContext } from "../peers/context.ts";
-import { RPC_TIMEOUT_MS } from "../peers/peer_channel.ts";
+import type { NodeContext } from "../context.ts";
+import { RPC_TIMEOUT_MS } from "../link/link.ts";
 import { BALLOT_LIFETIME_MS, expiryHorizon, hasExpired, isObsolete } from "../replica/registers.ts";
 import { propose } from "./proposer.ts";
 

@@ -5,8 +5,8 @@
 // finds it in its cache, so the lookup adds no read of the disk.
 import { DndError } from "@dnd/api";
 import { Semaphore } from "@dnd/async";
+import type { NodeContext } from "../context.ts";
 import { queryOne } from "../coordinator/read.ts";
-import type { NodeContext } from "../peers/context.ts";
 import { valueSizeOf } from "../replica/replica.ts";
 import { MEDIUM_VALUE_BYTES, SMALL_VALUE_BYTES } from "../size_classes.ts";
 

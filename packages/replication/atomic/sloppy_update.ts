@@ -6,9 +6,9 @@
 // proposal may include updates of other nodes, whose retries would then apply them a second time.
 import { DndError } from "@dnd/api";
 import { sloppyBallot } from "@dnd/store/replica";
+import type { NodeContext } from "../context.ts";
 import { readOne } from "../coordinator/read.ts";
 import { sloppyWrite } from "../coordinator/sloppy_write.ts";
-import type { NodeContext } from "../peers/context.ts";
 import {
   type PendingUpdate,
   type Decided,

@@ -10,16 +10,15 @@
 //
 // Waiting for the others lets an update build on a plain write that has reached only one replica.
 import { DndError, hasCode } from "@dnd/api";
-import { offAbort, onAbort, reportProgress } from "@dnd/async";
+import { offAbort, onAbort } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
+import type { NodeContext } from "../context.ts";
 import { awaitSecondClock } from "../coordinator/absent_key.ts";
-import { mayTransferLong } from "../coordinator/long_transfer.ts";
 import type { ExecuteOptions, WriteAck, WriteOperation } from "../coordinator/operation.ts";
 import { needsQuorum, requiredResponses } from "../coordinator/quorum.ts";
 import { queryQuorum } from "../coordinator/read.ts";
 import { replicateToQuorum } from "../coordinator/replicate.ts";
 import { countAcks } from "../coordinator/write.ts";
-import type { NodeContext } from "../peers/context.ts";
 import { toClientEntry } from "../replica/replica.ts";
 import { toUpdateRequest } from "./operations.ts";
 import type { UpdateQueue } from "./update_queue.ts";
@@ -57,10 +56,6 @@ export async function update(
     // keys all the time. Any other key may be a lock. Its fencing token could go down if a replica
     // returned with an old tombstone after the others had purged the newer ones.
     request.mayLeaveShortTombstone = operation.op === "increment" && allowsSloppyUpdate;
-    // Other updates keep a fixed timeout, so that a lock is not taken after its client has left.
-    if (mayTransferLong(context, operation)) {
-      request.onProgress = (at) => reportProgress(options.signal, at);
-    }
 
     const result = allowsSloppyUpdate
       ? await updates.submitWithFallback(request, signal)

@@ -17,12 +17,11 @@ import {
   type ItemResult,
   offAbort,
   onAbort,
-  setProgressListener,
   withTimeout,
 } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
+import type { NodeContext } from "../context.ts";
 import { hasResponsiveMajority } from "../coordinator/quorum.ts";
-import type { NodeContext } from "../peers/context.ts";
 import type { UpdateRequest } from "./change.ts";
 import type { PendingUpdate, CommandResult, Decided } from "./evaluate.ts";
 import { propose } from "./proposer.ts";
@@ -220,12 +219,6 @@ class KeyQueues {
       }
     };
     signals.forEach((signal) => onAbort(signal, handleAbort));
-    if (commands.some(({ request }) => request.onProgress !== undefined)) {
-      setProgressListener(batch.signal, (at) => {
-        const proposed = commands.filter(({ wasProposed }) => wasProposed);
-        proposed.forEach(({ request }) => request.onProgress?.(at));
-      });
-    }
 
     try {
       const { entry: committed, results, acked } = await this.#run(key, commands, batch.signal);

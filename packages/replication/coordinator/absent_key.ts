@@ -9,7 +9,7 @@
 // by the later one.
 import { sleep } from "@dnd/async";
 import { type Clock, nextVersion } from "@dnd/store/replica";
-import type { NodeContext } from "../peers/context.ts";
+import type { NodeContext } from "../context.ts";
 
 /**
  * The age of the imaginary tombstone. It must be older than any write that is still in flight, but

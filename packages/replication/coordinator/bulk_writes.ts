@@ -3,7 +3,7 @@
 // behind without slowing the coordinator. Each replica therefore reports its share of the time, and
 // the coordinator pauses for the busiest.
 import { MIN_SHARE, resultWithin, sleep, SLICE_MS } from "@dnd/async";
-import type { NodeContext } from "../peers/context.ts";
+import type { NodeContext } from "../context.ts";
 
 /**
  * After this time, a batch is probably waiting for peers. It lets the other tasks go on, and is not

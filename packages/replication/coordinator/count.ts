@@ -13,13 +13,15 @@ import {
   PARTITION_COUNT,
   partitionOf,
 } from "@dnd/protocol";
+import type { NodeContext } from "../context.ts";
+import { RPC_TIMEOUT_MS } from "../link/link.ts";
 import type { PlacementMember } from "../peer.ts";
-import type { NodeContext } from "../peers/context.ts";
 import { gatherResponses } from "../peers/gather_responses.ts";
-import { inSyncPartitionsOf, RPC_TIMEOUT_MS } from "../peers/peer_channel.ts";
+import { inSyncPartitionsOf } from "../peers/remote_replica.ts";
 import { ALL_PARTITIONS, type PartitionSet } from "../placement/partition_set.ts";
 import { countLocal, type KeyCount } from "../replica/count_page.ts";
-import { bucketsIn, MAX_BUCKETS_PER_PAGE } from "../replica/version_pages.ts";
+import { bucketsIn } from "../replica/version_pages.ts";
+import { MAX_BUCKETS_PER_PAGE } from "../rpc/transport.ts";
 import { publicReason } from "../rpc/transport.ts";
 import { isCoveredByQuorum, MIN_LAGGING_REPLICAS, requiredResponses } from "./quorum.ts";
 
@@ -31,7 +33,7 @@ const CONCURRENT_CHUNKS = 6;
 const RETRY_DELAY_MS = 500;
 const MAX_STALL_MS = 10_000;
 
-/** The keys that `Replicator.count` counts. */
+/** The keys that `RequestCoordinator.count` counts. */
 export interface CountRequest {
   /** Only keys with this prefix. */
   prefix: string;
@@ -206,12 +208,12 @@ async function surveyMember(context: NodeContext, member: PlacementMember): Prom
     return { id, covered: placement.states.inSync, caughtUp: placement.states.caughtUp, countPage };
   }
 
-  const channel = rpc.to(member);
-  await channel.awaitPendingWrites();
+  const replica = rpc.to(member);
+  await replica.awaitPendingWrites();
   const ask = (requireCaughtUp: boolean) =>
-    channel.call("Read", { requireCaughtUp, priority: "unpaced" }).then(inSyncPartitionsOf);
+    replica.call("Read", { requireCaughtUp, priority: "unpaced" }).then(inSyncPartitionsOf);
   const [covered, caughtUp] = await Promise.all([ask(false), ask(true)]);
-  return { id, covered, caughtUp, countPage: (request) => channel.call("Count", request) };
+  return { id, covered, caughtUp, countPage: (request) => replica.call("Count", request) };
 }
 
 async function countChunk(

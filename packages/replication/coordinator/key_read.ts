@@ -11,10 +11,10 @@
 // If the fetch fails, the read starts again, and that replica's header no longer counts without its
 // value. The replica may be the only one with that version, and be unable to read it.
 import { type ConsistencyLevel, DndError } from "@dnd/api";
-import { reportProgress, resultWithin } from "@dnd/async";
+import { resultWithin } from "@dnd/async";
 import { type Entry, type EntryHeader, partitionOf } from "@dnd/protocol";
 import { hasValue, supersedes } from "@dnd/store/replica";
-import { type NodeContext, type Replica, replicaOf } from "../peers/context.ts";
+import { type NodeContext, type Replica, replicaOf } from "../context.ts";
 import { gatherResponses } from "../peers/gather_responses.ts";
 import type { ReplicaReadOptions } from "../peers/read_queue.ts";
 import { unreadableError } from "../replica/read.ts";
@@ -26,9 +26,6 @@ import {
   toEntry,
 } from "../replica/replica.ts";
 
-/** The cause of a read's `timeout` if a replica was still sending values. A retry continues. */
-export const STILL_TRANSFERRING: Error = new Error("The replica is still sending values");
-
 /** How long a read waits for the local copy of a large value before it fetches another. */
 const LOCAL_READ_TIMEOUT_MS = 1_000;
 
@@ -37,8 +34,6 @@ export class KeyRead {
   readonly key: string;
   readonly partition: number;
   readonly detail: ReadDetail;
-  /** Called repeatedly during a fetch, unless it has stalled. */
-  onTransfer: (() => void) | undefined;
   readonly #context: NodeContext;
   readonly #level: ConsistencyLevel | undefined;
   /** The replicas that have failed to deliver a value. */
@@ -113,15 +108,12 @@ export class KeyRead {
       .liveReplicas(this.partition)
       .find((peer) => rpc.to(peer).isFetching(record));
     const source = replicaOf(this.#context, sender?.id ?? memberId);
-    const startedAt = performance.now();
     const entry = source && (await this.#fetchFrom(source, record, signal));
     if (entry === undefined && signal.aborted) {
       const message =
         `Cannot read ${JSON.stringify(this.key)}: timed out fetching its ${record.size} bytes ` +
         "from a replica. Use a longer timeout, or read fewer large values at once";
-      const hasMoved = (source?.transferredAt ?? -Infinity) > startedAt;
-      const cause = hasMoved ? STILL_TRANSFERRING : undefined;
-      throw new DndError("timeout", message, { outcome: "not-applied", cause });
+      throw new DndError("timeout", message, { outcome: "not-applied" });
     }
     if (entry === undefined) {
       (this.#failed ??= new Set()).add(source);
@@ -139,13 +131,7 @@ export class KeyRead {
 
     this.#countWaiting(1);
     const [entry] = await gatherResponses([fetchAtLeast(source, header, options)], {
-      shouldGiveUp: () => {
-        if (source.transferredAt !== undefined && !source.isFetchStalled) {
-          this.onTransfer?.();
-        }
-        reportProgress(signal, source.transferredAt ?? -Infinity);
-        return source.isFetchStalled;
-      },
+      shouldGiveUp: () => source.isFetchStalled,
       signal,
     });
     this.#countWaiting(-1);

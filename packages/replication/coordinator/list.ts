@@ -1,14 +1,12 @@
 // Listing keys in order. Keys are partitioned by hash, so every page needs every partition. The
 // coordinator starts with its own replicas and then queries as few peers as cover the rest.
 import { DndError, hasCode } from "@dnd/api";
-import { resultWithin, sleep } from "@dnd/async";
+import { resultWithin } from "@dnd/async";
 import { type ListedEntry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import { compareKeys } from "@dnd/store/replica";
+import type { NodeContext } from "../context.ts";
 import { displayName, type Peer } from "../peer.ts";
-import type { NodeContext } from "../peers/context.ts";
 import { gatherResponses } from "../peers/gather_responses.ts";
-import { isLinkFailure } from "../peers/message_budget.ts";
-import type { PeerChannel } from "../peers/peer_channel.ts";
 import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
 import {
   listLocal,
@@ -20,21 +18,6 @@ import {
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
 import { hasResponsiveMajority, MIN_LAGGING_REPLICAS } from "./quorum.ts";
 import { LIST_HEDGE_DELAY_MS, listQuorum, listRemote } from "./quorum_list.ts";
-
-/** A page costs several round trips, so it is larger than other messages of long work. */
-const MESSAGES_PER_PAGE = 8;
-
-/** Enough for a probe to close the circuit breaker of a peer that has only lost one page. */
-const RETRY_DELAY_MS = 500;
-
-/** Limits a page of values to what the narrowest link carries in a few seconds. */
-export function fitToLinks({ placement, rpc }: NodeContext, request: ListRequest): ListRequest {
-  if (!request.includeValues || placement.states.caughtUp.size === PARTITION_COUNT) {
-    return request;
-  }
-  const limits = placement.livePeers.map((peer) => MESSAGES_PER_PAGE * rpc.to(peer).budget.bytes);
-  return { ...request, maxBytes: Math.min(request.maxBytes ?? MAX_MESSAGE_BYTES, ...limits) };
-}
 
 /**
  * Lists one page of the cluster's keys.
@@ -60,36 +43,42 @@ export async function list(
     upTo = lowerCursor(upTo, part.nextCursor);
   };
 
-  merge(await listLocal(context, request, PartitionSet.of(uncovered)));
+  merge(
+    await listLocal(
+      context,
+      shareOf(request, placement.states.caughtUp.size),
+      PartitionSet.of(uncovered),
+    ),
+  );
 
   const failures = new Map<Peer, Error>();
   const isCovered = () => uncovered.length === 0;
-  const ask = async (peer: Peer) => {
+  const ask = async (peer: Peer, onProgress: () => void) => {
     try {
-      merge(
-        await listRemote(context, peer, { ...request, upTo }, PartitionSet.of(uncovered), signal),
-      );
-      failures.delete(peer);
+      const part = { ...shareOf(request, uncovered.length), upTo };
+      merge(await listRemote(context, peer, part, PartitionSet.of(uncovered), { onProgress }));
     } catch (error) {
       failures.set(peer, error as Error);
     }
   };
 
-  let candidates = new Set(placement.livePeers);
+  const candidates = new Set(placement.livePeers);
   const requests: Promise<void>[] = [];
   while (!isCovered()) {
     const peer = bestPeerFor(context, uncovered, candidates);
     if (peer === undefined) {
+      await gatherResponses(requests, { isSufficient: isCovered });
       break;
     }
     candidates.delete(peer);
 
-    const merged = ask(peer);
+    // Asking another peer while a page is arriving would send the same values twice.
+    let isArriving = false;
+    const merged = ask(peer, () => (isArriving = true));
+    const ended = merged.then(() => true);
     requests.push(merged);
-    await awaitUnlessSilent(context.rpc.to(peer), merged);
-    if (candidates.size === 0) {
-      await gatherResponses(requests, { isSufficient: isCovered });
-      candidates = new Set(isCovered() ? [] : await peersToRetry(context, failures, signal));
+    while ((await resultWithin(ended, LIST_HEDGE_DELAY_MS)) === undefined && isArriving) {
+      isArriving = false;
     }
   }
 
@@ -116,27 +105,10 @@ export async function list(
   return toPage(entries, upTo, request.limit);
 }
 
-/** The budget of a peer whose page was lost has shrunk, so its next page may get through. */
-async function peersToRetry(
-  { rpc }: NodeContext,
-  failures: ReadonlyMap<Peer, Error>,
-  signal: AbortSignal,
-): Promise<Peer[]> {
-  const peers = [...failures.keys()].filter((peer) => isLinkFailure(failures.get(peer)));
-  if (peers.length > 0) {
-    await sleep(RETRY_DELAY_MS, signal);
-  }
-  return signal.aborted ? [] : peers.filter((peer) => rpc.to(peer).isResponsive);
-}
-
-/** Asking another peer while a page is arriving would send the same values twice. */
-async function awaitUnlessSilent(channel: PeerChannel, page: Promise<void>): Promise<void> {
-  const ended = page.then(() => true);
-  while ((await resultWithin(ended, LIST_HEDGE_DELAY_MS)) === undefined) {
-    if (performance.now() - channel.transferredAt > LIST_HEDGE_DELAY_MS) {
-      return;
-    }
-  }
+/** Divides the size limit of a page among its parts, which would otherwise each reach it. */
+function shareOf(request: ListRequest, partitionCount: number): ListRequest {
+  const { maxBytes = MAX_MESSAGE_BYTES } = request;
+  return { ...request, maxBytes: Math.ceil((maxBytes * partitionCount) / PARTITION_COUNT) };
 }
 
 function unreachableError(
@@ -162,8 +134,8 @@ function bestPeerFor(
   for (const peer of candidates) {
     const registered = context.placement.routingTable.partitionsOf(peer.id);
     const coverage = partitions.filter((partition) => registered.has(partition)).length;
-    const { isResponsive, isSlow, budget } = context.rpc.to(peer);
-    const scoreIfResponsive = isSlow || budget.isReduced ? -1 : coverage;
+    const { isResponsive, health } = context.rpc.to(peer);
+    const scoreIfResponsive = health === "slow" ? -1 : coverage;
     const score = isResponsive && peer.isStalled !== true ? scoreIfResponsive : -2;
     if (best === undefined || score > best.score) {
       best = { peer, score };

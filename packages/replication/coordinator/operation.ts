@@ -61,7 +61,7 @@ type SelectDocument = (encode: () => Uint8Array) => Uint8Array | undefined;
 /** A read or a write of one key. */
 export type Operation = { op: "get"; key: string } | WriteOperation;
 
-/** Options of `Replicator.execute`. */
+/** Options of `RequestCoordinator.execute`. */
 export interface ExecuteOptions {
   /** How many replicas must respond to a read. Default: `one`. */
   r?: ConsistencyLevel;
@@ -69,12 +69,10 @@ export interface ExecuteOptions {
   w?: ConsistencyLevel;
   /** The largest value to put, or to produce by a patch. Default: the store's limit of 16 MiB. */
   maxValueBytes?: number;
-  /** Use `unpaced` for a plain write within `Replicator.paceWrites`. Default: `client`. */
+  /** Use `unpaced` for a plain write within `RequestCoordinator.paceWrites`. Default: `client`. */
   priority?: Extract<Priority, "client" | "unpaced">;
   /** Ends the wait for replicas, but does not undo a write. Default: a timeout of 10 s. */
   signal?: AbortSignal;
-  /** Called while a replica is sending the value of a read, even if `signal` is shared. */
-  onTransfer?: () => void;
 }
 
 /** An acknowledged write. */

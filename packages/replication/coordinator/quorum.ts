@@ -10,9 +10,9 @@
 import { type ConsistencyLevel, DndError, hasCode } from "@dnd/api";
 import { offAbort, onAbort } from "@dnd/async";
 import { assertInvariant } from "@dnd/store/replica";
+import { type NodeContext, type Replica, replicaOf } from "../context.ts";
+import { SILENCE_THRESHOLD_MS } from "../link/circuit_breaker.ts";
 import { displayName } from "../peer.ts";
-import { SILENCE_THRESHOLD_MS } from "../peers/circuit_breaker.ts";
-import { type NodeContext, type Replica, replicaOf } from "../peers/context.ts";
 import type { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
 import type { ReplicaResponse } from "../replica/replica.ts";
@@ -234,20 +234,10 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
   }
 
   readonly #recheck = (): void => {
-    this.#reportTransfers();
     this.#isOverdue = true;
     this.#firstChoice = undefined;
     this.#reconsider();
   };
-
-  /** Only first attempts count. Sending a value again and again is not progress. */
-  #reportTransfers(): void {
-    const { placement, rpc } = this.#context;
-    const awaited = [...this.#retryAt.keys()]
-      .filter((id) => !this.responses.has(id) && !this.errors.has(id))
-      .flatMap((id) => placement.findPeer(id) ?? []);
-    rpc.reportTransfers(awaited, this.#request.signal);
-  }
 
   #reconsider(): void {
     const { partition, onNoMajority } = this.#request;
@@ -341,9 +331,11 @@ function chooseQuorum(
   const slow: string[] = [];
   for (let offset = 0; offset < ids.length && chosen.length < size; offset++) {
     const id = ids[(start + offset) % ids.length] as string;
-    const replica = replicaOf(context, id);
-    if (replica?.isResponsive === true) {
-      (replica.isSlow ? slow : chosen).push(id);
+    const health = replicaOf(context, id)?.health;
+    if (health === "healthy") {
+      chosen.push(id);
+    } else if (health === "slow") {
+      slow.push(id);
     }
   }
 
@@ -410,7 +402,7 @@ function hasFailed({ placement, rpc }: NodeContext, id: string, outcomes: Outcom
   }
 
   const peer = placement.findPeer(id);
-  if (peer !== undefined && rpc.to(peer).isKnownUnreachable) {
+  if (peer !== undefined && rpc.to(peer).health === "unreachable") {
     return true;
   }
 

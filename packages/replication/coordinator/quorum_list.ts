@@ -13,9 +13,10 @@ import { DndError } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { type ListedEntry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import { compareKeys } from "@dnd/store/replica";
+import type { NodeContext } from "../context.ts";
+import type { CallOptions } from "../link/link.ts";
 import type { Peer } from "../peer.ts";
-import type { NodeContext } from "../peers/context.ts";
-import { inSyncPartitionsOf } from "../peers/peer_channel.ts";
+import { inSyncPartitionsOf } from "../peers/remote_replica.ts";
 import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
 import {
   listLocal,
@@ -63,18 +64,13 @@ export async function listQuorum(
   const listings = await listVersions(context, request, signal, partitions);
   const { candidates, nextCursor } = compareListings(listings, request);
   const known = request.includeValues
-    ? await fetchValues(context, request, listings, candidates, signal)
+    ? await fetchValues(context, request, listings, candidates)
     : candidates.flatMap(({ agreed }) => agreed ?? []);
 
   const entryByKey = new Map<string, ListedEntry | undefined>(
     known.map((entry) => [entry.key, entry]),
   );
   const unknown = candidates.filter(({ key }) => !entryByKey.has(key));
-  // If a link has lost the page with these values, it would lose a group of reads too. One key
-  // advances the cursor, and the next page asks for the others in a smaller message.
-  const areValuesLost =
-    unknown.some(({ agreed }) => agreed !== undefined) && hasLossyLink(context, listings);
-  const postponed = areValuesLost ? unknown.splice(1) : [];
   let bytesRead = 0;
   while (unknown.length > 0 && bytesRead <= MAX_MESSAGE_BYTES) {
     const reads = unknown.splice(0, KEYS_PER_READ_GROUP).map(async ({ key }) => {
@@ -85,18 +81,13 @@ export async function listQuorum(
     await Promise.all(reads);
   }
 
-  const firstUnread = unknown[0] ?? postponed[0];
+  const [firstUnread] = unknown;
   const decided =
     firstUnread === undefined ? candidates : candidates.slice(0, candidates.indexOf(firstUnread));
   return {
     entries: decided.flatMap(({ key }) => entryByKey.get(key) ?? []),
     nextCursor: firstUnread === undefined ? nextCursor : decided.at(-1)?.key,
   };
-}
-
-function hasLossyLink({ placement, rpc }: NodeContext, { pages }: Listings): boolean {
-  const peers = [...pages.keys()].flatMap((id) => placement.findPeer(id) ?? []);
-  return peers.some((peer) => rpc.to(peer).budget.pageBytes < MAX_MESSAGE_BYTES);
 }
 
 /**
@@ -123,7 +114,7 @@ async function listVersions(
     const page =
       peer === undefined
         ? await listLocal(context, { ...range, limit }, partitions)
-        : await listRemote(context, peer, { ...range, includeValues: false }, partitions, signal);
+        : await listRemote(context, peer, { ...range, includeValues: false }, partitions);
     pages.set(id, page);
     upTo = lowerCursor(upTo, page.nextCursor);
     return page;
@@ -205,7 +196,6 @@ async function fetchValues(
   request: ListRequest,
   { pages }: Listings,
   candidates: readonly Candidate[],
-  signal: AbortSignal,
 ): Promise<ListedEntry[]> {
   const local = candidates.flatMap(({ agreed }) => (agreed?.value === undefined ? [] : agreed));
   let missing = candidates.filter(
@@ -227,7 +217,7 @@ async function fetchValues(
         allowLagging: true,
       };
       const partitions = PartitionSet.of(wanted.map(({ partition }) => partition));
-      requests.push(listRemote(context, peer, range, partitions, signal));
+      requests.push(listRemote(context, peer, range, partitions));
     }
   }
 
@@ -267,14 +257,15 @@ export async function listRemote(
   peer: Peer,
   request: ListRequest,
   partitions: PartitionSet,
-  signal: AbortSignal,
+  options?: CallOptions,
 ): Promise<PartialList> {
-  const channel = rpc.to(peer);
-  const response = await rpc.reportingTransfers(peer, signal, async () => {
-    await channel.awaitPendingWrites();
-    const maxBytes = Math.min(request.maxBytes ?? Infinity, channel.budget.pageBytes);
-    return channel.call("List", { ...request, maxBytes, partitions: partitions.toBytes() });
-  });
+  const replica = rpc.to(peer);
+  await replica.awaitPendingWrites();
+  const response = await replica.call(
+    "List",
+    { ...request, partitions: partitions.toBytes() },
+    options,
+  );
 
   const { entries, nextCursor } = response;
   return { entries, nextCursor, covered: inSyncPartitionsOf(response) };

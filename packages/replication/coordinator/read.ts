@@ -4,8 +4,8 @@ import { type ConsistencyLevel, DndError, hasCode } from "@dnd/api";
 import { resultWithin, withTimeout } from "@dnd/async";
 import { type Entry, type EntryHeader, partitionOf } from "@dnd/protocol";
 import { hasValue, isLive, supersedes } from "@dnd/store/replica";
+import type { NodeContext } from "../context.ts";
 import type { Peer } from "../peer.ts";
-import type { NodeContext } from "../peers/context.ts";
 import { gatherResponses } from "../peers/gather_responses.ts";
 import { mayHaveData } from "../replica/digests.ts";
 import type { ListRequest } from "../replica/list_page.ts";
@@ -57,14 +57,9 @@ interface PlainLookupOptions {
 export async function read(
   context: NodeContext,
   key: string,
-  {
-    r = "one",
-    signal,
-    onTransfer,
-  }: CoordinatorReadOptions & { signal: AbortSignal; onTransfer?: () => void },
+  { r = "one", signal }: CoordinatorReadOptions & { signal: AbortSignal },
 ): Promise<Entry | undefined> {
   const keyRead = new KeyRead(context, key, "value", r);
-  keyRead.onTransfer = onTransfer;
   const record = await readRecord(context, keyRead, r, signal);
   return isLive(record, context.map.clock.now())
     ? record && toClientEntry(toEntry(record))

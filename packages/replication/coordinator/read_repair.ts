@@ -7,7 +7,7 @@
 // read repair. It makes quorum operations linearizable per key.
 import { type ConsistencyLevel, DndError } from "@dnd/api";
 import { type Entry, partitionOf } from "@dnd/protocol";
-import type { NodeContext } from "../peers/context.ts";
+import type { NodeContext } from "../context.ts";
 import { requiredResponses } from "./quorum.ts";
 import { type ReplicateOptions, replicateToQuorum } from "./replicate.ts";
 

@@ -1,6 +1,6 @@
 // The ways of sending an entry to the replicas of its partition.
 import { type Entry, partitionOf } from "@dnd/protocol";
-import type { NodeContext } from "../peers/context.ts";
+import type { NodeContext } from "../context.ts";
 import { awaitQuorum, type QuorumHooks, type QuorumResult } from "./quorum.ts";
 
 export interface ReplicateOptions extends QuorumHooks {

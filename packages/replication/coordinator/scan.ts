@@ -9,10 +9,10 @@
 import { checkLevel, type ConsistencyLevel, DndError, isWellFormed, MAX_KEY_BYTES } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { BUCKETS_PER_PARTITION, partitionOf, POSITIONS_PER_BUCKET } from "@dnd/protocol";
+import type { NodeContext } from "../context.ts";
 import type { Peer } from "../peer.ts";
-import type { NodeContext } from "../peers/context.ts";
 import { gatherResponses } from "../peers/gather_responses.ts";
-import { inSyncPartitionsOf } from "../peers/peer_channel.ts";
+import { inSyncPartitionsOf } from "../peers/remote_replica.ts";
 import { MAX_PAGE_ENTRIES } from "../replica/list_page.ts";
 import {
   END_POSITION,
@@ -37,10 +37,7 @@ const POSITIONS_PER_PARTITION = BUCKETS_PER_PARTITION * POSITIONS_PER_BUCKET;
 /** A store is *sparse* if it has this many index rows for each value, and is not small. */
 const SPARSE_ROWS_PER_VALUE = 10;
 
-/** Converts the size limit of a page to a count. */
-const PRESUMED_KEY_BYTES = 128;
-
-/** One page of `Replicator.scan`. It may be short or empty even if more keys follow. */
+/** One page of `RequestCoordinator.scan`. It may be short or empty even if more keys follow. */
 export interface ScanResult {
   keys: string[];
   /** The `position` of the next page: a positive safe integer. Absent on the last page. */
@@ -252,15 +249,12 @@ async function scanRemote(
   peer: Peer,
   { request, signal }: Query,
 ): Promise<ReplicaPage> {
-  const response = await rpc.reportingTransfers(peer, signal, async () => {
-    // In a plain scan, one replica's page decides a partition. Wait for the writes that this
-    // coordinator has sent to the peer, or a client could miss a key that it has just written.
-    if (request.requireCaughtUp) {
-      await rpc.to(peer).awaitPendingWrites(undefined, signal);
-    }
-    const fitting = Math.ceil(rpc.to(peer).budget.pageBytes / PRESUMED_KEY_BYTES);
-    return rpc.to(peer).call("Scan", { ...request, count: Math.min(request.count, fitting) });
-  });
+  // In a plain scan, one replica's page decides a partition. Wait for the writes that this
+  // coordinator has sent to the peer, or a client could miss a key that it has just written.
+  if (request.requireCaughtUp) {
+    await rpc.to(peer).awaitPendingWrites(undefined, signal);
+  }
+  const response = await rpc.to(peer).call("Scan", request);
   return { keys: response.keys, end: response.end, covered: inSyncPartitionsOf(response) };
 }
 

@@ -245,28 +245,33 @@ describe("scan", () => {
   });
 });
 
-describe("Replicator.scan", () => {
+describe("RequestCoordinator.scan", () => {
   it("returns each lasting key once while nodes join and other keys change @slow", async () => {
     await using cluster = new LiveCluster();
     const { replicator } = (await cluster.addBalanced(3))[0] ?? expect.fail();
     const w = "quorum";
     const keys = numbered("lasting/", 100);
     await Promise.all(
-      keys.map((key) => replicator.execute({ op: "put", ...textEntry(key, "1") }, { w })),
+      keys.map((key) =>
+        replicator.coordinator.execute({ op: "put", ...textEntry(key, "1") }, { w }),
+      ),
     );
 
     await cluster.add();
     await cluster.add();
     do {
       const pages = await allPages(async (position, index) => {
-        await replicator.execute({ op: "put", ...textEntry(`passing/${index}`, "1") }, { w });
-        await replicator.execute({ op: "delete", key: `passing/${index - 1}` }, { w });
+        await replicator.coordinator.execute(
+          { op: "put", ...textEntry(`passing/${index}`, "1") },
+          { w },
+        );
+        await replicator.coordinator.execute({ op: "delete", key: `passing/${index - 1}` }, { w });
         const node = cluster.nodes[index % cluster.nodes.length] ?? expect.fail();
-        return node.replicator.scan({ prefix: "", position, count: 10 }, { r: w });
+        return node.replicator.coordinator.scan({ prefix: "", position, count: 10 }, { r: w });
       });
       const lasting = pages.flat().filter((key) => key.startsWith("lasting/"));
       expect(lasting.sort()).to.deep.equal(keys);
       await sleep(200);
-    } while (cluster.nodes.some((node) => node.replicator.pendingPartitions > 0));
+    } while (cluster.nodes.some((node) => node.replicator.status.pendingPartitions > 0));
   });
 });

@@ -4,12 +4,12 @@
 // it. If none is reachable, a fallback member stores it. The fallback then has data of a partition
 // that is not assigned to it, which the rebalancer hands off like any other
 // (rebalance/rebalancer.ts). Unlike in Dynamo, it is the coordinator that keeps a hint for each
-// replica that has missed the write (peers/hint_delivery.ts), and durability never depends on one.
+// replica that has missed the write (hints/hint_delivery.ts), and durability never depends on one.
 import { DndError, hasCode } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import { restartGraceIfLate } from "@dnd/store/replica";
-import type { NodeContext } from "../peers/context.ts";
+import type { NodeContext } from "../context.ts";
 import { gatherResponses } from "../peers/gather_responses.ts";
 import { isWritable } from "../replica/replica.ts";
 import { isDiskError } from "../replica/write.ts";
@@ -77,11 +77,7 @@ export async function sloppyWrite(
   // it has already tried that.
   const canStoreLocally = !isReplica && !map.writer.isStalled;
   const isIsolated = () => canStoreLocally && peers.length > 0 && rpc.areAllUnresponsive(peers);
-  const shouldGiveUp = () => {
-    rpc.reportTransfers(peers, signal);
-    return isIsolated();
-  };
-  const acks = await gatherResponses(remoteWrites, { shouldGiveUp, signal });
+  const acks = await gatherResponses(remoteWrites, { shouldGiveUp: isIsolated, signal });
   if (acks.length === 0) {
     try {
       return await writeToFallback(context, entry, isIsolated());

@@ -6,7 +6,7 @@
 import { DndError } from "@dnd/api";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import { createEntry, isLive } from "@dnd/store/replica";
-import type { NodeContext } from "../peers/context.ts";
+import type { NodeContext } from "../context.ts";
 import { awaitSecondClock, firstVersion } from "./absent_key.ts";
 import type { ExecuteOptions, WriteAck, WriteOperation } from "./operation.ts";
 import { countInSync, needsQuorum, type QuorumResult, requiredResponses } from "./quorum.ts";

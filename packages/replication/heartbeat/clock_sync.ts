@@ -7,8 +7,8 @@
 import type { Issue } from "@dnd/api";
 import { Semaphore } from "@dnd/async";
 import type { Clock } from "@dnd/store/replica";
+import type { NodeContext } from "../context.ts";
 import type { Peer } from "../peer.ts";
-import type { NodeContext } from "../peers/context.ts";
 import type { HeartbeatResult } from "./heartbeats.ts";
 
 const SAMPLE_INTERVAL_MS = 1_000;
@@ -18,6 +18,9 @@ const SAMPLE_INTERVAL_MS = 1_000;
  * second, those requests alone would keep a large cluster overloaded.
  */
 const MAX_CONCURRENT_REQUESTS = 4;
+
+/** A slower response would say too little about the peer's time. */
+const GET_TIME_TIMEOUT_MS = 1_000;
 
 const REMEDY = "Check the time synchronization (NTP) of all members";
 
@@ -159,7 +162,8 @@ export class ClockSync {
 
     const sentAt = performance.now();
     try {
-      const timeMs = await this.#components.rpc.to(peer).getTime();
+      const options = { timeoutMs: GET_TIME_TIMEOUT_MS };
+      const { timeMs } = await this.#components.rpc.to(peer).call("GetTime", {}, options);
       this.#addSample(peer, { timeMs, sentAt });
     } catch {
       // The peer has no vote until a later request reaches it.

@@ -7,11 +7,11 @@
 // comes. To keep that delay short, a node calls up to five peers per second.
 import { EventEmitter } from "node:events";
 import type { Messages, RpcResponse } from "@dnd/protocol";
+import type { NodeContext } from "../context.ts";
+import type { HintDelivery } from "../hints/hint_delivery.ts";
 import type { Peer } from "../peer.ts";
-import type { NodeContext } from "../peers/context.ts";
-import type { HintDelivery } from "../peers/hint_delivery.ts";
-import { inSyncPartitionsOf } from "../peers/peer_channel.ts";
 import type { MemberReplicas } from "../peers/peer_status.ts";
+import { inSyncPartitionsOf } from "../peers/remote_replica.ts";
 import type { ReportTable } from "../peers/report_table.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import { combineDigests } from "../replica/digests.ts";
@@ -125,7 +125,7 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
 
   #takeTurn(): void {
     void this.#checkDisk();
-    this.links.takeTurn(this.#hintDelivery.hintedIds);
+    this.links.dropObsolete();
 
     const turnsForAllPeers = Math.ceil(this.#context.placement.peers.length / MAX_PEERS_PER_TURN);
     const contacts = [...this.#contacts.values()].filter(({ isInFlight }) => !isInFlight);
@@ -193,7 +193,9 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
   #isUnreachable(peer: Peer): boolean {
     const contact = this.#contacts.get(peer.id);
     return (
-      contact === undefined || contact.hasFailed || this.#context.rpc.to(peer).failure !== undefined
+      contact === undefined ||
+      contact.hasFailed ||
+      this.#context.rpc.to(peer).link.failure !== undefined
     );
   }
 

@@ -15,9 +15,9 @@
 // of a network partition could advance the horizon, and make the other side discard its data.
 import type { Issue } from "@dnd/api";
 import { HOUR_MS, isClearlyAhead, TOMBSTONE_GRACE_MS } from "@dnd/store/replica";
+import type { NodeContext } from "../context.ts";
 import type { HeartbeatResult, Heartbeats } from "../heartbeat/heartbeats.ts";
 import { displayName } from "../peer.ts";
-import type { NodeContext } from "../peers/context.ts";
 import {
   HORIZON_MARGIN_MS,
   type HorizonHold,
@@ -124,19 +124,6 @@ export class PurgeHorizon {
       .filter((hold) => hold.memberId === memberId)
       .map((hold) => ({ ...hold, isReleased: true }));
     await placement.mergeHorizon({ holds });
-  }
-
-  /** Call this before leaving, or the hold from a recent replacement would take effect again. */
-  async releaseOwnHold(): Promise<void> {
-    const { placement, rpc } = this.#context;
-    const { routingTable, self, livePeers } = placement;
-    if (routingTable.horizon.holds.some(({ memberId }) => memberId === self.id)) {
-      // A failure only keeps tombstones for longer, which `issues` reports with the remedy.
-      await Promise.allSettled([
-        this.release(self.id),
-        ...livePeers.map((peer) => rpc.to(peer).syncRoutingTable()),
-      ]);
-    }
   }
 
   /**

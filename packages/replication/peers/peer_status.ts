@@ -1,9 +1,14 @@
 import type { Issue, IssueCode } from "@dnd/api";
-import { withTimeout } from "@dnd/async";
 import type { RpcResponse } from "@dnd/protocol";
 import type { Peer } from "../peer.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
-import type { NodeContext } from "./context.ts";
+import type { Placement } from "../placement/placement.ts";
+import type { RpcClient } from "./client.ts";
+
+interface PeerContext {
+  readonly placement: Placement;
+  readonly rpc: RpcClient;
+}
 
 /** One slow member must not hold up the status of the whole cluster. */
 export const STATUS_TIMEOUT_MS = 1_000;
@@ -40,7 +45,7 @@ export function unreachableMembers(issues: readonly Issue[]): string[] {
  * full or stalled, because it then cannot store the writes that it has missed.
  */
 export async function fetchReliablePartitions(
-  context: NodeContext,
+  context: PeerContext,
   peer: Peer,
   timeoutMs?: number,
 ): Promise<PartitionSet> {
@@ -51,14 +56,12 @@ export async function fetchReliablePartitions(
 
 /** Returns undefined if the peer does not respond in time. */
 export async function fetchStatus(
-  { rpc }: NodeContext,
+  { rpc }: PeerContext,
   peer: Peer,
   timeoutMs: number = STATUS_TIMEOUT_MS,
 ): Promise<StatusResponse | undefined> {
   try {
-    return await withTimeout((signal) => rpc.to(peer).call("GetStatus", {}, signal), {
-      timeoutMs: timeoutMs + rpc.to(peer).latency.connectMs,
-    });
+    return await rpc.to(peer).call("GetStatus", {}, { timeoutMs });
   } catch {
     // Callers show the peer as unreachable, or assume that it has no data.
     return undefined;
@@ -66,7 +69,7 @@ export async function fetchStatus(
 }
 
 /** Returns the status of each live peer that responds in time, by member id. */
-export async function fetchStatuses(context: NodeContext): Promise<Map<string, StatusResponse>> {
+export async function fetchStatuses(context: PeerContext): Promise<Map<string, StatusResponse>> {
   const statuses = new Map<string, StatusResponse>();
   const collect = async (peer: Peer) => {
     const status = await fetchStatus(context, peer);

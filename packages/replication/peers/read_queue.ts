@@ -16,6 +16,7 @@ import {
   type RpcRequest,
   type RpcResponse,
 } from "@dnd/protocol";
+import type { CallOptions } from "../link/link.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import { unreadableError } from "../replica/read.ts";
 import type { KeyRecord, ReadDetail, ReadResponse } from "../replica/replica.ts";
@@ -55,7 +56,7 @@ interface SharedFetch {
   result: Promise<Entry | undefined>;
 }
 
-type Send = (request: RpcRequest<"Read">, onProgress?: () => void) => Promise<RpcResponse<"Read">>;
+type Send = (request: RpcRequest<"Read">, options?: CallOptions) => Promise<RpcResponse<"Read">>;
 
 export class ReadQueue {
   readonly #memberId: string;
@@ -179,7 +180,7 @@ export class ReadQueue {
   async #sendFetches(fetches: Fetch[], onProgress: () => void): Promise<FetchResult[]> {
     const keys = [...new Set(fetches.map(({ header }) => header.key))];
     const request = { keys, allowUnreadable: true, priority: batchPriority(fetches) };
-    const response = await this.#send(request, onProgress);
+    const response = await this.#send(request, { onProgress });
 
     const remaining = remainingKeysOf(response, keys.length);
     const entries = new Map(response.entries.map((entry) => [entry.key, entry]));

@@ -3,7 +3,8 @@
 // They travel in two lanes, so that a client's small write does not wait for the megabytes of a
 // large value or an import. On a distant link, each lane also has several batches in flight. Writes
 // therefore overtake each other, except for those of one key: a replica ignores a version that
-// arrives after a later one, and its watchers would never see it.
+// arrives after a later one, and its watchers would never see it. A small write follows an earlier
+// one of its key into the bulk lane. A large write stays out of the small lane, and waits instead.
 import { batched, type BatchQueue, InFlightMap, type Priority } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import type { ReplicaResponse } from "../replica/replica.ts";
@@ -33,6 +34,8 @@ interface Generation {
 interface QueuedWrite extends Write {
   queuedAt: number;
   lane: Lane;
+  /** An earlier write of the key in the other lane, which has to end before this one is sent. */
+  predecessor: Promise<unknown> | undefined;
   generation: Generation;
   /** Set as soon as the write is queued. */
   response: Promise<ReplicaResponse> | undefined;
@@ -50,9 +53,16 @@ export class WriteQueue {
 
   /** @param transitMs is the option of {@linkcode batched} */
   constructor(send: SendWrites, transitMs: () => number | undefined) {
-    const sendBatch = (writes: QueuedWrite[]) => {
+    const sendBatch = async (writes: QueuedWrite[]) => {
       this.#batchesInFlight.add(writes);
-      return send(writes).finally(() => this.#forget(writes));
+      try {
+        if (writes.some(({ predecessor }) => predecessor !== undefined)) {
+          await Promise.allSettled(writes.flatMap(({ predecessor }) => predecessor ?? []));
+        }
+        return await send(writes);
+      } finally {
+        this.#forget(writes);
+      }
     };
     const createLane = (): Lane =>
       batched(sendBatch, {
@@ -94,7 +104,7 @@ export class WriteQueue {
     }
 
     const isBulk = priority !== "client" || entryBytes(entry) > SMALL_VALUE_BYTES;
-    const lane = latest?.lane ?? (isBulk ? this.#bulkLane : this.#smallLane);
+    const lane = isBulk ? this.#bulkLane : (latest?.lane ?? this.#smallLane);
     const write: QueuedWrite = {
       entry,
       priority,
@@ -102,6 +112,7 @@ export class WriteQueue {
       cleanAt,
       queuedAt: performance.now(),
       lane,
+      predecessor: latest?.lane === lane ? undefined : latest?.response,
       generation: this.#generation,
       response: undefined,
     };

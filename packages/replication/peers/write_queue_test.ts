@@ -1,4 +1,4 @@
-import { setImmediate } from "node:timers/promises";
+import { setImmediate, setTimeout } from "node:timers/promises";
 import type { Priority } from "@dnd/async";
 import { expect } from "chai";
 import { until } from "../_test_utils.ts";
@@ -60,6 +60,23 @@ describe("WriteQueue", () => {
       expect(await sent(3)).to.deep.equal(["a", "b", "a"]);
     });
   }
+
+  it("keeps a large write behind a small one of its key, but out of the small lane", async () => {
+    const { batches, add, sent } = createQueue();
+    add("a");
+    await sent(1);
+
+    add("a", LARGE_BYTES);
+    add("b");
+    await setTimeout(20);
+    expect(await sent(1)).to.deep.equal(["a"]);
+
+    batches[0]?.end();
+    expect(await sent(3)).to.have.members(["a", "a", "b"]);
+    add("c");
+    batches.find(({ keys }) => keys === "b")?.end();
+    expect((await sent(4)).at(-1)).to.equal("c");
+  });
 
   it("settles after a write that was overtaken, without waiting for later ones", async () => {
     const { queue, batches, add, sent } = createQueue();

@@ -22,13 +22,13 @@ export type SnapshotProblem =
 
 export interface SealOptions extends PlacementOptions {
   /**
-   * The last value of `Replicator.storeId`, kept apart from the snapshot. It reveals the loss of
-   * the store even if the snapshot is lost too.
+   * The last value of `Replicator.seal.storeId`, kept apart from the snapshot. It reveals the loss
+   * of the store even if the snapshot is lost too.
    */
   storeId?: string | undefined;
   /**
    * Whether the caller does not know which cluster the snapshot is from, as after a crash during
-   * `Replicator.join`. A node whose snapshot has peers must then join again. Default: false.
+   * `Membership.join`. A node whose snapshot has peers must then join again. Default: false.
    */
   lacksClusterId?: boolean;
 }

@@ -1,7 +1,7 @@
 // One cycle's attempt at a transfer: what held when it began, and what its sessions have shown.
 import type { PartitionOutcome } from "../anti_entropy/session.ts";
 import { isSettled, type SyncResult } from "../anti_entropy/sync.ts";
-import type { NodeContext } from "../peers/context.ts";
+import type { NodeContext } from "../context.ts";
 import type { Placement } from "../placement/placement.ts";
 import { mayHaveData } from "../replica/digests.ts";
 import type { PartnerState, Transfer } from "./transfer.ts";

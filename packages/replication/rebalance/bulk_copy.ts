@@ -14,9 +14,9 @@
 import { SLICE_ENTRIES, type Task } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import type { SyncResult } from "../anti_entropy/sync.ts";
+import type { NodeContext } from "../context.ts";
 import { displayName, type Peer } from "../peer.ts";
-import type { NodeContext } from "../peers/context.ts";
-import { inSyncPartitionsOf } from "../peers/peer_channel.ts";
+import { inSyncPartitionsOf } from "../peers/remote_replica.ts";
 import type { ReportTable } from "../peers/report_table.ts";
 import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
 import { mergeReplicated } from "../replica/write.ts";
@@ -128,7 +128,7 @@ export class BulkCopy {
       const report = this.#reports.get(peer.id);
       const isInSync =
         report === undefined || PartitionSet.fromBytes(report.inSyncPartitions).has(partition);
-      return isInSync && !rpc.to(peer).isKnownUnreachable;
+      return isInSync && rpc.to(peer).health !== "unreachable";
     });
     return inSync.length > placement.preferenceList(partition).length / 2;
   }
@@ -183,9 +183,8 @@ export class BulkCopy {
   async #copy({ source, partitions, after }: Pass, task: Task, signal: AbortSignal): Promise<void> {
     const { pacer, placement, rpc } = this.#context;
     const fetchPage = () => {
-      const maxBytes = rpc.to(source).budget.bytes;
-      const request = { partitions: PartitionSet.of(partitions).toBytes(), after, maxBytes };
-      const page = rpc.to(source).call("Copy", request, signal);
+      const request = { partitions: PartitionSet.of(partitions).toBytes(), after };
+      const page = rpc.to(source).call("Copy", request, { signal });
       // A failure is thrown when the page is awaited, unless the pass has ended by then.
       page.catch(() => undefined);
       return page;

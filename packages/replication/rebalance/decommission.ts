@@ -2,8 +2,8 @@
 // ordinary rebalancing then hands all its partitions off.
 import { DndError } from "@dnd/api";
 import { sleep } from "@dnd/async";
+import type { NodeContext } from "../context.ts";
 import type { Peer } from "../peer.ts";
-import type { NodeContext } from "../peers/context.ts";
 import { fetchReliablePartitions } from "../peers/peer_status.ts";
 import { preferenceList } from "../placement/consistent_hashing.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";

@@ -17,7 +17,7 @@ describe("Decommissioning", () => {
 
   it("hands off every key", async () => {
     cluster.network.update(leaving.id, { isLeaving: true });
-    await leaving.replicator.decommission(patiently().signal);
+    await leaving.replicator.membership.decommission(patiently().signal);
 
     expect([leaving.map.size, staying.map.size]).to.deep.equal([0, 200]);
   });
@@ -26,12 +26,14 @@ describe("Decommissioning", () => {
     const keyCount = leaving.map.size;
     await cluster.stop(staying);
 
-    const error = await failureOf(leaving.replicator.decommission(briefly().signal));
+    const error = await failureOf(leaving.replicator.membership.decommission(briefly().signal));
     expect(error).to.include({ code: "timeout" });
     expect(leaving.map.size).to.equal(keyCount);
   });
 
   it("estimates how much each peer would receive", async () => {
-    expect(await leaving.replicator.handoffShares()).to.deep.equal(new Map([[staying.id, 1]]));
+    expect(await leaving.replicator.membership.handoffShares()).to.deep.equal(
+      new Map([[staying.id, 1]]),
+    );
   });
 });

@@ -1,7 +1,7 @@
 // A node that has started or resumed gives its peers a discovery period to respond, before it
 // serves an isolated replica or merges the survivors of a partition. Their silence never makes it
-// found a cluster: only `Replicator.found` does that.
-import type { NodeContext } from "../peers/context.ts";
+// found a cluster: only `Membership.found` does that.
+import type { NodeContext } from "../context.ts";
 import type { ReplicationFactor } from "../placement/consistent_hashing.ts";
 
 /** Shorter than the default request timeout, so requests that wait for startup are served. */

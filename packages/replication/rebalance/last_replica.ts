@@ -4,8 +4,8 @@
 // coordinators could each remove one of the last two replicas while relying on the other, and
 // preventing that would take consensus. A live member cannot be forgotten, so this check gives the
 // same result whatever the order of the removals and whichever nodes coordinate them.
-import type { NodeContext } from "../peers/context.ts";
-import { RPC_TIMEOUT_MS } from "../peers/peer_channel.ts";
+import type { NodeContext } from "../context.ts";
+import { RPC_TIMEOUT_MS } from "../link/link.ts";
 import { fetchReliablePartitions } from "../peers/peer_status.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 

@@ -2,7 +2,7 @@
 // loop. Whatever a failure, a restart or a cancellation leaves behind is handed off again.
 import { SLICE_ENTRIES } from "@dnd/async";
 import { BUCKETS_PER_PARTITION, type KeyVersion } from "@dnd/protocol";
-import type { NodeContext } from "../peers/context.ts";
+import type { NodeContext } from "../context.ts";
 
 export class Purger {
   readonly #context: NodeContext;
@@ -63,28 +63,28 @@ export class Purger {
     const { map, pacer, placement } = this.#context;
     const fromBucket = partition * BUCKETS_PER_PARTITION;
     const priority = (await map.disk.isFull()) ? "unpaced" : "paced";
-    const batch: KeyVersion[] = [];
 
-    const purgeBatch = async () => {
+    const purgeBatch = async (batch: KeyVersion[]) => {
       // Once the purge is cancelled, the scan may have seen a write that only this node has.
       const isWanted = placement.states.isPurging(partition);
       if (isWanted) {
-        this.#lastSlice = { partition, committed: map.purge(batch.splice(0)) };
+        this.#lastSlice = { partition, committed: map.purge(batch) };
         await this.#lastSlice.committed;
       }
       return isWanted;
     };
-    const runSlice = () => pacer.run(purgeBatch, { priority, signal });
+    const runSlice = (batch: KeyVersion[]) =>
+      pacer.run(() => purgeBatch(batch), { priority, signal });
 
-    for await (const header of map.reader.scanHeaders(
+    for await (const page of map.reader.scanHeaderPages(
       fromBucket,
       fromBucket + BUCKETS_PER_PARTITION,
     )) {
-      batch.push(header);
-      if (batch.length === SLICE_ENTRIES && !(await runSlice())) {
-        return;
+      while (page.length > 0) {
+        if (!(await runSlice(page.splice(0, SLICE_ENTRIES)))) {
+          return;
+        }
       }
     }
-    await runSlice();
   }
 }

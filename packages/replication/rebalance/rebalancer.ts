@@ -11,7 +11,7 @@
 import { assertInvariant } from "@dnd/store/replica";
 import type { CyclePlan, TransferSessions } from "../anti_entropy/scheduler.ts";
 import type { SyncResult } from "../anti_entropy/sync.ts";
-import type { NodeContext } from "../peers/context.ts";
+import type { NodeContext } from "../context.ts";
 import type { ReportTable } from "../peers/report_table.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import {

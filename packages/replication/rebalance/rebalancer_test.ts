@@ -17,7 +17,7 @@ describe("Rebalancing", () => {
     await cluster.addBalanced(4);
 
     for (const key of keys) {
-      const assigned = founder.replicator.preferenceList(partitionOf(key));
+      const assigned = founder.replicator.membership.preferenceList(partitionOf(key));
       expect(nodesWith(cluster, key)).to.have.members([...assigned]);
     }
   });
@@ -29,7 +29,7 @@ describe("Rebalancing", () => {
 
     const stoppedHalfway = new Promise<void>((resolve) => {
       cluster.onSave = (node) => {
-        if (node !== founder && node.replicator.pendingPartitions <= PARTITION_COUNT / 2) {
+        if (node !== founder && node.replicator.status.pendingPartitions <= PARTITION_COUNT / 2) {
           cluster.onSave = () => {};
           resolve(cluster.stop(node));
         }
@@ -53,10 +53,10 @@ describe("Rebalancing", () => {
     await using cluster = new LiveCluster(1);
     const nodes = await cluster.addBalanced(2);
 
-    const [replicaId = ""] = nodes[0]?.replicator.preferenceList(partitionOf("k")) ?? [];
+    const [replicaId = ""] = nodes[0]?.replicator.membership.preferenceList(partitionOf("k")) ?? [];
     const fallback = nodes.find(({ id }) => id !== replicaId);
     cluster.network.update(replicaId, { isAlive: false });
-    await fallback?.replicator.execute({ op: "put", ...textEntry("k", "value") });
+    await fallback?.replicator.coordinator.execute({ op: "put", ...textEntry("k", "value") });
     cluster.network.update(replicaId, { isAlive: true });
 
     await until("only the replica has the key", () => nodesWith(cluster, "k").join() === replicaId);
@@ -70,9 +70,9 @@ describe("Rebalancing", () => {
 
     const live = cluster.nodes.filter((node) => node !== down);
     await until("the live nodes are done", () =>
-      live.every(({ replicator }) => replicator.pendingPartitions === 0),
+      live.every(({ replicator }) => replicator.status.pendingPartitions === 0),
     );
-    const { members } = await founder.replicator.clusterStatus();
+    const { members } = await founder.replicator.status.clusterStatus();
     expect(members.get(founder.id)?.inSyncPartitions).to.equal(PARTITION_COUNT);
   });
 
@@ -82,8 +82,8 @@ describe("Rebalancing", () => {
     cluster.network.intercept = blackhole;
     await cluster.remove(removed);
 
-    expect(founder.replicator.partitionsBehind).to.be.above(0);
-    expect(founder.replicator.hasCaughtUp).to.equal(true);
+    expect(founder.replicator.status.partitionsBehind).to.be.above(0);
+    expect(founder.replicator.status.hasCaughtUp).to.equal(true);
   });
 
   it("reports a peer that is down even if no transfer needs it", async () => {
@@ -93,7 +93,7 @@ describe("Rebalancing", () => {
     await cluster.untilBalanced();
     await cluster.stop(peer);
 
-    const [issue] = await founder.replicator.issues();
+    const [issue] = await founder.replicator.status.issues();
     expect(issue).to.include({ code: "peer-unreachable", member: peer.id });
   });
 
@@ -108,7 +108,7 @@ describe("Rebalancing", () => {
     const { replicator } = await cluster.add();
 
     await until("the newcomer reports the failure", async () => {
-      const issues = await replicator.issues();
+      const issues = await replicator.status.issues();
       return issues.some(({ code, member }) => code === "sync-failed" && member === founder.id);
     });
   });

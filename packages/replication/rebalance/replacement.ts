@@ -18,9 +18,9 @@
 // whose tombstone the routing table has evicted, and would count in quorums as a replica that never
 // responds. It is cleared under only the two majority rules above.
 import type { Issue } from "@dnd/api";
+import type { NodeContext } from "../context.ts";
 import type { Heartbeats } from "../heartbeat/heartbeats.ts";
 import { displayName, type Peer } from "../peer.ts";
-import type { NodeContext } from "../peers/context.ts";
 import { fetchStatuses } from "../peers/peer_status.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 
@@ -36,7 +36,7 @@ export interface ReplacementOptions {
   afterMs: number;
   /**
    * Removes the member from the cluster's membership. Each node must then call
-   * `Replicator.memberRemoved`. If this rejects, it is called again later.
+   * `Membership.memberRemoved`. If this rejects, it is called again later.
    */
   removeMember(member: Peer): Promise<void>;
 }

@@ -10,7 +10,7 @@
 // single cycle.
 import type { CyclePlan } from "../anti_entropy/scheduler.ts";
 import { type SyncResult, trackRefusals } from "../anti_entropy/sync.ts";
-import type { NodeContext } from "../peers/context.ts";
+import type { NodeContext } from "../context.ts";
 import type { ReportTable } from "../peers/report_table.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import { assess, type Attempt } from "./attempt.ts";

@@ -9,8 +9,8 @@
 import { withTimeout } from "@dnd/async";
 import type { PartitionPlan } from "../anti_entropy/session.ts";
 import { type SyncResult, syncWithPeer } from "../anti_entropy/sync.ts";
+import type { NodeContext } from "../context.ts";
 import type { Peer } from "../peer.ts";
-import type { NodeContext } from "../peers/context.ts";
 import { fetchReliablePartitions } from "../peers/peer_status.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { mayHaveData } from "../replica/digests.ts";

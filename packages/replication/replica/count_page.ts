@@ -11,7 +11,7 @@ import { bucketsPerRow, INDEX_ROWS_PER_SLICE, MAX_RANGE_ROWS } from "./index_wal
 import { type ReplicaContext, replicaStatus, trackCoverage } from "./replica.ts";
 import { SCAN_COST_IN_KEYS, toRanges } from "./version_pages.ts";
 
-/** The result of `Replicator.count`. */
+/** The result of `RequestCoordinator.count`. */
 export interface KeyCount {
   /** The number of keys with a live value. */
   keyCount: number;

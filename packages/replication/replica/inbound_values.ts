@@ -15,18 +15,11 @@ const MAX_CLAIMS = 10_000;
 
 export class InboundValues {
   readonly #map: VersionedMap;
-  /** By key. The oldest comes first. */
-  readonly #claims = new Map<string, { startedAt: number; renewedAt: number }>();
+  /** When the claim of each key was last renewed. */
+  readonly #claims = new Map<string, number>();
 
   constructor(map: VersionedMap) {
     this.#map = map;
-  }
-
-  /** The age of the oldest claim, or 0. */
-  get longestInFlightMs(): number {
-    this.#dropExpired();
-    const [oldest] = this.#claims.values();
-    return oldest === undefined ? 0 : performance.now() - oldest.startedAt;
   }
 
   /** Handles the `Offer` RPC, and the offers that precede this node's own fetches. */
@@ -35,8 +28,8 @@ export class InboundValues {
     renewedKeys,
   }: Messages["OfferRequest"]): Promise<Messages["OfferResponse"]> {
     const now = performance.now();
-    for (const claim of renewedKeys.flatMap((key) => this.#claims.get(key) ?? [])) {
-      claim.renewedAt = now;
+    for (const key of renewedKeys.filter((renewed) => this.#claims.has(renewed))) {
+      this.#claims.set(key, now);
     }
     this.#dropExpired();
 
@@ -44,7 +37,7 @@ export class InboundValues {
     const free = versions.filter(({ key }) => !this.#claims.has(key));
     const keys = free.map(({ key }) => key);
     for (const key of keys.slice(0, MAX_CLAIMS - this.#claims.size)) {
-      this.#claims.set(key, { startedAt: now, renewedAt: now });
+      this.#claims.set(key, now);
     }
 
     // An unreadable key counts as absent. Storing its value then reports the failure.
@@ -68,7 +61,7 @@ export class InboundValues {
 
   #dropExpired(): void {
     const now = performance.now();
-    for (const [key, { renewedAt }] of this.#claims) {
+    for (const [key, renewedAt] of this.#claims) {
       if (now - renewedAt > CLAIM_MS) {
         this.#claims.delete(key);
       }

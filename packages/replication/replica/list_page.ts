@@ -16,7 +16,7 @@ export const MAX_SCANNED_BYTES: number = 64 * 1024 * 1024;
 /** Limits the keys that a page examines. It skips other partitions, and might never fill up. */
 export const MAX_SCANNED_ENTRIES = 50_000;
 
-/** The range and size of one page of `Replicator.list`. */
+/** The range and size of one page of `RequestCoordinator.list`. */
 export interface ListRequest {
   /** Only keys with this prefix. */
   prefix: string;

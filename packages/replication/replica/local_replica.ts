@@ -22,8 +22,6 @@ import { trackSuspects } from "./suspect_values.ts";
 import { drainingError, mergeReplicated } from "./write.ts";
 
 export class LocalReplica {
-  /** If this node is slow, asking a peer instead would not help. */
-  readonly isSlow = false;
   readonly #context: ReplicaContext;
   /**
    * Collects the messages of one turn of the event loop. A batch does not wait for the votes of the
@@ -33,6 +31,11 @@ export class LocalReplica {
 
   constructor(context: ReplicaContext) {
     this.#context = context;
+  }
+
+  /** It is never `slow`, because asking a peer would not help a node that is slow itself. */
+  get health(): "healthy" | "silent" {
+    return this.isResponsive ? "healthy" : "silent";
   }
 
   get isResponsive(): boolean {

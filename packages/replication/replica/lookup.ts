@@ -5,12 +5,10 @@ import { contentTypeOf } from "@dnd/api";
 import type { Entry, EntryHeader, KeyVersion } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import { hasValue, headerOf } from "@dnd/store/replica";
+import { TINY_VALUE_BYTES } from "../size_classes.ts";
 import { type KeyRecord, omitsValue, valueSizeOf } from "./replica.ts";
 
-/** A value up to this size is always included, because a second request would cost more. */
-const TINY_VALUE_BYTES = 1024;
-
-/** The limit on the total size of the other values in a response. */
+/** The limit on the total size of the values in a response, apart from tiny ones. */
 const MAX_INLINE_BYTES = 32 * 1024;
 
 /** Value sizes are unknown before the first read, so it covers only a few keys. */

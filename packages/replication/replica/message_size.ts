@@ -1,4 +1,4 @@
-// Estimates of encoded sizes, with which long work fills a message up to its budget.
+// Estimates of encoded sizes, with which long work fills a message up to its limit.
 import type { KeyVersion } from "@dnd/protocol";
 
 /** The tags, lengths and times of an entry. */

@@ -9,7 +9,9 @@
 // - A store is *outdated* once the purge horizon has reached its `cleanAt`. It may not know that
 //   horizon yet, so every push and every response states `cleanAt`, and the other side refuses it.
 // - A forgotten member may have been absent for the whole grace period. Until it has measured its
-//   absence, in confirmed time, the members refuse its RPCs, and it refuses theirs.
+//   absence, in confirmed time, the members refuse its RPCs, and it refuses theirs. The first check
+//   does not cover this: tombstones also go after a week while the horizon is held, and `cleanAt`
+//   cannot measure the absence, because it stands still on a running member whose pass is blocked.
 import { DndError } from "@dnd/api";
 import {
   Semaphore,
@@ -38,22 +40,12 @@ import type { ReplicationEmitter } from "../events.ts";
 import type { Peer } from "../peer.ts";
 import { requiredCleanAt } from "../placement/horizon_state.ts";
 import type { PartitionSet } from "../placement/partition_set.ts";
+import { carriesEntries, RPCS } from "../rpc/catalog.ts";
 import { purgeHorizonOf, type ReplicaContext } from "./replica.ts";
 
 export const OUTDATED_MESSAGE: string =
   "This node's data is older than the purge horizon, and may include deleted keys. It serves " +
   "again once it has reached a replica of every partition, and has quarantined its old entries";
-
-/** These carry no entries. They tell an outdated node the horizon, and who can refill it. */
-const METADATA_RPCS: ReadonlySet<RpcName> = new Set([
-  "Echo",
-  "GetTime",
-  "Heartbeat",
-  "SyncRoutingTable",
-  "GetStatus",
-  "Join",
-  "PrepareInit",
-]);
 
 /** The end of the grace period is reserved for finishing the merge, and for clock skew. */
 const MERGE_MARGIN_MS = 3_600_000;
@@ -151,8 +143,8 @@ export class Quarantine {
    * @throws {DndError} `unavailable` if the RPC could spread outdated values
    */
   checkRpc(name: RpcName, senderId?: string): void {
-    // These carry no entries, and a forgotten member needs `GetTime` to measure its absence.
-    if (name === "GetTime" || name === "Echo") {
+    // A forgotten member needs `GetTime` to measure its absence.
+    if (RPCS[name].access === "diagnostic") {
       return;
     }
 
@@ -162,7 +154,8 @@ export class Quarantine {
         "Cannot replicate until this node has confirmed its time and checked for outdated data",
       );
     }
-    if (this.isOutdated && !METADATA_RPCS.has(name)) {
+    // The other RPCs tell an outdated node the horizon, and who can refill it.
+    if (this.isOutdated && carriesEntries(name)) {
       throw new DndError("unavailable", OUTDATED_MESSAGE);
     }
     // A returning member starts anti-entropy before gossip tells it of its removal, so it is the
@@ -179,7 +172,7 @@ export class Quarantine {
    * @throws {DndError} `unavailable` if its entries come from an outdated store
    */
   checkSource(name: RpcName, cleanAt: number | undefined): void {
-    if (cleanAt !== undefined && this.#precedesHorizon(cleanAt) && !METADATA_RPCS.has(name)) {
+    if (cleanAt !== undefined && this.#precedesHorizon(cleanAt) && carriesEntries(name)) {
       const message =
         "A replica is older than the purge horizon, and must quarantine its data first";
       throw new DndError("unavailable", message);
@@ -371,20 +364,19 @@ async function* scanOutdated(
     }
   }
 
-  const batch: Entry[] = [];
-  let scannedCount = 0;
-  for await (const header of reader.scanHeaders(0, BUCKET_COUNT)) {
-    if (isOutdated(header)) {
+  for await (const page of reader.scanHeaderPages(0, BUCKET_COUNT)) {
+    while (page.length > 0) {
+      const headers = page.splice(0, SLICE_ENTRIES);
       // A value is left only if its row is damaged, or was written behind the first scan.
-      const entry = hasValue(header) ? await reader.read(header.key, "entry") : tombstoneOf(header);
-      if (entry !== undefined && isOutdated(entry)) {
-        batch.push(entry);
-      }
-    }
-    task.advance(1);
-    if (++scannedCount % SLICE_ENTRIES === 0) {
-      yield batch.splice(0);
+      const entries = await Promise.all(
+        headers
+          .filter(isOutdated)
+          .map(async (header) =>
+            hasValue(header) ? reader.read(header.key, "entry") : tombstoneOf(header),
+          ),
+      );
+      task.advance(headers.length);
+      yield entries.filter((entry) => entry !== undefined).filter(isOutdated);
     }
   }
-  yield batch;
 }

@@ -16,7 +16,6 @@ import {
 import { PartitionSet } from "../placement/partition_set.ts";
 import { MAX_MESSAGE_BYTES, MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
 import { lookUp, typedHeaderOf } from "./lookup.ts";
-import { countFitting, headerBytes } from "./message_size.ts";
 import {
   omitsValue,
   purgeHorizonOf,
@@ -180,10 +179,13 @@ export function unreadableError(): DndError {
   );
 }
 
-/** Returns a page of a bulk copy. Its work is bounded by the rows that it scans, wanted or not. */
+/**
+ * Returns a page of a bulk copy: the wanted values among about 1 MiB of rows. A copy fetches one
+ * page after another, so over a distant link smaller ones would make it much slower.
+ */
 export async function handleCopy(
   { map, placement }: ReplicaContext,
-  { partitions, after, maxBytes = Infinity }: Messages["CopyRequest"],
+  { partitions, after }: Messages["CopyRequest"],
 ): Promise<RpcResponse<"Copy">> {
   const covered = trackCoverage(placement);
 
@@ -192,10 +194,7 @@ export async function handleCopy(
     if (page.length > 0) {
       const wanted = PartitionSet.fromBytes(partitions).intersection(covered());
       const entries = page.filter(({ key }) => wanted.has(partitionOf(key)));
-      const sizeOf = (entry: Entry) => headerBytes(entry) + (entry.value?.length ?? 0);
-      const excess = entries.splice(countFitting(entries, maxBytes, sizeOf));
-      const nextCursor = (excess.length > 0 ? entries : page).at(-1)?.key;
-      return { entries, nextCursor, status: replicaStatus(placement, covered()) };
+      return { entries, nextCursor: page.at(-1)?.key, status: replicaStatus(placement, covered()) };
     }
   }
   return { entries: [], status: replicaStatus(placement, covered()) };

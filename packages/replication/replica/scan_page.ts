@@ -25,7 +25,7 @@ const MIN_SAMPLE_ROWS = 300;
 /** Reading this many bytes of values costs about as much as reading one more row. */
 const BYTES_PER_ROW = MAX_SCANNED_BYTES / MAX_SCANNED_ENTRIES;
 
-/** The start and size of one page of `Replicator.scan`. */
+/** The start and size of one page of `RequestCoordinator.scan`. */
 export interface ScanRequest {
   /** Only keys with this prefix. */
   prefix: string;

@@ -30,7 +30,7 @@ describe("a replica that has lost a LevelDB table", () => {
     });
     network.attach(id, {
       handleRpc: replicator.handleRpc,
-      membersChanged: () => replicator.membersChanged(),
+      membersChanged: () => replicator.membership.membersChanged(),
     });
     return {
       map,
@@ -54,17 +54,17 @@ describe("a replica that has lost a LevelDB table", () => {
 
     await using original = await start("damaged");
     const tables = readdirSync(directory).filter((name) => name.endsWith(".ldb"));
-    await original.replicator.found();
+    await original.replicator.membership.found();
     await using peer = await start("peer");
-    await peer.replicator.join(original.replicator.routingTable);
-    await until("the peer is in sync", () => peer.replicator.pendingPartitions === 0);
-    await until("there is a horizon", () => original.replicator.purgeHorizon !== undefined);
+    await peer.replicator.membership.join(original.replicator.membership.routingTable);
+    await until("the peer is in sync", () => peer.replicator.status.pendingPartitions === 0);
+    await until("there is a horizon", () => original.replicator.status.purgeHorizon !== undefined);
     await original[Symbol.asyncDispose]();
 
     rmSync(join(directory, tables.sort().at(-1) as string));
     await using damaged = await start("damaged");
     expect(damaged.map.get("deleted")).to.equal("old");
-    await until("it is restored", () => damaged.replicator.pendingPartitions === 0);
+    await until("it is restored", () => damaged.replicator.status.pendingPartitions === 0);
 
     for (const { map } of [damaged, peer]) {
       expect([map.get("deleted"), map.get("live")]).to.deep.equal([undefined, "old"]);

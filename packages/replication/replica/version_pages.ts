@@ -12,11 +12,9 @@ import {
 } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import { compareKeys, hasValue, tombstoneOf } from "@dnd/store/replica";
+import { BACKGROUND_MESSAGE_BYTES } from "../rpc/transport.ts";
 import { countFitting, headerBytes } from "./message_size.ts";
 
-export const MAX_BUCKETS_PER_PAGE = 1_024;
-
-/** Even with keys of the maximum size, this many versions fit into one message. */
 const MAX_VERSIONS_PER_PAGE = 2_000;
 
 /** A page is not filled up, because the rows that did not fit would have to be read again. */
@@ -41,11 +39,11 @@ interface ScanOptions {
 /** Handles the `ListVersions` RPC. */
 export async function listVersions(
   map: VersionedMap,
-  { buckets, after, maxBytes = Infinity }: ListVersionsRequest,
+  { buckets, after }: ListVersionsRequest,
 ): Promise<ListVersionsResponse> {
   const scanned = await takePage(scanBuckets(map, buckets, { after }));
   const headers = scanned.slice(0, MAX_VERSIONS_PER_PAGE);
-  const excess = headers.splice(countFitting(headers, maxBytes, headerBytes));
+  const excess = headers.splice(countFitting(headers, BACKGROUND_MESSAGE_BYTES, headerBytes));
   const isLast = excess.length === 0 && headers.length < MIN_VERSIONS_PER_PAGE;
   const nextCursor = isLast ? undefined : headers.at(-1)?.key;
 

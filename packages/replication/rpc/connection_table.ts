@@ -182,11 +182,12 @@ export class ConnectionTable {
   }
 
   /**
-   * Runs the handler of a complete and valid request, which ends its connection's probation.
+   * Call this before the handler of a complete and valid request, which ends the probation of its
+   * connection. Call {@linkcode endHandler} afterwards.
    *
-   * @throws {DndError} `overloaded` if the budget is exhausted; also whatever the handler throws
+   * @throws {DndError} `overloaded` if the budget is exhausted
    */
-  async execute<T>(exchange: Exchange, handler: () => Promise<T>): Promise<T> {
+  beginHandler(exchange: Exchange): void {
     const { connection } = exchange;
     if (!this.charge(exchange, EXCHANGE_OVERHEAD_BYTES)) {
       throw overloadedError();
@@ -201,14 +202,14 @@ export class ConnectionTable {
     this.#evictExcess(this.#established, this.#limits.maxEstablished);
 
     exchange.isExecuting = true;
-    try {
-      return await handler();
-    } finally {
-      exchange.isExecuting = false;
-      connection.expiresAt = performance.now() + this.#limits.requestMs;
-      if (connection.socket.destroyed) {
-        this.end(exchange);
-      }
+  }
+
+  endHandler(exchange: Exchange): void {
+    const { connection } = exchange;
+    exchange.isExecuting = false;
+    connection.expiresAt = performance.now() + this.#limits.requestMs;
+    if (connection.socket.destroyed) {
+      this.end(exchange);
     }
   }
 

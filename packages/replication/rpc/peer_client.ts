@@ -44,6 +44,7 @@ export class PeerClient {
     }
 
     try {
+      request.signal.throwIfAborted();
       const reply = await this.#poolFor(peer).call(request);
       if (reply.isError) {
         throw decodeError(peer, reply.body);

@@ -20,6 +20,7 @@ import {
   rpcPath,
 } from "@dnd/protocol";
 import type { RejectionReason } from "../events.ts";
+import { isRpcName, RPCS } from "./catalog.ts";
 import {
   type ConnectionLimits,
   ConnectionTable,
@@ -34,19 +35,11 @@ import {
   REVISION_HEADER,
   TLS_OPTIONS,
 } from "./http.ts";
-import { isRpcError, MAX_REQUEST_BYTES, publicReason, type RpcHandler } from "./transport.ts";
-import { decodeCall, supportsWebSockets, unsupportedRuntimeError } from "./websocket.ts";
+import { type Admit, isRpcError, publicReason, type RpcHandler } from "./transport.ts";
+import { type Call, supportsWebSockets, unsupportedRuntimeError } from "./websocket.ts";
 import { acceptWebSocket, UpgradableRequest } from "./websocket_server.ts";
 
-/** A small request for one of these can take megabytes to answer, so only a few of each run. */
-const EXPENSIVE_RPCS: readonly RpcName[] = [
-  "Read",
-  "Copy",
-  "List",
-  "Scan",
-  "Count",
-  "ListVersions",
-];
+/** These apply to the RPCs that are expensive. */
 const MAX_CONCURRENT_PER_RPC = 8;
 const MAX_CONCURRENT_PACED = 16;
 
@@ -68,7 +61,10 @@ export class PeerServer {
   readonly #server: http.Server | https.Server;
   readonly #connections: ConnectionTable;
   readonly #slots = new Map(
-    EXPENSIVE_RPCS.map((name) => [name, new Semaphore(MAX_CONCURRENT_PER_RPC)]),
+    RPC_NAMES.filter((name) => RPCS[name].isExpensive).map((name) => [
+      name,
+      new Semaphore(MAX_CONCURRENT_PER_RPC),
+    ]),
   );
   readonly #pacedSlots = new Semaphore(MAX_CONCURRENT_PACED);
   readonly #options: PeerServerOptions;
@@ -165,8 +161,8 @@ export class PeerServer {
       const name = parseRpcName(request);
       this.#checkHeaders(request);
 
-      const requestBody = await this.#readBody(request, name, exchange);
-      respond(response, 200, await this.#execute(request, name, requestBody, exchange));
+      const call = { name, body: await this.#readBody(request, name, exchange) };
+      respond(response, 200, await this.#execute(request, call, exchange));
     } catch (error) {
       const { code, body } = this.#refuse(request, error);
 
@@ -195,31 +191,32 @@ export class PeerServer {
     acceptWebSocket(request, head, {
       connections: this.#connections,
       refuse: (error) => this.#refuse(request, error).body,
-      execute: (message, exchange) => {
-        const call = decodeCall(message);
-        const name = RPC_NAMES.find((known) => known === call.name);
-        if (name === undefined) {
-          throw new DndError("unknown-rpc", `Expected one of the RPCs ${RPC_NAMES.join(", ")}`);
-        }
-
-        // This node may have moved to another cluster since the handshake.
-        this.#checkHeaders(request);
-        checkSize(name, call.body.length);
-        return this.#execute(request, name, call.body, exchange);
-      },
+      execute: (call, exchange) => this.#execute(request, call, exchange),
     });
   }
 
   /** Runs a complete request, and counts its response against the byte budget. */
   async #execute(
     request: IncomingMessage,
-    name: RpcName,
-    body: Uint8Array,
+    { name, body }: Call,
     exchange: Exchange,
   ): Promise<Uint8Array> {
-    const response = await this.#connections.execute(exchange, () =>
-      this.#handle(request, name, body),
-    );
+    if (!isRpcName(name)) {
+      throw new DndError("unknown-rpc", `Expected one of the RPCs ${RPC_NAMES.join(", ")}`);
+    }
+    checkSize(name, body.length);
+    // This node may have moved to another cluster since the handshake of a WebSocket.
+    this.#checkClusterId(request);
+
+    const senderId = headerOf(request, RPC_HEADERS.from);
+    let response: Uint8Array;
+    this.#connections.beginHandler(exchange);
+    try {
+      response = await this.#handler(name, body, senderId, this.#admission(request, name, body));
+    } finally {
+      this.#connections.endHandler(exchange);
+    }
+
     if (!this.#connections.charge(exchange, response.length)) {
       throw overloadedError();
     }
@@ -257,23 +254,22 @@ export class PeerServer {
     });
   }
 
-  #handle(request: IncomingMessage, name: RpcName, body: Uint8Array): Promise<Uint8Array> {
-    const senderId = headerOf(request, RPC_HEADERS.from);
+  /** Returns how a request waits for its turn, or undefined if it runs at once. */
+  #admission({ socket }: IncomingMessage, name: RpcName, body: Uint8Array): Admit | undefined {
     const slots = this.#slots.get(name);
     // A probe reads no keys, and must not wait behind reads from a stalled disk.
     const isProbe = name === "Read" && body.length === 0;
     if (slots === undefined || isProbe) {
-      return this.#handler(name, body, senderId);
+      return undefined;
     }
 
-    return this.#handler(name, body, senderId, (respond, { isPaced }) =>
-      (isPaced ? this.#pacedSlots : slots).run(() => {
-        if (request.socket.destroyed) {
+    return (serve, priority) =>
+      (priority === "paced" ? this.#pacedSlots : slots).run(() => {
+        if (socket.destroyed) {
           throw new DndError("unavailable", "The caller has disconnected");
         }
-        return respond();
-      }),
-    );
+        return serve();
+      });
   }
 
   #checkHeaders(request: IncomingMessage): void {
@@ -298,6 +294,13 @@ export class PeerServer {
       throw new DndError("wrong-cluster", `${message}: check the ${RPC_HEADERS.cluster} header`);
     }
 
+    this.#checkClusterId(request);
+    if (headerOf(request, RPC_HEADERS.to) !== id) {
+      throw new DndError("wrong-node", `This is node ${id}: check the ${RPC_HEADERS.to} header`);
+    }
+  }
+
+  #checkClusterId(request: IncomingMessage): void {
     const ownClusterId = this.#identity.clusterId?.();
     const callerClusterId = headerOf(request, RPC_HEADERS.clusterId) ?? ownClusterId;
     if (callerClusterId !== ownClusterId) {
@@ -305,14 +308,11 @@ export class PeerServer {
         ownClusterId === undefined ? "no cluster yet" : `another cluster (id ${ownClusterId})`;
       throw new DndError("wrong-cluster", `This node is in ${where}`);
     }
-    if (headerOf(request, RPC_HEADERS.to) !== id) {
-      throw new DndError("wrong-node", `This is node ${id}: check the ${RPC_HEADERS.to} header`);
-    }
   }
 }
 
 function checkSize(name: RpcName, bytes: number): void {
-  const limit = MAX_REQUEST_BYTES[name];
+  const limit = RPCS[name].limits.bytes;
   if (bytes > limit) {
     throw new DndError("invalid-request", `The ${name} request exceeds ${limit} bytes`);
   }

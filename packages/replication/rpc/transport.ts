@@ -3,53 +3,19 @@ import type { Priority } from "@dnd/async";
 import { RPC_ERROR_STATUS, type RpcErrorCode, type RpcName } from "@dnd/protocol";
 import type { Peer } from "../peer.ts";
 
-const KIB = 1024;
-const MIB = 1024 * KIB;
+/** The approximate size limit of a batch, or of a page of a list. A single entry may exceed it. */
+export const MAX_MESSAGE_BYTES: number = 4 * 1024 * 1024;
 
-/** The approximate size limit of one RPC message. A single entry may exceed it. */
-export const MAX_MESSAGE_BYTES: number = 4 * MIB;
+/**
+ * The same for hints and sessions. Clients' requests share the link with these messages, each of
+ * which occupies it for 0.4 s at 5 Mbit/s.
+ */
+export const BACKGROUND_MESSAGE_BYTES: number = 256 * 1024;
 
 /** The most keys or entries in one request. More would block both event loops for too long. */
 export const MAX_MESSAGE_ENTRIES = 500;
 
-/** The size limit of each encoded request, which a transport enforces. */
-export const MAX_REQUEST_BYTES: Record<RpcName, number> = {
-  SyncRoutingTable: 4 * MIB,
-  Replicate: 24 * MIB,
-  Repair: 24 * MIB,
-  Offer: MIB,
-  Read: 2 * MIB,
-  Copy: 64 * KIB,
-  List: 64 * KIB,
-  Scan: 64 * KIB,
-  Count: 4 * MIB,
-  PollChanges: 64 * KIB,
-  Paxos: 24 * MIB,
-  GetDigests: 4 * MIB,
-  ListVersions: 64 * KIB,
-  AwaitHints: 64 * KIB,
-  GetStatus: 64 * KIB,
-  Echo: 64 * KIB,
-  GetTime: 64 * KIB,
-  Heartbeat: 64 * KIB,
-  Join: KIB,
-  PrepareInit: KIB,
-};
-
-const CLIENT_RPCS = new Set<RpcName>(["Read", "Replicate", "Paxos", "List", "Scan"]);
-const PACED_RPCS = new Set<RpcName>(["Copy", "ListVersions", "Count", "Repair"]);
-
-/** The priority that a request states, or else the default of its RPC. */
-export function priorityOf(name: RpcName, request: unknown): Priority {
-  const { priority } = request as { priority?: string };
-  if (priority === "client" || priority === "unpaced" || priority === "paced") {
-    return priority;
-  }
-  if (CLIENT_RPCS.has(name)) {
-    return "client";
-  }
-  return PACED_RPCS.has(name) ? "paced" : "unpaced";
-}
+export const MAX_BUCKETS_PER_PAGE = 1_024;
 
 /** A batch is never `paced`, because the clients' requests in its queue would wait behind it. */
 export function batchPriority(requests: readonly { priority?: Priority | undefined }[]): Priority {
@@ -60,7 +26,10 @@ export function batchPriority(requests: readonly { priority?: Priority | undefin
 export interface TransportRequest {
   name: RpcName;
   body: Uint8Array;
-  /** The transport must abandon the request when this aborts. */
+  /**
+   * The transport must abandon the request when this aborts, and stop listening to it once the
+   * request has ended. Later requests use the same signal.
+   */
   signal: AbortSignal;
   /**
    * Restarts the RPC's timeout. The transport calls it when a part of the request has reached the
@@ -77,20 +46,20 @@ export interface TransportRequest {
  */
 export type PeerTransport = (peer: Peer, request: TransportRequest) => Promise<Uint8Array>;
 
+/** Serves a decoded request when it is its turn. */
+export type Admit = (serve: () => Promise<Uint8Array>, priority: Priority) => Promise<Uint8Array>;
+
 /**
  * Resolves to the encoded response to an encoded request.
  *
  * @param senderId the member id that the caller states, if any
- * @param admit runs the decoded request when it is its turn. Default: at once.
+ * @param admit default: the request runs at once
  */
 export type RpcHandler = (
   name: RpcName,
   body: Uint8Array,
   senderId?: string,
-  admit?: (
-    respond: () => Promise<Uint8Array>,
-    options: { isPaced: boolean },
-  ) => Promise<Uint8Array>,
+  admit?: Admit,
 ) => Promise<Uint8Array>;
 
 /** The error for an RPC that failed before its request reached the peer, and so had no effect. */

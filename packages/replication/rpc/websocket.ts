@@ -10,7 +10,7 @@
 // does not wait for a whole TLS record.
 import process from "node:process";
 import { DndError } from "@dnd/api";
-import { MAX_REQUEST_BYTES } from "./transport.ts";
+import { RPCS } from "./catalog.ts";
 
 /** Bun replaces `ws` with its own module, which hides the bytes that the port's limits count. */
 export function supportsWebSockets(): boolean {
@@ -31,7 +31,9 @@ export const WEBSOCKET_OPTIONS = {
 } as const;
 
 /** The largest request body in a message. */
-export const MAX_BODY_BYTES: number = Math.max(...Object.values(MAX_REQUEST_BYTES));
+export const MAX_BODY_BYTES: number = Math.max(
+  ...Object.values(RPCS).map(({ limits }) => limits.bytes),
+);
 /** The most bytes that precede the body in a message. */
 export const MAX_PREFIX_BYTES = 256;
 
@@ -50,6 +52,12 @@ export type Notice = "receiving" | "executing";
 const SUCCESS = Uint8Array.of(0);
 const FAILURE = Uint8Array.of(1);
 
+/** The name of an RPC, which may be unknown, and its encoded request. */
+export interface Call {
+  name: string;
+  body: Uint8Array;
+}
+
 /** An encoded response, or an encoded `RpcError`. */
 export interface Reply {
   isError: boolean;
@@ -65,7 +73,7 @@ export function encodeCall(name: string, body: Uint8Array): Buffer {
 }
 
 /** @throws {DndError} `invalid-request` if the message is truncated */
-export function decodeCall(message: Buffer): { name: string; body: Uint8Array } {
+export function decodeCall(message: Buffer): Call {
   const bodyOffset = 1 + (message[0] ?? 0);
   if (bodyOffset > message.length) {
     throw new DndError("invalid-request", "A message must start with a length and an RPC's name");

@@ -3,6 +3,7 @@
 import type { IncomingMessage } from "node:http";
 import net, { type Socket } from "node:net";
 import tls, { type ConnectionOptions } from "node:tls";
+import { offAbort, onAbort } from "@dnd/async";
 import { type Psk, RPC_CONTENT_TYPE, RPC_WEBSOCKET_PATH } from "@dnd/protocol";
 import { WebSocket } from "ws";
 import { findRevisionMismatch, readBody, TLS_OPTIONS } from "./http.ts";
@@ -37,7 +38,7 @@ export class ReusedConnectionError extends Error {}
 interface PendingCall {
   resolve(reply: Reply): void;
   reject(error: Error): void;
-  onProgress: TransportRequest["onProgress"];
+  request: TransportRequest;
 }
 
 /** A WebSocket with at most one call in flight. It keeps the process alive only during a call. */
@@ -123,8 +124,9 @@ export class Connection {
     return this.#pending !== undefined && this.#isReused && !this.#hasProgressed;
   }
 
-  call({ name, body, onProgress }: Omit<TransportRequest, "signal">): Promise<Reply> {
-    const message = encodeCall(name, body);
+  /** A call can be cancelled only by closing its connection, which its signal therefore does. */
+  call(request: TransportRequest): Promise<Reply> {
+    const message = encodeCall(request.name, request.body);
     this.#isReused = this.isIdle;
     this.#hasProgressed = false;
     if (this.#isReused) {
@@ -141,7 +143,11 @@ export class Connection {
     }
 
     return new Promise((resolve, reject) => {
-      this.#pending = { resolve, reject, onProgress };
+      this.#pending = { resolve, reject, request };
+      onAbort(request.signal, this.#cancel);
+      if (request.signal.aborted) {
+        this.#cancel();
+      }
     });
   }
 
@@ -162,9 +168,17 @@ export class Connection {
 
   /** Fails the call in flight, if there is one. */
   close(error: Error): void {
-    this.#pending?.reject(error);
-    this.#pending = undefined;
+    this.#endCall()?.reject(error);
     this.#webSocket.terminate();
+  }
+
+  readonly #cancel = (): void => this.close(this.#pending?.request.signal.reason as Error);
+
+  #endCall(): PendingCall | undefined {
+    const pending = this.#pending;
+    this.#pending = undefined;
+    offAbort(pending?.request.signal, this.#cancel);
+    return pending;
   }
 
   #recordHeard(): void {
@@ -175,7 +189,7 @@ export class Connection {
 
   #recordProgress(): void {
     this.#hasProgressed = true;
-    this.#pending?.onProgress?.();
+    this.#pending?.request.onProgress?.();
   }
 
   #resolve(reply: Reply): void {
@@ -186,8 +200,7 @@ export class Connection {
     }
 
     this.#recordHeard();
-    this.#pending.resolve(reply);
-    this.#pending = undefined;
+    this.#endCall()?.resolve(reply);
     this.#socket.unref();
   }
 }

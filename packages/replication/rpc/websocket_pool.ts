@@ -8,28 +8,15 @@
 // connection is dead, or the peer or the link is stalled. One new connection tells which: if that
 // works and the old one stays silent, the pool is replaced and its calls are repeated. Repeating
 // them without this check would double the load of a peer that is already overloaded.
-import { offAbort, onAbort, Semaphore, withTimeout } from "@dnd/async";
-import type { RpcName } from "@dnd/protocol";
+import { Semaphore, withTimeout } from "@dnd/async";
+import { RPCS } from "./catalog.ts";
 import { notDeliveredError, type TransportRequest } from "./transport.ts";
 import { PROGRESS_INTERVAL_MS, type Reply } from "./websocket.ts";
 import { Connection, type Destination, ReusedConnectionError } from "./websocket_client.ts";
 
-/** By lane. `prompt` has room for all the batches that a `PeerChannel` can have in flight. */
+/** By lane. `prompt` has room for all the batches that a `RemoteReplica` can have in flight. */
 export const MAX_CONNECTIONS = { prompt: 48, pages: 8, paced: 8, longPolls: 8 } as const;
 type LaneName = keyof typeof MAX_CONNECTIONS;
-
-/** The lanes of requests that are not paced. Default: `prompt`. */
-const LANE_BY_RPC: Partial<Record<RpcName, LaneName>> = {
-  Copy: "pages",
-  Count: "pages",
-  GetDigests: "pages",
-  List: "pages",
-  ListVersions: "pages",
-  Repair: "pages",
-  Scan: "pages",
-  AwaitHints: "longPolls",
-  PollChanges: "longPolls",
-};
 
 /** A working connection is heard within this many polls, plus a round trip. */
 const SUSPICIOUS_POLLS = 5;
@@ -59,7 +46,6 @@ export class WebSocketPool {
   readonly #checkSlots: Semaphore;
   readonly #lanes: Partial<Record<LaneName, Lane>> = {};
   readonly #closing = new AbortController();
-  #callCount = 0;
   #pollTimer: NodeJS.Timeout | undefined;
   #check: Check | undefined;
   #nextCheckAt = 0;
@@ -72,7 +58,11 @@ export class WebSocketPool {
 
   /** Whether the pool can be dropped: it has no call and no connection. */
   get isUnused(): boolean {
-    return this.#callCount === 0 && this.#connections.every(({ isClosed }) => isClosed);
+    return !this.#hasCalls && this.#connections.every(({ isClosed }) => isClosed);
+  }
+
+  get #hasCalls(): boolean {
+    return Object.values(this.#lanes).some(({ slots }) => !slots.isIdle);
   }
 
   get #connections(): Connection[] {
@@ -81,24 +71,31 @@ export class WebSocketPool {
 
   /** Sends a request. If the peer refuses the handshake, its error is the reply. */
   async call(request: TransportRequest): Promise<Reply> {
-    const name = request.isPaced === true ? "paced" : (LANE_BY_RPC[request.name] ?? "prompt");
+    const name = request.isPaced === true ? "paced" : RPCS[request.name].lane;
     const lane = (this.#lanes[name] ??= {
       slots: new Semaphore(MAX_CONNECTIONS[name]),
       connections: [],
     });
 
     this.#pollTimer ??= setInterval(() => this.#poll(), PROGRESS_INTERVAL_MS).unref();
-    this.#callCount++;
+    if (!lane.slots.tryAcquire()) {
+      await lane.slots.acquire({ signal: request.signal });
+    }
+
+    let connection = lane.connections.find(({ isIdle }) => isIdle);
     try {
-      const callNow = () =>
-        this.#callOn(
-          lane.connections.find(({ isIdle }) => isIdle),
-          lane,
-          request,
-        );
-      return await lane.slots.run(callNow, { signal: request.signal });
+      connection ??= this.#connect(lane);
+      return await connection.call(request);
+    } catch (error) {
+      if (error instanceof ReusedConnectionError) {
+        return await this.#repeat(lane, request, error);
+      }
+      if (request.signal.aborted && (connection?.silentPolls ?? 0) >= TIMED_OUT_POLLS) {
+        this.#closeUnproven(error as Error);
+      }
+      throw error;
     } finally {
-      this.#callCount--;
+      lane.slots.release();
     }
   }
 
@@ -111,52 +108,32 @@ export class WebSocketPool {
     }
   }
 
-  /** Without an idle connection, it opens one. */
-  async #callOn(
-    idle: Connection | undefined,
-    lane: Lane,
-    request: TransportRequest,
-  ): Promise<Reply> {
-    const { signal } = request;
-    signal.throwIfAborted();
-    if (this.#closing.signal.aborted) {
-      throw notDeliveredError("Cannot send an RPC: its connection pool was closed");
-    }
-
-    const connection = idle ?? this.#connect(lane);
-    const cancel = () => this.#abandon(connection, signal.reason as Error);
-    onAbort(signal, cancel);
+  /** All RPCs are idempotent, so a request can be sent again on a new connection. */
+  async #repeat(lane: Lane, request: TransportRequest, firstError: Error): Promise<Reply> {
     try {
-      return await connection.call(request);
+      return await this.#connect(lane).call(request);
     } catch (error) {
-      if (!(error instanceof ReusedConnectionError)) {
-        throw error;
-      }
-      // All RPCs are idempotent, so the request can be sent again. The peer may also have applied
-      // it and crashed, so a failure to reconnect must not report it as undelivered.
-      return await this.#callOn(undefined, lane, request).catch((retryError: unknown) => {
-        const { syscall, code } = retryError as NodeJS.ErrnoException;
-        throw syscall === "connect" || code === "unreachable" ? error : retryError;
-      });
-    } finally {
-      offAbort(signal, cancel);
+      // The peer may have applied the request and crashed, so it must not count as undelivered.
+      const { syscall, code } = error as NodeJS.ErrnoException;
+      throw syscall === "connect" || code === "unreachable" ? firstError : error;
     }
   }
 
   #connect(lane: Lane): Connection {
+    if (this.#closing.signal.aborted) {
+      throw notDeliveredError("Cannot send an RPC: its connection pool was closed");
+    }
+
     const connection = new Connection(this.#destination);
     lane.connections = [...lane.connections.filter(({ isClosed }) => !isClosed), connection];
     return connection;
   }
 
   /** After a timeout, a retry or a probe must not get another connection that may be dead. */
-  #abandon(connection: Connection, reason: Error): void {
-    connection.close(reason);
-    if (connection.silentPolls >= TIMED_OUT_POLLS) {
-      const since = performance.now() - TIMED_OUT_POLLS * PROGRESS_INTERVAL_MS;
-      const unproven = this.#connections.filter(({ isIdle, heardAt }) => isIdle && heardAt < since);
-      unproven.forEach((other) => other.close(reason));
-    }
+  #closeUnproven(reason: Error): void {
+    const since = performance.now() - TIMED_OUT_POLLS * PROGRESS_INTERVAL_MS;
+    const unproven = this.#connections.filter(({ isIdle, heardAt }) => isIdle && heardAt < since);
+    unproven.forEach((connection) => connection.close(reason));
   }
 
   #poll(): void {
@@ -165,7 +142,7 @@ export class WebSocketPool {
 
     if (this.#check !== undefined) {
       this.#advanceCheck(this.#check);
-    } else if (this.#callCount === 0) {
+    } else if (!this.#hasCalls) {
       clearInterval(this.#pollTimer);
       this.#pollTimer = undefined;
     } else if (performance.now() >= this.#nextCheckAt) {
@@ -202,7 +179,7 @@ export class WebSocketPool {
   async #probe(signal: AbortSignal): Promise<void> {
     const connection = new Connection(this.#destination);
     try {
-      await withTimeout(connection.call({ name: "Read", body: Buffer.of() }), { signal });
+      await connection.call({ name: "Read", body: Buffer.of(), signal });
     } finally {
       connection.close(new Error("The probe has ended"));
     }

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { DndError } from "@dnd/api";
 import { sleep } from "@dnd/async";
 import { Keyring } from "@dnd/protocol";
 import { expect } from "chai";
 import { blackhole, until } from "../_test_utils.ts";
-import { SilenceTimeouts } from "../peers/silence_timeouts.ts";
 import type { ConnectionLimits } from "./connection_table.ts";
 import { PeerClient } from "./peer_client.ts";
 import { PeerServer } from "./peer_server.ts";
@@ -59,7 +59,6 @@ class BufferingProxy {
 const { psks: keys } = Keyring.parse(randomBytes(32).toString("base64"));
 for (const [mode, psks] of Object.entries({ "with keys": keys, "without keys @slow": [] })) {
   describe(`WebSocketPool, ${mode}`, () => {
-    const timeouts = new SilenceTimeouts();
     let server: PeerServer;
     let client: PeerClient;
     let proxy: BufferingProxy;
@@ -81,12 +80,19 @@ for (const [mode, psks] of Object.entries({ "with keys": keys, "without keys @sl
       await server.close();
     });
 
+    /** Sends a call that times out after a silence, as a link does. */
     function send(request: Partial<TransportRequest> = {}, timeoutMs = 20_000) {
       const { port } = proxy.server.address() as AddressInfo;
       const peer = { id: "a", address: `${HOST}:${port}`, isAlive: true };
-      const call = (signal: AbortSignal, onProgress: () => void) =>
-        client.send(peer, { name: "Paxos", body: Buffer.of(), ...request, signal, onProgress });
-      return timeouts.run(call, timeoutMs);
+      const controller = new AbortController();
+      const timer = setTimeout(
+        () => controller.abort(new DndError("timeout", "Silent")),
+        timeoutMs,
+      );
+      const options = { signal: controller.signal, onProgress: () => void timer.refresh() };
+      return client
+        .send(peer, { name: "Paxos", body: Buffer.of(), ...request, ...options })
+        .finally(() => clearTimeout(timer));
     }
 
     const sendMany = (count: number, request?: Partial<TransportRequest>) =>

@@ -9,6 +9,8 @@ import { type WebSocket, WebSocketServer } from "ws";
 import { type ConnectionTable, type Exchange, overloadedError } from "./connection_table.ts";
 import { REVISION_HEADER } from "./http.ts";
 import {
+  type Call,
+  decodeCall,
   encodeReply,
   MAX_BODY_BYTES,
   MAX_PREFIX_BYTES,
@@ -24,8 +26,8 @@ const EMPTY_FRAME_BYTES = 6;
 
 interface Service {
   connections: ConnectionTable;
-  /** Resolves to the encoded response to a message. */
-  execute(message: Buffer, exchange: Exchange): Promise<Uint8Array>;
+  /** Resolves to the encoded response. */
+  execute(call: Call, exchange: Exchange): Promise<Uint8Array>;
   /** Reports a failure, and returns its encoded `RpcError`. */
   refuse(error: unknown): Uint8Array;
 }
@@ -134,7 +136,7 @@ function serve(webSocket: WebSocket, socket: Socket, service: Service): void {
     let reply: Reply;
     isExecuting = true;
     try {
-      reply = { isError: false, body: await service.execute(message, exchange) };
+      reply = { isError: false, body: await service.execute(decodeCall(message), exchange) };
     } catch (error) {
       reply = { isError: true, body: service.refuse(error) };
     }

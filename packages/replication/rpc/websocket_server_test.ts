@@ -9,10 +9,11 @@ import { decode, Keyring, RPC_WEBSOCKET_PATH, type RpcName } from "@dnd/protocol
 import { expect } from "chai";
 import { blackhole, patiently, until } from "../_test_utils.ts";
 import type { RejectionReason } from "../events.ts";
+import { RPCS } from "./catalog.ts";
 import type { ConnectionLimits } from "./connection_table.ts";
 import { PeerClient } from "./peer_client.ts";
 import { PeerServer } from "./peer_server.ts";
-import { MAX_REQUEST_BYTES, type RpcHandler } from "./transport.ts";
+import type { RpcHandler } from "./transport.ts";
 import { encodeCall } from "./websocket.ts";
 import { clientTlsOptions } from "./websocket_client.ts";
 
@@ -219,8 +220,8 @@ for (const [mode, psks] of Object.entries({ "with keys": generateKeys(), "withou
 
     it("applies the size limit of each RPC", async () => {
       await start();
-      await send(MAX_REQUEST_BYTES.Read, "Read");
-      await assert.rejects(send(MAX_REQUEST_BYTES.Read + 1, "Read"), { code: "invalid-request" });
+      await send(RPCS.Read.limits.bytes, "Read");
+      await assert.rejects(send(RPCS.Read.limits.bytes + 1, "Read"), { code: "invalid-request" });
       await assert.rejects(send(25 * MIB), { code: "invalid-request" });
     });
 

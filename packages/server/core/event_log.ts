@@ -54,13 +54,14 @@ export function recordReplicationEvents(
   { name, gossip, replicator, events }: EventSources,
   lifecycle: Lifecycle,
 ): void {
-  const sampleIssues = createSampler(() => replicator.issues());
-  let lastFactor = replicator.replicationFactor;
+  const sampleIssues = createSampler(() => replicator.status.issues());
+  let lastFactor = replicator.membership.replicationFactor;
   let wasRebalancing = false;
   let lastIssues = new Map<string, string>();
 
   const recordChanges = async () => {
-    const { replicationFactor, pendingPartitions } = replicator;
+    const { replicationFactor } = replicator.membership;
+    const { pendingPartitions } = replicator.status;
     if (replicationFactor !== undefined && replicationFactor !== lastFactor) {
       events.record("info", `The replication factor is ${replicationFactor}`);
     }

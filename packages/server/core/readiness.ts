@@ -41,15 +41,15 @@ export async function checkReadiness(
   const { map, replicator, membership } = sources;
   const isAlone = !membership.peers.some(({ isAlive }) => isAlive);
 
-  const issues: Issue[] = await replicator.issues();
+  const issues: Issue[] = await replicator.status.issues();
   const isWaiting = issues.some(({ code }) => code === "awaiting-cluster");
   // A store can turn out to be outdated long after the start, and the node then refuses requests.
-  const isBehind = !replicator.hasCaughtUp || replicator.quarantine.isOutdated;
+  const isBehind = !replicator.status.hasCaughtUp || replicator.quarantine.isOutdated;
   if (isBehind && !isWaiting) {
-    issues.unshift(catchingUpIssue(replicator.partitionsBehind, map.recordCount));
+    issues.unshift(catchingUpIssue(replicator.status.partitionsBehind, map.recordCount));
   }
   if (quorum) {
-    const { partitionsWithoutQuorum } = replicator.reportedHealth();
+    const { partitionsWithoutQuorum } = replicator.status.reportedHealth();
     if (partitionsWithoutQuorum > PARTITION_COUNT / 2) {
       issues.unshift(noQuorumIssue(partitionsWithoutQuorum));
     }

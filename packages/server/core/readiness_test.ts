@@ -8,7 +8,10 @@ import { checkReadiness } from "./readiness.ts";
 describe("readiness of a node that has caught up", () => {
   it("ends while its store is older than the purge horizon", async () => {
     const quarantine = { isOutdated: false };
-    const replicator = { hasCaughtUp: true, partitionsBehind: 0, quarantine, issues: () => [] };
+    const replicator = {
+      status: { hasCaughtUp: true, partitionsBehind: 0, issues: () => [] },
+      quarantine,
+    };
     const sources = { map: { recordCount: 1 }, membership: { peers: [] }, replicator } as never;
     expect(await checkReadiness(sources)).to.include({ ready: true });
 

@@ -27,7 +27,7 @@ export function registerMemberMetrics(
   const livePeers = () =>
     gossip.members().filter(({ self, state }) => !self && state !== "dead" && state !== "stopped");
 
-  const sampleIssues = createSampler(() => replicator.issues());
+  const sampleIssues = createSampler(() => replicator.status.issues());
   registerGauge(registry, {
     name: "dnd_peers_unreachable",
     help: "Number of peers that are not down according to gossip, but to which RPCs or writes fail",
@@ -57,7 +57,7 @@ export function registerMemberMetrics(
     registers: [registry],
     async collect() {
       const issues = (await sampleIssues()) ?? [];
-      const members = [...gossip.members(), ...replicator.replacedMembers];
+      const members = [...gossip.members(), ...replicator.membership.replacedMembers];
       this.reset();
       for (const { code, member } of issues) {
         if (code === "purge-horizon-held") {
@@ -71,7 +71,9 @@ export function registerMemberMetrics(
     name: "dnd_clock_skew_seconds",
     help: "Largest absolute offset between the clocks of this node and a live peer, in seconds",
     read() {
-      const offsetsMs = livePeers().map(({ id }) => Math.abs(replicator.clockOffsetOf(id) ?? 0));
+      const offsetsMs = livePeers().map(({ id }) =>
+        Math.abs(replicator.status.clockOffsetOf(id) ?? 0),
+      );
       return Math.max(0, ...offsetsMs) / 1000;
     },
   });
@@ -80,7 +82,7 @@ export function registerMemberMetrics(
 export function registerHealthMetrics(registry: Registry, { replicator }: Core): void {
   // Use the health that the members have already reported. Every node is scraped, so asking all
   // members on each scrape would take a number of RPCs that is quadratic in the cluster's size.
-  const sampleStatus = createSampler(async () => replicator.reportedHealth());
+  const sampleStatus = createSampler(async () => replicator.status.reportedHealth());
 
   new Gauge({
     name: "dnd_cluster_health",

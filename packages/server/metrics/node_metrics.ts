@@ -59,7 +59,7 @@ function registerStoreMetrics(registry: Registry, core: Core): void {
     name: "dnd_purge_horizon_age_seconds",
     help: "Age of the time up to which tombstones are purged, in seconds. Absent in a new cluster",
     read() {
-      const { purgeHorizon } = core.replicator;
+      const { purgeHorizon } = core.replicator.status;
       return purgeHorizon === undefined ? undefined : (map.clock.now() - purgeHorizon) / 1000;
     },
   });

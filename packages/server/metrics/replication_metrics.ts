@@ -13,7 +13,7 @@ export function registerReplicationMetrics(registry: Registry, core: Core): void
   registerGauge(registry, {
     name: "dnd_rebalance_pending_partitions",
     help: "Number of partitions that this node has yet to bootstrap, catch up on or hand off",
-    read: () => core.replicator.pendingPartitions,
+    read: () => core.replicator.status.pendingPartitions,
   });
 }
 
@@ -82,7 +82,7 @@ function registerHintMetrics(registry: Registry, { replicator }: Core): void {
   registerGauge(registry, {
     name: "dnd_hints_pending",
     help: "Number of keys that this node has yet to send to replicas that have missed a write",
-    read: () => replicator.pendingHints,
+    read: () => replicator.status.pendingHints,
   });
 }
 
@@ -139,7 +139,8 @@ function registerAntiEntropyMetrics(registry: Registry, { replicator, gossip }: 
       "Unix time of the last successful anti-entropy session, or 0 before the first; absent " +
       "without peers or with a replication factor of 1",
     read() {
-      const hasPeerToSyncWith = gossip.members().length > 1 && replicator.replicationFactor !== 1;
+      const hasPeerToSyncWith =
+        gossip.members().length > 1 && replicator.membership.replicationFactor !== 1;
       return hasPeerToSyncWith ? lastSuccessAt / 1000 : undefined;
     },
   });

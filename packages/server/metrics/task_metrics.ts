@@ -51,7 +51,7 @@ export function registerTaskMetrics(registry: Registry, { pacer, tasks, replicat
     name: "dnd_transfer_stalled",
     help: "Whether this node's transfer of partitions has stopped advancing (1) or not (0)",
     read: createSampler(async () => {
-      const issues = await replicator.issues();
+      const issues = await replicator.status.issues();
       return Number(issues.some(({ code }) => code === "transfer-stalled"));
     }),
   });

@@ -82,8 +82,8 @@ async function serve(
 ): Promise<DndNode> {
   const changes = new ChangeLog(core.replicator.changeFeed);
   const admission = new Admission({
-    isUpdatingLargeValue: (key) => core.replicator.isUpdatingLargeValue(key),
-    waitingReads: () => core.replicator.waitingReads,
+    isUpdatingLargeValue: (key) => core.replicator.coordinator.isUpdatingLargeValue(key),
+    waitingReads: () => core.replicator.coordinator.waitingReads,
   });
   const limits = new ResourceLimits(metrics.limits, admission);
   const node = new DndNode({ core, changes, metrics, http, redis });
@@ -118,7 +118,7 @@ async function serve(
 }
 
 function logIgnoredReplicationFactor({ replicator, settings, logger }: Core): void {
-  const { replicationFactor } = replicator;
+  const { replicationFactor } = replicator.membership;
 
   if (replicationFactor !== undefined && replicationFactor !== settings.replicas) {
     logger.info(

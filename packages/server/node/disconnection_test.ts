@@ -1,6 +1,6 @@
 import { mock } from "node:test";
 import { setTimeout } from "node:timers/promises";
-import { Replicator } from "@dnd/replication";
+import { RequestCoordinator } from "@dnd/replication";
 import { expect } from "chai";
 import { eventually, generateKeys, TEST_TIMEOUT_MS } from "../_test_utils.ts";
 import { httpAddressOf, openSocket } from "../http/_test_utils.ts";
@@ -22,7 +22,7 @@ describe("A request whose client disconnects", function () {
       executeRun: () => [{ status: "fulfilled" }],
     };
     for (const method of ["scan", "list", "executeRun"] as const) {
-      mock.method(Replicator.prototype, method, () => {
+      mock.method(RequestCoordinator.prototype, method, () => {
         readCount++;
         return setTimeout(20, results[method]());
       });

@@ -230,7 +230,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     options?: client.BatchOptions,
   ): Promise<client.BatchResult<T>[]> {
     // Waiting without need would let the caller's next call overtake this batch.
-    if (!this.#core.replicator.hasJoined) {
+    if (!this.#core.replicator.membership.hasJoined) {
       await requireCluster(this.#core, options);
     }
 

@@ -53,7 +53,7 @@ export class ConnectionHost implements Host {
   }
 
   get isLoading(): boolean {
-    return !this.#context.core.replicator.hasJoined;
+    return !this.#context.core.replicator.membership.hasJoined;
   }
 
   /** A lookup hashes the password, so it is repeated only after a reload. */

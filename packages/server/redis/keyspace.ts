@@ -90,7 +90,7 @@ export class ReplicatedKeyspace implements Keyspace {
     const { replicator } = this.#context.core;
     const r = this.#level;
     return this.#admit(queueFor("read", { r }, 0), (timeoutMs) =>
-      withDeadline((signal) => replicator.readHeader(key, { r, includeType, signal }), {
+      withDeadline((signal) => replicator.coordinator.readHeader(key, { r, includeType, signal }), {
         timeoutMs,
       }),
     );
@@ -112,9 +112,12 @@ export class ReplicatedKeyspace implements Keyspace {
     const { replicator } = this.#context.core;
     return this.#admit("list", (timeoutMs) => {
       clientSignal?.throwIfAborted();
-      return withDeadline((signal) => replicator.scan(request, { r: this.#level, signal }), {
-        timeoutMs,
-      });
+      return withDeadline(
+        (signal) => replicator.coordinator.scan(request, { r: this.#level, signal }),
+        {
+          timeoutMs,
+        },
+      );
     });
   }
 
@@ -136,7 +139,7 @@ export class ReplicatedKeyspace implements Keyspace {
     try {
       while (true) {
         const { keys, next } = await this.#readPage(clientSignal, (signal) =>
-          replicator.scan(request, { r: this.#level, signal }),
+          replicator.coordinator.scan(request, { r: this.#level, signal }),
         );
         yield keys;
         if (next === undefined) {
@@ -182,7 +185,7 @@ export class ReplicatedKeyspace implements Keyspace {
     // On a link that loses messages, that page arrives in several parts.
     while (listed.length < PAGE_KEYS && listedBytes < MAX_LISTED_BYTES) {
       const { entries, nextCursor } = await this.#readPage(clientSignal, (signal) =>
-        replicator.list({ ...request, limit: PAGE_KEYS - listed.length }, signal),
+        replicator.coordinator.list({ ...request, limit: PAGE_KEYS - listed.length }, signal),
       );
       listed.push(...entries);
       if (nextCursor === undefined) {
@@ -231,7 +234,7 @@ export class ReplicatedKeyspace implements Keyspace {
       total.expiringCount += expiringCount;
       bytes += page.value.reduce((sum, { size }) => sum + size, 0);
     }
-    return core.replicator.count({ prefix, except, r, signal });
+    return core.replicator.coordinator.count({ prefix, except, r, signal });
   }
 
   /**

@@ -1,7 +1,7 @@
 import { mock } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { invalidArgument } from "@dnd/api";
-import { Replicator } from "@dnd/replication";
+import { RequestCoordinator } from "@dnd/replication";
 import { expect } from "chai";
 import { useRedisNodes } from "./_test_utils.ts";
 import type { RedisContext } from "./context.ts";
@@ -18,7 +18,7 @@ describe("DBSIZE among many tombstones", () => {
     for (let round = 0; round < 15; round++) {
       await Promise.all(keys.map((key) => node.delete(`${round}/${key}`)));
     }
-    const count = mock.method(Replicator.prototype, "count").mock;
+    const count = mock.method(RequestCoordinator.prototype, "count").mock;
 
     await client.call("MSET", ...keys.flatMap((key) => [key, "x"]));
     expect([await client.call("DBSIZE"), count.callCount()]).to.deep.equal([":1200", 0]);
@@ -35,7 +35,7 @@ describe("Commands that ignore the bytes of a value", () => {
   it("read only its header", async () => {
     const client = (await startNode()).connect();
     await client.call("SET", "key", "value");
-    const executeRun = mock.method(Replicator.prototype, "executeRun").mock;
+    const executeRun = mock.method(RequestCoordinator.prototype, "executeRun").mock;
 
     for (const [name, reply] of Object.entries({
       EXISTS: ":1",
@@ -56,7 +56,7 @@ describe("ReplicatedKeyspace", () => {
     let finish = (): void => {};
     const finished = new Promise<void>((resolve) => (finish = resolve));
     let startedCounts = 0;
-    const replicator = {
+    const coordinator = {
       list: async () => ({ entries: [], nextCursor: "more" }),
       // The result shows which count a caller has received.
       async count() {
@@ -65,7 +65,9 @@ describe("ReplicatedKeyspace", () => {
         return { keyCount };
       },
     };
-    const context = { core: { replicator, map, settings: {} } } as unknown as RedisContext;
+    const context = {
+      core: { replicator: { coordinator }, map, settings: {} },
+    } as unknown as RedisContext;
     const keyspace = new ReplicatedKeyspace(context);
     const count = (prefix: string, ...except: string[]) => keyspace.count(prefix, new Set(except));
 
@@ -81,11 +83,13 @@ describe("ReplicatedKeyspace", () => {
 
   it("stops a shared count only when its last client has gone", async () => {
     const signals: AbortSignal[] = [];
-    const replicator = {
+    const coordinator = {
       list: async () => ({ entries: [], nextCursor: "more" }),
       count: ({ signal }: { signal: AbortSignal }) => new Promise(() => void signals.push(signal)),
     };
-    const context = { core: { replicator, map, settings: {} } } as unknown as RedisContext;
+    const context = {
+      core: { replicator: { coordinator }, map, settings: {} },
+    } as unknown as RedisContext;
     const keyspace = new ReplicatedKeyspace(context);
     const clients = [new AbortController(), new AbortController()];
     const counts = Promise.allSettled(

@@ -298,7 +298,7 @@ class Batch {
 
     const operations = limitDocuments(run, MAX_RESPONSE_BYTES - this.#responseBytes);
     const outcomes = await deadline.wait(
-      replicator.executeRun(operations, { r, w, maxValueBytes, signal, priority }),
+      replicator.coordinator.executeRun(operations, { r, w, maxValueBytes, signal, priority }),
     );
     return outcomes.map((outcome, position) => {
       const operation = run[position] as Operation;

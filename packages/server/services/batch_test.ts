@@ -25,7 +25,7 @@ describe("runBatch", () => {
       return operations.map(() => ({ status: "fulfilled", value: { value, entry: {} } }));
     };
     const core = {
-      replicator: { executeRun },
+      replicator: { coordinator: { executeRun } },
       settings: { maxValueBytes: value.length },
       failures: { report() {} },
     } as unknown as Core;

@@ -62,7 +62,7 @@ async function runSlice(
   };
 
   while (pending.size > 0) {
-    const attemptResults = await core.replicator
+    const attemptResults = await core.replicator.coordinator
       .paceWrites(() => runBatch(core, [...pending.values()], parse, batchOptions), signal)
       .catch(rejectEach);
 

@@ -13,7 +13,7 @@ describe("runBulkBatch", () => {
       attempts++;
       return batch();
     };
-    const core = { replicator: { paceWrites }, settings: {} } as unknown as Core;
+    const core = { replicator: { coordinator: { paceWrites } }, settings: {} } as unknown as Core;
     const admission = new Admission();
     admission.isOverloaded = () => true;
     const limits = { admission, tryReserve: () => true, isAbandoned: () => attempts >= 2 };
@@ -40,7 +40,10 @@ describe("an import on an overloaded node", () => {
       return run.map((entry) => ({ status: "fulfilled", value: { entry } }));
     };
     const core = {
-      replicator: { hasJoined: true, executeRun, paceWrites: (batch: () => unknown) => batch() },
+      replicator: {
+        membership: { hasJoined: true },
+        coordinator: { executeRun, paceWrites: (batch: () => unknown) => batch() },
+      },
       tasks: new TaskList(),
       settings: { maxValueBytes: 100 },
     } as unknown as Core;

@@ -55,7 +55,7 @@ export async function describeCluster(
     issues,
     role,
     members: gossip.members().map((member) => describeMember(core, member)),
-    replacedMembers: core.replicator.replacedMembers,
+    replacedMembers: core.replicator.membership.replacedMembers,
   };
 }
 
@@ -65,7 +65,7 @@ function digestOf({ digests }: VersionedMap): string {
 
 function describeMember(core: Core, member: GossipMember): Member {
   const { keyCheck, map, memberLog, replicator } = core;
-  const dueInMs = replicator.replacementDueInMs(member.id);
+  const dueInMs = replicator.membership.replacementDueInMs(member.id);
 
   return {
     id: member.id,
@@ -79,7 +79,7 @@ function describeMember(core: Core, member: GossipMember): Member {
     self: member.self,
     stalled: member.stalled,
     keyMismatch: keyCheck.differs(member.id),
-    clockOffsetMs: replicator.clockOffsetOf(member.id) ?? null,
+    clockOffsetMs: replicator.status.clockOffsetOf(member.id) ?? null,
     rttMs: member.rttMs ?? null,
   };
 }
@@ -138,12 +138,12 @@ export async function forgetMember(
   { force }: Pick<ForgetOptions, "force"> = {},
 ): Promise<RemovalResult> {
   const { gossip, replicator, logger, events } = core;
-  const replaced = replicator.replacedMembers.find((member) => member.id === id);
+  const replaced = replicator.membership.replacedMembers.find((member) => member.id === id);
   if (replaced === undefined || gossip.members().some((member) => member.id === id)) {
     return removeMember(core, id, () => forgetIfSafe(core, id, { force }));
   }
 
-  await replicator.releaseHorizon(id);
+  await replicator.membership.releaseHorizon(id);
   const message = `${replaced.name} was forgotten, and no longer holds the purge horizon`;
   logger.info({ member: id }, message);
   events.record("info", message);
@@ -173,7 +173,7 @@ async function forgetIfSafe(
 
   // An ephemeral member lost its data when it went down, so there is nothing to protect.
   if (force !== true && !member.ephemeral) {
-    const atRisk = await replicator.partitionsAtRisk(id);
+    const atRisk = await replicator.membership.partitionsAtRisk(id);
     if (atRisk.length > 0) {
       throw new DndError(
         "last-replica",
@@ -189,7 +189,7 @@ async function forgetIfSafe(
 
   await gossip.forget(id).catch(rethrowAsInvalidArgument);
   // The member may have a hold from an earlier replacement, or from one that is under way.
-  await replicator.releaseHorizon(id);
+  await replicator.membership.releaseHorizon(id);
 }
 
 function rethrowAsInvalidArgument(error: Error): never {

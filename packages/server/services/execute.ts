@@ -27,7 +27,7 @@ export async function execute<T extends Operation>(
   }
 
   const run = (signal: AbortSignal) =>
-    replicator.executeRun([operation], { r, w, maxValueBytes, signal });
+    replicator.coordinator.executeRun([operation], { r, w, maxValueBytes, signal });
   try {
     return soleResult(await withDeadline(run, options));
   } catch (error) {
@@ -43,8 +43,8 @@ export async function execute<T extends Operation>(
  * @throws {DndError} `not-ready`
  */
 export async function requireCluster({ replicator }: Core, options?: CallOptions): Promise<void> {
-  if (!replicator.hasJoined) {
-    await withDeadline((signal) => replicator.awaitStart(signal), options);
+  if (!replicator.membership.hasJoined) {
+    await withDeadline((signal) => replicator.coordinator.awaitStart(signal), options);
   }
 }
 

@@ -35,7 +35,10 @@ describe("withDeadline", () => {
 
 describe("execute", () => {
   it("says what to do about a timeout", async () => {
-    const core = { replicator: { executeRun: hang }, settings: {} } as unknown as Core;
+    const core = {
+      replicator: { coordinator: { executeRun: hang } },
+      settings: {},
+    } as unknown as Core;
 
     const write = execute(core, { op: "delete", key: "a" }, { timeoutMs: 1 });
 

@@ -19,13 +19,13 @@ export async function explainKey(core: Core, key: string): Promise<KeyDiagnostic
   const { replicator, gossip, keyCheck } = core;
   const nameById = new Map(gossip.members().map(({ id, name }) => [id, name]));
   const partition = partitionOf(key);
-  const reports = await replicator.inspectKey(key);
+  const reports = await replicator.status.inspectKey(key);
   const winner = newestHeader(reports);
 
   const diagnostics: KeyDiagnostics = {
     key,
     partition,
-    preferenceList: [...replicator.preferenceList(partition)],
+    preferenceList: [...replicator.membership.preferenceList(partition)],
     replicas: reports.filter(({ isInSync }) => isInSync).map(({ id }) => id),
     versions: reports.map((report) => {
       const replica = describeReplica(report, nameById.get(report.id));

@@ -122,7 +122,7 @@ async function fillPage(
     const range = { prefix, after, limit: fetchSize, maxBytes: MAX_RETURNED_BYTES };
     // The client library builds its prefix delete on these pages.
     const request = { ...range, includeValues: values, r: query.r, repairsDeletes: true };
-    const { entries, nextCursor } = await replicator.list(request, signal);
+    const { entries, nextCursor } = await replicator.coordinator.list(request, signal);
 
     const sizeBeforeFetch = pageSize(page);
     for (const entry of entries) {
@@ -209,7 +209,7 @@ export async function* scanEntries(
     const range = { prefix, after, limit: MAX_PAGE_SIZE, maxBytes: MAX_RETURNED_BYTES };
     const request = { ...range, includeValues: values, r, repairsDeletes, priority };
     const { entries, nextCursor } = await withDeadline(
-      (signal) => replicator.list(request, signal),
+      (signal) => replicator.coordinator.list(request, signal),
       callOptions,
     );
 
@@ -239,7 +239,7 @@ export async function* scanAsTask(
     })) {
       // An estimate costs more than a small prefix does. If it fails, only the progress is wrong.
       if (++chunkCount === 2) {
-        core.replicator.estimateCount(prefix).then(
+        core.replicator.coordinator.estimateCount(prefix).then(
           (count) => (task.total = Math.max(task.total, count)),
           () => undefined,
         );

@@ -20,18 +20,18 @@ export const ringUpdateSchema = z.strictObject({ replicas: replicationFactorSche
  */
 export async function updateRing({ replicator }: Core, update: unknown): Promise<void> {
   const { replicas } = validate(ringUpdateSchema, update);
-  await replicator.setReplicationFactor(replicas);
+  await replicator.membership.setReplicationFactor(replicas);
 }
 
 /** Describes the cluster's health, the assignment of partitions, and the state of each member. */
 export async function describeRing({ gossip, replicator }: Core): Promise<Ring> {
-  const { members: statuses, ...health } = await replicator.clusterStatus();
+  const { members: statuses, ...health } = await replicator.status.clusterStatus();
   const members = gossip.members();
 
   // Preference lists refer to members by index, which keeps the response small.
   const indexById = new Map(members.map(({ id }, index) => [id, index]));
   const preferenceLists = Array.from({ length: PARTITION_COUNT }, (_, partition) =>
-    replicator.preferenceList(partition).flatMap((id) => indexById.get(id) ?? []),
+    replicator.membership.preferenceList(partition).flatMap((id) => indexById.get(id) ?? []),
   );
 
   let pendingPartitions = 0;
@@ -41,10 +41,10 @@ export async function describeRing({ gossip, replicator }: Core): Promise<Ring> 
 
   return {
     ...health,
-    replicas: replicator.replicationFactor ?? "all",
+    replicas: replicator.membership.replicationFactor ?? "all",
     partitions: PARTITION_COUNT,
     pendingPartitions,
-    purgeHorizon: replicator.purgeHorizon ?? null,
+    purgeHorizon: replicator.status.purgeHorizon ?? null,
     members: members.map((member, index) => {
       const assigned = preferenceLists.filter((list) => list.includes(index)).length;
       return describeMember(member, { assigned, status: statuses.get(member.id) });

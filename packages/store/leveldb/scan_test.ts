@@ -32,7 +32,7 @@ describe("A scan", () => {
     "a snapshot": (map) => map.entries({ limit: 1 }),
     values: (map) => map.entries({ limit: 1, snapshot: false }),
     "a bulk copy": (map) => map.reader.scanValues(),
-    headers: (map) => map.reader.scanHeaders(0, BUCKET_COUNT),
+    headers: (map) => map.reader.scanHeaderPages(0, BUCKET_COUNT),
   };
 
   for (const [name, scan] of Object.entries(scans)) {

@@ -169,23 +169,11 @@ export class RecordReader {
   }
 
   /**
-   * Yields the headers from `fromBucket` (inclusive) to `toBucket` (exclusive), ordered by bucket
-   * and then by key. Buckets are numbered across all partitions.
+   * Yields pages of the headers from `fromBucket` (inclusive) to `toBucket` (exclusive), ordered by
+   * bucket and then by key. Buckets are numbered across all partitions.
    *
    * @param after resume after this key, which must be in `fromBucket`
    */
-  async *scanHeaders(
-    fromBucket: number,
-    toBucket: number,
-    after?: string,
-  ): AsyncGenerator<EntryHeader> {
-    const range = indexRange(fromBucket, toBucket, after);
-    for await (const headers of this.#decodePages(this.#database.scan(range), "header")) {
-      yield* headers;
-    }
-  }
-
-  /** Like `scanHeaders`, in pages. It is much cheaper for a range of up to about 2,000 keys. */
   scanHeaderPages(
     fromBucket: number,
     toBucket: number,

@@ -1,5 +1,6 @@
-// A backlog behind a link that stays bad. A random run has little data, and faults that soon end.
-// A backlog run has one fault, and enough data to keep the link busy for several timeouts.
+// A backlog behind a link that stays as bad as dnd supports. A random run has little data, and
+// faults that soon end. A backlog run has one fault, and enough data to keep the link busy for
+// several timeouts.
 import type { Entry } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import { SimulatedCluster } from "../cluster/cluster.ts";
@@ -7,7 +8,7 @@ import { SimulatedDisk } from "../cluster/disk.ts";
 import { tolerateFault } from "../cluster/errors.ts";
 import { assertBecomesHealthy } from "../cluster/health.ts";
 import { skipHours } from "../cluster/hours.ts";
-import { bytesPerSecondOf, randomLinkShape } from "../cluster/links.ts";
+import { bytesPerSecondOf, randomSupportedShape } from "../cluster/links.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { chance, pick, randomInt } from "../prng.ts";
 import { put, putOrDelete } from "../scenarios/fixtures.ts";
@@ -17,7 +18,7 @@ import { assertClears, type Progress, replicasOf, REPLICATION_FACTOR } from "./p
 
 /** How long the data takes to cross the link. Its largest value may outlast any RPC timeout. */
 const DATA_SECONDS = 40;
-const LARGEST_VALUE_SECONDS = [25, 7, 1];
+const LARGEST_VALUE_SECONDS = [12, 7, 1];
 const MIN_VALUE_BYTES = 10;
 
 interface Setup {
@@ -35,7 +36,7 @@ const CAUSES: Record<string, (setup: Setup) => Promise<SimulatedNode>> = {
     await sleep(3 * SECOND_MS);
     const coordinators = cluster.nodes.filter(({ isUp }) => isUp);
     const writes = entries.map(({ key, value }) =>
-      pick(coordinators).replicator.execute(putOrDelete(key, value), { w: "quorum" }),
+      pick(coordinators).replicator.coordinator.execute(putOrDelete(key, value), { w: "quorum" }),
     );
     await Promise.all(writes);
     await node.start();
@@ -90,7 +91,7 @@ export function backlogRun(seed: number): Promise<Progress> {
     const [cause, createBacklog] = causes[
       (seed + causes.length - 1) % causes.length
     ] as (typeof causes)[number];
-    const shape = randomLinkShape();
+    const shape = randomSupportedShape();
     const size = pick(cause === "leave" ? [4, 5] : [3, 4, 5]);
     const values = randomValues(bytesPerSecondOf(shape));
 
@@ -112,7 +113,7 @@ export function backlogRun(seed: number): Promise<Progress> {
 
     const leaver = cluster.nodes.find(({ isLeaving }) => isLeaving);
     let hasLeft = false;
-    leaver?.replicator.decommission().then(() => (hasLeft = true), endSimulation);
+    leaver?.replicator.membership.decommission().then(() => (hasLeft = true), endSimulation);
 
     // Digests rarely match while clients write.
     const write = () =>

@@ -66,8 +66,10 @@ export async function assertClears(
     const durationMs = Date.now() - start.time;
     const carriedBytes = traffic() - start.traffic;
     const bytes = remainingBytes();
-    const hints = sum(cluster.nodes.map(({ replicator }) => replicator.pendingHints));
-    const partitions = sum(cluster.nodes.map(({ replicator }) => replicator.pendingPartitions));
+    const hints = sum(cluster.nodes.map(({ replicator }) => replicator.status.pendingHints));
+    const partitions = sum(
+      cluster.nodes.map(({ replicator }) => replicator.status.pendingPartitions),
+    );
 
     const state =
       `after ${durationMs} ms, the link of ${node.id} has carried ${carriedBytes} bytes for ` +

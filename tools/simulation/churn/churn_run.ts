@@ -105,11 +105,13 @@ async function restoreStaggered(cluster: SimulatedCluster, clients: Clients): Pr
 }
 
 async function assertNoTombstoneBefore(time: number, { id, map }: SimulatedNode): Promise<void> {
-  for await (const header of map.reader.scanHeaders(0, BUCKET_COUNT)) {
-    const deletedAt = header.receivedAt ?? header.expiresAt ?? versionTime(header.version);
-    invariant(
-      hasValue(header) || deletedAt > time,
-      `${id} keeps the tombstone of "${header.key}" after three healthy hours`,
-    );
+  for await (const page of map.reader.scanHeaderPages(0, BUCKET_COUNT)) {
+    for (const header of page) {
+      const deletedAt = header.receivedAt ?? header.expiresAt ?? versionTime(header.version);
+      invariant(
+        hasValue(header) || deletedAt > time,
+        `${id} keeps the tombstone of "${header.key}" after three healthy hours`,
+      );
+    }
   }
 }

@@ -75,7 +75,10 @@ export class Clients {
   async verify(): Promise<void> {
     const { nodes } = this.#cluster;
     const verifyWrite = async ({ entry: { key, version, value }, w }: Acknowledged) => {
-      const found = await pick(nodes).replicator.execute({ op: "get", key }, { r: "all" });
+      const found = await pick(nodes).replicator.coordinator.execute(
+        { op: "get", key },
+        { r: "all" },
+      );
       const isQuarantined = nodes.some(({ quarantineDisks }) =>
         quarantineDisks.some((disk) => disk.has(key, version)),
       );
@@ -96,7 +99,10 @@ export class Clients {
   async #create({ replicator }: SimulatedNode): Promise<void> {
     const w = pick(LEVELS);
     const operation = { op: "put", ...textEntry(`once/${this.#keyCount++}`) } as const;
-    const { entry } = await replicator.execute(operation, { w, signal: abortAfter(TIMEOUT_MS) });
+    const { entry } = await replicator.coordinator.execute(operation, {
+      w,
+      signal: abortAfter(TIMEOUT_MS),
+    });
     this.#acknowledged.add({ entry, w });
   }
 
@@ -104,7 +110,10 @@ export class Clients {
     const w = pick(LEVELS);
     const operation = { op: "delete", key: written.entry.key } as const;
     this.#acknowledged.delete(written);
-    const { entry } = await replicator.execute(operation, { w, signal: abortAfter(TIMEOUT_MS) });
+    const { entry } = await replicator.coordinator.execute(operation, {
+      w,
+      signal: abortAfter(TIMEOUT_MS),
+    });
 
     // Unless both have a quorum, the delete may miss the value, and lose to it by a wrong clock.
     if (entry.version > written.entry.version || (w === "quorum" && written.w === "quorum")) {
@@ -117,7 +126,7 @@ export class Clients {
     const { key, token } = lock;
     const options = { w: "quorum", signal: abortAfter(TIMEOUT_MS) } as const;
     const ttlMs = pick([MINUTE_MS, 2 * HOUR_MS]);
-    const acquired = await replicator
+    const acquired = await replicator.coordinator
       .execute({ op: "put", ...textEntry(key), ifNoneMatch: "*", ttlMs }, options)
       .catch(tolerateFault);
     if (acquired === undefined) {
@@ -127,7 +136,7 @@ export class Clients {
     lock.token = acquired.entry.version;
     invariant(lock.token > token, `The token of "${key}" fell from ${token} to ${lock.token}`);
     if (chance(1 / 2)) {
-      await replicator
+      await replicator.coordinator
         .execute({ op: "delete", key, ifMatch: lock.token }, options)
         .catch(tolerateFault);
     }

@@ -96,14 +96,14 @@ export class Outages {
     if (informed !== undefined && this.#tryToSacrifice(node)) {
       network.isolate([node]);
       informed.members.remove(node.id);
-      await informed.replicator.releaseHorizon(node.id);
+      await informed.replicator.membership.releaseHorizon(node.id);
     }
   }
 
   /** The operator deletes the placement as documented, unless the horizon has passed the copy. */
   async #restore({ node, cleanAt, restore }: Backup): Promise<void> {
     const keepsPlacement = this.#cluster.nodes.every(
-      (other) => other.isUp && (other.replicator.purgeHorizon ?? -1) >= cleanAt,
+      (other) => other.isUp && (other.replicator.status.purgeHorizon ?? -1) >= cleanAt,
     );
     if (this.#tryToSacrifice(node)) {
       this.#beforeLoss(node.disk);

@@ -96,7 +96,7 @@ export class SimulatedCluster {
    * @returns whether the node withdrew from all its partitions and has therefore left the cluster
    */
   async shutDown(node: SimulatedNode): Promise<boolean> {
-    const shouldLeave = await node.replicator.withdraw();
+    const shouldLeave = await node.replicator.membership.withdraw();
     this.#membership.announceStop(node);
     await node.stop();
     if (shouldLeave) {
@@ -113,7 +113,7 @@ export class SimulatedCluster {
   async decommission(node: SimulatedNode): Promise<void> {
     node.isLeaving = true;
     try {
-      await node.replicator.decommission(abortAfter(DECOMMISSION_TIMEOUT_MS));
+      await node.replicator.membership.decommission(abortAfter(DECOMMISSION_TIMEOUT_MS));
     } catch (error) {
       node.isLeaving = false;
       throw error;

@@ -47,7 +47,7 @@ export async function seedKeys({ nodes }: SimulatedCluster, keyCount: number): P
 
   for (const node of nodes) {
     const isReplica = ({ key }: Entry) =>
-      replicator.preferenceList(partitionOf(key)).includes(node.id);
+      replicator.membership.preferenceList(partitionOf(key)).includes(node.id);
     await node.map.merge(entries.filter(isReplica));
   }
 }
@@ -70,7 +70,7 @@ export async function growTo(
   await sleep(SECOND_MS);
 
   const busyNodes = () =>
-    cluster.nodes.filter(({ replicator }) => replicator.pendingPartitions > 0);
+    cluster.nodes.filter(({ replicator }) => replicator.status.pendingPartitions > 0);
   const hasSettled = await waitUntil(() => busyNodes().length === 0, {
     timeoutMs,
     intervalMs: SECOND_MS,

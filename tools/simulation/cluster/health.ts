@@ -29,9 +29,9 @@ async function findProblem(nodes: readonly SimulatedNode[]): Promise<string | un
     if (memberIds !== expectedIds) {
       return `${id} has the members ${memberIds} instead of ${expectedIds}`;
     }
-    if (replicator.pendingPartitions > 0) {
-      const issues = JSON.stringify(await replicator.issues());
-      return `${id} has ${replicator.pendingPartitions} pending partitions: ${issues}`;
+    if (replicator.status.pendingPartitions > 0) {
+      const issues = JSON.stringify(await replicator.status.issues());
+      return `${id} has ${replicator.status.pendingPartitions} pending partitions: ${issues}`;
     }
   }
 
@@ -40,7 +40,9 @@ async function findProblem(nodes: readonly SimulatedNode[]): Promise<string | un
     return "the routing tables differ";
   }
 
-  const statuses = await Promise.all(nodes.map(({ replicator }) => replicator.clusterStatus()));
+  const statuses = await Promise.all(
+    nodes.map(({ replicator }) => replicator.status.clusterStatus()),
+  );
   const unhealthy = statuses.find(({ health }) => health !== "healthy");
   return unhealthy && `${unhealthy.underReplicatedPartitions} partitions are under-replicated`;
 }

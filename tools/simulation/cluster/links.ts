@@ -9,6 +9,9 @@ import { SECOND_MS, sleep } from "../virtual_time.ts";
 export const KBIT = 1_000;
 export const MBIT = 1_000_000;
 
+/** The narrowest link on which dnd promises progress. On a worse one, it promises only safety. */
+export const MIN_SUPPORTED_BANDWIDTH: number = 5 * MBIT;
+
 const PACKET_BYTES = 1_450;
 /** The headers of IP, TCP and the WebSocket, which even an empty message has. */
 const HEADER_BYTES = 60;
@@ -225,6 +228,17 @@ export function randomLinkShape(): LinkShape {
     uploadBandwidth: pick([bandwidth, bandwidth, 256 * KBIT]),
     delayMs: pick([0, 30, 150]),
     packetLossRate: pick([0, 0, 0.02]),
+  };
+}
+
+/** Returns a link on which dnd promises progress: with up to 60 ms a round trip, and 0.5% loss. */
+export function randomSupportedShape(): LinkShape {
+  const bandwidth = pick([MIN_SUPPORTED_BANDWIDTH, MIN_SUPPORTED_BANDWIDTH, 10 * MBIT]);
+  return {
+    bandwidth,
+    uploadBandwidth: pick([bandwidth, bandwidth, MIN_SUPPORTED_BANDWIDTH]),
+    delayMs: pick([0, 10, 30]),
+    packetLossRate: pick([0, 0, 0.005]),
   };
 }
 

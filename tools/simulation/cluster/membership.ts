@@ -79,7 +79,7 @@ export class SimulatedMembership {
       (candidate) =>
         candidate.hasClusterId &&
         this.#network.canReach(node.id, candidate.id) &&
-        candidate.replicator.hasJoined,
+        candidate.replicator.membership.hasJoined,
     );
     if (seed !== undefined) {
       await node.joinThrough(seed);
@@ -95,7 +95,7 @@ export class SimulatedMembership {
       this.#probe(node, peer);
     }
     this.#updatePeers(node);
-    node.replicator.membersChanged();
+    node.replicator.membership.membersChanged();
   }
 
   /** Records whether a node can reach a peer. If it can, it learns what the peer knows. */

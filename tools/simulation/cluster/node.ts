@@ -181,13 +181,13 @@ export class SimulatedNode {
     replicator.events.on("syncFailure", ({ error }) => assertNoProgrammingError(error));
     replicator.events.on("quarantine", ({ count }) => (this.quarantinedCount += count));
     this.#process = { ...work, map, replicator, isJoining: false, isRejoining: false };
-    replicator.membersChanged();
+    replicator.membership.membersChanged();
     await this.#options.onStart();
   }
 
   /** Founds the cluster, as `dnd init` does. */
   async found(): Promise<void> {
-    await this.replicator.found();
+    await this.replicator.membership.found();
     this.hasClusterId = true;
   }
 
@@ -200,7 +200,9 @@ export class SimulatedNode {
 
     process.isJoining = true;
     try {
-      await process.replicator.join(seed.replicator.routingTable, { isMoving: this.isMoving });
+      await process.replicator.membership.join(seed.replicator.membership.routingTable, {
+        isMoving: this.isMoving,
+      });
       this.hasClusterId ||= this.#process === process;
     } catch (error) {
       // If the process has ended while saving, the next one tries again.
@@ -248,7 +250,7 @@ export class SimulatedNode {
   /** Scans the index and the clients' values, which has the store repair the corrupted rows. */
   async findCorruption(): Promise<void> {
     const { map } = this;
-    const headers = map.reader.scanHeaders(0, PARTITION_COUNT * BUCKETS_PER_PARTITION);
+    const headers = map.reader.scanHeaderPages(0, PARTITION_COUNT * BUCKETS_PER_PARTITION);
     for (const scan of [headers, map.entries()]) {
       while ((await scan.next()).done !== true) {
         // Reading a row is enough.
@@ -264,7 +266,7 @@ export class SimulatedNode {
     }
 
     process.isRejoining = true;
-    process.replicator.rejoin().then(
+    process.replicator.membership.rejoin().then(
       () => {
         process.isRejoining = false;
         this.members.rejoin(this.id);
@@ -290,9 +292,9 @@ export class SimulatedNode {
     }
 
     this.peers = this.peers.filter((peer) => peer.id !== id);
-    this.#process?.replicator.membersChanged();
+    this.#process?.replicator.membership.membersChanged();
     // If the node crashes while saving, it will get the change from a peer's routing table.
-    this.#process?.replicator.memberRemoved(id).catch(assertNoProgrammingError);
+    this.#process?.replicator.membership.memberRemoved(id).catch(assertNoProgrammingError);
   }
 
   #runningProcess(): Process {

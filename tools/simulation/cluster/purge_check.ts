@@ -15,7 +15,7 @@ export function assertSafeToPurge(
   const { key, version } = header;
   const running = members.filter(({ isUp }) => isUp);
   const now = Math.max(...running.map(({ map }) => map.clock.confirmed()));
-  const horizon = Math.max(...running.map(({ replicator }) => replicator.purgeHorizon ?? 0));
+  const horizon = Math.max(...running.map(({ replicator }) => replicator.status.purgeHorizon ?? 0));
   const isObsolete = isInternalKey(key)
     ? versionTime(version) < now - MIN_OBSOLETE_AGE_MS
     : !hasValue(header) && isDueForGc(header, now, horizon);

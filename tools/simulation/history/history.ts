@@ -1,11 +1,11 @@
 import { DndError } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import type { ChangeFunction, Replicator } from "@dnd/replication";
-import { putOrDelete } from "../scenarios/fixtures.ts";
 import { assertNoProgrammingError } from "../cluster/errors.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { assertFitForClients } from "../cluster/registers.ts";
 import { invariant } from "../invariant_violation.ts";
+import { putOrDelete } from "../scenarios/fixtures.ts";
 import { abortAfter } from "../virtual_time.ts";
 import { type Call, isLinearizable, type Operation, type Outcome } from "./linearizability.ts";
 
@@ -86,19 +86,26 @@ export class History {
 
     switch (operation.kind) {
       case "read":
-        return replicator.execute({ op: "get", key }, { r: "quorum", signal });
+        return replicator.coordinator.execute({ op: "get", key }, { r: "quorum", signal });
       case "touch":
-        return (await replicator.execute({ op: "touch", key }, options)).entry;
+        return (await replicator.coordinator.execute({ op: "touch", key }, options)).entry;
       case "increment":
-        return (await replicator.execute({ op: "increment", key, by: operation.by }, options))
-          .entry;
+        return (
+          await replicator.coordinator.execute({ op: "increment", key, by: operation.by }, options)
+        ).entry;
       case "modify":
-        return replicator.execute({ op: "modify", key, change: changeFor(operation) }, options);
+        return replicator.coordinator.execute(
+          { op: "modify", key, change: changeFor(operation) },
+          options,
+        );
       case "write": {
         const { ifMatch, ifNoneMatch } = operation;
         const value = operation.value === undefined ? undefined : Buffer.from(`${operation.value}`);
         return (
-          await replicator.execute({ ...putOrDelete(key, value), ifMatch, ifNoneMatch }, options)
+          await replicator.coordinator.execute(
+            { ...putOrDelete(key, value), ifMatch, ifNoneMatch },
+            options,
+          )
         ).entry;
       }
     }

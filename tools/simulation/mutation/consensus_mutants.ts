@@ -277,7 +277,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "lost-registers",
   },
   "consensus: a proposer counts the vote of a peer that is not in sync": {
-    file: "replication/peers/peer_channel.ts",
+    file: "replication/peers/remote_replica.ts",
     original: "{ vote, isInSync: inSync.has(partitionOf(key)) }",
     replacement: "{ vote, isInSync: true }",
     caughtBy: "lost-registers",

@@ -161,20 +161,20 @@ export const DAMAGE_MUTANTS: Record<string, Mutant> = {
     caughtBy: "outdated-sole-replica",
   },
   "loss: founding a cluster is reported": {
-    file: "replication/replicator.ts",
+    file: "replication/membership.ts",
     original: "ALL_PARTITIONS.filter(isComplete)",
     replacement: "[]",
     caughtBy: "all-replicas-removed",
   },
   "loss: the last member of a cluster founds it again silently": {
-    file: "replication/replicator.ts",
+    file: "replication/membership.ts",
     original: "!isSurvivor &&",
     replacement: "",
     caughtBy: "survivor-without-placement",
   },
   "loss: an outdated placement is reported": {
     file: "replication/replicator.ts",
-    original: "markComplete(this.#seal.unconfirmedPartitions)",
+    original: "markComplete(seal.unconfirmedPartitions)",
     replacement: "markComplete([])",
     caughtBy: "placement-older-than-store",
   },

@@ -33,6 +33,12 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     replacement: "false",
     caughtBy: "horizon-awaits-sweep",
   },
+  "an isolated node purges tombstones by its own clock": {
+    file: "store/storage/garbage_collector.ts",
+    original: "!isUnsupported &&",
+    replacement: "",
+    caughtBy: "isolated-delete-with-fast-clock",
+  },
   "horizon: an unfinished proposal counts as swept": {
     file: "replication/atomic/register_sweeper.ts",
     original: "unfinished.forEach(recordLeft);",
@@ -114,25 +120,25 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     caughtBy: "horizon-saved-first",
   },
   "horizon: an empty node does not adopt the horizon": {
-    file: "replication/replicator.ts",
+    file: "replication/membership.ts",
     original: "isNew || isMoving",
     replacement: "isMoving",
     caughtBy: "join-after-horizon",
   },
   "horizon: the data of a moving node is outdated": {
-    file: "replication/replicator.ts",
+    file: "replication/membership.ts",
     original: "isNew || isMoving",
     replacement: "isNew",
     caughtBy: "join-after-horizon",
   },
   "horizon: a moving node adopts a horizon that is about to advance": {
-    file: "replication/replicator.ts",
+    file: "replication/membership.ts",
     original: "map.size > 0",
     replacement: "false",
     caughtBy: "move-while-horizon-advances",
   },
   "horizon: a moving node trusts its slow clock": {
-    file: "replication/replicator.ts",
+    file: "replication/membership.ts",
     original: "Math.max(hour, required)",
     replacement: "hour",
     caughtBy: "move-with-slow-clock",
@@ -243,8 +249,8 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     caughtBy: "hold-with-equal-names",
   },
   "horizon: a member that leaves keeps its hold": {
-    file: "replication/horizon/purge_horizon.ts",
-    original: "this.release(self.id),",
+    file: "replication/membership.ts",
+    original: "await this.#context.maintenance.horizon.release(this.#context.placement.self.id);",
     replacement: "",
     caughtBy: "hold-left",
   },
@@ -269,13 +275,13 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     caughtBy: "outdated-store-unaware",
   },
   "horizon: an outdated response is used": {
-    file: "replication/peers/peer_channel.ts",
+    file: "replication/peers/remote_replica.ts",
     original: "status?.cleanAtMs",
     replacement: "Infinity",
     caughtBy: "outdated-store-unaware",
   },
   "horizon: a queued write counts as clean after a quarantine": {
-    file: "replication/peers/peer_channel.ts",
+    file: "replication/peers/remote_replica.ts",
     original: "Math.min(...writes.map(({ cleanAt }) => cleanAt))",
     replacement: "this.#node.quarantine.cleanAt",
     caughtBy: "write-outlasts-quarantine",
@@ -288,7 +294,7 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
   },
   "horizon: an outdated node serves its peers": {
     file: "replication/replica/quarantine.ts",
-    original: "this.isOutdated && !METADATA_RPCS.has(name)",
+    original: "this.isOutdated && carriesEntries(name)",
     replacement: "false",
     caughtBy: "outdated-store-unaware",
   },

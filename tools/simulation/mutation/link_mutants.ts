@@ -9,13 +9,13 @@ export const LINK_MUTANTS: Record<string, Mutant> = {
     caughtBy: "failing-link-too-narrow",
   },
   "backlog: a timeout cuts off a transfer that is moving": {
-    file: "replication/peers/peer_channel.ts",
-    original: "restartTimeout();",
+    file: "replication/link/link.ts",
+    original: "timer.refresh();",
     replacement: "",
     caughtBy: "one-value-by-sessions",
   },
   "backlog: every peer sends the same values": {
-    file: "replication/peers/value_transfer.ts",
+    file: "replication/hints/value_transfer.ts",
     original: "offer === undefined || bytes < minBytes",
     replacement: "true",
     caughtBy: "many-values-by-hints",
@@ -27,7 +27,7 @@ export const LINK_MUTANTS: Record<string, Mutant> = {
     caughtBy: "digests-on-narrow-link",
   },
   "a batch waits out the round trip to a distant peer": {
-    file: "replication/peers/latency_tracker.ts",
+    file: "replication/link/latency_tracker.ts",
     original: "lowestMs >= MIN_DISTANCE_MS",
     replacement: "false",
     caughtBy: "distant-peers",
@@ -38,8 +38,14 @@ export const LINK_MUTANTS: Record<string, Mutant> = {
     replacement: "false",
     caughtBy: "small-writes-overtake",
   },
+  "a large write inherits the small lane from an earlier write of its key": {
+    file: "replication/peers/write_queue.ts",
+    original: "isBulk ? this.#bulkLane : (latest?.lane ?? this.#smallLane)",
+    replacement: "latest?.lane ?? (isBulk ? this.#bulkLane : this.#smallLane)",
+    caughtBy: "large-write-after-small",
+  },
   "a queued write counts as fresh when it is sent": {
-    file: "replication/peers/peer_channel.ts",
+    file: "replication/peers/remote_replica.ts",
     original: "({ cleanAt }) => cleanAt",
     replacement: "() => this.#node.quarantine.cleanAt",
     caughtBy: "write-queued-past-horizon",
@@ -50,14 +56,8 @@ export const LINK_MUTANTS: Record<string, Mutant> = {
     replacement: "RPC_TIMEOUT_MS",
     caughtBy: "large-proposal-swept",
   },
-  "a round keeps its progress from its updates": {
-    file: "replication/atomic/update_queue.ts",
-    original: "request.onProgress !== undefined",
-    replacement: "false",
-    caughtBy: "update-over-narrow-link",
-  },
   "small votes queue behind large ones": {
-    file: "replication/peers/peer_channel.ts",
+    file: "replication/peers/remote_replica.ts",
     original: "paxosBytes(message) > SMALL_VALUE_BYTES",
     replacement: "false",
     caughtBy: "small-writes-overtake",

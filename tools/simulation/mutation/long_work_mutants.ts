@@ -2,41 +2,17 @@ import type { Mutant } from "./mutant.ts";
 
 /** Bugs in bulk copies, purges and pacing. */
 export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
-  "a page that is arriving times out": {
-    file: "replication/peers/client.ts",
-    original: "this.reportTransfers([peer], signal)",
-    replacement: "undefined",
-    caughtBy: "export-over-narrow-link",
-  },
   "a page that is arriving is hedged": {
     file: "replication/coordinator/list.ts",
-    original: "performance.now() - channel.transferredAt > LIST_HEDGE_DELAY_MS",
-    replacement: "true",
-    caughtBy: "export-over-narrow-link",
+    original: "&& isArriving",
+    replacement: "&& false",
+    caughtBy: "export-over-narrow-link-5",
   },
-  "a write whose bytes are arriving times out": {
-    file: "replication/coordinator/quorum.ts",
-    original: "this.#reportTransfers();",
-    replacement: "",
-    caughtBy: "import-over-narrow-link",
-  },
-  "a page that was lost keeps its size": {
-    file: "replication/coordinator/quorum_list.ts",
-    original: "channel.budget.pageBytes",
-    replacement: "MAX_MESSAGE_BYTES",
-    caughtBy: "lost-pages-at-one",
-  },
-  "the values of a lost page are read in large groups": {
-    file: "replication/coordinator/quorum_list.ts",
-    original: "areValuesLost ? unknown.splice(1) : []",
-    replacement: "[]",
-    caughtBy: "lost-pages-at-quorum",
-  },
-  "a poll that was lost keeps its size": {
-    file: "replication/change_feed.ts",
-    original: "budget.pageBytes",
-    replacement: "undefined",
-    caughtBy: "lost-polls",
+  "each part of a page may reach the size limit": {
+    file: "replication/coordinator/list.ts",
+    original: "(maxBytes * partitionCount) / PARTITION_COUNT",
+    replacement: "maxBytes",
+    caughtBy: "export-over-narrow-link-9",
   },
   "sessions do not wait for a bulk copy": {
     file: "replication/rebalance/rebalancer.ts",
@@ -112,8 +88,8 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
   },
   "catch-up: a claim is not renewed": {
     file: "replication/replica/inbound_values.ts",
-    original: "claim.renewedAt = now;",
-    replacement: "",
+    original: "this.#claims.has(renewed)",
+    replacement: "false",
     caughtBy: "one-value-by-hints",
   },
   "catch-up: the claim of a failed sender never ends": {
@@ -127,24 +103,6 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
     original: "session.unfinished.has(partition)",
     replacement: "false",
     caughtBy: "one-value-by-hints",
-  },
-  "catch-up: a lost value counts as repaired": {
-    file: "replication/anti_entropy/repair.ts",
-    original: "[...pulled, ...pushed]",
-    replacement: "[]",
-    caughtBy: "undeliverable-values-by-sessions",
-  },
-  "catch-up: large values keep their turn": {
-    file: "replication/anti_entropy/repair.ts",
-    original: "!session.budget.mayNotPass(value)",
-    replacement: "true",
-    caughtBy: "undeliverable-values-by-sessions",
-  },
-  "catch-up: messages do not shrink after a timeout": {
-    file: "replication/peers/message_budget.ts",
-    original: "expectedBytes / 4",
-    replacement: "Infinity",
-    caughtBy: "size-limit-by-hints",
   },
   "a few keys are worth a bulk copy": {
     file: "replication/rebalance/bulk_copy.ts",
@@ -213,7 +171,7 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
     caughtBy: "forwarding-during-copy",
   },
   "a write counts as sent to a replica that gossip has not reported": {
-    file: "replication/peers/peer_channel.ts",
+    file: "replication/peers/remote_replica.ts",
     original: "replicaIds.every(isLive)",
     replacement: "true",
     caughtBy: "forwarding-during-copy",
@@ -255,7 +213,7 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
     caughtBy: "unpaced-last-sync",
   },
   "the last sync waits for the peer's pacer": {
-    file: "replication/rpc/transport.ts",
+    file: "replication/rpc/catalog.ts",
     original: 'priority === "unpaced" ||',
     replacement: "",
     caughtBy: "unpaced-last-sync",
@@ -292,7 +250,7 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
   },
   "an unreachable replica counts for the majority of a bulk copy": {
     file: "replication/rebalance/bulk_copy.ts",
-    original: "&& !rpc.to(peer).isKnownUnreachable",
+    original: '&& rpc.to(peer).health !== "unreachable"',
     replacement: "",
     caughtBy: "majority-unreachable-during-copy",
   },

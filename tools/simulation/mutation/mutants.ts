@@ -6,12 +6,12 @@
  */
 import { CONSENSUS_MUTANTS } from "./consensus_mutants.ts";
 import { DAMAGE_MUTANTS } from "./damage_mutants.ts";
-import { READ_MUTANTS } from "./read_mutants.ts";
 import { FOUNDING_MUTANTS } from "./founding_mutants.ts";
 import { HORIZON_MUTANTS } from "./horizon_mutants.ts";
 import { LINK_MUTANTS } from "./link_mutants.ts";
 import { LONG_WORK_MUTANTS } from "./long_work_mutants.ts";
 import type { Mutant } from "./mutant.ts";
+import { READ_MUTANTS } from "./read_mutants.ts";
 import { STORAGE_MUTANTS } from "./storage_mutants.ts";
 
 /** All mutants, keyed by the faulty behaviour that they introduce. */
@@ -30,13 +30,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "one-disk-full",
   },
   "a full disk's refusal counts as an acknowledgement": {
-    file: "replication/peers/peer_channel.ts",
+    file: "replication/peers/remote_replica.ts",
     original: "refused.has(position)",
     replacement: "false",
     caughtBy: "all-disks-full",
   },
   "a full disk fails all writes of an RPC": {
-    file: "replication/peers/peer_channel.ts",
+    file: "replication/peers/remote_replica.ts",
     original: "refused.has(position)",
     replacement: "refused.size > 0",
     caughtBy: "full-disk-mixed-batch",
@@ -124,7 +124,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "early-expiry",
   },
   "a replica stays in sync after it has expired a value too early": {
-    file: "replication/replicator.ts",
+    file: "replication/components.ts",
     original: 'map.on("earlyExpiry"',
     replacement: 'map.on("never"',
     caughtBy: "early-expiry",
@@ -148,12 +148,6 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     original: "sentBytes >= lostBytes",
     replacement: "true",
     caughtBy: "failing-link-writes",
-  },
-  "health: an idle link is never tested": {
-    file: "replication/heartbeat/link_monitor.ts",
-    original: "intervalMs: 10_000",
-    replacement: "intervalMs: Infinity",
-    caughtBy: "failing-link-mtu-idle",
   },
   "health: a rebuild of the digests counts as a failing link": {
     file: "replication/heartbeat/link_monitor.ts",
@@ -195,14 +189,14 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   // Slow replicas
   "latency: a quorum read prefers a slow replica": {
     file: "replication/coordinator/quorum.ts",
-    original: "replica.isSlow",
-    replacement: "false",
+    original: 'health === "healthy"',
+    replacement: 'health === "healthy" || health === "slow"',
     caughtBy: "slow-replica",
   },
   "latency: a plain request prefers a slow replica": {
     file: "replication/peers/client.ts",
-    original: "this.to(peer).isSlow",
-    replacement: "false",
+    original: 'first("healthy") ?? first("slow")',
+    replacement: "peers.find((peer) => this.to(peer).isResponsive)",
     caughtBy: "slow-preferred-replica",
   },
 
@@ -282,7 +276,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "quorum-during-restart",
   },
   "a coordinator ignores routing table changes in responses": {
-    file: "replication/peers/peer_channel.ts",
+    file: "replication/peers/remote_replica.ts",
     original: "status.routingDigest !== placement.routingTable.digest",
     replacement: "false",
     caughtBy: "routing-table-in-responses",
@@ -650,9 +644,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "growth-with-slow-disks",
   },
   "a slow response to a probe does not close the circuit": {
-    file: "replication/peers/peer_channel.ts",
-    original: "new Uint8Array(), RPC_TIMEOUT_MS",
-    replacement: "new Uint8Array(), 2_000",
+    file: "replication/link/link.ts",
+    original: "new Uint8Array(), false, {}",
+    replacement: "new Uint8Array(), false, { timeoutMs: 2_000 - this.#latency.connectMs }",
     caughtBy: "growth-with-slow-peer",
   },
   "a handoff accepts writes between its last sync and the release": {
@@ -762,7 +756,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "simultaneous-deaths",
   },
   "a replaced member rejoins with its old partitions": {
-    file: "replication/replicator.ts",
+    file: "replication/membership.ts",
     original: "this.memberRemoved(this.#context.placement.self.id)",
     replacement: "Promise.resolve()",
     caughtBy: "return-with-newer-registration",
@@ -876,37 +870,37 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "hints-after-restart",
   },
   "hints: a failed write leaves no hint": {
-    file: "replication/peers/peer_channel.ts",
-    original: "=> this.#node.hints.add(this.#peer.id, key)",
+    file: "replication/peers/remote_replica.ts",
+    original: "=> this.#node.hints.add(this.#link.peer.id, key)",
     replacement: "=> key",
     caughtBy: "hints-after-failed-rpcs",
   },
   "hints: a failed vote leaves no hint": {
-    file: "replication/peers/peer_channel.ts",
-    original: "this.#node.hints.add(this.#peer.id, registerKey(message));",
+    file: "replication/peers/remote_replica.ts",
+    original: "this.#node.hints.add(this.#link.peer.id, registerKey(message));",
     replacement: "",
     caughtBy: "hints-after-failed-rpcs",
   },
   "hints: a coordinator that is no replica reads its own store": {
-    file: "replication/peers/hint_delivery.ts",
+    file: "replication/hints/hint_delivery.ts",
     original: "placement.states.isInSync(partition)",
     replacement: "true",
     caughtBy: "hints-after-restart",
   },
   "hints: anti-entropy scans while hints are on their way": {
-    file: "replication/peers/hint_delivery.ts",
+    file: "replication/hints/hint_delivery.ts",
     original: "answers.includes(true)",
     replacement: "false",
     caughtBy: "hints-after-restart",
   },
   "hints: anti-entropy waits for a delivery that makes no progress": {
-    file: "replication/peers/hint_delivery.ts",
+    file: "replication/hints/hint_delivery.ts",
     original: "now - wait.lastProgressAt < MAX_STALL_MS",
     replacement: "true",
     caughtBy: "undeliverable-hints",
   },
   "hints: the hints for a removed member are kept": {
-    file: "replication/peers/hint_delivery.ts",
+    file: "replication/hints/hint_delivery.ts",
     original: "hints.dropObsolete();",
     replacement: "",
     caughtBy: "undeliverable-hints",
@@ -920,21 +914,21 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "scan-without-hints",
   },
   "heartbeats: a scan asks every member for hints": {
-    file: "replication/peers/hint_delivery.ts",
+    file: "replication/hints/hint_delivery.ts",
     original: "this.#reports.mayHaveHints(member.id, memberIds)",
     replacement: "true",
     caughtBy: "scan-without-hints",
   },
   "heartbeats: a scan waits for no other member's hints": {
-    file: "replication/peers/hint_delivery.ts",
+    file: "replication/hints/hint_delivery.ts",
     original: "this.#reports.mayHaveHints(member.id, memberIds)",
     replacement: "false",
     caughtBy: "hints-after-short-outage",
   },
   "a peer that reset a connection waits behind the probes of silent peers": {
-    file: "replication/peers/circuit_breaker.ts",
-    original: "isSilent ? this.#limitProbes(probe)",
-    replacement: "true ? this.#limitProbes(probe)",
+    file: "replication/link/circuit_breaker.ts",
+    original: "isSilent ? this.#probeSlots",
+    replacement: "true ? this.#probeSlots",
     caughtBy: "recovery-beside-silent-peers",
   },
   "heartbeats: one peer is called per second at any cluster size": {
@@ -956,8 +950,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "blocked-replacement-is-quiet",
   },
   "heartbeats: a confirmed time is not kept up to date": {
-    file: "replication/replicator.ts",
-    original: "this.#clockSync.recordHeartbeat(result)",
+    file: "replication/components.ts",
+    original: "clockSync.recordHeartbeat(result)",
     replacement: "result",
     caughtBy: "two-clocks-disagree",
   },

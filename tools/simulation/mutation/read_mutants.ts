@@ -9,21 +9,15 @@ export const READ_MUTANTS: Record<string, Mutant> = {
     caughtBy: "small-read-among-large",
   },
   "digest reads: a fetch is hedged while its bytes are moving": {
-    file: "replication/peers/peer_channel.ts",
-    original: "onTransfer?.();",
+    file: "replication/link/link.ts",
+    original: "onProgress?.();",
     replacement: "",
     caughtBy: "one-copy-per-read",
   },
-  "digest reads: a fetch is not reported to the caller": {
-    file: "replication/coordinator/key_read.ts",
-    original: "this.onTransfer?.();",
-    replacement: "",
-    caughtBy: "reported-fetch",
-  },
   "digest reads: a silent fetch is not hedged": {
     file: "replication/coordinator/key_read.ts",
-    original: "return source.isFetchStalled",
-    replacement: "return false",
+    original: "() => source.isFetchStalled",
+    replacement: "() => false",
     caughtBy: "silent-fetch",
   },
   "digest reads: a replica that has failed a fetch still counts with its header": {

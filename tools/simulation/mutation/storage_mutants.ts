@@ -69,7 +69,7 @@ export const STORAGE_MUTANTS: Record<string, Mutant> = {
     caughtBy: "unreadable-on-peer-prepares",
   },
   "the hint of an unreadable key is dropped": {
-    file: "replication/peers/hint_delivery.ts",
+    file: "replication/hints/hint_delivery.ts",
     original: "...unreadableKeys, ...headers",
     replacement: "...headers",
     caughtBy: "unreadable-hint",

@@ -2,9 +2,9 @@ import { type Entry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import { isDueForGc, withoutBallot } from "@dnd/store/replica";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedDisk } from "../cluster/disk.ts";
-import type { SimulatedNode } from "../cluster/node.ts";
 import { assertBecomesHealthy } from "../cluster/health.ts";
 import { skipHours } from "../cluster/hours.ts";
+import type { SimulatedNode } from "../cluster/node.ts";
 import { assertRegistersDisappear } from "../cluster/registers.ts";
 import { Race } from "../history/race.ts";
 import { invariant } from "../invariant_violation.ts";
@@ -107,7 +107,8 @@ export class Checker {
 
   async #verifyConvergence(): Promise<void> {
     const divergent = () => ALL_PARTITIONS.filter((partition) => !this.#hasConverged(partition));
-    const pending = () => this.#cluster.nodes.map(({ replicator }) => replicator.pendingPartitions);
+    const pending = () =>
+      this.#cluster.nodes.map(({ replicator }) => replicator.status.pendingPartitions);
 
     const hasConverged = () => divergent().length === 0 && pending().every((count) => count === 0);
 
@@ -170,7 +171,7 @@ export class Checker {
   /** The nodes that a partition is assigned to, according to the first node. */
   #replicasOf(partition: number): SimulatedNode[] {
     const { nodes } = this.#cluster;
-    const replicaIds = nodes[0]?.replicator.preferenceList(partition) ?? [];
+    const replicaIds = nodes[0]?.replicator.membership.preferenceList(partition) ?? [];
     return nodes.filter(({ id }) => replicaIds.includes(id));
   }
 }

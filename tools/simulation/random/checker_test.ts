@@ -21,7 +21,7 @@ describeSimulation("Checker, after an isolated node has dated a delete eight day
       await slow.stop();
       slow.clockOffsetMs = -8 * DAY_MS;
       await slow.start();
-      await slow.replicator.execute({ op: "delete", key: KEY }, { w: "one" });
+      await slow.replicator.coordinator.execute({ op: "delete", key: KEY }, { w: "one" });
       await injectFault?.(other);
       slow.clockOffsetMs = 0;
       cluster.network.heal();
@@ -55,7 +55,7 @@ describeSimulation("Checker, when a plain write has vanished after the loss of a
       const checker = new Checker(cluster);
       await cluster.startAll();
 
-      const write = node.replicator.execute({ op: "put", ...textEntry(KEY) });
+      const write = node.replicator.coordinator.execute({ op: "put", ...textEntry(KEY) });
       await checker.trackPlainWrite(write);
       const lostDisk = holders.includes("lost") ? node.disk.copy() : new SimulatedDisk();
       node.crash();

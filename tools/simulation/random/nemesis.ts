@@ -7,7 +7,7 @@ import type { ReplicationFactor } from "@dnd/replication";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { SimulatedDisk } from "../cluster/disk.ts";
 import { tolerateFault } from "../cluster/errors.ts";
-import { randomLinkShape } from "../cluster/links.ts";
+import { randomLinkShape, randomSupportedShape } from "../cluster/links.ts";
 import type { Rpc } from "../cluster/network.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { REGISTER_EXPIRY_MS } from "../cluster/registers.ts";
@@ -79,14 +79,14 @@ export class Nemesis {
 
   /**
    * Repairs the network, waits for the messages that were held back, and starts all nodes. One link
-   * may stay bad: it carries bytes, so the cluster must recover over it.
+   * may stay narrow: it is within the supported network, so the cluster must recover over it.
    */
   async recover(): Promise<void> {
     const { network } = this.#cluster;
     network.executionDelayMs = () => undefined;
     network.heal();
     if (chance(1 / 3)) {
-      network.links.shape(pick(this.#cluster.nodes), randomLinkShape());
+      network.links.shape(pick(this.#cluster.nodes), randomSupportedShape());
     }
     if (this.#clockVictim !== undefined) {
       this.#clockVictim.clockOffsetMs = 0;
@@ -310,7 +310,9 @@ export class Nemesis {
 
   async #changeReplicationFactor(node: SimulatedNode): Promise<void> {
     if (node.isUp) {
-      await node.replicator.setReplicationFactor(pick(REPLICATION_FACTORS)).catch(tolerateFault);
+      await node.replicator.membership
+        .setReplicationFactor(pick(REPLICATION_FACTORS))
+        .catch(tolerateFault);
     }
   }
 }

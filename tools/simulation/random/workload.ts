@@ -5,14 +5,14 @@
 //     race/*       quorum operations of every kind, in competition: they are linearizable
 //     session/*    touched and saved concurrently: a read-modify-write never undoes a later write
 //     expiring/*   counters whose TTL outlasts the run: no clock makes them start over
-import type { Replicator, ScanRequest } from "@dnd/replication";
-import { putOrDelete } from "../scenarios/fixtures.ts";
+import type { RequestCoordinator, ScanRequest } from "@dnd/replication";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { tolerateFault } from "../cluster/errors.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { assertFitForClients } from "../cluster/registers.ts";
 import { invariant } from "../invariant_violation.ts";
 import { chance, pick, randomInt } from "../prng.ts";
+import { putOrDelete } from "../scenarios/fixtures.ts";
 import { HOUR_MS, MINUTE_MS, sleep } from "../virtual_time.ts";
 import type { Checker } from "./checker.ts";
 
@@ -79,7 +79,7 @@ export class Workload {
   async writeHotKeyUntilRebalanced(): Promise<void> {
     const deadline = Date.now() + REBALANCE_TIMEOUT_MS;
 
-    while (this.#cluster.nodes.some(({ replicator }) => replicator.pendingPartitions > 0)) {
+    while (this.#cluster.nodes.some(({ replicator }) => replicator.status.pendingPartitions > 0)) {
       invariant(Date.now() <= deadline, "Rebalancing did not finish under continuous writes");
       await sleep(HOT_KEY_INTERVAL_MS);
 
@@ -115,11 +115,11 @@ export class Workload {
   async #plainWrite({ replicator }: SimulatedNode, key: string): Promise<void> {
     const isDelete = !PERMANENT_KEYS.includes(key) && chance(1 / 3);
     const value = isDelete ? undefined : skewedValue();
-    await this.#checker.trackPlainWrite(replicator.execute(putOrDelete(key, value)));
+    await this.#checker.trackPlainWrite(replicator.coordinator.execute(putOrDelete(key, value)));
   }
 
   async #plainRead({ id, replicator }: SimulatedNode, key: string): Promise<void> {
-    const entry = await replicator.execute({ op: "get", key });
+    const entry = await replicator.coordinator.execute({ op: "get", key });
     if (this.#hasCreatedPermanentKeys && PERMANENT_KEYS.includes(key)) {
       invariant(entry !== undefined, `${id} reported "${key}" as absent`);
     }
@@ -136,7 +136,7 @@ export class Workload {
 
   async #list({ replicator }: SimulatedNode): Promise<void> {
     const request = { prefix: "", after: "", limit: 1_000, includeValues: false };
-    (await replicator.list(request)).entries.forEach(assertFitForClients);
+    (await replicator.coordinator.list(request)).entries.forEach(assertFitForClients);
   }
 
   /** Requests each page from another node. */
@@ -160,7 +160,10 @@ export class Workload {
 
   async #increment({ replicator }: SimulatedNode): Promise<void> {
     const key = pick(EXPIRING_KEYS);
-    const { entry } = await replicator.execute({ op: "increment", key, by: 1 }, { w: "quorum" });
+    const { entry } = await replicator.coordinator.execute(
+      { op: "increment", key, by: 1 },
+      { w: "quorum" },
+    );
 
     const count = Number(Buffer.from(entry.value ?? []).toString());
     invariant(count > INITIAL_COUNT, `"${key}" expired early: an increment returned ${count}`);
@@ -194,8 +197,8 @@ export class Workload {
   }
 
   /** @throws {Error} if the chosen node is down */
-  #randomCoordinator(): Replicator {
-    return pick(this.#cluster.nodes).replicator;
+  #randomCoordinator(): RequestCoordinator {
+    return pick(this.#cluster.nodes).replicator.coordinator;
   }
 }
 

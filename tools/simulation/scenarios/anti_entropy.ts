@@ -21,7 +21,7 @@ export const ANTI_ENTROPY_SCENARIOS: readonly Scenario[] = [
     size: 4,
     async run(cluster, [node]) {
       const { links } = cluster.network;
-      await node.replicator.execute(
+      await node.replicator.coordinator.execute(
         { op: "put", key: "large", value: Buffer.alloc(1_000_000) },
         { w: "all" },
       );
@@ -65,7 +65,7 @@ export const ANTI_ENTROPY_SCENARIOS: readonly Scenario[] = [
         pushes += Number(name === "Repair");
       });
 
-      const hasCaughtUp = () => restarted.replicator.hasCaughtUp;
+      const hasCaughtUp = () => restarted.replicator.status.hasCaughtUp;
       await waitUntil(hasCaughtUp, { timeoutMs: MINUTE_MS, intervalMs: 10 });
       for (const key of keys) {
         assertStored([restarted], { key, value: "changed" });

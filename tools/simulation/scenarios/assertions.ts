@@ -36,7 +36,7 @@ export function assertNoQuarantine(nodes: readonly SimulatedNode[]): void {
 
 /** Checks that a plain read returns exactly this entry. */
 export async function assertReads(node: SimulatedNode, { key, version }: Entry): Promise<void> {
-  const actual = await node.replicator.execute({ op: "get", key });
+  const actual = await node.replicator.coordinator.execute({ op: "get", key });
   invariant(
     actual?.version === version,
     `${node.id} read ${actual?.version ?? "nothing"} for "${key}" instead of ${version}`,
@@ -49,7 +49,7 @@ export async function assertNotReportedAbsent(
   { key, signal }: { key: string; signal?: AbortSignal },
 ): Promise<void> {
   try {
-    const entry = await node.replicator.execute({ op: "get", key }, { signal });
+    const entry = await node.replicator.coordinator.execute({ op: "get", key }, { signal });
     invariant(entry !== undefined, `${node.id} reported "${key}" as absent`);
   } catch (error) {
     rethrowUnless("not-ready", error);
@@ -61,7 +61,7 @@ export async function assertQuorumReads(
   node: SimulatedNode,
   { key, version }: Entry,
 ): Promise<void> {
-  const actual = await node.replicator.execute({ op: "get", key }, { r: "quorum" });
+  const actual = await node.replicator.coordinator.execute({ op: "get", key }, { r: "quorum" });
   invariant(
     actual !== undefined && actual.version >= version,
     `A quorum read of "${key}" returned ${actual?.version ?? "nothing"} instead of ${version}`,
@@ -92,7 +92,7 @@ export async function assertReadableAfterHealing(
 
 /** Checks the health that a node reports for its cluster. */
 export async function assertHealth(node: SimulatedNode, expected: Health): Promise<void> {
-  const { health } = await node.replicator.clusterStatus();
+  const { health } = await node.replicator.status.clusterStatus();
   invariant(health === expected, `${node.id} reports the cluster as ${health}, not ${expected}`);
 }
 

@@ -149,7 +149,7 @@ export const BULK_COPY_SCENARIOS: readonly Scenario[] = [
       source.crash();
       await awaitThat(
         "the new node is ready",
-        () => receiver.replicator.hasCaughtUp,
+        () => receiver.replicator.status.hasCaughtUp,
         40 * SECOND_MS,
       );
       invariant(pages.length > 1, "No other replica continued the copy");
@@ -198,7 +198,7 @@ export const BULK_COPY_SCENARIOS: readonly Scenario[] = [
       await cluster.startAll();
 
       await awaitThat("the copy starts again", () => isRunning(receiver, "copy"));
-      await awaitThat("the new node is ready", () => receiver.replicator.hasCaughtUp);
+      await awaitThat("the new node is ready", () => receiver.replicator.status.hasCaughtUp);
       deletedKeys.forEach((key) => assertStored([receiver], { key, value: undefined }));
       await assertSettles(cluster, KEY_COUNT, deletedKeys);
       const storedCount = cluster.nodes.reduce((sum, { map }) => sum + map.size, 0);
@@ -263,13 +263,13 @@ export const BULK_COPY_SCENARIOS: readonly Scenario[] = [
     ...THREE_NODES,
     async run(cluster) {
       const { receiver, pages } = await beginCopy(cluster);
-      await receiver.replicator.setReplicationFactor(2);
+      await receiver.replicator.membership.setReplicationFactor(2);
       await awaitThat("two more pages are sent", () => pages.length === 3);
       const isAssigned = (key: string) =>
-        receiver.replicator.preferenceList(partitionOf(key)).includes(receiver.id);
+        receiver.replicator.membership.preferenceList(partitionOf(key)).includes(receiver.id);
       invariant(pages[2]?.keys.every(isAssigned) === true, "A reassigned partition was copied");
 
-      await receiver.replicator.setReplicationFactor(4);
+      await receiver.replicator.membership.setReplicationFactor(4);
       await assertSettles(cluster, KEY_COUNT);
     },
   },
@@ -284,12 +284,12 @@ export const BULK_COPY_SCENARIOS: readonly Scenario[] = [
       const task = receiver.tasks.running.find(({ kind }) => kind === "copy");
       invariant(task?.error !== undefined, "The copy does not report why it has stopped");
       invariant(pages.length <= 3, `${pages.length} pages were sent to a full disk`);
-      invariant(!receiver.replicator.hasCaughtUp, "The new node is ready without its data");
+      invariant(!receiver.replicator.status.hasCaughtUp, "The new node is ready without its data");
 
       // The refused page and the one after it have to be sent again.
       pages.splice(1);
       receiver.isDiskFull = false;
-      await awaitThat("the new node is ready", () => receiver.replicator.hasCaughtUp);
+      await awaitThat("the new node is ready", () => receiver.replicator.status.hasCaughtUp);
       assertCopiedOnce(pages, receiver);
       sources.forEach((node) => (node.isDiskFull = false));
       await assertSettles(cluster, KEY_COUNT);
@@ -380,7 +380,9 @@ async function assertNoCopy(
 }
 
 async function deleteKeys({ replicator }: SimulatedNode, keys: string[]): Promise<void> {
-  await Promise.all(keys.map((key) => replicator.execute({ op: "delete", key }, { w: "quorum" })));
+  await Promise.all(
+    keys.map((key) => replicator.coordinator.execute({ op: "delete", key }, { w: "quorum" })),
+  );
 }
 
 async function loseKeys(node: SimulatedNode, keyCount: number): Promise<void> {

@@ -1,8 +1,8 @@
-// Long work over a bad link. These scenarios test peers/message_budget.ts, peers/value_transfer.ts
-// and replica/inbound_values.ts of @dnd/replication.
+// Long work over a narrow link. These scenarios test hints/value_transfer.ts and
+// replica/inbound_values.ts of @dnd/replication.
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { seedKeys } from "../cluster/growth.ts";
-import { KBIT, MBIT } from "../cluster/links.ts";
+import { MIN_SUPPORTED_BANDWIDTH } from "../cluster/links.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
@@ -12,13 +12,15 @@ import type { Nodes, Scenario } from "./scenario.ts";
 const MEANS = ["hints", "sessions"] as const;
 
 const BACKLOGS = [
-  { name: "many-values", bandwidth: 5 * MBIT, count: 200, size: 100_000 },
-  { name: "small-values", bandwidth: 256 * KBIT, count: 600, size: 5_000 },
-  { name: "one-value", bandwidth: 256 * KBIT, count: 1, size: 4_000_000 },
+  { name: "many-values", count: 200, size: 100_000 },
+  { name: "small-values", count: 3_000, size: 5_000 },
+  { name: "one-value", count: 1, size: 16_000_000 },
 ];
 
+const bandwidth = MIN_SUPPORTED_BANDWIDTH;
+
 export const CATCH_UP_SCENARIOS: readonly Scenario[] = MEANS.flatMap((means) => [
-  ...BACKLOGS.map(({ name, bandwidth, count, size }): Scenario => ({
+  ...BACKLOGS.map(({ name, count, size }): Scenario => ({
     id: `${name}-by-${means}`,
     title: `sends ${count} missed values over a narrow link only once, by ${means}`,
     size: 3,
@@ -30,7 +32,11 @@ export const CATCH_UP_SCENARIOS: readonly Scenario[] = MEANS.flatMap((means) => 
       await absent.start();
 
       const idealMs = ((8 * count * size) / bandwidth) * SECOND_MS;
-      await awaitThat("the replica catches up", () => absent.replicator.hasCaughtUp, 1.5 * idealMs);
+      await awaitThat(
+        "the replica catches up",
+        () => absent.replicator.status.hasCaughtUp,
+        1.5 * idealMs,
+      );
       invariant(hasAll(absent, keys), "The replica has caught up without its values");
       const ratio = (links.traffic(absent).receivedBytes - before) / (count * size);
       invariant(ratio < 1.25, `The link has carried ${ratio.toFixed(2)} times the backlog`);
@@ -38,22 +44,21 @@ export const CATCH_UP_SCENARIOS: readonly Scenario[] = MEANS.flatMap((means) => 
   })),
   {
     id: `undeliverable-values-by-${means}`,
-    title: `sends small values by ${means} although the link loses large ones`,
+    title: `does not take values for delivered by ${means} while the link loses them`,
     size: 3,
     async run(cluster, [absent]) {
-      const sizes = Array.from({ length: 400 }, (_, index) => (index % 4 === 0 ? 200_000 : 10));
-      const keys = await missWrites(cluster, means, sizes);
-      // No session gets its digests through the smaller limit.
-      cluster.network.links.shape(absent, { maxMessageBytes: means === "hints" ? 8_000 : 100_000 });
+      const keys = await missWrites(cluster, means, new Array<number>(20).fill(200_000));
+      cluster.network.links.shape(absent, { maxMessageBytes: 100_000 });
       await absent.start();
 
-      const small = keys.filter((_, index) => sizes[index] === 10);
-      await awaitThat("the small values arrive", () => hasAll(absent, small), MINUTE_MS);
-      await sleep(2 * MINUTE_MS);
-      invariant(!absent.replicator.hasCaughtUp, "The replica has caught up without its values");
+      await sleep(3 * MINUTE_MS);
+      invariant(
+        !absent.replicator.status.hasCaughtUp,
+        "The replica has caught up without its values",
+      );
 
       cluster.network.heal();
-      await awaitThat("the large values arrive", () => hasAll(absent, keys), MINUTE_MS);
+      await awaitThat("the values arrive", () => hasAll(absent, keys), MINUTE_MS);
     },
   },
   {
@@ -61,8 +66,8 @@ export const CATCH_UP_SCENARIOS: readonly Scenario[] = MEANS.flatMap((means) => 
     title: `lets a member catch up while ${means} fill the narrow link of another`,
     size: 3,
     async run(cluster, [absent, restarted, writer]) {
-      await missWrites(cluster, means, new Array<number>(200).fill(50_000));
-      cluster.network.links.shape(absent, { bandwidth: 256 * KBIT });
+      await missWrites(cluster, means, new Array<number>(200).fill(1_000_000));
+      cluster.network.links.shape(absent, { bandwidth });
       await absent.start();
       await sleep(10 * SECOND_MS);
 
@@ -70,19 +75,8 @@ export const CATCH_UP_SCENARIOS: readonly Scenario[] = MEANS.flatMap((means) => 
       const keys = Array.from({ length: 1_000 }, (_, index) => `small/${index}`);
       await Promise.all(keys.map((key) => writer.map.set(key, Buffer.from(key))));
       await restarted.start();
-      await awaitThat("it catches up", () => restarted.replicator.hasCaughtUp, MINUTE_MS);
+      await awaitThat("it catches up", () => restarted.replicator.status.hasCaughtUp, MINUTE_MS);
       cluster.network.heal();
-    },
-  },
-  {
-    id: `size-limit-by-${means}`,
-    title: `continues its ${means} with smaller messages when the link loses large ones`,
-    size: 3,
-    async run(cluster, [absent]) {
-      const keys = await missWrites(cluster, means, new Array<number>(300).fill(1_000));
-      cluster.network.links.shape(absent, { maxMessageBytes: means === "hints" ? 8_000 : 20_000 });
-      await absent.start();
-      await awaitThat("the values arrive", () => hasAll(absent, keys), 2 * MINUTE_MS);
     },
   },
 ]);
@@ -105,7 +99,9 @@ async function missWrites(
   }));
   for (const { replicator } of others) {
     await Promise.all(
-      writes.map((write) => replicator.execute({ op: "put", ...write }, { w: "quorum" })),
+      writes.map((write) =>
+        replicator.coordinator.execute({ op: "put", ...write }, { w: "quorum" }),
+      ),
     );
   }
   for (const node of means === "sessions" ? others : []) {

@@ -1,5 +1,6 @@
 // Wrong clocks. These scenarios test model/clock.ts of @dnd/store, and everything that uses it.
 import { applyExpiry, createEntry } from "@dnd/store/replica";
+import { passHours } from "../cluster/hours.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS, sleep, YEAR_MS } from "../virtual_time.ts";
@@ -34,7 +35,7 @@ export const CLOCK_SCENARIOS: readonly Scenario[] = [
     clockOffsetsMs: EXTREME_CLOCK_OFFSETS_MS,
     async run({ nodes }) {
       for (const coordinator of nodes) {
-        await coordinator.replicator.execute(
+        await coordinator.replicator.coordinator.execute(
           { op: "put", ...textEntry(KEY, coordinator.id) },
           { w: "all" },
         );
@@ -50,7 +51,7 @@ export const CLOCK_SCENARIOS: readonly Scenario[] = [
     async run({ nodes }) {
       for (const coordinator of nodes) {
         await put(coordinator, { key: KEY, w: "all" });
-        await coordinator.replicator.execute({ op: "delete", key: KEY }, { w: "all" });
+        await coordinator.replicator.coordinator.execute({ op: "delete", key: KEY }, { w: "all" });
         assertStored(nodes, { key: KEY, value: undefined });
       }
     },
@@ -151,13 +152,35 @@ export const CLOCK_SCENARIOS: readonly Scenario[] = [
 
       await away.stop();
       await restartWithOffset(slow, -8 * DAY_MS);
-      await slow.replicator.execute({ op: "delete", key: KEY }, { w: "quorum" });
+      await slow.replicator.coordinator.execute({ op: "delete", key: KEY }, { w: "quorum" });
 
       // Only the replica with the right clock can pass the delete on.
       await slow.stop();
       await away.start();
       await sleep(20 * SECOND_MS);
       assertStored([away], { key: KEY, value: undefined });
+    },
+  },
+  {
+    // After an hour without its peers, the node trusts its own clock.
+    id: "isolated-delete-with-fast-clock",
+    title: "keeps a delete that only an isolated node has, although its clock is a year ahead",
+    size: 3,
+    async run(cluster, [isolated]) {
+      await put(isolated, { key: KEY, w: "all" });
+      cluster.network.isolate([isolated]);
+      await isolated.replicator.coordinator.execute({ op: "delete", key: KEY }, { w: "one" });
+
+      await restartWithOffset(isolated, YEAR_MS);
+      await passHours(4);
+      await restartWithOffset(isolated, 0);
+      cluster.network.heal();
+
+      await sleep(30 * SECOND_MS);
+      invariant(
+        cluster.nodes.every(({ map }) => map.entry(KEY) === undefined),
+        "The deleted key is back",
+      );
     },
   },
   {
@@ -177,7 +200,7 @@ export const CLOCK_SCENARIOS: readonly Scenario[] = [
         assertStored([first, second], { key: KEY, value: undefined });
       }
       const [read] = await Promise.allSettled([
-        first.replicator.execute({ op: "get", key: KEY }, { r: "quorum" }),
+        first.replicator.coordinator.execute({ op: "get", key: KEY }, { r: "quorum" }),
       ]);
       invariant(read.status === "rejected", "Replicas that have lost a value formed a quorum");
 
@@ -219,7 +242,7 @@ class Counter {
 
   async assertIncrements(coordinators: readonly SimulatedNode[]): Promise<void> {
     for (const { id, replicator } of coordinators) {
-      const { entry } = await replicator.execute(
+      const { entry } = await replicator.coordinator.execute(
         { op: "increment", key: this.#key, ttlMs: TTL_MS },
         { w: "quorum" },
       );
@@ -238,7 +261,7 @@ async function restartWithOffset(node: SimulatedNode, offsetMs: number): Promise
 }
 
 async function assertReportsSkew({ id, replicator }: SimulatedNode): Promise<void> {
-  const issues = await replicator.issues();
+  const issues = await replicator.status.issues();
   invariant(
     issues.some(({ code }) => code === "clock-skew"),
     `${id} does not report its clock`,

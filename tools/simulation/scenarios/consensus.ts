@@ -102,7 +102,7 @@ export const CONSENSUS_SCENARIOS: readonly Scenario[] = [
           await replica.start();
           do {
             await sleep(SECOND_MS);
-          } while (!replica.replicator.hasCaughtUp);
+          } while (!replica.replicator.status.hasCaughtUp);
         }
       };
 
@@ -146,17 +146,17 @@ export const CONSENSUS_SCENARIOS: readonly Scenario[] = [
       invariant(seen.length === 1, `One create caused ${seen.length} changes`);
 
       for (const { replicator } of [first, outsider]) {
-        const page = await replicator.list({
+        const page = await replicator.coordinator.list({
           prefix: "",
           after: "",
           limit: 9,
           includeValues: true,
         });
         const records = [
-          await replicator.execute({ op: "get", key: KEY }),
-          await replicator.execute({ op: "get", key: KEY }, { r: "quorum" }),
+          await replicator.coordinator.execute({ op: "get", key: KEY }),
+          await replicator.coordinator.execute({ op: "get", key: KEY }, { r: "quorum" }),
           await replicator.changeFeed.fetchEntry(entry),
-          ...(await replicator.inspectKey(KEY)).map((report) =>
+          ...(await replicator.status.inspectKey(KEY)).map((report) =>
             "header" in report ? report.header : undefined,
           ),
         ];
@@ -339,8 +339,14 @@ export const CONSENSUS_SCENARIOS: readonly Scenario[] = [
       const version = derivedVersion(Date.now() + HOUR_MS, entry.version);
       await Promise.all(nodes.map(({ map }) => map.merge([{ ...entry, version }])));
 
-      await first.replicator.execute({ op: "increment", key: KEY, by: 1 }, { w: "quorum" });
-      const stored = await first.replicator.execute({ op: "get", key: KEY }, { r: "quorum" });
+      await first.replicator.coordinator.execute(
+        { op: "increment", key: KEY, by: 1 },
+        { w: "quorum" },
+      );
+      const stored = await first.replicator.coordinator.execute(
+        { op: "get", key: KEY },
+        { r: "quorum" },
+      );
       invariant(stored?.version !== version, "An acknowledged increment was lost");
     },
   },
@@ -364,7 +370,7 @@ class SharedCounter {
   readonly #counts: number[] = [];
 
   async increment({ replicator }: SimulatedNode): Promise<void> {
-    const { entry } = await replicator.execute(
+    const { entry } = await replicator.coordinator.execute(
       { op: "increment", key: KEY, by: 1 },
       { w: "quorum" },
     );

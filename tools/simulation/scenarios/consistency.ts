@@ -33,7 +33,10 @@ export const CONSISTENCY_SCENARIOS: readonly Scenario[] = [
       await other.stop();
       network.shouldDrop = ({ name }) => name === "Repair" || name === "ListVersions";
 
-      const entry = await reader.replicator.execute({ op: "get", key: KEY }, { r: "quorum" });
+      const entry = await reader.replicator.coordinator.execute(
+        { op: "get", key: KEY },
+        { r: "quorum" },
+      );
       invariant(entry === undefined, "A quorum read returned a deleted value");
     },
   },
@@ -45,7 +48,7 @@ export const CONSISTENCY_SCENARIOS: readonly Scenario[] = [
       network.cutLink(second, third);
       await sleep(15 * SECOND_MS);
 
-      const { failureTolerance } = await observer.replicator.clusterStatus();
+      const { failureTolerance } = await observer.replicator.status.clusterStatus();
       invariant(
         failureTolerance === 0,
         `${observer.id} reports a tolerance of ${failureTolerance}`,
@@ -81,7 +84,7 @@ export const CONSISTENCY_SCENARIOS: readonly Scenario[] = [
       ]);
 
       const request = { prefix: "", position: 0, count: 10 };
-      const { keys } = await outdated.replicator.scan(request, { r: "quorum" });
+      const { keys } = await outdated.replicator.coordinator.scan(request, { r: "quorum" });
       invariant(keys.join() === "created", `The scan returned [${keys.join()}]`);
     },
   },
@@ -99,9 +102,9 @@ export const CONSISTENCY_SCENARIOS: readonly Scenario[] = [
       for (const { replicator } of [survivor, outsider]) {
         const startedAt = Date.now();
         const results = await Promise.allSettled([
-          replicator.execute({ op: "get", key: KEY }, { r: "quorum" }),
-          replicator.execute({ op: "put", ...textEntry(KEY) }, { w: "quorum" }),
-          replicator.execute({ op: "increment", key: KEY, by: 1 }, { w: "all" }),
+          replicator.coordinator.execute({ op: "get", key: KEY }, { r: "quorum" }),
+          replicator.coordinator.execute({ op: "put", ...textEntry(KEY) }, { w: "quorum" }),
+          replicator.coordinator.execute({ op: "increment", key: KEY, by: 1 }, { w: "all" }),
         ]);
 
         invariant(Date.now() - startedAt < SECOND_MS / 2, "A request waited for dead replicas");

@@ -99,7 +99,8 @@ export const DATA_LOSS_SCENARIOS: readonly Scenario[] = [
       await sleep(15 * SECOND_MS);
       await survivor.start();
 
-      const isServing = async () => (await first.replicator.inspectKey(KEY))[0]?.isInSync === true;
+      const isServing = async () =>
+        (await first.replicator.status.inspectKey(KEY))[0]?.isInSync === true;
       for (let attempt = 0; attempt < 3_000 && !(await isServing()); attempt++) {
         await sleep(10);
       }
@@ -126,7 +127,7 @@ export const DATA_LOSS_SCENARIOS: readonly Scenario[] = [
 
       const partitions = Array.from({ length: PARTITION_COUNT }, (_, partition) => partition);
       const doomed = partitions.filter((partition) =>
-        survivor.replicator
+        survivor.replicator.membership
           .preferenceList(partition)
           .every((id) => [second.id, third.id].includes(id)),
       );
@@ -143,7 +144,7 @@ export const DATA_LOSS_SCENARIOS: readonly Scenario[] = [
       cluster.nodes.forEach((node) => node.crash());
       others.forEach((node) => cluster.removeNode(node));
       await survivor.backUp()({ keepsPlacement: false });
-      await survivor.replicator.found({ isSurvivor: true });
+      await survivor.replicator.membership.found({ isSurvivor: true });
 
       await assertBecomesHealthy([survivor]);
       assertReportedLoss([survivor], PARTITION_COUNT);
@@ -159,7 +160,7 @@ export const DATA_LOSS_SCENARIOS: readonly Scenario[] = [
       await node.stop();
       node.snapshot = snapshot;
       await node.start();
-      invariant(node.replicator.snapshotProblem === "outdated", "The snapshot is not outdated");
+      invariant(node.replicator.seal.problem === "outdated", "The snapshot is not outdated");
 
       await assertBecomesHealthy(nodes);
       assertReportedLoss(nodes, 0);
@@ -197,7 +198,7 @@ export const DATA_LOSS_SCENARIOS: readonly Scenario[] = [
       await damaged.start();
       await assertBecomesHealthy(nodes);
 
-      const replicas = await peer.replicator.inspectKey(KEY);
+      const replicas = await peer.replicator.status.inspectKey(KEY);
       invariant(replicas.length === nodes.length, `"${KEY}" has ${replicas.length} replicas`);
     },
   },

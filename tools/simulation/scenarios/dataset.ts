@@ -32,7 +32,7 @@ export class Dataset {
       [...deletes, ...writes].map(async (entry) => {
         const signal = abortAfter(REQUEST_TIMEOUT_MS);
         this.#expected.delete(entry.key);
-        await coordinator.replicator.execute(
+        await coordinator.replicator.coordinator.execute(
           entry.value === undefined ? { op: "delete", key: entry.key } : { op: "put", ...entry },
           { w: "quorum", signal },
         );
@@ -63,7 +63,7 @@ export class Dataset {
   /** The keys for which an assigned replica does not have the acknowledged state. */
   #damagedKeys(nodes: readonly SimulatedNode[]): string[] {
     const isDamagedOn = ({ id, map, replicator }: SimulatedNode, key: string) =>
-      replicator.preferenceList(partitionOf(key)).includes(id) &&
+      replicator.membership.preferenceList(partitionOf(key)).includes(id) &&
       map.get(key) !== this.#expected.get(key);
     return [...this.#expected.keys()].filter((key) => nodes.some((node) => isDamagedOn(node, key)));
   }

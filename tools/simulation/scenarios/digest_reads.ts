@@ -1,7 +1,7 @@
 // Reads of large values: how often a value crosses the network, who waits for it, and what may
 // happen between its lookup and its fetch.
+import { hasCode } from "@dnd/api";
 import { decode, type Entry } from "@dnd/protocol";
-import { STILL_TRANSFERRING } from "@dnd/replication";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { Rpc } from "../cluster/network.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
@@ -24,7 +24,8 @@ export const DIGEST_READ_SCENARIOS: readonly Scenario[] = [
       const [replica, , , outsider] = rankNodes(cluster, KEY);
       const entry = await putLarge(replica, KEY);
       cluster.network.links.shape(outsider, { bandwidth: 500_000 });
-      const touch = () => replica.replicator.execute({ op: "touch", key: KEY }, { w: "all" });
+      const touch = () =>
+        replica.replicator.coordinator.execute({ op: "touch", key: KEY }, { w: "all" });
 
       await assertCopies(cluster, 0, assertQuorumReads(replica, entry));
       await assertCopies(cluster, 1, assertQuorumReads(outsider, entry));
@@ -34,7 +35,7 @@ export const DIGEST_READ_SCENARIOS: readonly Scenario[] = [
         await assertCopies(
           cluster,
           0,
-          outsider.replicator.readHeader(KEY, { r: "all", includeType }),
+          outsider.replicator.coordinator.readHeader(KEY, { r: "all", includeType }),
         );
       }
       await assertCopies(cluster, 0, touch().then(touch));
@@ -60,9 +61,9 @@ export const DIGEST_READ_SCENARIOS: readonly Scenario[] = [
     async run({ network }, [coordinator, narrow]) {
       const { replicator } = coordinator;
       network.links.shape(narrow, { bandwidth: 500_000 });
-      await replicator.execute({ op: "put", key: KEY, value: VALUE }, { w: "quorum" });
+      await replicator.coordinator.execute({ op: "put", key: KEY, value: VALUE }, { w: "quorum" });
 
-      const read = () => replicator.execute({ op: "get", key: KEY }, { r: "all" });
+      const read = () => replicator.coordinator.execute({ op: "get", key: KEY }, { r: "all" });
       await Promise.all(Array.from({ length: 20 }, read));
       await sleep(30 * SECOND_MS);
 
@@ -98,24 +99,10 @@ export const DIGEST_READ_SCENARIOS: readonly Scenario[] = [
       cluster.network.links.shape(outsider, { bandwidth: 128_000 });
 
       const error = await assertReads(outsider, entry).catch((thrown: Error) => thrown);
-      invariant(error?.cause === STILL_TRANSFERRING, "The read did not time out in its transfer");
+      invariant(hasCode(error, "timeout"), "The read did not time out in its transfer");
       // The retry hears from the other replicas first.
       cluster.network.serviceDelayMs = ({ to }) => (to === replica.id ? 500 : 0);
       await assertCopies(cluster, 0, assertReads(outsider, entry));
-    },
-  },
-  {
-    id: "reported-fetch",
-    title: "keeps telling the caller of a read that its value is on the way",
-    ...FOUR_NODES,
-    async run(cluster) {
-      const [replica, , , outsider] = rankNodes(cluster, KEY);
-      await putLarge(replica, KEY);
-      cluster.network.links.shape(outsider, { bandwidth: 256_000 });
-
-      let reports = 0;
-      await outsider.replicator.execute({ op: "get", key: KEY }, { onTransfer: () => reports++ });
-      invariant(reports >= 6, `A transfer of six seconds was reported ${reports} times`);
     },
   },
   {
@@ -162,7 +149,10 @@ export const DIGEST_READ_SCENARIOS: readonly Scenario[] = [
         return isFetch(rpc);
       });
 
-      const read = outsider.replicator.execute({ op: "get", key: KEY }, { r: "quorum" });
+      const read = outsider.replicator.coordinator.execute(
+        { op: "get", key: KEY },
+        { r: "quorum" },
+      );
       await sleep(300);
       invariant(source !== undefined, "The value was not fetched");
       await source.map.set(KEY, "later");
@@ -177,7 +167,7 @@ export const DIGEST_READ_SCENARIOS: readonly Scenario[] = [
 
 async function putLarge({ replicator }: SimulatedNode, key: string): Promise<Entry> {
   const content = { value: VALUE, contentType: "text/plain" };
-  return (await replicator.execute({ op: "put", key, ...content }, { w: "all" })).entry;
+  return (await replicator.coordinator.execute({ op: "put", key, ...content }, { w: "all" })).entry;
 }
 
 function isFetch({ name, body }: Rpc): boolean {

@@ -2,7 +2,7 @@
 // heartbeat/link_monitor.ts of @dnd/replication.
 import { createEntry } from "@dnd/store/replica";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
-import { KBIT } from "../cluster/links.ts";
+import { KBIT, MIN_SUPPORTED_BANDWIDTH } from "../cluster/links.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { SECOND_MS, sleep } from "../virtual_time.ts";
@@ -23,11 +23,11 @@ interface Fault {
 }
 
 const FAULTS: readonly Fault[] = [
-  ...Object.entries({ idle: [], mixed: MIXED_SIZES }).map(([load, sizes]): Fault => ({
+  ...Object.entries({ large: [3_000], mixed: MIXED_SIZES }).map(([load, sizes]): Fault => ({
     id: `mtu-${load}`,
-    what: `a wrong MTU (${load})`,
+    what: `a wrong MTU (${load} writes)`,
     sizes,
-    cause: /to and from.*MTU/,
+    cause: /writes to it keep failing.*MTU/,
     inject: ({ network }, [, victim]) =>
       network.links.shape(victim, { maxMessageBytes: MTU_BYTES }),
   })),
@@ -35,7 +35,7 @@ const FAULTS: readonly Fault[] = [
     id: "one-way",
     what: "large requests that one member loses to another",
     sizes: MIXED_SIZES,
-    cause: /messages to \S+ are lost.*MTU/,
+    cause: /writes to it keep failing/,
     inject({ network }, [writer, victim]) {
       network.shouldDrop = ({ from, to, body }) =>
         from === writer.id && to === victim.id && body.length > MTU_BYTES;
@@ -106,8 +106,8 @@ export const FAILING_LINK_SCENARIOS: readonly Scenario[] = [
     size: 3,
     async run(cluster, [writer, restarted]) {
       restarted.crash();
-      await writeValues(writer, Array<number>(20).fill(100_000));
-      cluster.network.links.shape(restarted, { bandwidth: 256 * KBIT });
+      await writeValues(writer, Array<number>(400).fill(100_000));
+      cluster.network.links.shape(restarted, { bandwidth: MIN_SUPPORTED_BANDWIDTH });
       await restarted.start();
 
       await assertNoLinkIssues(cluster);
@@ -160,12 +160,15 @@ export const FAILING_LINK_SCENARIOS: readonly Scenario[] = [
 async function writeValues({ replicator }: SimulatedNode, sizes: readonly number[]): Promise<void> {
   for (const [index, size] of sizes.entries()) {
     const key = `${Date.now()}/${index}`;
-    await replicator.execute({ op: "put", key, value: new Uint8Array(size) }, { w: "one" });
+    await replicator.coordinator.execute(
+      { op: "put", key, value: new Uint8Array(size) },
+      { w: "one" },
+    );
   }
 }
 
 async function linkIssuesOf(nodes: readonly SimulatedNode[]): Promise<string> {
-  const issues = await Promise.all(nodes.map(({ replicator }) => replicator.issues()));
+  const issues = await Promise.all(nodes.map(({ replicator }) => replicator.status.issues()));
   return issues
     .flat()
     .filter(({ code }) => code === "link-failing")
@@ -185,7 +188,10 @@ async function assertNoLinkIssues({ nodes, network }: SimulatedCluster): Promise
 /** Checks the status and the metrics of every node. */
 async function assertHealth(nodes: readonly SimulatedNode[], expected: string): Promise<void> {
   for (const { id, replicator } of nodes) {
-    for (const view of [await replicator.clusterStatus(), replicator.reportedHealth()]) {
+    for (const view of [
+      await replicator.status.clusterStatus(),
+      replicator.status.reportedHealth(),
+    ]) {
       const actual = `${view.health} ${view.failureTolerance}`;
       invariant(actual === expected, `${id} reports "${actual}", not "${expected}"`);
     }

@@ -31,7 +31,7 @@ export const FAILING_READ_SCENARIOS: readonly Scenario[] = [
       await cluster.addNode().start();
       await sleep(20 * SECOND_MS);
       await dataset.assertUpdates(owner);
-      const issues = await owner.replicator.issues();
+      const issues = await owner.replicator.status.issues();
       invariant(
         issues.some(({ code }) => code === "sync-failed"),
         "The failure is not reported",
@@ -174,7 +174,7 @@ export const FAILING_READ_SCENARIOS: readonly Scenario[] = [
       await put(victim, { key: KEY, w: "all" });
       cluster.network.hold(({ name }) => name === "GetDigests" || name === "Repair");
       cluster.network.isolate([outdated]);
-      await victim.replicator.execute({ op: "delete", key: KEY }, { w: "quorum" });
+      await victim.replicator.coordinator.execute({ op: "delete", key: KEY }, { w: "quorum" });
       victim.crash();
       cluster.network.isolate([other]);
       await victim.start();
@@ -182,7 +182,10 @@ export const FAILING_READ_SCENARIOS: readonly Scenario[] = [
 
       victim.disk.corrupt(KEY, "index");
 
-      const read = outdated.replicator.execute({ op: "get", key: KEY }, { r: "quorum" });
+      const read = outdated.replicator.coordinator.execute(
+        { op: "get", key: KEY },
+        { r: "quorum" },
+      );
       await assertFails(read, "quorum-unavailable");
     },
   },
@@ -195,7 +198,7 @@ export const FAILING_READ_SCENARIOS: readonly Scenario[] = [
       node.disk.shouldFailRead = (kind) => kind === "scan";
 
       const request = { prefix: "", after: "", limit: 2, includeValues: false };
-      const [list] = await Promise.allSettled([node.replicator.list(request)]);
+      const [list] = await Promise.allSettled([node.replicator.coordinator.list(request)]);
 
       invariant(list.status === "rejected", "A list has skipped the unreadable keys");
     },

@@ -36,7 +36,7 @@ export async function put(
   coordinator: SimulatedNode,
   { key, ...options }: WriteOptions & { key: string },
 ): Promise<Entry> {
-  const { entry } = await coordinator.replicator.execute(
+  const { entry } = await coordinator.replicator.coordinator.execute(
     { ...options, op: "put", ...textEntry(key) },
     options,
   );
@@ -45,7 +45,7 @@ export async function put(
 
 /** Deletes {@linkcode KEY} at `quorum`. */
 export async function deleteKey({ replicator }: SimulatedNode): Promise<void> {
-  await replicator.execute({ op: "delete", key: KEY }, { w: "quorum" });
+  await replicator.coordinator.execute({ op: "delete", key: KEY }, { w: "quorum" });
 }
 
 /** Adds 1 to {@linkcode KEY} through a coordinator, and checks the result. */
@@ -54,7 +54,7 @@ export async function assertCounts(
   expected: number,
   options?: WriteOptions,
 ): Promise<void> {
-  const { entry } = await replicator.execute(
+  const { entry } = await replicator.coordinator.execute(
     { ...options, op: "increment", key: KEY, by: 1 },
     options,
   );
@@ -99,7 +99,7 @@ export function keysStoredOnlyOn(
 
 /** Changes the replication factor, and gives the cluster time to rebalance. */
 export async function rebalanceTo(node: SimulatedNode, replicationFactor: number): Promise<void> {
-  await node.replicator.setReplicationFactor(replicationFactor);
+  await node.replicator.membership.setReplicationFactor(replicationFactor);
   await sleep(15 * SECOND_MS);
 }
 

@@ -68,7 +68,7 @@ export const FOUNDING_SCENARIOS: readonly Scenario[] = [
       await assertCounts(founder, 1);
 
       await joiner.start();
-      invariant(joiner.replicator.hasJoined, `${joiner.id} has forgotten its cluster`);
+      invariant(joiner.replicator.membership.hasJoined, `${joiner.id} has forgotten its cluster`);
       await sleep(SILENCE_MS);
       await assertFails(put(joiner, { key: KEY, w: "quorum" }), "quorum-unavailable");
       await assertNotReportedAbsent(joiner, { key: KEY });
@@ -114,7 +114,7 @@ export const FOUNDING_SCENARIOS: readonly Scenario[] = [
       const joiner = cluster.addNode();
       cluster.network.isolate([joiner]);
       await joiner.start();
-      await joiner.replicator.join(member.replicator.routingTable);
+      await joiner.replicator.membership.join(member.replicator.membership.routingTable);
       joiner.crash();
 
       await joiner.start();
@@ -152,11 +152,11 @@ async function assertServesNothing(node: SimulatedNode): Promise<void> {
     put(node, { key: KEY, w: "one" }),
     put(node, { key: KEY, w: "quorum" }),
     put(node, { key: KEY, ifNoneMatch: "*" }),
-    replicator.execute({ op: "increment", key: KEY, by: 1 }, { w: "one" }),
-    replicator.execute({ op: "get", key: KEY }),
-    replicator.list({ prefix: "", after: "", limit: 1, includeValues: false }),
-    replicator.scan({ prefix: "", position: 0, count: 1 }),
-    replicator.setReplicationFactor(1),
+    replicator.coordinator.execute({ op: "increment", key: KEY, by: 1 }, { w: "one" }),
+    replicator.coordinator.execute({ op: "get", key: KEY }),
+    replicator.coordinator.list({ prefix: "", after: "", limit: 1, includeValues: false }),
+    replicator.coordinator.scan({ prefix: "", position: 0, count: 1 }),
+    replicator.membership.setReplicationFactor(1),
   ];
   await Promise.all(requests.map((request) => assertFails(request, "not-ready")));
 }

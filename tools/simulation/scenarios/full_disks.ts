@@ -29,10 +29,10 @@ export const FULL_DISK_SCENARIOS: readonly Scenario[] = [
         await assertReads(node, entry);
         await assertLists(node, [KEY]);
       }
-      await coordinator.replicator.execute({ op: "delete", key: KEY }, { w: "all" });
+      await coordinator.replicator.coordinator.execute({ op: "delete", key: KEY }, { w: "all" });
       for (const node of nodes) {
         invariant(
-          (await node.replicator.execute({ op: "get", key: KEY })) === undefined,
+          (await node.replicator.coordinator.execute({ op: "get", key: KEY })) === undefined,
           "The key was not deleted",
         );
       }
@@ -48,7 +48,7 @@ export const FULL_DISK_SCENARIOS: readonly Scenario[] = [
       await assertFails(put(coordinator, { key: KEY, w: "all" }), "storage-full");
       network.hold(({ name, to }) => to === outdated.id && ["Replicate", "Repair"].includes(name));
 
-      await coordinator.replicator.execute({ op: "delete", key: KEY }, { w: "quorum" });
+      await coordinator.replicator.coordinator.execute({ op: "delete", key: KEY }, { w: "quorum" });
 
       await assertLists(outdated, []);
     },
@@ -61,7 +61,7 @@ export const FULL_DISK_SCENARIOS: readonly Scenario[] = [
       setFull(nodes, true);
       await Promise.all([
         assertFails(put(coordinator, { key: "other", w: "all" }), "storage-full"),
-        coordinator.replicator.execute({ op: "delete", key: KEY }, { w: "all" }),
+        coordinator.replicator.coordinator.execute({ op: "delete", key: KEY }, { w: "all" }),
       ]);
     },
   },
@@ -74,7 +74,7 @@ export const FULL_DISK_SCENARIOS: readonly Scenario[] = [
       await put(other, { key: KEY, w: "all" });
       full.isDiskFull = true;
 
-      const { entry } = await other.replicator.execute(
+      const { entry } = await other.replicator.coordinator.execute(
         { op: "put", ...textEntry(KEY, "new") },
         { w: "quorum" },
       );
@@ -83,7 +83,10 @@ export const FULL_DISK_SCENARIOS: readonly Scenario[] = [
 
       cluster.network.isolate([full]);
       await sleep(20 * SECOND_MS);
-      invariant(full.replicator.partitionsBehind > 0, "An isolated full replica has caught up");
+      invariant(
+        full.replicator.status.partitionsBehind > 0,
+        "An isolated full replica has caught up",
+      );
       cluster.network.heal();
 
       full.isDiskFull = false;
@@ -136,7 +139,7 @@ export const FULL_DISK_SCENARIOS: readonly Scenario[] = [
       await newcomer.start();
       await sleep(MINUTE_MS);
 
-      invariant(newcomer.replicator.hasCaughtUp, "The new node has not bootstrapped");
+      invariant(newcomer.replicator.status.hasCaughtUp, "The new node has not bootstrapped");
     },
   },
   {
@@ -148,7 +151,7 @@ export const FULL_DISK_SCENARIOS: readonly Scenario[] = [
       full.isDiskFull = true;
       await put(previous, { key: KEY });
 
-      const atRisk = await full.replicator.partitionsAtRisk(previous.id);
+      const atRisk = await full.replicator.membership.partitionsAtRisk(previous.id);
       invariant(atRisk.length > 0, "A full replica counts as a complete copy");
 
       await rebalanceTo(previous, 1);
@@ -191,13 +194,13 @@ function setFull(nodes: readonly SimulatedNode[], isFull: boolean): void {
 
 /** Checks both a list and a plain scan. */
 async function assertLists({ id, replicator }: SimulatedNode, expected: string[]): Promise<void> {
-  const listed = (await replicator.list(EVERYTHING)).entries.map(({ key }) => key);
+  const listed = (await replicator.coordinator.list(EVERYTHING)).entries.map(({ key }) => key);
   invariant(String(listed) === String(expected), `${id} lists [${listed}]`);
 
   const scanned: string[] = [];
   let position: number | undefined = 0;
   while (position !== undefined) {
-    const page = await replicator.scan({ prefix: "", position, count: 10 });
+    const page = await replicator.coordinator.scan({ prefix: "", position, count: 10 });
     scanned.push(...page.keys);
     position = page.next;
   }

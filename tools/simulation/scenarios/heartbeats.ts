@@ -43,7 +43,7 @@ export const HEARTBEAT_SCENARIOS: readonly Scenario[] = [
         await sleep(SECOND_MS);
       }
       const names = [...new Set(rpcs.map(({ name }) => name))].sort().join();
-      invariant(names === "Echo,Heartbeat", `An idle cluster sent ${names}`);
+      invariant(names === "Heartbeat", `An idle cluster sent ${names}`);
       const limit = size * (rpcsPerSecond + ECHOES_PER_SECOND) * (IDLE_SECONDS + 1);
       invariant(rpcs.length <= limit, `It sent ${rpcs.length} RPCs`);
     },
@@ -102,7 +102,7 @@ export const HEARTBEAT_SCENARIOS: readonly Scenario[] = [
       dead.crash();
       await sleep(4 * SPREAD_MS);
 
-      const issues = await observer.replicator.issues();
+      const issues = await observer.replicator.status.issues();
       const isBlocked = issues.some(({ code }) => code === "replacement-blocked");
       invariant(isBlocked, "The replacement is not reported as blocked");
       invariant(!rpcs.some(({ name }) => name === "GetStatus"), "The members took a census");
@@ -144,7 +144,7 @@ export const HEARTBEAT_SCENARIOS: readonly Scenario[] = [
 
       network.serviceDelayMs = () => 0;
       await sleep(SECOND_MS / 2);
-      const issues = await observer.replicator.issues();
+      const issues = await observer.replicator.status.issues();
       invariant(!issues.some(({ member }) => member === healthy.id), "The circuit is still open");
       network.heal();
     },
@@ -228,14 +228,14 @@ function recordRpcs({ network }: SimulatedCluster): Rpc[] {
 }
 
 async function assertUnreachable(observer: SimulatedNode, { id }: SimulatedNode): Promise<void> {
-  const issues = await observer.replicator.issues();
+  const issues = await observer.replicator.status.issues();
   const hasNoticed = issues.some(({ member }) => member === id);
   invariant(hasNoticed, `${observer.id} has not noticed that ${id} is unreachable`);
 }
 
 function assertReportedTolerance(nodes: readonly SimulatedNode[], expected: number): void {
   for (const { id, replicator } of nodes) {
-    const { failureTolerance } = replicator.reportedHealth();
+    const { failureTolerance } = replicator.status.reportedHealth();
     invariant(failureTolerance === expected, `${id} reports a tolerance of ${failureTolerance}`);
   }
 }

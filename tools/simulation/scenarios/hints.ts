@@ -1,4 +1,4 @@
-// Hinted handoff. These scenarios test peers/hint_delivery.ts of @dnd/replication.
+// Hinted handoff. These scenarios test hints/hint_delivery.ts of @dnd/replication.
 import { PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
@@ -32,7 +32,7 @@ export const HINT_SCENARIOS: readonly Scenario[] = [
       await sleep(3 * SECOND_MS);
       release();
 
-      const hasCaughtUp = () => absent.replicator.hasCaughtUp;
+      const hasCaughtUp = () => absent.replicator.status.hasCaughtUp;
       await waitUntil(hasCaughtUp, { timeoutMs: MINUTE_MS, intervalMs: 10 });
       expected.forEach((entry) => assertStored([absent], entry));
       await sleep(10 * SECOND_MS);
@@ -52,7 +52,7 @@ export const HINT_SCENARIOS: readonly Scenario[] = [
       const outsider = others.at(-1) as SimulatedNode;
       await absent.stop();
       await put(outsider, { key: KEY, w: "quorum" });
-      const hasHint = () => outsider.replicator.pendingHints > 0;
+      const hasHint = () => outsider.replicator.status.pendingHints > 0;
       await waitUntil(hasHint, { timeoutMs: DETECTION_MS, intervalMs: 10 });
       await sleep(2 * SECOND_MS);
 
@@ -75,7 +75,7 @@ export const HINT_SCENARIOS: readonly Scenario[] = [
       await fillAllPartitions(cluster);
       cluster.network.shouldDrop = ({ from, to }) => from === blocked.id || to === blocked.id;
       await put(coordinator, { key: KEY, w: "quorum" });
-      await coordinator.replicator.execute(
+      await coordinator.replicator.coordinator.execute(
         { op: "increment", key: "counter", by: 1 },
         { w: "quorum" },
       );
@@ -111,7 +111,10 @@ export const HINT_SCENARIOS: readonly Scenario[] = [
       await put(coordinator, { key: KEY, w: "quorum" });
       cluster.removeNode(absent);
       await sleep(10 * SECOND_MS);
-      invariant(coordinator.replicator.pendingHints === 0, "A removed member still has hints");
+      invariant(
+        coordinator.replicator.status.pendingHints === 0,
+        "A removed member still has hints",
+      );
     },
   },
 ];
@@ -151,7 +154,7 @@ async function writeInEveryWay(
 
       const deleted = findKey(`${coordinator.id}/${w}/deleted`);
       await put(coordinator, { key: deleted, w });
-      await coordinator.replicator.execute({ op: "delete", key: deleted }, { w });
+      await coordinator.replicator.coordinator.execute({ op: "delete", key: deleted }, { w });
 
       const created = findKey(`${coordinator.id}/${w}/created`);
       await put(coordinator, { key: created, w, ifNoneMatch: "*" });

@@ -61,7 +61,10 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
     size: 2,
     async run({ network, nodes }, [node, peer]) {
       const write = (key: string, bytes: number) =>
-        node.replicator.execute({ op: "put", key, value: new Uint8Array(bytes) }, { w: "one" });
+        node.replicator.coordinator.execute(
+          { op: "put", key, value: new Uint8Array(bytes) },
+          { w: "one" },
+        );
       // Each of these fills a batch, and holds up the queue until just before it would time out.
       network.serviceDelayMs = ({ name, body }) =>
         name === "Replicate" && body.length > 1_000_000 ? 4.5 * SECOND_MS : 0;
@@ -70,7 +73,7 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
       }
       await write(KEY, 20_000);
       await sleep(SECOND_MS);
-      await peer.replicator.execute({ op: "delete", key: KEY }, { w: "one" });
+      await peer.replicator.coordinator.execute({ op: "delete", key: KEY }, { w: "one" });
 
       await passHours(3);
       assertPurged(nodes);
@@ -84,7 +87,7 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
     size: 2,
     async run({ network }, [node]) {
       network.shouldDrop = ({ body }) => body.length > 100_000 && refuse();
-      await node.replicator
+      await node.replicator.coordinator
         .execute(
           { op: "put", key: KEY, value: new Uint8Array(300_000), ifNoneMatch: "*" },
           { w: "quorum" },
@@ -189,7 +192,7 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
       const [node, , , spare] = rankNodes(cluster, KEY);
       const entry = await put(node, { key: KEY, w: "all" });
       await deleteKey(node);
-      await node.replicator.holdHorizon({ id: "away", address: "away", isAlive: false });
+      await node.replicator.membership.holdHorizon({ id: "away", address: "away", isAlive: false });
       await skipHours(3);
 
       const push = encode("RepairRequest", { update: { entries: [entry] } });
@@ -199,7 +202,7 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
       allowOnlyMetadata(cluster, [spare]);
       await rebalanceTo(node, 4);
       await spare.replicator.handleRpc("Repair", push);
-      await node.replicator.releaseHorizon("away");
+      await node.replicator.membership.releaseHorizon("away");
       await assertHeldUntilHealed(cluster, node);
     },
   },
@@ -211,13 +214,13 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
       const [node, , , former] = rankNodes(cluster, KEY);
       const entry = await put(node, { key: KEY, w: "all" });
       await deleteKey(node);
-      await node.replicator.holdHorizon({ id: "away", address: "away", isAlive: false });
+      await node.replicator.membership.holdHorizon({ id: "away", address: "away", isAlive: false });
       await skipHours(3);
       await rebalanceTo(node, 3);
 
       allowOnlyMetadata(cluster, [former]);
       const unacknowledged = await sendReplicate(former, [entry]);
-      await node.replicator.releaseHorizon("away");
+      await node.replicator.membership.releaseHorizon("away");
       await sleep(10 * SECOND_MS);
       assertPurged([node]);
 
@@ -238,7 +241,7 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
       await sleep(10 * SECOND_MS);
       await put(fallback, { key: KEY, w: "one" });
       await skipHours(3);
-      await fallback.replicator.execute({ op: "touch", key: KEY }, { w: "one" });
+      await fallback.replicator.coordinator.execute({ op: "touch", key: KEY }, { w: "one" });
     },
   },
   {
@@ -289,7 +292,11 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
       await skipToSweep();
 
       const release = cluster.network.hold(({ name }) => name === "SyncRoutingTable");
-      await replacer.replicator.holdHorizon({ id: absent.id, address: absent.id, isAlive: false });
+      await replacer.replicator.membership.holdHorizon({
+        id: absent.id,
+        address: absent.id,
+        isAlive: false,
+      });
       node.members.remove(absent.id);
       await sleep(3 * SECOND_MS);
       release();
@@ -308,7 +315,7 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
       cluster.network.isolate([slow]);
       await slow.start();
       await sleep(10 * SECOND_MS);
-      await slow.replicator.execute({ op: "delete", key: KEY }, { w: "one" });
+      await slow.replicator.coordinator.execute({ op: "delete", key: KEY }, { w: "one" });
 
       slow.clockOffsetMs = 0;
       await assertHeldUntilHealed(cluster, slow);
@@ -319,7 +326,7 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
     title: "keeps a tombstone while a replica has not swept the proposal that it overrules",
     size: 3,
     async run(cluster, [node]) {
-      await node.replicator.execute({ op: "increment", key: KEY, by: 1 });
+      await node.replicator.coordinator.execute({ op: "increment", key: KEY, by: 1 });
       await deleteKey(node);
       for (const { disk } of cluster.nodes) {
         disk.shouldFailRead = (kind, row) => kind === "scan" && row.startsWith("h/");
@@ -356,7 +363,10 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
       peer.disk.extraLatencyMs = 0;
       await sleep(15 * SECOND_MS);
 
-      invariant(node.replicator.purgeHorizon === peer.map.purgeHorizon, "The horizons differ");
+      invariant(
+        node.replicator.status.purgeHorizon === peer.map.purgeHorizon,
+        "The horizons differ",
+      );
       assertPurged([peer]);
       assertKept(node);
     },
@@ -406,7 +416,11 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
     replicationFactor: 3,
     async run(cluster) {
       const [node, absent] = rankNodes(cluster, KEY);
-      await node.replicator.holdHorizon({ id: absent.id, address: absent.id, isAlive: false });
+      await node.replicator.membership.holdHorizon({
+        id: absent.id,
+        address: absent.id,
+        isAlive: false,
+      });
       await sleep(5 * SECOND_MS);
       absent.crash();
       node.members.remove(absent.id);
@@ -442,11 +456,13 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
 
       absent.crash();
       await sleep(10 * SECOND_MS);
-      const codes = (await node.replicator.issues()).map(({ code }) => code);
+      const codes = (await node.replicator.status.issues()).map(({ code }) => code);
       invariant(!codes.includes("purge-horizon-held"), `${node.id} reports a held horizon`);
     },
   },
-  holdEnds("forgotten", "is forgotten", (_, node, { id }) => node.replicator.releaseHorizon(id)),
+  holdEnds("forgotten", "is forgotten", (_, node, { id }) =>
+    node.replicator.membership.releaseHorizon(id),
+  ),
   holdEnds("lapsed", "has been away for a week", () => skipHours(7 * 24)),
   holdEnds("left", "returns and leaves", async (cluster, _, replaced) => {
     await replaced.start();
@@ -461,7 +477,7 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
     async run(cluster, [node]) {
       cluster.advanceClocks(-YEAR_MS);
       await sleep(10 * SECOND_MS);
-      const { generation, timeMs } = node.replicator.routingTable.horizon ?? {};
+      const { generation, timeMs } = node.replicator.membership.routingTable.horizon ?? {};
       invariant(generation === 1, `The horizon was withdrawn ${generation} times`);
       invariant(Number(timeMs) < Date.now(), "The horizon is still in the future");
     },
@@ -474,7 +490,10 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
       await put(node, { key: KEY, w: "all" });
       cluster.advanceClocks(YEAR_MS);
       await sleep(10 * SECOND_MS);
-      invariant(Number(node.replicator.purgeHorizon) > Date.now(), "The horizon has not advanced");
+      invariant(
+        Number(node.replicator.status.purgeHorizon) > Date.now(),
+        "The horizon has not advanced",
+      );
 
       stale.crash();
       cluster.advanceClocks(-YEAR_MS);
@@ -511,7 +530,7 @@ function holdEnds(
 async function beginPasses({ replicator }: SimulatedNode): Promise<number> {
   const hour = approachHour(10 * SECOND_MS);
   await sleep(5 * SECOND_MS);
-  await replicator.execute({ op: "increment", key: "counter", by: 1 });
+  await replicator.coordinator.execute({ op: "increment", key: "counter", by: 1 });
   await sleep(15 * SECOND_MS);
   return hour;
 }
@@ -527,7 +546,7 @@ function allowOnlyMetadata(
   some: readonly SimulatedNode[],
   others = nodes,
 ): void {
-  const allowed = ["Heartbeat", "Echo", "GetTime", "SyncRoutingTable", "GetDigests"];
+  const allowed = ["Heartbeat", "GetTime", "SyncRoutingTable", "GetDigests"];
   network.shouldDrop = ({ name, from, to }) => {
     const isEnd = ({ id }: SimulatedNode) => id === from || id === to;
     return some.some(isEnd) && others.some(isEnd) && !allowed.includes(name) && refuse();

@@ -63,7 +63,7 @@ export async function assertSettles(
   for (let index = 0; index < keyCount; index++) {
     const key = `seeded/${index}`;
     for (const { id, map, replicator } of nodes) {
-      const isReplica = replicator.preferenceList(partitionOf(key)).includes(id);
+      const isReplica = replicator.membership.preferenceList(partitionOf(key)).includes(id);
       const isExpected = isReplica && !deletedKeys.includes(key);
       const isStored = map.entry(key)?.value !== undefined;
       invariant(isStored === isExpected, `${id} ${isStored ? "still has" : "lacks"} "${key}"`);

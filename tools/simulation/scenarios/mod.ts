@@ -14,10 +14,10 @@ import { GROWTH_SCENARIOS } from "./growth.ts";
 import { HEARTBEAT_SCENARIOS } from "./heartbeats.ts";
 import { HINT_SCENARIOS } from "./hints.ts";
 import { HORIZON_SCENARIOS } from "./horizon.ts";
+import { NARROW_LINK_SCENARIOS } from "./narrow_links.ts";
 import { NODE_REMOVAL_SCENARIOS } from "./node_removal.ts";
 import { PACING_SCENARIOS } from "./pacing.ts";
 import { PIPELINING_SCENARIOS } from "./pipelining.ts";
-import { PAGE_SCENARIOS } from "./pages_on_bad_links.ts";
 import { PURGE_SCENARIOS } from "./purges.ts";
 import { QUARANTINE_SCENARIOS } from "./quarantine.ts";
 import { QUORUM_LIST_SCENARIOS } from "./quorum_lists.ts";
@@ -25,8 +25,8 @@ import { REBALANCING_SCENARIOS } from "./rebalancing.ts";
 import { REGISTER_SCENARIOS } from "./registers.ts";
 import { REPLACEMENT_SCENARIOS } from "./replacement.ts";
 import { REVEALED_VALUE_SCENARIOS } from "./revealed_values.ts";
-import type { Scenario } from "./scenario.ts";
 import { RUN_SCENARIOS } from "./runs.ts";
+import type { Scenario } from "./scenario.ts";
 import { SLOPPY_UPDATE_SCENARIOS } from "./sloppy_updates.ts";
 import { SLOW_REPLICA_SCENARIOS } from "./slow_replicas.ts";
 import { STARTUP_SCENARIOS } from "./startup.ts";
@@ -40,7 +40,7 @@ import { WITHDRAWAL_SCENARIOS } from "./withdrawal.ts";
 export const SCENARIOS: readonly Scenario[] = [
   ...CONSISTENCY_SCENARIOS,
   ...QUORUM_LIST_SCENARIOS,
-  ...PAGE_SCENARIOS,
+  ...NARROW_LINK_SCENARIOS,
   ...UPDATE_SCENARIOS,
   ...RUN_SCENARIOS,
   ...SLOPPY_UPDATE_SCENARIOS,

@@ -34,7 +34,7 @@ export const NODE_REMOVAL_SCENARIOS: readonly Scenario[] = [
       setTimeout(() => {
         leaving.isLeaving = true;
       }, 3 * SECOND_MS);
-      await leaving.replicator.decommission();
+      await leaving.replicator.membership.decommission();
 
       const stored = await successor.map.reader.read(key, "entry");
       invariant(
@@ -58,7 +58,7 @@ export const NODE_REMOVAL_SCENARIOS: readonly Scenario[] = [
       }, 10);
 
       leaving.isLeaving = true;
-      await leaving.replicator.decommission(abortAfter(20 * SECOND_MS));
+      await leaving.replicator.membership.decommission(abortAfter(20 * SECOND_MS));
       clearInterval(loadTimer);
     },
   },
@@ -109,11 +109,11 @@ export const NODE_REMOVAL_SCENARIOS: readonly Scenario[] = [
 
       const handoffs = [first, second].map((node) => {
         node.isLeaving = true;
-        return node.replicator.decommission(abortAfter(MINUTE_MS));
+        return node.replicator.membership.decommission(abortAfter(MINUTE_MS));
       });
       await sleep(4 * SECOND_MS);
       if (extraCycles > 0) {
-        second.replicator.membersChanged();
+        second.replicator.membership.membersChanged();
       }
       await Promise.all(handoffs);
       network.heal();
@@ -127,7 +127,7 @@ export const NODE_REMOVAL_SCENARIOS: readonly Scenario[] = [
     async run({ network }, [staying, coordinator]) {
       staying.isLeaving = true;
       const controller = new AbortController();
-      const decommission = staying.replicator.decommission(controller.signal);
+      const decommission = staying.replicator.membership.decommission(controller.signal);
       await awaitState(staying, KEY, "draining");
 
       const release = network.hold(({ name }) => name === "GetDigests");
@@ -159,14 +159,17 @@ export const NODE_REMOVAL_SCENARIOS: readonly Scenario[] = [
         node.crash();
       }
       for (const node of forgotten) {
-        const atRisk = await survivor.replicator.partitionsAtRisk(node.id);
+        const atRisk = await survivor.replicator.membership.partitionsAtRisk(node.id);
         invariant(atRisk.includes(partitionOf(kept)), `Forgetting ${node.id} was reported as safe`);
         cluster.removeNode(node);
       }
       await sleep(20 * SECOND_MS);
 
       const newerEntry = await put(survivor, { key: overwritten, w: "quorum" });
-      await survivor.replicator.execute({ op: "delete", key: deleted }, { w: "quorum" });
+      await survivor.replicator.coordinator.execute(
+        { op: "delete", key: deleted },
+        { w: "quorum" },
+      );
       await cluster.rejoin(forgotten);
       await sleep(20 * SECOND_MS);
 
@@ -174,7 +177,7 @@ export const NODE_REMOVAL_SCENARIOS: readonly Scenario[] = [
         await assertReads(node, keptEntry);
         await assertReads(node, newerEntry);
         for (const key of [deleted, expired]) {
-          const entry = await node.replicator.execute({ op: "get", key });
+          const entry = await node.replicator.coordinator.execute({ op: "get", key });
           invariant(entry === undefined, `${node.id} resurrected "${key}"`);
         }
       }

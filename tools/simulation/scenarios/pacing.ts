@@ -43,7 +43,7 @@ export const PACING_SCENARIOS: readonly Scenario[] = [
     size: 2,
     async run(cluster) {
       const [heir, previous] = rankNodes(cluster, KEY);
-      await previous.replicator.setReplicationFactor(1);
+      await previous.replicator.membership.setReplicationFactor(1);
       await awaitState(previous, KEY, "draining");
 
       const gate = new Gate();

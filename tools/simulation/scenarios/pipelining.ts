@@ -14,9 +14,17 @@ const COMMAND_COUNT = 100;
 type Command = (node: SimulatedNode, key: string) => Promise<unknown>;
 
 const COMMANDS: readonly [name: string, roundTrips: number, Command][] = [
-  ["read", 1, ({ replicator }, key) => replicator.execute({ op: "get", key }, { r: "quorum" })],
+  [
+    "read",
+    1,
+    ({ replicator }, key) => replicator.coordinator.execute({ op: "get", key }, { r: "quorum" }),
+  ],
   ["write", 2, (node, key) => put(node, { key, w: "quorum" })],
-  ["update", 3, ({ replicator }, key) => replicator.execute({ op: "increment", key, by: 1 })],
+  [
+    "update",
+    3,
+    ({ replicator }, key) => replicator.coordinator.execute({ op: "increment", key, by: 1 }),
+  ],
 ];
 
 export const PIPELINING_SCENARIOS: readonly Scenario[] = [
@@ -42,7 +50,7 @@ export const PIPELINING_SCENARIOS: readonly Scenario[] = [
     async run({ network }, [coordinator]) {
       network.maxLatencyMs = 0;
       network.links.shape(coordinator, { bandwidth: 5 * MBIT });
-      const large = coordinator.replicator.execute(
+      const large = coordinator.replicator.coordinator.execute(
         { op: "put", key: "large", value: new Uint8Array(500_000), ifNoneMatch: "*" },
         { w: "quorum" },
       );
@@ -54,6 +62,23 @@ export const PIPELINING_SCENARIOS: readonly Scenario[] = [
         await assertWithin(200, put(coordinator, { key: `${KEY}/${count}`, w: "quorum" }));
       }
       await large;
+    },
+  },
+  {
+    id: "large-write-after-small",
+    title: "completes a small write while a large value follows a small one of another key",
+    size: 3,
+    async run({ network }, [node]) {
+      network.maxLatencyMs = 0;
+      network.links.shape(node, { bandwidth: 5 * MBIT });
+      const run = [1, 500_000].map(
+        (bytes) => ({ op: "put", key: "growing", value: new Uint8Array(bytes) }) as const,
+      );
+      const writes = node.replicator.coordinator.executeRun(run, { w: "quorum" });
+
+      await sleep(200);
+      await assertWithin(200, put(node, { key: KEY, w: "quorum" }));
+      await writes;
     },
   },
 ];

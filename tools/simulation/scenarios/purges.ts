@@ -66,8 +66,8 @@ export const PURGE_SCENARIOS: readonly Scenario[] = [
     "reassignment-during-purge",
     "cancels the purge of a partition that returns, and keeps its new writes",
     async (cluster, { node, resume }) => {
-      await node.replicator.setReplicationFactor(3);
-      await awaitThat("the partitions return", () => node.replicator.partitionsBehind === 0);
+      await node.replicator.membership.setReplicationFactor(3);
+      await awaitThat("the partitions return", () => node.replicator.status.partitionsBehind === 0);
       cluster.network.isolate([node]);
       const entry = await put(node, { key: KEY, w: "one" });
       resume();
@@ -85,9 +85,9 @@ export const PURGE_SCENARIOS: readonly Scenario[] = [
       await sleep(10);
       node.disk.extraLatencyMs = 0;
       network.shouldDrop = ({ name }) => name === "Repair";
-      await node.replicator.setReplicationFactor(3);
+      await node.replicator.membership.setReplicationFactor(3);
 
-      await awaitThat("the partitions return", () => node.replicator.partitionsBehind === 0);
+      await awaitThat("the partitions return", () => node.replicator.status.partitionsBehind === 0);
       await node.map.writer.flush();
       assertStored([node], { key: KEY, value: VALUE });
       network.heal();
@@ -99,7 +99,7 @@ export const PURGE_SCENARIOS: readonly Scenario[] = [
     "crash-during-purge",
     "finishes a purge after a crash, without restoring a key that was deleted meanwhile",
     async (cluster, { node, heir }) => {
-      await heir.replicator.execute({ op: "delete", key: KEY }, { w: "all" });
+      await heir.replicator.coordinator.execute({ op: "delete", key: KEY }, { w: "all" });
       node.crash();
       await node.start();
       await assertSettles(cluster, KEY_COUNT);
@@ -117,7 +117,10 @@ export const PURGE_SCENARIOS: readonly Scenario[] = [
       cluster.network.shouldDrop = ({ name }) => name === "Repair";
       await storeOnlyOn(heir, missed);
       await awaitThat("the key is repaired", () => node.map.get(missed) === VALUE);
-      invariant(node.replicator.pendingPartitions > 0, "The purge does not count as pending");
+      invariant(
+        node.replicator.status.pendingPartitions > 0,
+        "The purge does not count as pending",
+      );
       cluster.network.heal();
     },
   ),
@@ -141,15 +144,15 @@ function duringPurge(
 
       const gate = new Gate();
       const { reader } = node.map;
-      const scanHeaders = reader.scanHeaders.bind(reader);
-      reader.scanHeaders = async function* (fromBucket, ...rest) {
+      const scanHeaderPages = reader.scanHeaderPages.bind(reader);
+      reader.scanHeaderPages = async function* (fromBucket, ...rest) {
         const isOfKey = fromBucket === partitionOf(KEY) * BUCKETS_PER_PARTITION;
         if (isOfKey && !gate.isReached && isRunning(node, "purge")) {
           await gate.pass();
         }
-        yield* scanHeaders(fromBucket, ...rest);
+        yield* scanHeaderPages(fromBucket, ...rest);
       };
-      await node.replicator.setReplicationFactor(2);
+      await node.replicator.membership.setReplicationFactor(2);
       await awaitThat("the purge begins", () => gate.isReached);
       // The other nodes finish their handoffs.
       await sleep(5 * SECOND_MS);

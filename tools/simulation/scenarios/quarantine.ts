@@ -49,7 +49,7 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
 
       // Other members hold the purge horizon, so only the length of the absence tells.
       for (const id of ["replaced1", "replaced2"]) {
-        await first.replicator.holdHorizon({ id, address: id, isAlive: false });
+        await first.replicator.membership.holdHorizon({ id, address: id, isAlive: false });
         await sleep(2 * SECOND_MS);
         await skipHours(4 * 24);
       }
@@ -78,7 +78,7 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
       await skipHours(3);
       assertPurged([node]);
 
-      await absent.replicator.execute({ op: "touch", key: KEY }, { w: "one" });
+      await absent.replicator.coordinator.execute({ op: "touch", key: KEY }, { w: "one" });
       await put(absent, { key: "new", w: "one" });
       await assertQuarantines(cluster, absent);
       assertStored(cluster.nodes, { key: "new", value: VALUE });
@@ -126,7 +126,9 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
         from === restored.id || (to === restored.id && name === "GetDigests");
       await restore();
 
-      const table = encode("SyncRoutingTableRequest", { table: restored.replicator.routingTable });
+      const table = encode("SyncRoutingTableRequest", {
+        table: restored.replicator.membership.routingTable,
+      });
       await node.replicator.handleRpc("SyncRoutingTable", table);
       const push = { update: { entries: [entry] }, cleanAtMs: restored.map.cleanAt };
       const body = encode("RepairRequest", push);
@@ -192,7 +194,7 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
       // The read repair is queued behind a slow write, and stays there when its client gives up.
       await put(restored, { key: "slow", w: "one" });
       const options = { r: "quorum", signal: abortAfter(SECOND_MS) } as const;
-      const read = restored.replicator.execute({ op: "get", key: KEY }, options);
+      const read = restored.replicator.coordinator.execute({ op: "get", key: KEY }, options);
       await Promise.all([read.catch(tolerateFault), sleep(SECOND_MS / 4).then(release)]);
 
       cluster.network.serviceDelayMs = () => 0;
@@ -305,7 +307,7 @@ function staggeredRestore(size: number): Scenario {
       const [node, , late] = rankNodes(cluster, KEY);
       const early = cluster.nodes.filter((other) => other !== late);
       const update = (operation: WriteOperation) =>
-        node.replicator.execute(operation, { w: "quorum" });
+        node.replicator.coordinator.execute(operation, { w: "quorum" });
       const [lock, released] = keysStoredOnlyOn(cluster, rankNodes(cluster, KEY).slice(0, 3));
       invariant(lock !== undefined && released !== undefined, "Too few keys share the replicas");
 
@@ -382,8 +384,8 @@ function delayHeartbeats({ network }: SimulatedCluster): void {
 
 async function assertNotRead({ id, replicator }: SimulatedNode, r: "one" | "quorum") {
   const [entry, page] = await Promise.all([
-    replicator.execute({ op: "get", key: KEY }, { r }).catch(tolerateFault),
-    replicator
+    replicator.coordinator.execute({ op: "get", key: KEY }, { r }).catch(tolerateFault),
+    replicator.coordinator
       .list({ prefix: KEY, after: "", limit: 1, includeValues: false, r })
       .catch(tolerateFault),
   ]);

@@ -66,7 +66,7 @@ export const QUORUM_LIST_SCENARIOS: readonly Scenario[] = [
 
       const release = network.hold(({ name }) => name === "Read");
       const request = { prefix: "", after: "", limit: 1000, includeValues: true };
-      const page = node.replicator.list({ ...request, r: "quorum" });
+      const page = node.replicator.coordinator.list({ ...request, r: "quorum" });
       await sleep(SECOND_MS / 5);
       await setAll("x".repeat(100_000));
       release();
@@ -99,11 +99,14 @@ export const QUORUM_LIST_SCENARIOS: readonly Scenario[] = [
       network.shouldDrop = ({ name }) => ANTI_ENTROPY.includes(name);
       await Promise.all(nodes.map(({ id, map }) => map.set(id, Buffer.from("new"))));
 
-      const { entries } = await node.replicator.list({ ...FIRST_PAGE, r: "all" });
+      const { entries } = await node.replicator.coordinator.list({ ...FIRST_PAGE, r: "all" });
       invariant(entries.length === nodes.length, `Only ${entries.length} keys were listed`);
 
       network.isolate([peer]);
-      await assertFails(node.replicator.list({ ...FIRST_PAGE, r: "all" }), "quorum-unavailable");
+      await assertFails(
+        node.replicator.coordinator.list({ ...FIRST_PAGE, r: "all" }),
+        "quorum-unavailable",
+      );
     },
   },
   {
@@ -116,11 +119,11 @@ export const QUORUM_LIST_SCENARIOS: readonly Scenario[] = [
       const release = cluster.network.hold(
         ({ name, to }) => name === "Replicate" && to === peer.id,
       );
-      await assertFails(node.replicator.list(request), "quorum-unavailable");
+      await assertFails(node.replicator.coordinator.list(request), "quorum-unavailable");
 
       release();
       await sleep(10 * SECOND_MS);
-      await node.replicator.list(request);
+      await node.replicator.coordinator.list(request);
       invariant(
         cluster.nodes.every(({ map }) => map.size === 0),
         "A replica still has the value",
@@ -135,7 +138,7 @@ export const QUORUM_LIST_SCENARIOS: readonly Scenario[] = [
       await deleteOnOneReplica(cluster, node);
 
       const request = { prefix: "", position: 0, count: 1000, repairsDeletes: true };
-      await node.replicator.scan(request, { r: "quorum" });
+      await node.replicator.coordinator.scan(request, { r: "quorum" });
       invariant(peer.map.size === 0, "The peer still has the value");
     },
   },
@@ -203,7 +206,7 @@ async function deleteOnOneReplica(
   { network }: SimulatedCluster,
   node: SimulatedNode,
 ): Promise<void> {
-  await node.replicator.execute(putOrDelete("k", Buffer.from("old")), { w: "all" });
+  await node.replicator.coordinator.execute(putOrDelete("k", Buffer.from("old")), { w: "all" });
   network.shouldDrop = ({ name }) => ANTI_ENTROPY.includes(name);
   await node.map.delete("k");
 }
@@ -212,7 +215,7 @@ async function writeAll(node: SimulatedNode, values: Values, w: "quorum" | "all"
   const writes = KEYS.map((key, index) => {
     const text = values(index);
     const operation = putOrDelete(key, text === undefined ? undefined : Buffer.from(text));
-    return node.replicator.execute(operation, { w });
+    return node.replicator.coordinator.execute(operation, { w });
   });
   await Promise.all(writes);
 }
@@ -223,7 +226,7 @@ async function assertLists({ id, replicator }: SimulatedNode, values: Values): P
   const entries: ListedEntry[] = [];
   let after: string | undefined = "";
   while (after !== undefined) {
-    const page = await replicator.list({ ...request, after });
+    const page = await replicator.coordinator.list({ ...request, after });
     entries.push(...page.entries);
     after = page.nextCursor;
   }
@@ -237,7 +240,7 @@ async function assertLists({ id, replicator }: SimulatedNode, values: Values): P
 }
 
 async function assertCount({ id, replicator }: SimulatedNode, values: Values): Promise<void> {
-  const { keyCount } = await replicator.count({ prefix: "", r: "quorum" });
+  const { keyCount } = await replicator.coordinator.count({ prefix: "", r: "quorum" });
   const expected = KEYS.filter((_, index) => values(index) !== undefined).length;
   invariant(keyCount === expected, `${id} counted ${keyCount} keys instead of ${expected}`);
 }

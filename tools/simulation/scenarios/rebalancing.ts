@@ -28,10 +28,10 @@ export const REBALANCING_SCENARIOS: readonly Scenario[] = [
     async run({ network }, [coordinator, replica]) {
       network.shouldDrop = ({ name, from }) =>
         from !== coordinator.id || !["Read", "Replicate", "SyncRoutingTable"].includes(name);
-      await replica.replicator.setReplicationFactor(3);
+      await replica.replicator.membership.setReplicationFactor(3);
 
       await put(coordinator, { key: KEY, w: "all" });
-      const { replicationFactor } = coordinator.replicator;
+      const { replicationFactor } = coordinator.replicator.membership;
       invariant(replicationFactor === 3, `${coordinator.id} has used an outdated routing table`);
     },
   },
@@ -67,7 +67,7 @@ export const REBALANCING_SCENARIOS: readonly Scenario[] = [
     title: "returns a write from the new replica even if it was sent only to the old one",
     size: 1,
     async run(cluster, [oldReplica]) {
-      await oldReplica.replicator.setReplicationFactor(1);
+      await oldReplica.replicator.membership.setReplicationFactor(1);
       const newReplica = cluster.addNode();
       const key = keyRankedFirstOn(cluster, newReplica);
       await newReplica.start();
@@ -98,7 +98,9 @@ export const REBALANCING_SCENARIOS: readonly Scenario[] = [
 
       // Without latency, the old replicas would all release the partition at the same instant.
       cluster.network.maxLatencyMs = 0;
-      await Promise.all(oldReplicas.map(({ replicator }) => replicator.setReplicationFactor(1)));
+      await Promise.all(
+        oldReplicas.map(({ replicator }) => replicator.membership.setReplicationFactor(1)),
+      );
       await sleep(10 * SECOND_MS);
 
       await assertReadableAfterHealing(cluster, entry);
@@ -134,7 +136,7 @@ export const REBALANCING_SCENARIOS: readonly Scenario[] = [
       // The successor stays in sync, because it cannot hand off.
       network.maxLatencyMs = 0;
       network.shouldDrop = ({ name, from }) => name === "GetDigests" && from === successor.id;
-      await previous.replicator.setReplicationFactor(1);
+      await previous.replicator.membership.setReplicationFactor(1);
       await awaitState(previous, key, "draining");
 
       const entry = createEntry(textEntry(key), previous.map.clock.now());
@@ -148,7 +150,9 @@ export const REBALANCING_SCENARIOS: readonly Scenario[] = [
       await waitUntil(() => isPushing, { timeoutMs: 2 * SECOND_MS, intervalMs: 10 });
       invariant(isPushing, `${previous.id} has not pushed the entry`);
 
-      const leaving = Promise.allSettled([heir.replicator.decommission(abortAfter(8 * SECOND_MS))]);
+      const leaving = Promise.allSettled([
+        heir.replicator.membership.decommission(abortAfter(8 * SECOND_MS)),
+      ]);
       await awaitState(heir, key, "released");
       deliverPush();
       await leaving;
@@ -182,7 +186,7 @@ export const REBALANCING_SCENARIOS: readonly Scenario[] = [
     size: 4,
     async run(cluster, [newReplica, oldReplica, , unreachable]) {
       cluster.network.isolate([unreachable]);
-      await oldReplica.replicator.setReplicationFactor(1);
+      await oldReplica.replicator.membership.setReplicationFactor(1);
       // The old replica has now synced with the new one, and is waiting for the unreachable node.
       await sleep(SECOND_MS);
 
@@ -202,7 +206,7 @@ export const REBALANCING_SCENARIOS: readonly Scenario[] = [
     async run(cluster, [oldReplica, newReplica]) {
       const stayingKey = keyRankedFirstOn(cluster, oldReplica);
       const newEntry = (key: string) => createEntry(textEntry(key), oldReplica.map.clock.now());
-      await oldReplica.replicator.setReplicationFactor(1);
+      await oldReplica.replicator.membership.setReplicationFactor(1);
 
       let refusals = 0;
       const send = async (index: number) => {
@@ -247,7 +251,9 @@ async function leaveWithoutSuccessor(
   await Promise.all(
     leaving.map(async (node) => {
       node.isLeaving = isGossiped;
-      await Promise.allSettled([node.replicator.decommission(abortAfter(10 * SECOND_MS))]);
+      await Promise.allSettled([
+        node.replicator.membership.decommission(abortAfter(10 * SECOND_MS)),
+      ]);
       node.isLeaving = false;
     }),
   );

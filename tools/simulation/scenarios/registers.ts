@@ -68,7 +68,7 @@ export const REGISTER_SCENARIOS: readonly Scenario[] = [
     size: 2,
     async run(cluster, [oldReplica, newReplica]) {
       const key = keyRankedFirstOn(cluster, newReplica);
-      await oldReplica.replicator.setReplicationFactor(1);
+      await oldReplica.replicator.membership.setReplicationFactor(1);
 
       let promised = "";
       let ballot = "";
@@ -117,7 +117,7 @@ export const REGISTER_SCENARIOS: readonly Scenario[] = [
         const vote = pauseNextVote(damaged);
         const finishSync = async () => {
           await sleep(STEP_MS);
-          const isInSync = () => damaged.replicator.partitionsBehind === 0;
+          const isInSync = () => damaged.replicator.status.partitionsBehind === 0;
           invariant(vote.isReached && !isInSync(), "No vote was paused while out of sync");
           resumeSync();
           await waitUntil(isInSync, { timeoutMs: 3 * SECOND_MS, intervalMs: 10 });
@@ -261,7 +261,10 @@ export const REGISTER_SCENARIOS: readonly Scenario[] = [
 
         const options = { w: "quorum", ttlMs: 2 * MINUTE_MS } as const;
         await (kind === "touch"
-          ? first.replicator.execute({ op: "touch", key: KEY, ttlMs: options.ttlMs }, options)
+          ? first.replicator.coordinator.execute(
+              { op: "touch", key: KEY, ttlMs: options.ttlMs },
+              options,
+            )
           : put(first, { key: KEY, ...options }));
         // The value and the registers expire, and then a short tombstone would be purged.
         for (const durationMs of [20 * MINUTE_MS, 3 * HOUR_MS]) {

@@ -89,7 +89,7 @@ export const REPLACEMENT_SCENARIOS: readonly Scenario[] = [
       await assertBlocked(coordinator, /too few/);
       await assertHealth(coordinator, "degraded");
 
-      await coordinator.replicator.setReplicationFactor("all");
+      await coordinator.replicator.membership.setReplicationFactor("all");
       await sleep(4 * SECOND_MS);
       await assertBlocked(coordinator, /every member/);
       assertReplaced(cluster, [fourth, fifth]);
@@ -183,7 +183,7 @@ export const REPLACEMENT_SCENARIOS: readonly Scenario[] = [
 
       // The node now changes its registration too, to the revision that the majority used to clear
       // it.
-      await isolated.replicator.setReplicationFactor(4);
+      await isolated.replicator.membership.setReplicationFactor(4);
       await sleep(2 * SECOND_MS);
       await dataset.assertUpdates(coordinator);
 
@@ -207,7 +207,7 @@ export const REPLACEMENT_SCENARIOS: readonly Scenario[] = [
       const entry = await put(majority[0], { key, w: "all" });
 
       for (const replicationFactor of [4, 5, 3]) {
-        await isolated.replicator.setReplicationFactor(replicationFactor);
+        await isolated.replicator.membership.setReplicationFactor(replicationFactor);
         await sleep(2 * SECOND_MS);
       }
 
@@ -251,7 +251,7 @@ function assertReplaced({ replacedIds }: SimulatedCluster, nodes: readonly Simul
 }
 
 async function assertBlocked({ id, replicator }: SimulatedNode, reason: RegExp): Promise<void> {
-  const issues = await replicator.issues();
+  const issues = await replicator.status.issues();
   invariant(
     issues.some(({ code, message }) => code === "replacement-blocked" && reason.test(message)),
     `${id} reports no replacement that is blocked by ${reason}: ${JSON.stringify(issues)}`,

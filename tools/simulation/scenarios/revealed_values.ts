@@ -32,7 +32,7 @@ const DAMAGE: Record<string, (node: SimulatedNode) => Promise<void>> = {
   "rotted-index": rotIndex,
   async "overruled-update"(node) {
     const entry = oldEntry(KEY);
-    const updatedAt = (node.replicator.purgeHorizon ?? 0) + 30 * MINUTE_MS;
+    const updatedAt = (node.replicator.status.purgeHorizon ?? 0) + 30 * MINUTE_MS;
     await node.map.merge([{ ...entry, version: derivedVersion(updatedAt, entry.version) }]);
     await loseTable(node);
   },
@@ -231,7 +231,7 @@ export const REVEALED_VALUE_SCENARIOS: readonly Scenario[] = [
       await loseTable(damaged);
 
       const hasLostValue = () =>
-        damaged.replicator.partitionsBehind === 0 && !damaged.disk.has(OTHER_KEY);
+        damaged.replicator.status.partitionsBehind === 0 && !damaged.disk.has(OTHER_KEY);
       const isLost = await waitUntil(hasLostValue, { timeoutMs: 8 * SECOND_MS, intervalMs: 20 });
       invariant(!isLost, `${damaged.id} is in sync without a value that it has acknowledged`);
       cluster.network.heal();
@@ -273,7 +273,7 @@ export const REVEALED_VALUE_SCENARIOS: readonly Scenario[] = [
       await put(node, { key: KEY });
       await rotIndex(node);
 
-      const entry = await node.replicator.execute({ op: "get", key: LIVE_KEY });
+      const entry = await node.replicator.coordinator.execute({ op: "get", key: LIVE_KEY });
       invariant(entry !== undefined, "The old value is missing");
       await assertBecomesHealthy(cluster.nodes);
     },
@@ -284,7 +284,7 @@ export const REVEALED_VALUE_SCENARIOS: readonly Scenario[] = [
 async function deleteAndPurge(cluster: SimulatedCluster, node: SimulatedNode): Promise<void> {
   await put(node, { key: KEY, w: "all" });
   await put(node, { key: LIVE_KEY, w: "all" });
-  await node.replicator.execute({ op: "delete", key: KEY }, { w: "all" });
+  await node.replicator.coordinator.execute({ op: "delete", key: KEY }, { w: "all" });
 
   cluster.advanceClocks(2 * HOUR_MS + 15 * MINUTE_MS);
   const isPurged = () => cluster.nodes.every(({ disk }) => !disk.has(KEY));
@@ -311,7 +311,7 @@ async function rotIndex(node: SimulatedNode): Promise<void> {
 }
 
 async function assertReadsNothing({ id, replicator }: SimulatedNode): Promise<void> {
-  const entry = await replicator.execute({ op: "get", key: KEY });
+  const entry = await replicator.coordinator.execute({ op: "get", key: KEY });
   invariant(entry === undefined, `${id} has read the deleted value`);
 }
 

@@ -19,9 +19,12 @@ export const RUN_SCENARIOS: readonly Scenario[] = [
         (_, index) => ({ op: "put", ...textEntry(KEY, `${index}`) }) as const,
       );
 
-      const run = outsider.replicator.executeRun([...puts, { op: "delete", key: KEY }, ...puts], {
-        w: "all",
-      });
+      const run = outsider.replicator.coordinator.executeRun(
+        [...puts, { op: "delete", key: KEY }, ...puts],
+        {
+          w: "all",
+        },
+      );
       await assertWithin(200, run);
 
       const creations = (await run).filter(
@@ -45,7 +48,9 @@ export const RUN_SCENARIOS: readonly Scenario[] = [
       );
 
       const runs = await Promise.all(
-        cluster.nodes.map(({ replicator }) => replicator.executeRun(increments, { w: "quorum" })),
+        cluster.nodes.map(({ replicator }) =>
+          replicator.coordinator.executeRun(increments, { w: "quorum" }),
+        ),
       );
 
       for (const results of runs) {
@@ -69,7 +74,7 @@ export const RUN_SCENARIOS: readonly Scenario[] = [
       const large = { op: "put", key: KEY, value: new Uint8Array(16e6), ifMatch: "0" } as const;
       await put(node, { key: KEY });
 
-      const run = node.replicator.executeRun([
+      const run = node.replicator.coordinator.executeRun([
         ...Array<typeof large>(5).fill(large),
         { op: "delete", key: KEY, ifMatch: "*" },
       ]);
@@ -90,7 +95,7 @@ export const RUN_SCENARIOS: readonly Scenario[] = [
       for (const latencyMs of [50, 1_000]) {
         coordinator.disk.extraLatencyMs = latencyMs;
         const { version } = await put(coordinator, { key: KEY, w: "quorum" });
-        const entry = await coordinator.replicator.execute({ op: "get", key: KEY });
+        const entry = await coordinator.replicator.coordinator.execute({ op: "get", key: KEY });
         invariant(entry?.version === version, "the coordinator served the previous value");
       }
     },

@@ -22,7 +22,10 @@ export const SLOPPY_UPDATE_SCENARIOS: readonly Scenario[] = [
       cluster.network.shouldDrop = ({ from, to }) => [from, to].includes(isolated.id);
 
       await Promise.all([
-        assertFails(isolated.replicator.execute({ op: "touch", key: KEY }), "quorum-unavailable"),
+        assertFails(
+          isolated.replicator.coordinator.execute({ op: "touch", key: KEY }),
+          "quorum-unavailable",
+        ),
         assertWithin(400, assertCounts(isolated, 2, ONE)),
         assertWithin(
           400,
@@ -55,7 +58,7 @@ export const SLOPPY_UPDATE_SCENARIOS: readonly Scenario[] = [
     async run(_cluster, [node]) {
       const options = { signal: abortAfter(MINUTE_MS), ...ONE };
       // The disk stalls between the Prepare and the Accept of the first create.
-      const first = node.replicator.execute(
+      const first = node.replicator.coordinator.execute(
         {
           op: "modify",
           key: KEY,
@@ -82,14 +85,17 @@ export const SLOPPY_UPDATE_SCENARIOS: readonly Scenario[] = [
     ...FIVE_NODES,
     async run(cluster) {
       const [replica, , , outsider] = rankNodes(cluster, KEY);
-      await replica.replicator.execute(
+      await replica.replicator.coordinator.execute(
         { op: "put", key: KEY, value: Buffer.from('{"a":1}') },
         { w: "all" },
       );
       cluster.network.isolate([outsider]);
 
       const patch = { key: KEY, value: Buffer.from('{"b":2}') };
-      await assertFails(outsider.replicator.execute({ op: "patch", ...patch }, ONE), "not-ready");
+      await assertFails(
+        outsider.replicator.coordinator.execute({ op: "patch", ...patch }, ONE),
+        "not-ready",
+      );
     },
   },
   {
@@ -122,8 +128,8 @@ export const SLOPPY_UPDATE_SCENARIOS: readonly Scenario[] = [
       await put(coordinator, { key: KEY, w: "all" });
 
       cluster.network.isolate([isolated]);
-      await coordinator.replicator.execute({ op: "delete", key: KEY }, { w: "quorum" });
-      await isolated.replicator.execute({ op: "touch", key: KEY }, ONE);
+      await coordinator.replicator.coordinator.execute({ op: "delete", key: KEY }, { w: "quorum" });
+      await isolated.replicator.coordinator.execute({ op: "touch", key: KEY }, ONE);
 
       await heal(cluster);
       assertStored(cluster.nodes, { key: KEY, value: undefined });
@@ -142,7 +148,10 @@ export const SLOPPY_UPDATE_SCENARIOS: readonly Scenario[] = [
       await wrong.start();
       await sleep(20 * SECOND_MS);
 
-      await assertFails(wrong.replicator.execute({ op: "touch", key: KEY }, ONE), "not-found");
+      await assertFails(
+        wrong.replicator.coordinator.execute({ op: "touch", key: KEY }, ONE),
+        "not-found",
+      );
 
       await heal(cluster);
       assertStored([wrong, second, third], { key: KEY, value: VALUE });

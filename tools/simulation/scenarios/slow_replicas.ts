@@ -74,7 +74,7 @@ function slowDown({ network }: SimulatedCluster, { id }: SimulatedNode): void {
 
 /** Checks the issues of all members, so a slow member must not blame the others either. */
 async function assertReportedSlow({ replicator }: SimulatedNode, ids: string[]): Promise<void> {
-  const { members } = await replicator.clusterStatus();
+  const { members } = await replicator.status.clusterStatus();
   const issues = [...members.values()].flatMap((status) => status.issues);
   const slowIds = issues.filter(({ code }) => code === "peer-slow").map(({ member }) => member);
   const reported = [...new Set(slowIds)].join();

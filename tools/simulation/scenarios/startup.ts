@@ -49,11 +49,11 @@ export const STARTUP_SCENARIOS: readonly Scenario[] = [
     title: "does not initialize a partition while RPCs to live peers are being lost",
     size: 3,
     async run(cluster, [isolated, coordinator]) {
-      const { routingTable } = isolated.replicator;
+      const { routingTable } = isolated.replicator.membership;
       cluster.network.isolate([isolated]);
       await restartWithoutPlacements(cluster);
       // The isolated node knows the replication factor, but not that its peers have the partitions.
-      await isolated.replicator.join({ ...routingTable, registrations: [] });
+      await isolated.replicator.membership.join({ ...routingTable, registrations: [] });
       await sleep(15 * SECOND_MS);
 
       const key = keyRankedFirstOn(cluster, isolated);
@@ -63,7 +63,7 @@ export const STARTUP_SCENARIOS: readonly Scenario[] = [
       cluster.network.heal();
       cluster.network.lossRate = 1;
       await sleep(10 * SECOND_MS);
-      const issues = await isolated.replicator.issues();
+      const issues = await isolated.replicator.status.issues();
       invariant(issues.length > 0, `${isolated.id} does not report that it is waiting for peers`);
 
       cluster.network.heal();
@@ -83,7 +83,7 @@ export const STARTUP_SCENARIOS: readonly Scenario[] = [
       await sleep(15 * SECOND_MS);
 
       leaving.isLeaving = true;
-      void leaving.replicator.decommission();
+      void leaving.replicator.membership.decommission();
       await sleep(5 * SECOND_MS);
 
       const entry = await put(coordinator, { key: KEY, w: "quorum" });

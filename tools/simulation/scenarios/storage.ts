@@ -28,7 +28,7 @@ export const STORAGE_SCENARIOS: readonly Scenario[] = [
       const { version } = await putAndCorrupt(coordinator);
 
       const request = { prefix: KEY, after: "", limit: 10, includeValues: true };
-      const { entries } = await coordinator.replicator.list(request);
+      const { entries } = await coordinator.replicator.coordinator.list(request);
       invariant(entries[0]?.version === version, `${coordinator.id} did not list "${KEY}"`);
       await assertRepaired(coordinator);
     },
@@ -44,8 +44,8 @@ export const STORAGE_SCENARIOS: readonly Scenario[] = [
       await put(coordinator, { key: KEY, w: "all" });
       await outdated.stop();
 
-      await coordinator.replicator.execute({ op: "delete", key: KEY });
-      await coordinator.replicator.execute({
+      await coordinator.replicator.coordinator.execute({ op: "delete", key: KEY });
+      await coordinator.replicator.coordinator.execute({
         op: "put",
         ...textEntry(KEY, "short-lived"),
         ttlMs: 10 * SECOND_MS,

@@ -77,7 +77,7 @@ export const TOMBSTONE_TRANSFER_SCENARIOS: readonly Scenario[] = [
       await receiver.start();
 
       const steps = new Set<number>();
-      const hasFinished = () => steps.add(receiver.replicator.pendingPartitions).has(0);
+      const hasFinished = () => steps.add(receiver.replicator.status.pendingPartitions).has(0);
       await awaitThat("the bootstrap ends", hasFinished, MINUTE_MS);
       invariant(steps.size > 20, `The bootstrap took only ${steps.size} steps`);
     },
@@ -85,7 +85,7 @@ export const TOMBSTONE_TRANSFER_SCENARIOS: readonly Scenario[] = [
 ];
 
 function isReplica({ id, replicator }: SimulatedNode): boolean {
-  return replicator.preferenceList(PARTITION).includes(id);
+  return replicator.membership.preferenceList(PARTITION).includes(id);
 }
 
 async function seedTombstones(nodes: readonly SimulatedNode[]): Promise<void> {

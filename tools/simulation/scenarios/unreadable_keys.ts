@@ -15,12 +15,13 @@ const ALL_KEYS = READABLE_KEYS.toSpliced(10, 0, UNREADABLE_KEY);
 type Request = (coordinator: SimulatedNode, key: string) => Promise<unknown>;
 
 const REQUESTS: Record<string, Request> = {
-  reads: ({ replicator }, key) => replicator.execute({ op: "get", key }, { r: "quorum" }),
+  reads: ({ replicator }, key) =>
+    replicator.coordinator.execute({ op: "get", key }, { r: "quorum" }),
   writes: (coordinator, key) => put(coordinator, { key, w: "quorum" }),
-  updates: ({ replicator }, key) => replicator.execute({ op: "increment", key, by: 1 }),
+  updates: ({ replicator }, key) => replicator.coordinator.execute({ op: "increment", key, by: 1 }),
   // An update that changes nothing relies on its Prepare alone.
   prepares: ({ replicator }, key) =>
-    replicator.execute({ op: "modify", key, change: () => ({ result: undefined }) }),
+    replicator.coordinator.execute({ op: "modify", key, change: () => ({ result: undefined }) }),
 };
 
 export const UNREADABLE_KEY_SCENARIOS: readonly Scenario[] = [
@@ -100,7 +101,7 @@ export const UNREADABLE_KEY_SCENARIOS: readonly Scenario[] = [
       const target = cluster.addNode();
       await target.start();
       await sleep(30 * SECOND_MS);
-      const { pendingPartitions } = target.replicator;
+      const { pendingPartitions } = target.replicator.status;
       invariant(pendingPartitions === 1, `${pendingPartitions} partitions are pending, not 1`);
 
       source.disk.shouldFailRead = () => false;

@@ -21,7 +21,7 @@ export const UPDATE_SCENARIOS: readonly Scenario[] = [
       cluster.network.maxLatencyMs = 2;
       coordinator.disk.extraLatencyMs = 50;
 
-      await coordinator.replicator.execute({
+      await coordinator.replicator.coordinator.execute({
         op: "put",
         ...textEntry(KEY, "new"),
         ifNoneMatch: "*",
@@ -43,7 +43,7 @@ export const UPDATE_SCENARIOS: readonly Scenario[] = [
 
       for (const coordinator of others) {
         for (const w of [undefined, "one"] as const) {
-          const { entry } = await writer.replicator.execute({ op: "put", ...HUNDRED });
+          const { entry } = await writer.replicator.coordinator.execute({ op: "put", ...HUNDRED });
           await assertCounts(coordinator, 101, { w, ifMatch: entry.version });
         }
       }
@@ -57,7 +57,7 @@ export const UPDATE_SCENARIOS: readonly Scenario[] = [
       const [, , , outsider] = rankNodes(cluster, KEY);
       new Stage(cluster).holdAntiEntropy();
       cluster.network.isolate([outsider]);
-      await outsider.replicator.execute({ op: "put", ...HUNDRED });
+      await outsider.replicator.coordinator.execute({ op: "put", ...HUNDRED });
       cluster.network.heal();
       await sleep(6 * SECOND_MS);
 
@@ -81,7 +81,10 @@ export const UPDATE_SCENARIOS: readonly Scenario[] = [
         const endsAt = Date.now() + 5 * SECOND_MS;
         const clients = [skewed, other].map(async ({ replicator }) => {
           while (Date.now() < endsAt) {
-            await assertWithin(750, replicator.execute({ op: "increment", key: KEY, by: 1 }));
+            await assertWithin(
+              750,
+              replicator.coordinator.execute({ op: "increment", key: KEY, by: 1 }),
+            );
             await sleep(50);
           }
         });
@@ -99,14 +102,14 @@ export const UPDATE_SCENARIOS: readonly Scenario[] = [
       const stage = new Stage(cluster);
       const releases = [stage.holdAntiEntropy(), stage.hold("accept", proposer)];
       void Promise.allSettled([
-        proposer.replicator.execute({ op: "touch", key: KEY, ttlMs: DAY_MS }),
+        proposer.replicator.coordinator.execute({ op: "touch", key: KEY, ttlMs: DAY_MS }),
       ]);
       await sleep(STEP_MS);
       proposer.crash();
       releases.forEach((release) => release());
 
       await sleep(10 * SECOND_MS);
-      await other.replicator.execute({
+      await other.replicator.coordinator.execute({
         op: "modify",
         key: KEY,
         change: () => ({ next: null, result: undefined }),
@@ -114,7 +117,10 @@ export const UPDATE_SCENARIOS: readonly Scenario[] = [
 
       await proposer.start();
       await sleep(10 * SECOND_MS);
-      await assertFails(other.replicator.execute({ op: "touch", key: KEY }), "not-found");
+      await assertFails(
+        other.replicator.coordinator.execute({ op: "touch", key: KEY }),
+        "not-found",
+      );
     },
   },
   {
@@ -145,10 +151,13 @@ export const UPDATE_SCENARIOS: readonly Scenario[] = [
     size: 3,
     async run(cluster, [node]) {
       // Without an outage, the purge horizon would remove a long tombstone almost as soon.
-      await node.replicator.holdHorizon({ id: "away", address: "away", isAlive: false });
+      await node.replicator.membership.holdHorizon({ id: "away", address: "away", isAlive: false });
       const clients = cluster.nodes.map(async ({ replicator }) => {
         for (let hit = 0; hit < 40; hit++) {
-          await replicator.execute({ op: "increment", key: KEY, ttlMs: MINUTE_MS }, { w: "one" });
+          await replicator.coordinator.execute(
+            { op: "increment", key: KEY, ttlMs: MINUTE_MS },
+            { w: "one" },
+          );
         }
       });
       await Promise.all(clients);
@@ -171,7 +180,7 @@ export const UPDATE_SCENARIOS: readonly Scenario[] = [
         await sleep(5 * SECOND_MS);
 
         for (const coordinator of [other, skewed, other, skewed]) {
-          await skewed.replicator.execute({ op: "put", ...HUNDRED });
+          await skewed.replicator.coordinator.execute({ op: "put", ...HUNDRED });
           let voteCount = 0;
           network.onResponse = ({ name }) => (voteCount += Number(name === "Paxos"));
 
@@ -205,7 +214,7 @@ async function assertHeldFor(node: SimulatedNode, ttlMs: number): Promise<void> 
   await sleep(ttlMs - 100);
   await assertFails(put(node, { key: KEY, ifNoneMatch: "*" }), "precondition-failed");
   await sleep(200);
-  await assertFails(node.replicator.execute({ op: "touch", key: KEY }), "not-found");
+  await assertFails(node.replicator.coordinator.execute({ op: "touch", key: KEY }), "not-found");
 }
 
 /** Advances all clocks in steps so small that the garbage collector does not distrust them. */

@@ -80,7 +80,7 @@ export const WITHDRAWAL_SCENARIOS: readonly Scenario[] = [
 
       const { replicator } = newcomer;
       invariant(!(await cluster.shutDown(newcomer)), `${newcomer.id} left with the only copy`);
-      const isRegistered = replicator.routingTable.registrations.some(
+      const isRegistered = replicator.membership.routingTable.registrations.some(
         ({ memberId, partitions }) => memberId === newcomer.id && partitions.some(Boolean),
       );
       invariant(isRegistered, `${newcomer.id} gave up partitions that no peer has confirmed`);
@@ -111,7 +111,7 @@ export const WITHDRAWAL_SCENARIOS: readonly Scenario[] = [
       const newcomer = await joinWithoutBootstrap(cluster);
       const [key = ""] = keysStoredOnlyOn(cluster, permanent);
       cluster.network.heal();
-      invariant(await newcomer.replicator.withdraw(), `${newcomer.id} did not withdraw`);
+      invariant(await newcomer.replicator.membership.withdraw(), `${newcomer.id} did not withdraw`);
 
       const refused = await sendReplicate(newcomer, [createEntry(textEntry(key), Date.now())]);
       invariant(refused.length > 0, `${newcomer.id} accepted a write that it will take with it`);
@@ -161,7 +161,7 @@ export const WITHDRAWAL_SCENARIOS: readonly Scenario[] = [
       const [key = ""] = keysStoredOnlyOn(cluster, [newcomer, leaving]);
 
       network.shouldDrop = ({ name, from }) => name === "GetDigests" && from === previous.id;
-      const decommission = leaving.replicator.decommission(abortAfter(20 * SECOND_MS));
+      const decommission = leaving.replicator.membership.decommission(abortAfter(20 * SECOND_MS));
       await awaitState(leaving, key, "draining");
       network.hold(({ name, from }) => name === "GetDigests" && from === leaving.id);
 
@@ -183,11 +183,11 @@ export const WITHDRAWAL_SCENARIOS: readonly Scenario[] = [
         name === "SyncRoutingTable"
           ? from === newcomer.id || to === newcomer.id
           : name === "GetDigests" && from !== previous.id && from !== newcomer.id;
-      await awaitCondition("a handoff", () => previous.replicator.pendingPartitions === 0);
+      await awaitCondition("a handoff", () => previous.replicator.status.pendingPartitions === 0);
 
       cluster.network.shouldDrop = ({ name, from }) =>
         name === "GetDigests" && from !== newcomer.id;
-      await newcomer.replicator.withdraw();
+      await newcomer.replicator.membership.withdraw();
       await assertHealth(newcomer, "healthy");
     },
   },
@@ -205,14 +205,14 @@ export const WITHDRAWAL_SCENARIOS: readonly Scenario[] = [
       await sleep(5 * SECOND_MS);
       const entry = await put(permanent, { key, w: "quorum" });
       for (const newcomer of newcomers) {
-        await newcomer.replicator.withdraw();
+        await newcomer.replicator.membership.withdraw();
       }
 
       // The outdated replicas learn the new routing table, but not the write.
       cluster.network.shouldDrop = ({ name }) => name === "GetDigests";
       cluster.network.isolate([]);
       await sleep(2 * SECOND_MS);
-      await outdated.replicator.inspectKey(key);
+      await outdated.replicator.status.inspectKey(key);
 
       cluster.network.isolate([permanent, ...newcomers]);
       await assertNoStaleQuorumRead(outdated, entry);
@@ -233,11 +233,14 @@ export const WITHDRAWAL_SCENARIOS: readonly Scenario[] = [
 
       await assertHealth(coordinator, "healthy");
       for (const { id, replicator } of [coordinator, leaving, ...others]) {
-        invariant(replicator.pendingPartitions === 0, `${id} is still transferring partitions`);
+        invariant(
+          replicator.status.pendingPartitions === 0,
+          `${id} is still transferring partitions`,
+        );
       }
 
       leaving.isLeaving = true;
-      await leaving.replicator.decommission(abortAfter(40 * SECOND_MS));
+      await leaving.replicator.membership.decommission(abortAfter(40 * SECOND_MS));
       invariant(leaving.map.size === 0, `${leaving.id} left without handing off all its keys`);
     },
   },
@@ -261,7 +264,7 @@ async function joinWithoutHandoff(cluster: SimulatedCluster): Promise<SimulatedN
     (shouldDrop(rpc) || (rpc.name === "GetDigests" && rpc.to === newcomer.id));
 
   await newcomer.start();
-  await awaitCondition("a bootstrap", () => newcomer.replicator.hasCaughtUp);
+  await awaitCondition("a bootstrap", () => newcomer.replicator.status.hasCaughtUp);
   await sleep(2 * SECOND_MS);
   return newcomer;
 }

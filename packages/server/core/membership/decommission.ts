@@ -57,7 +57,7 @@ async function warnOfReceivers(
   { gossip, replicator }: LeavingNode,
   assignedBefore: ReadonlyMap<string, number>,
 ): Promise<string[]> {
-  const { members: statuses } = await replicator.clusterStatus();
+  const { members: statuses } = await replicator.status.clusterStatus();
   const assignedNow = countAssigned(replicator);
 
   return gossip.members().flatMap(({ id, name }) => {
@@ -81,7 +81,7 @@ async function warnOfReceivers(
 function countAssigned(replicator: Replicator): Map<string, number> {
   const counts = new Map<string, number>();
   for (let partition = 0; partition < PARTITION_COUNT; partition++) {
-    for (const id of replicator.preferenceList(partition)) {
+    for (const id of replicator.membership.preferenceList(partition)) {
       counts.set(id, (counts.get(id) ?? 0) + 1);
     }
   }
@@ -97,7 +97,7 @@ async function handOffPartitions(node: LeavingNode): Promise<void> {
   }, RECHECK_INTERVAL_MS);
 
   try {
-    await node.replicator.decommission(controller.signal);
+    await node.replicator.membership.decommission(controller.signal);
   } catch (error) {
     // A failed precondition explains more than the error that the abort caused.
     controller.signal.throwIfAborted();
@@ -130,7 +130,7 @@ async function checkPreconditions(
     throw new DndError("not-ready", `Cannot leave until ${leavingPeer.name} has finished leaving`);
   }
 
-  const shareById = await replicator.handoffShares();
+  const shareById = await replicator.membership.handoffShares();
   for (const peer of livePeers) {
     checkDiskSpace(peer, bytesToHandOff * (shareById.get(peer.id) ?? 0));
   }

@@ -48,8 +48,9 @@ export class Founding {
     this.#context = context;
     this.#components = components;
 
-    const isStandalone = gossip.seeds().length === 0 && !replicator.expectsPeers;
-    this.#mustFound = gossip.clusterId === undefined && (isStandalone || replicator.hasJoined);
+    const isStandalone = gossip.seeds().length === 0 && !replicator.seal.expectsPeers;
+    this.#mustFound =
+      gossip.clusterId === undefined && (isStandalone || replicator.membership.hasJoined);
   }
 
   /**
@@ -152,12 +153,12 @@ export class Founding {
   /** Serves the RPC `Join`. */
   handleJoin(): MessageInput<"JoinResponse"> {
     const { gossip, replicator } = this.#components;
-    if (gossip.clusterId === undefined || !replicator.hasJoined || this.#isBusy) {
+    if (gossip.clusterId === undefined || !replicator.membership.hasJoined || this.#isBusy) {
       throw new DndError("unavailable", "This node is not a member yet: try again");
     }
 
     this.#hasAdmittedNode = true;
-    return { clusterId: gossip.clusterId, table: replicator.routingTable };
+    return { clusterId: gossip.clusterId, table: replicator.membership.routingTable };
   }
 
   get #isBusy(): boolean {
@@ -169,7 +170,9 @@ export class Founding {
     const { gossip, replicator } = this.#components;
     // The only member of a cluster has no peer from which to recover a lost placement.pb.
     const hasLostOnlyPlacement =
-      gossip.clusterId !== undefined && !replicator.hasJoined && gossip.members().length === 1;
+      gossip.clusterId !== undefined &&
+      !replicator.membership.hasJoined &&
+      gossip.members().length === 1;
 
     if ((this.#mustFound || hasLostOnlyPlacement) && this.#change === undefined) {
       await this.#runChange(() => this.#found());
@@ -181,7 +184,7 @@ export class Founding {
     const clusterId = gossip.clusterId ?? randomBytes(8).toString("hex");
 
     // The snapshot also lists the members that have left or were forgotten.
-    await replicator.found({ isSurvivor: gossip.snapshot().members.length > 0 });
+    await replicator.membership.found({ isSurvivor: gossip.snapshot().members.length > 0 });
     if (gossip.clusterId === undefined) {
       await this.#components.enterCluster(clusterId);
       this.#context.logger.info({ clusterId }, "founded a new cluster");
@@ -221,8 +224,8 @@ export class Founding {
     }
 
     const { replicator } = this.#components;
-    const isMoving = replicator.hasJoined || this.#context.settings.moveTo !== undefined;
-    await replicator.join(response.table, { isMoving });
+    const isMoving = replicator.membership.hasJoined || this.#context.settings.moveTo !== undefined;
+    await replicator.membership.join(response.table, { isMoving });
     // If the member crashes now, this node must still know it: as a member that is down, and not
     // only as a registration that no operator can remove.
     await this.#components.enterCluster(clusterId, member);
@@ -248,7 +251,7 @@ export class Founding {
     while (!signal.aborted) {
       this.#throwIfClosed();
       // A status that fails or comes too late leaves the previous one in place.
-      const status = await withTimeout(replicator.clusterStatus(), { signal }).catch(
+      const status = await withTimeout(replicator.status.clusterStatus(), { signal }).catch(
         () => undefined,
       );
       if (status !== undefined) {

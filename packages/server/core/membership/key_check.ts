@@ -130,7 +130,7 @@ export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
   }
 
   async #checkAll(gossip: GossipNode, replicator: Replicator): Promise<void> {
-    const issues = await replicator.issues();
+    const issues = await replicator.status.issues();
     const keyring = this.#keyring;
     const members = gossip.members();
     const peers = members.filter(({ self }) => !self);
@@ -147,7 +147,7 @@ export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
       !this.#confirmedIds.has(id) ||
       // Mismatches can be one-sided during a key rotation: the peer accepts this node's key, but
       // uses one that this node lacks. The peer's RPCs and gossip to this node then fail.
-      replicator.isUnreachableFrom(id) ||
+      replicator.status.isUnreachableFrom(id) ||
       state !== "alive" ||
       issues.some(({ code, member }) => member === id && code !== "peer-slow");
 

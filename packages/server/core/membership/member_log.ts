@@ -54,7 +54,7 @@ export class MemberLog {
 
   #memberChanged(member: GossipMember | DepartedMember): void {
     const { id, name, address, state, stalled, self } = member;
-    const clockOffsetMs = this.#options.replicator.clockOffsetOf(id) ?? 0;
+    const clockOffsetMs = this.#options.replicator.status.clockOffsetOf(id) ?? 0;
     const hasClockSkew = Math.abs(clockOffsetMs) > CLOCK_SKEW_WARNING_MS;
     const hasOtherKey = this.#options.keyCheck.differs(id);
     const summary = JSON.stringify({ state, stalled, hasClockSkew, hasOtherKey });

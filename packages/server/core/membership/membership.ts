@@ -60,7 +60,7 @@ export class NodeMembership {
     return [
       ...(this.#founding?.issues ?? []),
       ...this.#gossip.foreignNodes().map((node) => foreignClusterIssue(node, self)),
-      ...checkSharedHost(this.#gossip, this.#peers, this.#replicator),
+      ...checkSharedHost(this.#gossip, this.#peers, this.#replicator.membership),
     ];
   }
 
@@ -102,14 +102,14 @@ export class NodeMembership {
     const currentPeers = () => gossip.members().filter(isPeer).map(toPeer);
     const refresh = (peers: Peer[]) => {
       this.#peers = peers;
-      replicator.membersChanged();
+      replicator.membership.membersChanged();
     };
 
     this.#gossip = gossip;
     this.#founding = founding;
     this.#replicator = replicator;
     this.#saved = undefined;
-    replicator.discoveryStarted();
+    replicator.membership.discoveryStarted();
     refresh(currentPeers());
 
     gossip.on("change", (member) => {
@@ -122,7 +122,7 @@ export class NodeMembership {
 
       const wasRemoved = !member.self && !isPeer(member);
       if (wasRemoved) {
-        replicator.memberRemoved(member.id).catch((error: unknown) => {
+        replicator.membership.memberRemoved(member.id).catch((error: unknown) => {
           this.#logger.warn({ err: error, id: member.id }, "cannot save the removal of a member");
         });
       }
@@ -158,7 +158,7 @@ export function createLastReplicaGuard(
       return true;
     }
 
-    const atRisk = await replicator.partitionsAtRisk(id);
+    const atRisk = await replicator.membership.partitionsAtRisk(id);
     if (atRisk.length > 0 && !warnedIds.includes(id)) {
       const peerIds = membership.peers.map((peer) => peer.id);
       warnedIds = [id, ...warnedIds.filter((warnedId) => peerIds.includes(warnedId))];
@@ -174,10 +174,10 @@ export function createLastReplicaGuard(
 
     const self = membership.members.find((each) => each.self);
     if (name === self?.name && address !== self.address) {
-      if (!(await replicator.isCoveredByOthers(id))) {
+      if (!(await replicator.membership.isCoveredByOthers(id))) {
         return false;
       }
-      await replicator.holdHorizon(toPeer(member));
+      await replicator.membership.holdHorizon(toPeer(member));
     }
     return true;
   };

@@ -7,7 +7,7 @@
 // current replicas, so that its verdict does not change during a transfer or an outage.
 import type { Issue } from "@dnd/api";
 import { PARTITION_COUNT } from "@dnd/protocol";
-import type { Peer, Replicator } from "@dnd/replication";
+import type { Membership, Peer } from "@dnd/replication";
 
 /** With fewer hosts, no placement lets quorums survive the loss of each of them. */
 const MIN_HOSTS = 3;
@@ -18,7 +18,7 @@ type Member = Pick<Peer, "id" | "address" | "isLeaving">;
 export function checkSharedHost(
   self: Member,
   peers: readonly Member[],
-  assignment: Pick<Replicator, "preferenceList" | "replicationFactor">,
+  assignment: Pick<Membership, "preferenceList" | "replicationFactor">,
 ): Issue[] {
   const host = hostOf(self);
   // A member at this node's own address is no neighbour, but a predecessor that has lost its disk.

@@ -161,7 +161,7 @@ async function withdraw(
   logger: Logger,
 ): Promise<void> {
   try {
-    const shouldLeave = await replicator.withdraw();
+    const shouldLeave = await replicator.membership.withdraw();
     if (shouldLeave) {
       logger.info({}, "leaving the cluster, because this node has not taken over any partition");
       await gossip.leave();

@@ -42,7 +42,7 @@ export async function startGossip(
     logger,
     probe: (member, signal) => peerClient.probe(member, signal),
     mayForget: createLastReplicaGuard(replication, logger),
-    onForgotten: () => replicator.rejoin(),
+    onForgotten: () => replicator.membership.rejoin(),
   });
 
   let isDecommissioned = false;
@@ -55,7 +55,7 @@ export async function startGossip(
     await directory?.writeNodeState({
       id: state.id,
       cluster: state.cluster,
-      storeId: replicator.storeId,
+      storeId: replicator.seal.storeId,
       address: gossip.address,
       lastInMajorityAt: replicator.quarantine.lastInMajorityAt,
       membership: isRefused ? state.membership : { ...gossip.snapshot(), ...entered },

@@ -135,7 +135,7 @@ function logSnapshotProblem(
   { map, replicator }: Pick<ReplicationComponents, "map" | "replicator">,
   logger: Logger,
 ): boolean {
-  const problem = replicator.snapshotProblem;
+  const problem = replicator.seal.problem;
   if (problem === undefined || map.dataLoss?.cause === "corruption") {
     return false;
   }

@@ -116,7 +116,7 @@ export function getRoute(core: Core): Route {
 
       const { r } = query;
       const readHeader = (signal: AbortSignal) =>
-        core.replicator.readHeader(key, { r, includeType: true, signal });
+        core.replicator.coordinator.readHeader(key, { r, includeType: true, signal });
       const entry =
         ctx.method === "HEAD"
           ? await withDeadline(readHeader, { timeoutMs })

@@ -11,19 +11,19 @@ import {
   textOf,
   until,
 } from "../_test_utils.ts";
+import type { NodeContext } from "../context.ts";
 import { read } from "../coordinator/read.ts";
 import type { Peer } from "../peer.ts";
 import { replicaStatus } from "../replica/replica.ts";
 import { RpcClient } from "./client.ts";
-import type { NodeContext } from "./context.ts";
 
-/** Returns a channel to a peer that gives the same response to every request. */
-function channelAnswering(node: NodeContext, peerId: string, response: Uint8Array) {
+/** Returns a peer that gives the same response to every request. */
+function replicaAnswering(node: NodeContext, peerId: string, response: Uint8Array) {
   const rpc = new RpcClient({ ...node, transport: () => Promise.resolve(response) });
   return rpc.to(node.placement.findPeer(peerId) as Peer);
 }
 
-describe("PeerChannel", () => {
+describe("RemoteReplica", () => {
   let cluster: StaticCluster;
   beforeEach(async () => {
     cluster = await StaticCluster.create(4);
@@ -35,9 +35,9 @@ describe("PeerChannel", () => {
 
   it("fetches only the header of a key whose read shares an RPC with that of a value", async () => {
     const { outsider, first } = cluster.rolesFor("key");
-    const channel = outsider.rpc.to(outsider.placement.findPeer(first.id) as Peer);
+    const replica = outsider.rpc.to(outsider.placement.findPeer(first.id) as Peer);
 
-    await Promise.all([channel.read("a", "value"), channel.read("b", "header")]);
+    await Promise.all([replica.read("a", "value"), replica.read("b", "header")]);
 
     const request = decode("ReadRequest", rpcsTo(first.id, "Read").at(-1)?.body as Uint8Array);
     expect(request).to.deep.include({ lookups: [{ key: "a", version: "" }], headerKeys: ["b"] });
@@ -46,49 +46,26 @@ describe("PeerChannel", () => {
   it("does not take a response that ignores a lookup for the absence of its key", async () => {
     const { outsider, first } = cluster.rolesFor("key");
     const status = replicaStatus(first.placement);
-    const channel = channelAnswering(outsider, first.id, encode("ReadResponse", { status }));
+    const replica = replicaAnswering(outsider, first.id, encode("ReadResponse", { status }));
 
-    await assert.rejects(channel.read("key", "value"), /did not answer/);
-    await assert.rejects(channel.call("Read", { headerKeys: ["key"] }), /did not answer/);
+    await assert.rejects(replica.read("key", "value"), /did not answer/);
+    await assert.rejects(replica.call("Read", { headerKeys: ["key"] }), /did not answer/);
   });
 
   it("does not take an empty response for the acknowledgement of a write", async () => {
     const { outsider, first } = cluster.rolesFor("key");
-    const channel = channelAnswering(outsider, first.id, new Uint8Array());
+    const replica = replicaAnswering(outsider, first.id, new Uint8Array());
 
     const entry = { key: "key", version: nextVersion(Date.now()) };
-    await assert.rejects(channel.replicate(entry), /did not acknowledge/);
-  });
-
-  it("does not take the wait for a peer's pacer for its latency", async () => {
-    const { outsider, first } = cluster.rolesFor("key");
-    const channel = outsider.rpc.to(outsider.placement.findPeer(first.id) as Peer);
-
-    await channel.call("Read", { keys: ["key"], priority: "paced" });
-
-    expect(channel.latency.averageMs).to.equal(undefined);
-  });
-
-  it("takes a transfer that moves neither for silence nor for latency", async () => {
-    const { outsider, first } = cluster.rolesFor("key");
-    const channel = outsider.rpc.to(outsider.placement.findPeer(first.id) as Peer);
-    cluster.network.intercept = async ({ onProgress }) => {
-      await until("the peer counts as silent", () => !channel.isResponsive);
-      onProgress?.();
-      expect(channel.isResponsive).to.equal(true);
-    };
-
-    await channel.read("key", "value");
-
-    expect(channel.latency.averageMs).to.equal(undefined);
+    await assert.rejects(replica.replicate(entry), /did not acknowledge/);
   });
 
   it("omits the routing digest if the table has changed since a write was queued", async () => {
     const { outsider, first, second } = cluster.rolesFor("key");
-    const channel = outsider.rpc.to(outsider.placement.findPeer(first.id) as Peer);
+    const replica = outsider.rpc.to(outsider.placement.findPeer(first.id) as Peer);
     const entry = createEntry(textEntry("key", "1"), Date.now());
 
-    const writes = [channel.replicate(entry), channel.replicate(entry)];
+    const writes = [replica.replicate(entry), replica.replicate(entry)];
     outsider.placement.removeMember(second.id);
     await Promise.all(writes);
 
@@ -121,10 +98,10 @@ describe("PeerChannel", () => {
     const [reader, holder] = [cluster.node(0), cluster.node(1)];
     const keys = ["a", "b", "c"];
     await Promise.all(keys.map((key) => holder.map.set(key, Buffer.alloc(3_000_000))));
-    const channel = reader.rpc.to(reader.placement.findPeer(holder.id) as Peer);
+    const replica = reader.rpc.to(reader.placement.findPeer(holder.id) as Peer);
 
     const rpcCounts = keys.map(async (key) => {
-      await channel.fetch({ key, version: "", size: 200_000 }, {});
+      await replica.fetch({ key, version: "", size: 200_000 }, {});
       return rpcsTo(holder.id, "Read").length;
     });
 

@@ -12,6 +12,7 @@
 // In a cluster that spans regions, a distant peer is still chosen last, but it is not reported.
 // Distance delays every heartbeat alike, whereas a busy or throttled peer answers some much sooner
 // than others. So only the time beyond the fastest recent heartbeat counts there.
+import type { RpcName } from "@dnd/protocol";
 
 /** A response is *late* if it takes this many times as long as the others', plus the margin. */
 const LATE_FACTOR = 3;
@@ -88,7 +89,7 @@ export class LatencyTracker {
   }
 
   /** Records a response. The times are those of the monotonic clock. */
-  record(name: "Read" | "Heartbeat", sentAt: number, receivedAt: number): void {
+  record(name: RpcName, sentAt: number, receivedAt: number): void {
     const durationMs = receivedAt - sentAt;
     const weight = Math.min((receivedAt - this.#lastResponseAt) / WINDOW_MS, MAX_WEIGHT);
     this.#lastResponseAt = receivedAt;

@@ -12,12 +12,15 @@
 // that is subject to the same quarantine.
 import { hasCode } from "@dnd/api";
 import { type Priority, resultWithin, sleep, SLICE_ENTRIES, type Task } from "@dnd/async";
-import { decode, type EntryHeader, partitionOf, type RpcResponse } from "@dnd/protocol";
+import { decode, partitionOf, type RpcResponse } from "@dnd/protocol";
+import type { ReplicationEmitter } from "../events.ts";
 import type { Peer } from "../peer.ts";
+import type { RpcClient } from "../peers/client.ts";
+import type { ReportTable } from "../peers/report_table.ts";
 import { handleRead } from "../replica/read.ts";
-import type { NodeContext } from "./context.ts";
-import type { ReportTable } from "./report_table.ts";
-import { bySize, transferValues, type ValueTransfer } from "./value_transfer.ts";
+import type { ReplicaContext } from "../replica/replica.ts";
+import type { HintStore } from "./hint_store.ts";
+import { CONCURRENT_TRANSFERS, transferValues, type ValueTransfer } from "./value_transfer.ts";
 
 /** How long one call waits for a delivery. The caller's maintenance loop is blocked meanwhile. */
 const LONG_POLL_MS = 1_000;
@@ -31,6 +34,12 @@ const MAX_WAIT_MS = 120_000;
 
 const EMPTY_READ = decode("ReadRequest", new Uint8Array());
 
+interface DeliveryContext extends ReplicaContext {
+  readonly hints: HintStore;
+  readonly rpc: RpcClient;
+  readonly events: ReplicationEmitter;
+}
+
 /** Since when anti-entropy has been waiting for the hints for one peer. */
 interface Wait {
   readonly startedAt: number;
@@ -40,8 +49,6 @@ interface Wait {
 interface Delivery {
   readonly peer: Peer;
   readonly task: Task;
-  /** How many of the hints from its start have not had their turn. */
-  untriedCount: number;
   /** How many hints have left the store, but have not been delivered yet. */
   takenCount: number;
 }
@@ -49,7 +56,7 @@ interface Delivery {
 type Source = Peer | "local";
 
 export class HintDelivery {
-  readonly #context: NodeContext;
+  readonly #context: DeliveryContext;
   readonly #reports: ReportTable;
   readonly #shutdown = new AbortController();
   /** The running deliveries, by peer id. They never reject. */
@@ -58,7 +65,7 @@ export class HintDelivery {
   /** A shutdown has no time to wait for any pacer. */
   #priority: Priority = "paced";
 
-  constructor(context: NodeContext, reports: ReportTable) {
+  constructor(context: DeliveryContext, reports: ReportTable) {
     this.#context = context;
     this.#reports = reports;
   }
@@ -119,7 +126,7 @@ export class HintDelivery {
 
     // A member that fails is not waited for.
     const askMember = async (member: Peer) => {
-      const call = rpc.to(member).call("AwaitHints", { memberIds }, signal);
+      const call = rpc.to(member).call("AwaitHints", { memberIds }, { signal });
       const response = await resultWithin(call, 2 * LONG_POLL_MS);
       return response?.isPending === true;
     };
@@ -155,36 +162,26 @@ export class HintDelivery {
     const now = performance.now();
     const wait = this.#waits.get(id) ?? { startedAt: now, lastProgressAt: now };
     this.#waits.set(id, wait);
-
-    // On a narrow link, one value can take longer. Its RPC would have timed out if it stood still.
-    const { placement, rpc } = this.#context;
-    const peer = placement.findPeer(id);
-    const isMoving = peer !== undefined && rpc.to(peer).budget.longestInFlightMs > MAX_STALL_MS;
-    const isAdvancing = isMoving || now - wait.lastProgressAt < MAX_STALL_MS;
-    return isAdvancing && now - wait.startedAt < MAX_WAIT_MS;
+    return now - wait.lastProgressAt < MAX_STALL_MS && now - wait.startedAt < MAX_WAIT_MS;
   }
 
   /** Ends when no hints are left, or at the first failure. A later call of `start` retries. */
   async #deliver(peer: Peer): Promise<void> {
-    const { hints, rpc, tasks } = this.#context;
-    const { budget } = rpc.to(peer);
+    const { hints, tasks } = this.#context;
     const task = tasks.start("hints", 0);
-    const delivery = { peer, task, untriedCount: hints.countFor(peer.id), takenCount: 0 };
+    const delivery = { peer, task, takenCount: 0 };
 
     // A peer with a full disk refuses every delivery, and each cycle retries. Try a single entry
     // first, so that those retries do not read and send whole batches.
     let isAccepted = await this.#deliverBatch(delivery, 1);
     const shouldGoOn = () => isAccepted && hints.has(peer.id) && !this.#shutdown.signal.aborted;
 
-    while (shouldGoOn()) {
-      const { concurrency } = budget;
-      const deliverBatches = async () => {
-        while (shouldGoOn() && budget.concurrency === concurrency) {
-          isAccepted = (await this.#deliverBatch(delivery, SLICE_ENTRIES)) && isAccepted;
-        }
-      };
-      await Promise.all(Array.from({ length: concurrency }, deliverBatches));
-    }
+    const deliverBatches = async () => {
+      while (shouldGoOn()) {
+        isAccepted = (await this.#deliverBatch(delivery, SLICE_ENTRIES)) && isAccepted;
+      }
+    };
+    await Promise.all(Array.from({ length: CONCURRENT_TRANSFERS }, deliverBatches));
 
     task.end();
     this.#deliveries.delete(peer.id);
@@ -195,7 +192,7 @@ export class HintDelivery {
 
   /** Delivers up to `limit` hints, and returns whether the delivery should go on. */
   async #deliverBatch(delivery: Delivery, limit: number): Promise<boolean> {
-    const { hints, events, rpc } = this.#context;
+    const { hints, events } = this.#context;
     const { peer } = delivery;
 
     // The hints are removed first, so that a write that is missed meanwhile leaves a new one.
@@ -204,25 +201,16 @@ export class HintDelivery {
     const pending = new Set([...groups.values()].flat());
     const onDelivered = (delivered: string[]) =>
       this.#recordProgress(delivery, delivered.filter((key) => pending.delete(key)).length);
-
-    // A value that may be too large for the link waits until all others have had their turn.
-    const isFirstTurn = delivery.untriedCount > 0;
-    const isDue = (header: EntryHeader) => !isFirstTurn || !rpc.to(peer).budget.mayNotPass(header);
-    delivery.untriedCount -= keys.length;
     delivery.takenCount += pending.size;
 
     try {
-      let hasPostponed = false;
       for (const [source, group] of groups) {
         const { headers, unreadableKeys } = await this.#read(source, { headerKeys: group });
         const existing = new Set([...unreadableKeys, ...headers.map(({ key }) => key)]);
         onDelivered(group.filter((key) => !existing.has(key)));
-
-        const due = headers.filter(isDue).sort(bySize);
-        hasPostponed ||= due.length < headers.length;
-        await transferValues(due, this.#transferTo(peer, source, onDelivered));
+        await transferValues(headers, this.#transferTo(peer, source, onDelivered));
       }
-      return hasPostponed || pending.size < keys.length;
+      return pending.size < keys.length;
     } catch (error) {
       if (hasCode(error, "invalid-request")) {
         // These entries will never be accepted, and must not hold up the others.
@@ -289,19 +277,18 @@ export class HintDelivery {
 
   #transferTo(target: Peer, source: Source, onStored: (keys: string[]) => void): ValueTransfer {
     const { signal } = this.#shutdown;
-    const channel = this.#context.rpc.to(target);
+    const replica = this.#context.rpc.to(target);
 
     const send = async (keys: string[]) => {
       const { entries, remainingKeys, unreadableKeys } = await this.#read(source, { keys });
       if (entries.length > 0) {
-        await channel.call("Repair", { update: { entries }, priority: this.#priority }, signal);
+        await replica.call("Repair", { update: { entries }, priority: this.#priority }, { signal });
       }
       const unsent = new Set([...remainingKeys, ...unreadableKeys]);
       onStored(keys.filter((key) => !unsent.has(key)));
     };
     return {
-      budget: channel.budget,
-      offer: (request) => channel.call("Offer", request, signal),
+      offer: (request) => replica.call("Offer", request, { signal }),
       send,
       onStored,
       signal,
@@ -319,6 +306,6 @@ export class HintDelivery {
     const request = { ...EMPTY_READ, ...wanted, priority, allowUnreadable: true };
     return source === "local"
       ? pacer.run(() => handleRead(this.#context, request), { priority, signal })
-      : rpc.to(source).call("Read", request, signal);
+      : rpc.to(source).call("Read", request, { signal });
   }
 }

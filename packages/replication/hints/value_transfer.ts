@@ -1,10 +1,13 @@
-// How hints and sessions move values over a link, in either direction: in messages that fit its
-// budget (message_budget.ts), and only those that no other sender has claimed (inbound_values.ts).
+// How hints and sessions move values over a link, in either direction: in messages of limited size,
+// and only those values that no other sender has claimed (replica/inbound_values.ts).
 import { sleep, SLICE_ENTRIES } from "@dnd/async";
 import type { KeyVersion, Messages } from "@dnd/protocol";
 import { CLAIM_MS } from "../replica/inbound_values.ts";
 import { countFitting, headerBytes } from "../replica/message_size.ts";
-import type { MessageBudget } from "./message_budget.ts";
+import { BACKGROUND_MESSAGE_BYTES } from "../rpc/transport.ts";
+
+/** A second message in flight keeps the link busy while the receiver stores the first. */
+export const CONCURRENT_TRANSFERS = 2;
 
 /** Smaller values cost about as much to offer as to send. */
 const MIN_OFFERED_AVERAGE_BYTES = 200;
@@ -16,7 +19,6 @@ const RENEWAL_INTERVAL_MS = CLAIM_MS / 4;
 const RETRY_DELAYS_MS = [0, 50, 200, 750, 1_000, 1_000];
 
 export interface ValueTransfer {
-  budget: Pick<MessageBudget, "bytes">;
   /** Asks the receiver. Without it, every value is sent. */
   offer?: ((request: Messages["OfferRequest"]) => Promise<Messages["OfferResponse"]>) | undefined;
   /** Moves the current entries of these keys to the receiver. */
@@ -24,11 +26,6 @@ export interface ValueTransfer {
   /** Receives the keys that the receiver turns out to have. */
   onStored?(keys: string[]): void;
   signal?: AbortSignal | undefined;
-}
-
-/** Orders values so that a large one holds up no smaller one. */
-export function bySize(a: KeyVersion, b: KeyVersion): number {
-  return (a.size ?? 0) - (b.size ?? 0);
 }
 
 /** @returns the values that are still claimed by other senders, and may yet fail to arrive */
@@ -56,7 +53,7 @@ async function sendUnclaimed(
 
   while (remaining.length > 0) {
     transfer.signal?.throwIfAborted();
-    const count = countFitting(remaining.slice(0, SLICE_ENTRIES), transfer.budget.bytes, sizeOf);
+    const count = countFitting(remaining.slice(0, SLICE_ENTRIES), BACKGROUND_MESSAGE_BYTES, sizeOf);
     claimed.push(...(await sendMessage(remaining.splice(0, count), transfer)));
   }
   return claimed;

@@ -1,12 +1,12 @@
 import type { ConsistencyLevel } from "@dnd/api";
-import type { ReplicationEmitter } from "../events.ts";
-import type { InboundValues } from "../replica/inbound_values.ts";
-import type { LocalReplica } from "../replica/local_replica.ts";
-import type { Quarantine } from "../replica/quarantine.ts";
-import type { ReplicaContext } from "../replica/replica.ts";
-import type { RpcClient } from "./client.ts";
-import type { HintStore } from "./hint_store.ts";
-import type { PeerChannel } from "./peer_channel.ts";
+import type { ReplicationEmitter } from "./events.ts";
+import type { HintStore } from "./hints/hint_store.ts";
+import type { RpcClient } from "./peers/client.ts";
+import type { RemoteReplica } from "./peers/remote_replica.ts";
+import type { InboundValues } from "./replica/inbound_values.ts";
+import type { LocalReplica } from "./replica/local_replica.ts";
+import type { Quarantine } from "./replica/quarantine.ts";
+import type { ReplicaContext } from "./replica/replica.ts";
 
 /** This node's replica, and its means of reaching the others. The layers above build on both. */
 export interface NodeContext extends ReplicaContext {
@@ -22,10 +22,9 @@ export interface NodeContext extends ReplicaContext {
 
 /** What a coordinator can ask of a member. Every request is idempotent. */
 export type Replica = Pick<
-  PeerChannel,
-  "isResponsive" | "isSlow" | "isFetchStalled" | "read" | "fetch" | "replicate" | "vote"
-> &
-  Partial<Pick<PeerChannel, "transferredAt">>;
+  RemoteReplica,
+  "health" | "isResponsive" | "isFetchStalled" | "read" | "fetch" | "replicate" | "vote"
+>;
 
 /** Returns the replica of this node or of a peer. Undefined if the peer is unknown or down. */
 export function replicaOf(context: NodeContext, memberId: string): Replica | undefined {

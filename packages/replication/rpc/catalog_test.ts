@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { MAX_KEY_BYTES } from "@dnd/api";
 import { encode, internalKey, type RpcName } from "@dnd/protocol";
-import { RoutingTable } from "./placement/routing_table.ts";
-import { decodeRequest } from "./request_limits.ts";
-import { MAX_MESSAGE_ENTRIES, MAX_REQUEST_BYTES } from "./rpc/transport.ts";
+import { RoutingTable } from "../placement/routing_table.ts";
+import { decodeRequest, RPCS } from "./catalog.ts";
+import { MAX_MESSAGE_ENTRIES } from "./transport.ts";
 
 function times<T>(count: number, item: T): T[] {
   return Array.from({ length: count }, () => item);
@@ -27,10 +27,10 @@ describe("decodeRequest", () => {
   }
 });
 
-describe("MAX_REQUEST_BYTES", () => {
+describe("RPCS", () => {
   it("leaves room for a full Read of the longest keys", () => {
     const keys = times(MAX_MESSAGE_ENTRIES, internalKey("p", "k".repeat(MAX_KEY_BYTES)));
-    assert(encode("ReadRequest", { keys }).length < MAX_REQUEST_BYTES.Read);
+    assert(encode("ReadRequest", { keys }).length < RPCS.Read.limits.bytes);
   });
 });
 

@@ -202,7 +202,9 @@ describe("Hinted handoff", () => {
     }
     const entries = [...keyByPartition.values()].map((key) => textEntry(key, "old"));
     await Promise.all(
-      entries.map((entry) => absent.replicator.execute({ op: "put", ...entry }, { w: "all" })),
+      entries.map((entry) =>
+        absent.replicator.coordinator.execute({ op: "put", ...entry }, { w: "all" }),
+      ),
     );
   });
   afterEach(() => cluster[Symbol.asyncDispose]());
@@ -213,9 +215,15 @@ describe("Hinted handoff", () => {
       for (const w of ["one", "quorum"] as const) {
         for (const suffix of ["a", "b", "c"]) {
           const prefix = `${id}/${w}/${suffix}`;
-          await replicator.execute({ op: "put", ...textEntry(`${prefix}/put`, "value") }, { w });
-          await replicator.execute({ op: "delete", key: `${prefix}/delete` }, { w });
-          await replicator.execute({ op: "increment", key: `${prefix}/increment`, by: 1 }, { w });
+          await replicator.coordinator.execute(
+            { op: "put", ...textEntry(`${prefix}/put`, "value") },
+            { w },
+          );
+          await replicator.coordinator.execute({ op: "delete", key: `${prefix}/delete` }, { w });
+          await replicator.coordinator.execute(
+            { op: "increment", key: `${prefix}/increment`, by: 1 },
+            { w },
+          );
         }
       }
     }
@@ -229,7 +237,7 @@ describe("Hinted handoff", () => {
 
     expect(absent.map.size).to.be.above(sizeBefore);
     expect(cluster.network.rpcs.filter(({ name }) => name === "ListVersions")).to.have.length(0);
-    expect(others.map(({ replicator }) => replicator.pendingHints)).to.deep.equal([0, 0, 0]);
+    expect(others.map(({ replicator }) => replicator.status.pendingHints)).to.deep.equal([0, 0, 0]);
   }
 
   it("repairs a replica whose RPCs have failed without a scan @slow", async () => {

@@ -21,11 +21,12 @@ const PROBE_INTERVAL_MS = 250;
  */
 const PROBE_RETRY_MS = 2_000;
 
-interface RunOptions {
+/** A request in flight. */
+export interface Attempt {
   /** Whether a healthy peer responds within milliseconds, so that a delay counts as silence. */
-  isFast: boolean;
-  /** The caller's signal. A request that the caller abandons has not failed. */
-  signal: AbortSignal | undefined;
+  readonly isFast: boolean;
+  /** How many responses the peer had given when the request was sent. */
+  readonly responseCount: number;
 }
 
 export class CircuitBreaker {
@@ -68,37 +69,33 @@ export class CircuitBreaker {
   }
 
   /**
-   * Sends a request, and records its result.
+   * Call this before sending a request, and {@linkcode end} afterwards.
    *
-   * @throws {DndError} `unreachable` without sending it, if the circuit is open
+   * @throws {DndError} `unreachable` if the circuit is open
    */
-  async run<T>(send: () => Promise<T>, { isFast, signal }: RunOptions): Promise<T> {
+  begin({ isFast }: { isFast: boolean }): Attempt {
     if (this.#failure !== undefined) {
       throw notDeliveredError(this.#failure.message, this.#failure);
     }
 
-    const responseCount = this.#responseCount;
     if (isFast && this.#fastRequestsInFlight++ === 0) {
       this.#silentSince = performance.now();
     }
+    return { isFast, responseCount: this.#responseCount };
+  }
 
-    try {
-      const response = await send();
+  /** @param outcome a request that its caller has `abandoned` says nothing about the peer */
+  end({ isFast, responseCount }: Attempt, outcome: "answered" | "abandoned" | Error): void {
+    if (isFast) {
+      this.#fastRequestsInFlight--;
+    }
+
+    if (outcome === "answered" || isResponseFromPeer(outcome)) {
       this.reset();
-      return response;
-    } catch (error) {
-      if (isResponseFromPeer(error)) {
-        this.reset();
-      } else if (signal?.aborted !== true && responseCount === this.#responseCount) {
-        // The circuit opens only if no other request got a response while this one was in flight.
-        // Otherwise the peer is reachable, and the failure concerns only this request.
-        this.#open(error as Error);
-      }
-      throw error;
-    } finally {
-      if (isFast) {
-        this.#fastRequestsInFlight--;
-      }
+    } else if (outcome !== "abandoned" && responseCount === this.#responseCount) {
+      // The circuit opens only if no other request got a response while this one was in flight.
+      // Otherwise the peer is reachable, and the failure concerns only this request.
+      this.#open(outcome);
     }
   }
 

@@ -1,0 +1,102 @@
+// The parts of a node, from the lowest layer up.
+import type { ConsistencyLevel } from "@dnd/api";
+import type { WorkContext } from "@dnd/async";
+import type { Entry } from "@dnd/protocol";
+import type { VersionedMap } from "@dnd/store";
+import { UpdateQueue } from "./atomic/update_queue.ts";
+import { ChangeFeed } from "./change_feed.ts";
+import type { NodeContext } from "./context.ts";
+import { StartupGate } from "./coordinator/startup_gate.ts";
+import type { ReplicationEmitter } from "./events.ts";
+import { ClockSync } from "./heartbeat/clock_sync.ts";
+import { Heartbeats } from "./heartbeat/heartbeats.ts";
+import { HintDelivery } from "./hints/hint_delivery.ts";
+import { HintStore } from "./hints/hint_store.ts";
+import { MaintenanceLoop, type MaintenanceOptions } from "./maintenance.ts";
+import { RpcClient } from "./peers/client.ts";
+import { ReportTable } from "./peers/report_table.ts";
+import type { Placement } from "./placement/placement.ts";
+import { InboundValues } from "./replica/inbound_values.ts";
+import { LocalReplica } from "./replica/local_replica.ts";
+import { Quarantine, type QuarantineOptions } from "./replica/quarantine.ts";
+import { watchForDamage } from "./replica/suspect_values.ts";
+import type { PeerTransport } from "./rpc/transport.ts";
+
+export interface ComponentOptions extends QuarantineOptions {
+  /** The local store. The caller opens it, and closes it after the replicator. */
+  map: VersionedMap;
+  /** Delivers RPCs to peers. The peers pass them to their own `handleRpc`. */
+  transport: PeerTransport;
+  /** Whether members may be far apart, so that distance is no issue to report. Default: false. */
+  spansRegions?: boolean;
+}
+
+export interface NodeComponents extends NodeContext {
+  readonly changeFeed: ChangeFeed;
+  readonly updates: UpdateQueue;
+  readonly reports: ReportTable;
+  readonly hintDelivery: HintDelivery;
+  readonly heartbeats: Heartbeats;
+}
+
+export interface RunningComponents extends NodeComponents {
+  readonly clockSync: ClockSync;
+  readonly maintenance: MaintenanceLoop;
+  readonly startupGate: StartupGate;
+}
+
+/** Creates the components that serve requests and RPCs. They do nothing on their own. */
+export function createComponents(
+  placement: Placement,
+  events: ReplicationEmitter,
+  options: ComponentOptions & WorkContext,
+): NodeComponents {
+  const { map, pacer, tasks, transport, spansRegions } = options;
+  const quarantine = new Quarantine({ map, placement }, events, options);
+  const hints = new HintStore({ placement, events });
+  const rpc = new RpcClient({ placement, transport, events, quarantine, hints, spansRegions });
+  const changeFeed = new ChangeFeed({ map, placement, rpc });
+  const publish = (entries: readonly Entry[]) => changeFeed.publish(entries);
+  const forward = (entry: Entry) => rpc.replicateAsync(entry);
+  const replica = { map, pacer, tasks, placement, publish, forward };
+  const context = {
+    ...replica,
+    localReplica: new LocalReplica(replica),
+    inbound: new InboundValues(map),
+    waitingReads: new Map<ConsistencyLevel, number>(),
+    rpc,
+    hints,
+    events,
+    quarantine,
+  };
+
+  const updates = new UpdateQueue(context);
+  const reports = new ReportTable(placement.self.id);
+  const hintDelivery = new HintDelivery(context, reports);
+  const heartbeats = new Heartbeats(context, reports, hintDelivery);
+  return { ...context, changeFeed, updates, reports, hintDelivery, heartbeats };
+}
+
+/** Adds the components that work in the background, and starts them. */
+export function startComponents(
+  context: NodeComponents,
+  options: MaintenanceOptions,
+): RunningComponents {
+  const { map, placement, heartbeats } = context;
+  watchForDamage(context);
+  map.on("earlyExpiry", (partition) => {
+    if (placement.peers.length > 0) {
+      void placement.markOutOfSync([partition]);
+    }
+  });
+
+  const clockSync = new ClockSync(map.clock, context);
+  const maintenance = new MaintenanceLoop(context, options);
+  heartbeats.on("response", (result) => clockSync.recordHeartbeat(result));
+  heartbeats.start();
+  const startupGate = new StartupGate(placement, {
+    hasCaughtUp: () => maintenance.hasCaughtUp,
+    isClockSettled: () => clockSync.isSettled,
+  });
+  return { ...context, clockSync, maintenance, startupGate };
+}

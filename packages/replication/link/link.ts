@@ -1,0 +1,217 @@
+// This node's calls to one peer, and what they reveal about that peer's health.
+//
+// The timeout of a call measures silence, not duration. No duration suits both a vote on a local
+// network and a large value on a narrow link, and a transfer that is cut off only starts over. The
+// deadline of a client's request is a separate matter: it ends the client's wait, but no call.
+import { DndError, hasCode } from "@dnd/api";
+import { offAbort, onAbort, type Semaphore } from "@dnd/async";
+import { decode, encode, type RpcName, type RpcRequest, type RpcResponse } from "@dnd/protocol";
+import type { ReplicationEmitter } from "../events.ts";
+import type { Peer } from "../peer.ts";
+import { priorityOf, RPCS } from "../rpc/catalog.ts";
+import type { PeerTransport } from "../rpc/transport.ts";
+import { CircuitBreaker } from "./circuit_breaker.ts";
+import { LatencyTracker } from "./latency_tracker.ts";
+
+/** How long an RPC may be silent. One whose bytes keep moving can take much longer. */
+export const RPC_TIMEOUT_MS = 5_000;
+
+/**
+ * How long an outage must last before quorums stop waiting for the peer. In a rolling restart, the
+ * news that one member is down can arrive before the news that the previous one is back, and a
+ * quorum would seem impossible for a moment.
+ */
+const OUTAGE_CONFIRMATION_MS = 750;
+
+/**
+ * - `healthy`: it responds about as fast as the other peers
+ * - `slow`: it responds much later than they do, and is chosen last
+ * - `silent`: it has stopped responding, and plain writes no longer wait for it
+ * - `unreachable`: gossip or failed RPCs have shown an outage, and quorums no longer wait either
+ */
+export type Health = "healthy" | "slow" | "silent" | "unreachable";
+
+export interface CallOptions {
+  /** Abandons the call. */
+  signal?: AbortSignal | undefined;
+  /**
+   * How long the call may be silent. Default: 5 s. A shorter timeout is extended by the time to
+   * connect to a distant peer, and does not count as a failure of that peer.
+   */
+  timeoutMs?: number | undefined;
+  /** Marks a large transfer, and is called whenever its bytes have moved. */
+  onProgress?: (() => void) | undefined;
+}
+
+export interface LinkOptions {
+  transport: PeerTransport;
+  events: ReplicationEmitter;
+  /** Is shared by the links of a node. */
+  probeSlots: Semaphore;
+  /** Returns the typical latency of the other peers, or `Infinity` without any. */
+  latencyOfOthersMs: () => number;
+  spansRegions?: boolean | undefined;
+}
+
+export class Link {
+  #peer: Peer;
+  readonly #options: LinkOptions;
+  readonly #breaker: CircuitBreaker;
+  readonly #latency: LatencyTracker;
+  /** A signal is expensive to create, so a call that ends in time leaves its own to the next. */
+  readonly #spareControllers: AbortController[] = [];
+  /** When gossip reported the peer as down. */
+  #downAt: number | undefined;
+
+  constructor(peer: Peer, options: LinkOptions) {
+    this.#peer = peer;
+    this.#options = options;
+    this.#breaker = new CircuitBreaker(() => this.#probe(), options.probeSlots);
+    this.#latency = new LatencyTracker(options.latencyOfOthersMs, options);
+    this.update(peer);
+  }
+
+  get peer(): Peer {
+    return this.#peer;
+  }
+
+  get health(): Health {
+    const outageSince = Math.min(this.#downAt ?? Infinity, this.#breaker.openedAt ?? Infinity);
+    if (outageSince !== Infinity && performance.now() - outageSince > OUTAGE_CONFIRMATION_MS) {
+      return "unreachable";
+    }
+    if (!this.#breaker.isResponsive) {
+      return "silent";
+    }
+    return this.#latency.isSlow ? "slow" : "healthy";
+  }
+
+  /** The error that has opened the circuit, while calls fail without being sent. */
+  get failure(): Error | undefined {
+    return this.#breaker.failure;
+  }
+
+  /** What the responses have shown of the peer's distance and load. */
+  get latency(): Readonly<Pick<LatencyTracker, "averageMs" | "transitMs" | "staysSlow">> {
+    return this.#latency;
+  }
+
+  /** Applies news from gossip. A peer that has come back gets a closed circuit breaker. */
+  update(peer: Peer): void {
+    if (peer.isAlive && !this.#peer.isAlive) {
+      this.#breaker.reset();
+    }
+    this.#downAt = peer.isAlive ? undefined : (this.#downAt ?? performance.now());
+    this.#peer = peer;
+  }
+
+  /** Stops probing. Calls still work. */
+  close(): void {
+    this.#breaker.stop();
+  }
+
+  /**
+   * @throws {DndError} `unreachable` at once while the circuit is open, or `timeout`
+   * @throws what the transport throws, or the reason of the signal
+   */
+  async call<Name extends RpcName>(
+    name: Name,
+    request: RpcRequest<Name>,
+    options: CallOptions = {},
+  ): Promise<RpcResponse<Name>> {
+    const { reveals } = RPCS[name];
+    const body = encode(`${name}Request`, request);
+    const isPaced = priorityOf(name, request) === "paced";
+    if (reveals === "nothing") {
+      return decode(`${name}Response`, await this.#send(name, body, isPaced, options));
+    }
+
+    const attempt = this.#breaker.begin({ isFast: reveals !== "failure" && !isPaced });
+    let response: Uint8Array;
+    try {
+      response = await this.#send(name, body, isPaced, options);
+    } catch (error) {
+      const { signal, timeoutMs = RPC_TIMEOUT_MS } = options;
+      const wasImpatient = timeoutMs < RPC_TIMEOUT_MS && hasCode(error, "timeout");
+      const isAbandoned = signal?.aborted === true || wasImpatient;
+      this.#breaker.end(attempt, isAbandoned ? "abandoned" : (error as Error));
+      throw error;
+    }
+    this.#breaker.end(attempt, "answered");
+    return decode(`${name}Response`, response);
+  }
+
+  /** Sends a read of no keys. A peer that is down is not probed, because gossip does that. */
+  async #probe(): Promise<boolean> {
+    if (!this.#peer.isAlive) {
+      return false;
+    }
+    await this.#send("Read", new Uint8Array(), false, {});
+    return true;
+  }
+
+  /** Hands a request to the transport, times it out, and measures it. */
+  async #send(
+    name: RpcName,
+    body: Uint8Array,
+    isPaced: boolean,
+    { signal, timeoutMs = RPC_TIMEOUT_MS, onProgress }: CallOptions,
+  ): Promise<Uint8Array> {
+    signal?.throwIfAborted();
+    const { transport, events } = this.#options;
+    const peer = this.#peer;
+    const controller = this.#spareControllers.pop() ?? new AbortController();
+    const startedAt = performance.now();
+    // The duration of a large transfer measures its size, and that of a paced call the pacer.
+    let showsLatency = RPCS[name].reveals === "latency" && !isPaced && onProgress === undefined;
+
+    // The wait ends even if the transport ignores its signal.
+    let endWait: (reason: unknown) => void;
+    const abort = (reason: unknown) => {
+      controller.abort(reason);
+      endWait(reason);
+    };
+    const cancel = () => abort(signal?.reason);
+    const silenceMs = timeoutMs + (timeoutMs < RPC_TIMEOUT_MS ? this.#latency.connectMs : 0);
+    const timer = setTimeout(() => {
+      abort(new DndError("timeout", `Timed out after ${silenceMs} ms`));
+    }, silenceMs);
+    const recordProgress = () => {
+      showsLatency = false;
+      timer.refresh();
+      this.#breaker.reset();
+      onProgress?.();
+    };
+
+    let response: Uint8Array | undefined;
+    let error: Error | undefined;
+    onAbort(signal, cancel);
+    try {
+      response = await new Promise<Uint8Array>((resolve, reject) => {
+        endWait = reject;
+        const request = {
+          name,
+          body,
+          isPaced,
+          signal: controller.signal,
+          onProgress: recordProgress,
+        };
+        transport(peer, request).then(resolve, reject);
+      });
+      if (showsLatency) {
+        this.#latency.record(name, startedAt, performance.now());
+      }
+      this.#spareControllers.push(controller);
+      return response;
+    } catch (cause) {
+      error = cause as Error;
+      throw cause;
+    } finally {
+      clearTimeout(timer);
+      offAbort(signal, cancel);
+      const durationMs = performance.now() - startedAt;
+      const receivedBytes = response?.length ?? 0;
+      events.emit("rpc", { name, peer, durationMs, sentBytes: body.length, receivedBytes, error });
+    }
+  }
+}

@@ -1,0 +1,243 @@
+// How this node enters and leaves its cluster, and what it does when other members do. The caller
+// runs the membership protocol, such as gossip, and reports its results here.
+import type { RoutingTableMessage } from "@dnd/protocol";
+import { HOUR_MS, TOMBSTONE_GRACE_MS } from "@dnd/store/replica";
+import type { RunningComponents } from "./components.ts";
+import { notJoinedError } from "./coordinator/startup_gate.ts";
+import type { MaintenanceOptions } from "./maintenance.ts";
+import type { Peer } from "./peer.ts";
+import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
+import { requiredCleanAt } from "./placement/horizon_state.ts";
+import { ALL_PARTITIONS } from "./placement/partition_set.ts";
+import { decommission, handoffShares } from "./rebalance/decommission.ts";
+import { partitionsAtRisk } from "./rebalance/last_replica.ts";
+import { withdraw } from "./rebalance/withdrawal.ts";
+
+interface MembershipOptions extends Pick<MaintenanceOptions, "replicationFactor" | "isEphemeral"> {
+  /** Whether this node had no partitions when it started. */
+  isNewcomer: boolean;
+}
+
+/**
+ * This node's place in its cluster. A new node refuses all requests with `not-ready` until the
+ * caller lets it {@linkcode found} a cluster or {@linkcode join} one.
+ */
+export class Membership {
+  readonly #context: RunningComponents;
+  readonly #options: MembershipOptions;
+
+  constructor(context: RunningComponents, options: MembershipOptions) {
+    this.#context = context;
+    this.#options = options;
+  }
+
+  /** Whether this node has founded a cluster, or has the routing table of one. */
+  get hasJoined(): boolean {
+    return this.#context.placement.hasJoined;
+  }
+
+  /** What a new node needs in order to {@linkcode join} this node's cluster. */
+  get routingTable(): RoutingTableMessage {
+    return this.#context.placement.routingTable.toMessage();
+  }
+
+  /** The cluster's replication factor. Undefined until a new node has learned it. */
+  get replicationFactor(): ReplicationFactor | undefined {
+    return this.#context.placement.replicationFactor;
+  }
+
+  /** The members that were removed automatically, and still hold the purge horizon. */
+  get replacedMembers(): { id: string; name: string }[] {
+    return this.#context.maintenance.horizon.holds.map(({ memberId, name }) => ({
+      id: memberId,
+      name,
+    }));
+  }
+
+  /** The ids of the members that a partition is assigned to, in order of preference. */
+  preferenceList(partition: number): readonly string[] {
+    return this.#context.placement.preferenceList(partition);
+  }
+
+  /**
+   * Makes this node the first member of a new cluster, unless it has joined one, and saves its
+   * placement. The caller must know that the cluster does not exist: silence does not show that.
+   *
+   * @param options.isSurvivor whether this node is the last member of a larger cluster, so that its
+   *   partitions may be incomplete. `onInitialize` then reports them. Default: false.
+   * @throws {DndError} `storage-failed`
+   */
+  async found({ isSurvivor = false }: { isSurvivor?: boolean } = {}): Promise<void> {
+    const { map, placement } = this.#context;
+    if (!placement.hasJoined) {
+      placement.setReplicationFactor(this.#options.replicationFactor, map.clock.now());
+      // A joiner must find this node in the table, or it would take itself for the sole member.
+      placement.transition("startBootstrap", ALL_PARTITIONS);
+      // The rebalancer reports any partition that it finds without an in-sync replica as lost.
+      const isComplete = (partition: number) =>
+        !isSurvivor && !placement.states.isDamaged(partition);
+      placement.transition("finishBootstrap", ALL_PARTITIONS.filter(isComplete));
+      this.discoveryStarted();
+      this.membersChanged();
+    }
+    await placement.save();
+  }
+
+  /**
+   * Replaces this node's placement with the {@linkcode routingTable} of a member, and saves it.
+   * Call this before the node announces itself. Its entries stay, and are merged into the cluster.
+   *
+   * @param options.isMoving whether the entries come from another cluster, and so cannot be
+   *   outdated in this one. Default: false.
+   * @throws {DndError} `invalid-request` if the table exceeds a limit; `storage-failed`
+   */
+  async join(
+    table: RoutingTableMessage,
+    { isMoving = false }: { isMoving?: boolean } = {},
+  ): Promise<void> {
+    const { map } = this.#context;
+    // The horizon may advance before the members know this node, and must not pass the entries that
+    // it brings. A time in the future counts as no pass, and the first pass replaces it.
+    const required = requiredCleanAt(table.horizon?.timeMs ?? 0);
+    const hour = Math.floor(map.clock.now() / HOUR_MS) * HOUR_MS;
+    const cleanAt = map.size > 0 ? Math.max(hour, required) + TOMBSTONE_GRACE_MS : required;
+    const isNew = map.cleanAt === 0 && map.size === 0;
+    const makesPasses = this.#options.isEphemeral !== true;
+    if (makesPasses && (isNew || isMoving) && map.cleanAt !== cleanAt) {
+      await map.saveCleanAt(cleanAt);
+    }
+
+    if (isMoving) {
+      // The new replicas lack all old values, which must not count as proof that they were deleted.
+      this.#context.placement.states.clearDamaged(ALL_PARTITIONS);
+    }
+
+    map.purgeHorizon = 0;
+    this.#context.placement.join(table);
+    this.#context.maintenance.clusterChanged();
+    this.discoveryStarted();
+    this.membersChanged();
+    await this.#context.placement.save();
+  }
+
+  /** Call this once gossip is running, so that a slow start is not mistaken for silent peers. */
+  discoveryStarted(): void {
+    this.#context.startupGate.restart();
+    this.#context.maintenance.restartDiscovery();
+  }
+
+  /** Call this whenever the result of `options.peers()` or `options.isLoadingMembers()` changes. */
+  membersChanged(): void {
+    const { placement, rpc, clockSync, changeFeed, hintDelivery, heartbeats } = this.#context;
+    placement.updateAssignment();
+    for (const component of [rpc, clockSync, changeFeed, hintDelivery, heartbeats]) {
+      component.membersChanged();
+    }
+    this.#context.maintenance.wakeUp();
+  }
+
+  /** Call this when a member has left or was forgotten. Quorums then no longer include it. */
+  async memberRemoved(id: string): Promise<void> {
+    this.#context.placement.removeMember(id);
+    await this.#saveAndRebalance();
+  }
+
+  /**
+   * Call this before removing a member that no operator has given up. For a week, the cluster then
+   * keeps the tombstones that it needs to return with its data.
+   *
+   * @throws {DndError} `storage-failed`
+   */
+  holdHorizon(member: Peer): Promise<void> {
+    return this.#context.maintenance.replacement.holdHorizon(member);
+  }
+
+  /**
+   * Stops keeping tombstones for one of the {@linkcode replacedMembers}. Other ids are ignored.
+   *
+   * @throws {DndError} `storage-failed`
+   */
+  releaseHorizon(memberId: string): Promise<void> {
+    return this.#context.maintenance.horizon.release(memberId);
+  }
+
+  /**
+   * Call this when the cluster has forgotten this node in its absence. Its entries stay, unless
+   * they are old enough to undo deletes, but it is not in sync for a partition until it has merged
+   * them with the current replicas. After a failure, RPCs are refused until a retry succeeds.
+   */
+  async rejoin(): Promise<void> {
+    await this.#context.quarantine.prepareToRejoin();
+    await this.memberRemoved(this.#context.placement.self.id);
+  }
+
+  /**
+   * Changes the replication factor of the whole cluster. Rebalancing follows in the background.
+   *
+   * @throws {DndError} `not-ready` if this node has not joined a cluster
+   */
+  async setReplicationFactor(replicationFactor: ReplicationFactor): Promise<void> {
+    const { map, placement } = this.#context;
+    if (!placement.hasJoined) {
+      throw notJoinedError();
+    }
+
+    placement.setReplicationFactor(replicationFactor, map.clock.now());
+    await this.#saveAndRebalance();
+  }
+
+  /**
+   * Hands off all partitions, so that this node can leave the cluster. The peers must also see it
+   * as `isLeaving`.
+   *
+   * @throws {DndError} `timeout` if the signal aborts first
+   */
+  async decommission(signal?: AbortSignal): Promise<void> {
+    // A hold from a recent replacement would take effect again. The handoffs spread its release.
+    await this.#context.maintenance.horizon.release(this.#context.placement.self.id);
+    await decommission(this.#context, this.#context.maintenance, signal);
+  }
+
+  /** By peer id, the fraction of this node's data that decommissioning would send to that peer. */
+  handoffShares(): Promise<Map<string, number>> {
+    return handoffShares(this.#context);
+  }
+
+  /** The partitions that may be lost if a member is removed: no other live replica has them. */
+  partitionsAtRisk(memberId: string): Promise<number[]> {
+    return partitionsAtRisk(this.#context, memberId);
+  }
+
+  /** Whether the reachable members have every quorum write of a member that is down. */
+  isCoveredByOthers(memberId: string): Promise<boolean> {
+    return this.#context.maintenance.replacement.isCoveredByOthers(memberId);
+  }
+
+  /**
+   * The milliseconds until this node replaces a member that is down, unless that is unsafe.
+   * Negative once the member is overdue, and undefined if no replacement is scheduled.
+   */
+  replacementDueInMs(memberId: string): number | undefined {
+    return this.#context.maintenance.replacement.dueInMs(memberId);
+  }
+
+  /**
+   * Prepares a graceful shutdown: stops the background work, withdraws from the partitions that
+   * this node has not finished taking over, and delivers hints. Takes a few seconds at most, and
+   * needs the transport.
+   *
+   * @returns whether this node joined during this run and has handed off everything. It should then
+   * leave the cluster, so that no partitions stay assigned to a member that may never return.
+   */
+  async withdraw(): Promise<boolean> {
+    await this.#context.maintenance.close();
+    const hasHandedOff = await withdraw(this.#context, this.#options);
+    await this.#context.hintDelivery.flush();
+    return this.#options.isNewcomer && hasHandedOff;
+  }
+
+  async #saveAndRebalance(): Promise<void> {
+    await this.#context.placement.save();
+    this.#context.maintenance.wakeUp();
+  }
+}

@@ -1,0 +1,132 @@
+import type { Issue } from "@dnd/api";
+import type { Messages, RpcResponse } from "@dnd/protocol";
+import type { RunningComponents } from "./components.ts";
+import {
+  type ClusterStatus,
+  collectClusterStatus,
+  inspectKey,
+  localIssues,
+  type ReplicaReport,
+} from "./diagnostics.ts";
+import { DiskSampler } from "./disk_sampler.ts";
+import { assessHealth, type ClusterHealth } from "./health.ts";
+import type { RequestCoordinator } from "./request_coordinator.ts";
+
+export interface StatusOptions {
+  /**
+   * Returns issues of the caller, which this node reports with its own. An issue that names a
+   * member explains why that member is unreachable, and replaces `peer-unreachable`.
+   */
+  otherIssues?: () => Issue[];
+  /** Returns the state of the caller's credentials, which this node reports in its status. */
+  credentials?: () => Messages["CredentialStatus"];
+}
+
+/** What this node can tell an operator about itself and its cluster. */
+export class NodeStatus {
+  readonly #context: RunningComponents;
+  readonly #coordinator: RequestCoordinator;
+  readonly #options: StatusOptions;
+  readonly #diskSampler: DiskSampler;
+
+  constructor(context: RunningComponents, coordinator: RequestCoordinator, options: StatusOptions) {
+    this.#context = context;
+    this.#coordinator = coordinator;
+    this.#options = options;
+    this.#diskSampler = new DiskSampler(context.map.disk);
+  }
+
+  /** How many partitions this node still has to bootstrap, catch up on, or hand off. */
+  get pendingPartitions(): number {
+    return this.#context.maintenance.pendingPartitions;
+  }
+
+  /** How many keys this node has yet to send to replicas that have missed a write of them. */
+  get pendingHints(): number {
+    return this.#context.hints.size;
+  }
+
+  /**
+   * Whether this node has caught up with its assigned partitions since it started. Once true, it
+   * stays true, whatever rebalancing other members cause later.
+   */
+  get hasCaughtUp(): boolean {
+    return this.#context.maintenance.hasCaughtUp;
+  }
+
+  /** How many of its assigned partitions this node cannot serve yet. */
+  get partitionsBehind(): number {
+    return this.#context.maintenance.partitionsBehind;
+  }
+
+  /**
+   * Tombstones from before this time are purged, in milliseconds since the Unix epoch. In a healthy
+   * cluster it is one to three hours old. Undefined until all members have made their first pass,
+   * and in an ephemeral cluster.
+   */
+  get purgeHorizon(): number | undefined {
+    const { time } = this.#context.placement.routingTable.horizon;
+    return time === 0 ? undefined : time;
+  }
+
+  /** This node's problems with its disk, its clock, its peers and rebalancing. */
+  async issues(): Promise<Issue[]> {
+    const local = await localIssues(this.#context);
+    const others = this.#options.otherIssues?.() ?? [];
+    const isExplained = ({ code, member }: Issue) =>
+      code === "peer-unreachable" && others.some((other) => other.member === member);
+
+    return [
+      ...others,
+      ...this.#context.maintenance.issues.filter((issue) => !isExplained(issue)),
+      ...local,
+      ...this.#context.clockSync.issues,
+    ];
+  }
+
+  /** The version of a key on each of its replicas. */
+  inspectKey(key: string): Promise<ReplicaReport[]> {
+    return inspectKey(this.#context, key);
+  }
+
+  /**
+   * The health of the cluster according to what the members have reported in their heartbeats. It
+   * costs no RPC, but may be a few seconds older than that of {@linkcode clusterStatus}.
+   */
+  reportedHealth(): ClusterHealth {
+    return assessHealth(this.#context.placement, this.#context.heartbeats.reachableMembers());
+  }
+
+  /** How far a peer's clock is ahead of this node's, in milliseconds. Undefined if unknown. */
+  clockOffsetOf(peerId: string): number | undefined {
+    return this.#context.clockSync.offsetOf(peerId);
+  }
+
+  /** Whether a peer has reported that it cannot reach this node. */
+  isUnreachableFrom(peerId: string): boolean {
+    const selfId = this.#context.placement.self.id;
+    return this.#context.reports.get(peerId)?.unreachableIds.includes(selfId) === true;
+  }
+
+  /** Queries every member, and returns their statuses and the health of the cluster. */
+  async clusterStatus(): Promise<ClusterStatus> {
+    return collectClusterStatus(this.#context, await this.localStatus());
+  }
+
+  /** Answers the `GetStatus` RPC. */
+  async localStatus(): Promise<RpcResponse<"GetStatus">> {
+    const { map, placement, tasks } = this.#context;
+    const disk = await this.#diskSampler.sample();
+    return {
+      ...disk,
+      inSyncPartitions: placement.states.inSync.toBytes(),
+      keyCount: map.size,
+      tombstoneCount: map.tombstoneCount,
+      pendingPartitions: this.pendingPartitions,
+      issues: await this.issues(),
+      tasks: tasks.progress,
+      credentials: this.#options.credentials?.(),
+      ...this.#coordinator.rates,
+    };
+  }
+}

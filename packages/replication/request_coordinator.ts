@@ -1,0 +1,299 @@
+// Where a client's request enters replication. It is validated, given a deadline, let through the
+// startup gate and the quarantine, and then passed to the read, write or update path.
+import {
+  checkLevel,
+  type ConsistencyLevel,
+  DndError,
+  invalidArgument,
+  kindOf,
+  type OperationWith,
+} from "@dnd/api";
+import { MAX_QUEUED_ITEMS, type Priority, SharedDeadlines } from "@dnd/async";
+import { type EntryHeader, partitionOf } from "@dnd/protocol";
+import { update } from "./atomic/update.ts";
+import type { UpdateQueue } from "./atomic/update_queue.ts";
+import type { NodeContext } from "./context.ts";
+import { paceWrites } from "./coordinator/bulk_writes.ts";
+import { count, type CountRequest } from "./coordinator/count.ts";
+import { list } from "./coordinator/list.ts";
+import {
+  checkOperation,
+  type ExecuteOptions,
+  type Operation,
+  type ResultOf,
+  soleResult,
+  type WriteOperation,
+} from "./coordinator/operation.ts";
+import { needsQuorum } from "./coordinator/quorum.ts";
+import { listQuorum } from "./coordinator/quorum_list.ts";
+import {
+  type CoordinatorReadOptions,
+  type HeaderReadOptions,
+  read,
+  readHeader,
+} from "./coordinator/read.ts";
+import { scan, type ScanResult } from "./coordinator/scan.ts";
+import type { StartupGate } from "./coordinator/startup_gate.ts";
+import { write } from "./coordinator/write.ts";
+import { RPC_TIMEOUT_MS } from "./link/link.ts";
+import type { KeyCount } from "./replica/count_page.ts";
+import { estimateCount } from "./replica/index_walk.ts";
+import type { ListRequest, ListResult } from "./replica/list_page.ts";
+import type { ScanRequest } from "./replica/scan_page.ts";
+
+const DEFAULT_TIMEOUT_MS = 10_000;
+const READS_PER_YIELD = 128;
+
+/** The time constant of request rates. */
+const RATE_WINDOW_MS = 5_000;
+
+type CoordinatorContext = NodeContext & { readonly updates: UpdateQueue };
+
+/**
+ * Coordinates clients' requests, for any key. Besides the errors listed with each method, a request
+ * fails with `too-many-requests`, and has no effect, if 100,000 others are in progress or a queue
+ * that it needs is full.
+ */
+export class RequestCoordinator {
+  readonly #context: CoordinatorContext;
+  readonly #startupGate: StartupGate;
+  readonly #readRate = new EwmaRate();
+  readonly #writeRate = new EwmaRate();
+  /** The grace period lets RPCs in flight end, so that a request can report its outcome. */
+  readonly #defaultDeadlines = new SharedDeadlines({
+    timeoutMs: DEFAULT_TIMEOUT_MS,
+    graceMs: 2 * RPC_TIMEOUT_MS,
+  });
+  #requestsInFlight = 0;
+  #readCount = 0;
+
+  constructor(context: CoordinatorContext, startupGate: StartupGate) {
+    this.#context = context;
+    this.#startupGate = startupGate;
+  }
+
+  /**
+   * Validates and executes an operation. An update is applied at most once. It is linearizable, and
+   * needs a majority of the replicas. At `w: "one"` it also works without one, but may then be
+   * lost.
+   *
+   * @throws {DndError} `invalid-key`, `key-too-large`, `invalid-value`, `value-too-large` or
+   * `invalid-argument` before any I/O; `precondition-failed`, `quorum-unavailable`, `not-ready`,
+   * `timeout`, `storage-full` or `storage-failed`, each with the `outcome` of a write
+   */
+  execute<T extends Operation>(operation: T, options?: ExecuteOptions): Promise<ResultOf<T>> {
+    return this.executeRun([operation], options).then(soleResult);
+  }
+
+  /**
+   * Executes a *run* in order: operations of one kind on one key. Reads share a read, plain writes
+   * share both phases, and updates share a round.
+   *
+   * @returns the result or the error of each operation
+   * @throws {DndError} as {@linkcode execute}, if the run fails as a whole
+   */
+  async executeRun<T extends Operation>(
+    run: readonly T[],
+    { r, w, maxValueBytes, signal, priority }: ExecuteOptions = {},
+  ): Promise<PromiseSettledResult<ResultOf<T>>[]> {
+    const [first] = run;
+    if (first === undefined) {
+      return [];
+    }
+
+    const { key } = first;
+    const kind = kindOf(first);
+    checkLevel(r);
+    checkLevel(w);
+    for (const operation of run) {
+      checkOperation(operation, maxValueBytes);
+      if (operation.key !== key || kindOf(operation) !== kind) {
+        throw invalidArgument("Cannot execute a run with different keys or kinds of operations");
+      }
+      (kind === "read" ? this.#readRate : this.#writeRate).record();
+    }
+
+    const context = this.#begin(priority);
+    if (kind === "read") {
+      const entry = await this.#coordinate((signal) => read(context, key, { r, signal }), signal);
+      return run.map(() => ({ status: "fulfilled", value: entry as ResultOf<T> }));
+    }
+
+    type PlainWrite = WriteOperation & { op: OperationWith<{ kind: "write" }> };
+    const writes = run as readonly WriteOperation[];
+    const results = await this.#coordinate(
+      (signal) =>
+        kind === "write"
+          ? write(context, key, writes as PlainWrite[], { w, signal })
+          : update(context, key, writes, { w, maxValueBytes, signal }),
+      signal,
+      partitionOf(key),
+    );
+    return results as PromiseSettledResult<ResultOf<T>>[];
+  }
+
+  /**
+   * Like a `get`, with the same guarantees and errors, for a caller that does not need the value.
+   * Resolves to undefined if the key is absent, deleted or expired.
+   */
+  async readHeader(key: string, options: HeaderReadOptions = {}): Promise<EntryHeader | undefined> {
+    checkLevel(options.r);
+    checkOperation({ op: "get", key });
+    this.#readRate.record();
+    const context = this.#begin();
+    return this.#coordinate(
+      (signal) => readHeader(context, key, { ...options, signal }),
+      options.signal,
+    );
+  }
+
+  /**
+   * Lists one page of keys in hash order. A scan keeps no state, and can be resumed on any node. It
+   * returns every key that exists throughout, and no key twice. At `quorum` it reflects every write
+   * and delete that was acknowledged at `quorum` before it began.
+   *
+   * @throws {DndError} `not-ready`, `quorum-unavailable`, `invalid-argument`
+   */
+  scan(request: ScanRequest, { r, signal }: CoordinatorReadOptions = {}): Promise<ScanResult> {
+    this.#readRate.record();
+    const context = this.#begin(request.priority);
+    return this.#coordinate((signal) => scan(context, request, { r, signal }), signal);
+  }
+
+  /**
+   * Lists one page of keys. A page may be shorter than the limit even if more keys follow; only
+   * `nextCursor` indicates that. At `quorum` it reflects every write and delete that was
+   * acknowledged at `quorum` before it began.
+   *
+   * @throws {DndError} `not-ready` if some partition has no reachable in-sync replica
+   * @throws {DndError} `quorum-unavailable` above `one`, if some partition has too few
+   * @throws {DndError} `invalid-argument` if the level is malformed, or exceeds the replicas
+   */
+  async list(request: ListRequest, signal?: AbortSignal): Promise<ListResult> {
+    checkLevel(request.r);
+    this.#readRate.record();
+    const listPage = needsQuorum(request.r ?? "one") ? listQuorum : list;
+    const context = this.#begin(request.priority);
+    return this.#coordinate((deadline) => listPage(context, request, deadline), signal);
+  }
+
+  /**
+   * Counts keys on their replicas, as long work. It reads the whole index however small the prefix
+   * is. One in-sync replica counts each partition, so even at `quorum` it may miss recent writes.
+   *
+   * @throws {DndError} `quorum-unavailable`, or `not-ready` at `one`, after 10 s without progress
+   */
+  count(request: CountRequest): Promise<KeyCount> {
+    return this.awaitStart().then(() => count(this.#begin("paced"), request));
+  }
+
+  /** Estimates the number of keys with a prefix from a local sample, to show progress. */
+  estimateCount(prefix: string): Promise<number> {
+    return estimateCount(this.#context, prefix);
+  }
+
+  /**
+   * Runs a batch of about 150 `unpaced` writes, no faster than this node and its peers
+   * can afford. It waits up to 2 s before the batch, and up to 450 ms afterwards.
+   *
+   * @throws the error of the batch, or the reason of the signal if it aborts before the batch
+   */
+  paceWrites<T>(batch: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+    return paceWrites(this.#context, batch, signal);
+  }
+
+  /**
+   * Resolves once this node accepts requests. A new node gets a few seconds to reach its seeds.
+   *
+   * @throws {DndError} `not-ready` if it has not joined a cluster by then, or if the signal aborts
+   */
+  awaitStart(signal?: AbortSignal): Promise<void> {
+    return this.#coordinate(() => Promise.resolve(), signal);
+  }
+
+  /** How many reads of each level are waiting for a replica to send their value. */
+  get waitingReads(): ReadonlyMap<ConsistencyLevel, number> {
+    return this.#context.waitingReads;
+  }
+
+  /** Whether the updates of a key are taking turns with those of other large values. */
+  isUpdatingLargeValue(key: string): boolean {
+    return this.#context.updates.hasLargeValue(key);
+  }
+
+  /** The requests that this node has coordinated, averaged over the last few seconds. */
+  get rates(): { readsPerSecond: number; writesPerSecond: number } {
+    return { readsPerSecond: this.#readRate.perSecond, writesPerSecond: this.#writeRate.perSecond };
+  }
+
+  /** Returns the context for an operation, and records it as a request unless it is long work. */
+  #begin(priority: Priority = "client"): CoordinatorContext {
+    if (priority !== "client") {
+      return { ...this.#context, priority };
+    }
+    this.#context.pacer.recordRequest();
+    return this.#context;
+  }
+
+  /**
+   * Runs a client request through the startup gate, with a default timeout.
+   *
+   * @param writesTo the partition that the request writes to; absent for a read
+   */
+  async #coordinate<T>(
+    request: (signal: AbortSignal) => Promise<T>,
+    callerSignal: AbortSignal | undefined,
+    writesTo?: number,
+  ): Promise<T> {
+    const { quarantine } = this.#context;
+    const isReadOnly = writesTo === undefined;
+    const run = (signal: AbortSignal) =>
+      this.#startupGate.run(() => quarantine.guard(() => request(signal), { isReadOnly }), {
+        signal,
+        writesTo,
+      });
+
+    // The startup gate and the quorums have no limits of their own on the requests that wait there.
+    if (this.#requestsInFlight >= MAX_QUEUED_ITEMS) {
+      const message = `Overloaded: ${MAX_QUEUED_ITEMS} requests are in progress. Retry later`;
+      throw new DndError("too-many-requests", message);
+    }
+
+    this.#requestsInFlight++;
+    try {
+      // A cached read needs no I/O, so a caller's loop could otherwise starve the event loop.
+      if (writesTo === undefined && ++this.#readCount % READS_PER_YIELD === 0) {
+        await new Promise((resolve) => setImmediate(resolve));
+      }
+
+      if (callerSignal !== undefined) {
+        return await run(callerSignal);
+      }
+      return await this.#defaultDeadlines.run(run);
+    } catch (cause) {
+      if (cause instanceof DndError && cause.code === "quorum-unavailable") {
+        this.#context.events.emit("quorumFailure", writesTo === undefined ? "read" : "write");
+      }
+      throw cause;
+    } finally {
+      this.#requestsInFlight--;
+    }
+  }
+}
+
+/** An exponentially weighted moving average of an event rate, like a Unix load average. */
+class EwmaRate {
+  #perSecond = 0;
+  #updatedAt = performance.now();
+
+  get perSecond(): number {
+    const now = performance.now();
+    this.#perSecond *= Math.exp((this.#updatedAt - now) / RATE_WINDOW_MS);
+    this.#updatedAt = now;
+    return this.#perSecond;
+  }
+
+  record(): void {
+    this.#perSecond = this.perSecond + 1000 / RATE_WINDOW_MS;
+  }
+}
