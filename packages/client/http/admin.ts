@@ -139,7 +139,7 @@ async function initCluster(
   const result = await transport.retry(request, async (attempt) => {
     const remainingMs = Math.max(1, Math.ceil(attempt.timeoutMs - INIT_GRACE_MS));
     const path = withQuery(request.path, { expect, timeout: `${remainingMs}ms` });
-    const response = await transport.open({ ...request, path }, [attempt]);
+    const response = await transport.open({ ...request, path }, attempt);
     if (response.status === request.acceptedStatus) {
       return responseError(request, { url: String(attempt.url), response });
     }

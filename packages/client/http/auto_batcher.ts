@@ -360,7 +360,9 @@ export class AutoBatcher {
         timeoutMs,
       );
 
-      const response = await deadline.wait(transport.open(request, attempts, deadline.signal));
+      const response = await deadline.wait(
+        transport.open(request, attempts[0] as RequestAttempt, deadline.signal),
+      );
       const body = await deadline.wait(response.bytes());
       // The response is complete, so keep `leaveBatch` from aborting the request, which would close
       // a connection that can be reused.

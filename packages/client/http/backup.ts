@@ -43,7 +43,6 @@ export async function* exportEntries(
     action: "export",
     method: "GET",
     isWrite: false,
-    isLongRead: true,
     path,
     signal,
     timeoutMs,

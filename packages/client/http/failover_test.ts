@@ -6,6 +6,7 @@ import type { RequestListener } from "node:http";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { text } from "node:stream/consumers";
 import type { CallOptions, DndErrorCode } from "@dnd/api";
+import { sleep } from "@dnd/async";
 import { expect } from "chai";
 import { rejectionOf, ScriptedNode, sendJson, sendProblem } from "../_test_utils.ts";
 import { type Client, createClient } from "../create_client.ts";
@@ -166,6 +167,40 @@ describe("A client with three nodes", () => {
         await call(connect());
       }));
 
+    it("moves a read if the home hangs only after passing a check", () =>
+      forEachCase(READS, async ({ nodes: [home], connect }, call) => {
+        let checkCount = 0;
+        home.respond((request, response) => {
+          if (request.url?.startsWith("/health/") === true && checkCount++ === 0) {
+            sendJson(response, {});
+          }
+        });
+
+        await call(connect(), 10_000);
+      }));
+
+    it("moves a read if the home hangs only after answering a later call", () =>
+      forEachCase(READS, async ({ nodes: [home], connect }, call) => {
+        home.respond((request, response) => {
+          if (request.method === "PUT") {
+            sendJson(response.setHeader("etag", '"1"'), {});
+          }
+        });
+        const client = connect();
+
+        await Promise.all([
+          call(client, 10_000),
+          sleep(100).then(() => client.put("other", 1, { timeoutMs: 60_000 })),
+        ]);
+      }));
+
+    it("serves a read with a short timeout from another node", () =>
+      withNodes(async ({ nodes: [home], connect }) => {
+        home.respond(() => {});
+
+        await connect().get("k", { timeoutMs: 1_500 });
+      }));
+
     it("moves a read whose response has stopped halfway", () =>
       forEachCase(READS, async ({ nodes: [home], connect }, call) => {
         home.respond((_, response) => response.write(" "));
@@ -235,6 +270,20 @@ describe("A client with three nodes", () => {
         expect(others.flatMap(callsTo)).to.deep.equal([]);
       }));
   }
+
+  it("gives a read all of its time on a node that is slow, but passes its checks", () =>
+    withNodes(async ({ nodes, connect }) => {
+      for (const node of nodes) {
+        node.respond((request, response) => {
+          const delayMs = request.url?.startsWith("/health/") === true ? 0 : 2_500;
+          setTimeout(() => sendJson(response, { items: [] }), delayMs);
+        });
+      }
+
+      await connect().list({ timeoutMs: 4_000 });
+
+      expect(nodes.flatMap(callsTo)).to.have.length(1);
+    }));
 
   it("keeps its administrative calls on an unready node that answers slowly", () =>
     withNodes(async ({ nodes: [first], connect }) => {

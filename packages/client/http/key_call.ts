@@ -89,7 +89,7 @@ export async function sendAlone<T>(
   const wasHeldBack = remainingMs < attempt.timeoutMs * HELD_BACK_THRESHOLD_SHARE;
   const path = wasHeldBack ? withNodeTimeout(request.path, remainingMs) : request.path;
 
-  const response = await transport.open({ ...request, path }, [attempt]);
+  const response = await transport.open({ ...request, path }, attempt);
   return call.decodeResponse({ headers: response.headers, body: await response.bytes() });
 }
 

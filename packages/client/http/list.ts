@@ -34,7 +34,6 @@ export async function listPage<T>(
     action: "list keys",
     method: "GET",
     isWrite: false,
-    isLongRead: values,
     path: withQuery("/kv", { prefix, limit, cursor, values, delimiter, watch, r, timeout }),
     signal,
     timeoutMs,

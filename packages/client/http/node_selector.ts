@@ -65,6 +65,8 @@ interface NodeSelectorOptions {
   urls: readonly string[];
   /** Asks a node whether it is ready. It never rejects. */
   check: (url: string, timeoutMs: number) => Promise<Condition>;
+  /** Whether a read is in progress, which would move if the current node fell silent. */
+  hasWaitingReads: () => boolean;
   /** Called when the client has left a silent node, whose requests are unlikely to be answered. */
   onSilent: (url: string) => void;
   closing: AbortSignal;
@@ -164,7 +166,7 @@ export class NodeSelector {
     if (this.#watch.name === "checking") {
       this.#watch.hasAnswered = true;
     } else {
-      this.#setWatch({ name: "idle" });
+      this.#restartWatch();
     }
   }
 
@@ -259,6 +261,14 @@ export class NodeSelector {
     this.#watch = watch;
   }
 
+  /** A node that has just shown a sign of life may yet hang before it answers the other reads. */
+  #restartWatch(): void {
+    this.#setWatch({ name: "idle" });
+    if (this.#options.hasWaitingReads()) {
+      this.recordRequest(this.currentUrl);
+    }
+  }
+
   async #checkCurrentNode({ mustBeReady }: { mustBeReady: boolean }): Promise<void> {
     const { check, onSilent } = this.#options;
     const url = this.currentUrl;
@@ -277,7 +287,7 @@ export class NodeSelector {
 
     await idle(SILENCE_MS);
     if (this.#watch === watch) {
-      this.#setWatch({ name: "idle" });
+      this.#restartWatch();
     }
   }
 

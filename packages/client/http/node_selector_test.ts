@@ -53,8 +53,12 @@ describe("NodeSelector", () => {
     if (isCheck) {
       return Response.json({ ready: true });
     }
-    const { ops } = typeof body === "string" ? (JSON.parse(body) as { ops: [] }) : { ops: [] };
-    const results = ops.map(() => ({ status: 404, code: "not-found" }));
+    const { ops = [] } = JSON.parse(typeof body === "string" ? body : "{}") as {
+      ops?: { op: string }[];
+    };
+    const results = ops.map(({ op }) =>
+      op === "get" ? { status: 404, code: "not-found" } : { status: 200, etag: '"1"' },
+    );
     return Response.json({ items: [], results }, { headers: { etag: '"1"' } });
   }
 
@@ -213,7 +217,7 @@ describe("NodeSelector", () => {
     await new Promise(setImmediate);
     expect(hosts).to.deep.equal([]);
     await clock.tickAsync(100);
-    expect(await used).to.equal("aa");
+    expect(await used).to.equal("a");
   });
 
   it("returns ever more rarely to a home that passes checks but fails calls", async () => {

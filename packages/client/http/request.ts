@@ -11,8 +11,6 @@ export interface ApiRequest extends CallOptions {
   body?: Uint8Array<ArrayBuffer> | string | undefined;
   /** A write is retried only if it is known not to have been applied. */
   isWrite: boolean;
-  /** Whether the node may need most of the timeout to collect the response from its peers. */
-  isLongRead?: boolean | undefined;
   /**
    * Retries 429 for at least this long, in milliseconds. `timeoutMs` then starts again after every
    * wait. By default, all retries share `timeoutMs`.

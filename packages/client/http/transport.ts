@@ -5,10 +5,10 @@
 // and all attempts of a request share one deadline. Failures end a request after a few rotations.
 // Overload (429) is expected to pass, so only the deadline ends it.
 //
-// A read keeps half of its time for another node, until its response begins. A write that timed out
-// cannot be retried, so its attempt gets all the time.
+// A read whose node gives no sign of life in half of its time spends the rest on another node. A
+// write that timed out cannot be retried, so its attempt gets all the time.
 import { DndError, TIMEOUT_ADVICE } from "@dnd/api";
-import { Backoff, Deadline, sleep, withTimeout } from "@dnd/async";
+import { Backoff, Deadline, MAX_TIMEOUT_MS, sleep, withTimeout } from "@dnd/async";
 import { mayNeedAllReplicas } from "./consistency.ts";
 import type { HttpClient, HttpResponse } from "./http_client.ts";
 import { type Condition, NodeSelector, SILENCE_MS } from "./node_selector.ts";
@@ -65,8 +65,10 @@ export interface RequestAttempt {
 export class Transport {
   readonly #options: TransportOptions;
   readonly #closing = new AbortController();
-  /** The attempts of reads that could move to another node, and when their calls time out. */
-  readonly #movableReads = new Map<RequestAttempt, number>();
+  /** The attempts of reads that could move to another node. */
+  readonly #movableReads = new Set<RequestAttempt>();
+  /** When each node last began a response, by the monotonic clock. */
+  readonly #heardAt = new Map<string, number>();
   readonly nodes: NodeSelector;
 
   constructor(options: TransportOptions) {
@@ -74,6 +76,7 @@ export class Transport {
     this.nodes = new NodeSelector({
       urls: options.urls,
       check: (url, timeoutMs) => this.#check(url, timeoutMs),
+      hasWaitingReads: () => this.#movableReads.size > 0,
       onSilent: (url) => this.#moveReadsFrom(url),
       closing: this.closing,
     });
@@ -105,7 +108,7 @@ export class Transport {
   /** Sends a request and reads the whole response. */
   send(request: ApiRequest): Promise<ApiResponse> {
     return this.retry(request, async (attempt) => {
-      const response = await this.open(request, [attempt]);
+      const response = await this.open(request, attempt);
       return { headers: response.headers, body: await response.bytes() };
     });
   }
@@ -117,7 +120,7 @@ export class Transport {
    */
   async *stream(request: ApiRequest, idleTimeoutMs: number): AsyncGenerator<string, void> {
     const { attempt, chunks } = await this.retry(request, async (attempt) => {
-      return { attempt, chunks: (await this.open(request, [attempt])).chunks() };
+      return { attempt, chunks: (await this.open(request, attempt)).chunks() };
     });
     const { deadline } = attempt;
     const decoder = new TextDecoder();
@@ -159,13 +162,14 @@ export class Transport {
         this.#options.http.request(url + READINESS_PATH, { ...request, signal: deadline.signal }),
       );
       await deadline.wait(response.bytes());
-      if (response.status === 200) {
-        return "ready";
-      }
 
-      // Any other refusal is from a proxy that has not reached the node.
-      const isFromNode = response.headers.get("content-type")?.includes("json") === true;
-      return isFromNode ? "unready" : "silent";
+      // A refusal that is not JSON is from a proxy that has not reached the node.
+      const isJson = response.headers.get("content-type")?.includes("json") === true;
+      if (response.status !== 200 && !isJson) {
+        return "silent";
+      }
+      this.#heardAt.set(url, performance.now());
+      return response.status === 200 ? "ready" : "unready";
     } catch {
       // The calls to the node report the reason.
       return "silent";
@@ -175,7 +179,7 @@ export class Transport {
   }
 
   #moveReadsFrom(url: string): void {
-    for (const attempt of this.#movableReads.keys()) {
+    for (const attempt of this.#movableReads) {
       if (attempt.url === url) {
         attempt.deadline.abort(NODE_SILENT);
       }
@@ -199,7 +203,6 @@ export class Transport {
     /** The first node that may have failed because of the key, unless another node serves it. */
     let suspectUrl: string | undefined;
     const isMovable = !request.isWrite && urlCount > 1;
-    const keepsReserve = isMovable && request.isLongRead !== true;
     this.nodes.recordUse();
 
     while (true) {
@@ -210,25 +213,31 @@ export class Transport {
       }
 
       const startedAt = performance.now();
-      const attemptEndsAt = keepsReserve ? (startedAt + endsAt) / 2 : endsAt;
-      const timeoutMs = attemptEndsAt - startedAt;
+      const timeoutMs = endsAt - startedAt;
       const deadline = new Deadline({ timeoutMs, signal: request.signal });
       deadline.abortWith(this.#closing.signal);
-      const attempt: RequestAttempt = { deadline, endsAt: attemptEndsAt, timeoutMs, failedUrls };
+      const attempt: RequestAttempt = { deadline, endsAt, timeoutMs, failedUrls };
+      let halfTimer: ReturnType<typeof setTimeout> | undefined;
       if (isMovable) {
-        this.#movableReads.set(attempt, endsAt);
+        this.#movableReads.add(attempt);
+      }
+      if (isMovable && failedUrls.length < urlCount - 1) {
+        const delayMs = Math.min(timeoutMs / 2, MAX_TIMEOUT_MS);
+        halfTimer = setTimeout(() => this.#expireIfUnheard(attempt, startedAt), delayMs);
       }
 
       let error: unknown;
       try {
         const result = await deadline.wait(run(attempt));
+        this.#movableReads.delete(attempt);
         this.nodes.recordSuccess(String(attempt.url), suspectUrl);
         return result;
       } catch (cause) {
+        this.#movableReads.delete(attempt);
         error = this.#translateError(cause, request, attempt);
       } finally {
         deadline.release();
-        this.#movableReads.delete(attempt);
+        clearTimeout(halfTimer);
       }
 
       const url = attempt.url ?? this.nodes.nextUrl(failedUrls);
@@ -309,18 +318,16 @@ export class Transport {
   /**
    * Sends a request once, and throws if the response has an error status.
    *
-   * @param attempts the attempts that share the request. All have the same node.
-   * @param signal aborts the request. Default: that of the first attempt.
+   * @param attempt for a batch, that of its first call
+   * @param signal aborts the request. Default: that of the attempt.
    */
   async open(
     request: ApiRequest,
-    attempts: readonly RequestAttempt[],
-    signal?: AbortSignal,
+    attempt: RequestAttempt,
+    signal: AbortSignal = attempt.deadline.signal,
   ): Promise<HttpResponse> {
     const { method, path, body, acceptedStatus } = request;
-    const first = attempts[0] as RequestAttempt;
-    const url = (first.url ??= this.nodes.nextUrl(first.failedUrls));
-    signal ??= first.deadline.signal;
+    const url = (attempt.url ??= this.nodes.nextUrl(attempt.failedUrls));
 
     this.nodes.recordRequest(url);
     const response = await this.#options.http.request(url + path, {
@@ -328,10 +335,10 @@ export class Transport {
       headers: this.#headers(request.headers),
       body,
       signal,
-      connectTimeoutMs: this.#connectTimeoutMs(first),
+      connectTimeoutMs: this.#connectTimeoutMs(attempt),
     });
     signal.throwIfAborted();
-    attempts.forEach((attempt) => this.#spendReserve(attempt));
+    this.#heardAt.set(url, performance.now());
 
     const isSuccess = response.status >= 200 && response.status < 300;
     if (!isSuccess && response.status !== acceptedStatus) {
@@ -350,12 +357,10 @@ export class Transport {
     return Math.min(remainingMs / 2, failedUrls.length === 0 ? FIRST_CONNECT_MS : Infinity);
   }
 
-  /** Gives a read all the time of its call. Another node would have to start the transfer over. */
-  #spendReserve(attempt: RequestAttempt): void {
-    const callEndsAt = this.#movableReads.get(attempt);
-    if (callEndsAt !== undefined) {
-      attempt.endsAt = callEndsAt;
-      attempt.deadline.restart(callEndsAt - performance.now());
+  #expireIfUnheard(attempt: RequestAttempt, startedAt: number): void {
+    if (attempt.url !== undefined && (this.#heardAt.get(attempt.url) ?? -Infinity) < startedAt) {
+      attempt.endsAt = performance.now();
+      attempt.deadline.restart(0);
     }
   }
 
