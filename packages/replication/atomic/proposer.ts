@@ -28,7 +28,6 @@
 //
 // Why a late request cannot recreate a key that its client has deleted since: a request is never
 // forwarded, so it is evaluated only where its timeout is known, and only before that has passed.
-// The timeout of a large value's update measures silence, but only from its first Accept.
 //
 // Why a failed precondition is final: if the proposer has sent any Accept, or the current state is
 // only a proposal, it commits that state under its own ballot first. Versions include the ballot,

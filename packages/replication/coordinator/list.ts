@@ -71,6 +71,7 @@ export async function list(
       break;
     }
     candidates.delete(peer);
+    signal.throwIfAborted();
 
     // Asking another peer while a page is arriving would send the same values twice.
     let isArriving = false;

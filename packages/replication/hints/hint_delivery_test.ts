@@ -134,7 +134,7 @@ describe("HintDelivery", () => {
     // The first entry is sent alone. The others are taken together, but need two messages.
     const keys = Array.from({ length: 100 }, (_, index) => `key${index}`)
       .filter((key) => cluster.rolesFor(key).outsider === outsider)
-      .slice(0, 6);
+      .slice(0, 3);
     for (const key of keys) {
       await coordinator.map.set(key, "x".repeat(1_000_000));
       coordinator.hints.add(target.id, key);

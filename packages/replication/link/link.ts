@@ -201,7 +201,9 @@ export class Link {
       if (showsLatency) {
         this.#latency.record(name, startedAt, performance.now());
       }
-      this.#spareControllers.push(controller);
+      if (!controller.signal.aborted) {
+        this.#spareControllers.push(controller);
+      }
       return response;
     } catch (cause) {
       error = cause as Error;

@@ -1,4 +1,5 @@
 import { EventEmitter } from "node:events";
+import type { DndError } from "@dnd/api";
 import { Semaphore } from "@dnd/async";
 import { type Clock, install } from "@sinonjs/fake-timers";
 import { expect } from "chai";
@@ -43,7 +44,9 @@ describe("Link", () => {
   for (const movingMs of [0, 12_000]) {
     it(`times a call out after 5 s of silence that follow ${movingMs} ms of progress`, async () => {
       transport = movingFor(movingMs);
-      const ended = link.call("Repair", {}).catch(({ code }) => [code, performance.now()]);
+      const ended = link
+        .call("Repair", {})
+        .catch(({ code }: DndError) => [code, performance.now()]);
       await clock.tickAsync(20_000);
 
       expect(await ended).to.deep.equal(["timeout", movingMs + 5_000]);
@@ -83,6 +86,20 @@ describe("Link", () => {
     await calls;
 
     expect(link.failure).to.equal(undefined);
+  });
+
+  it("does not pass on the signal of a call that was abandoned as its response arrived", async () => {
+    const controller = new AbortController();
+    transport = () => Promise.resolve(new Uint8Array());
+    const first = link.call("Read", {}, { signal: controller.signal });
+    queueMicrotask(() => controller.abort());
+    await first;
+
+    transport = async (_peer, { signal }) => {
+      signal.throwIfAborted();
+      return new Uint8Array();
+    };
+    await link.call("Read", {});
   });
 
   it("takes neither a paced call nor a transfer for latency", async () => {

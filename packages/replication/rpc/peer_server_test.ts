@@ -11,6 +11,7 @@ import { patiently } from "../_test_utils.ts";
 import { TLS_OPTIONS } from "./http.ts";
 import { PeerClient } from "./peer_client.ts";
 import { PeerServer } from "./peer_server.ts";
+import { Connection } from "./websocket_client.ts";
 
 const IDENTITY = { cluster: "dnd", clusterId: () => "ours", id: "a", psks: [] };
 const HEADERS = { "Dnd-Cluster": "dnd", "Dnd-To": "a" };
@@ -114,13 +115,14 @@ describe("PeerServer", () => {
       client.close();
     });
 
-    it("tells a newer PeerClient that it does not know an RPC", async () => {
-      const client = new PeerClient(IDENTITY);
-      const peer = { id: "a", address: `${HOST}:${port}`, isAlive: true };
+    it("tells a newer caller that it does not know an RPC", async () => {
+      const address = `${HOST}:${port}`;
+      const connection = new Connection({ address, headers: HEADERS, key: undefined });
       const name = "FutureRpc" as RpcName;
-      const sent = client.send(peer, { name, body: Buffer.of(1), ...patiently() });
+      const { body } = await connection.call({ name, body: Buffer.of(1), ...patiently() });
+      connection.close(new Error("The test has ended"));
 
-      await assert.rejects(sent, { code: "unknown-rpc" }).finally(() => client.close());
+      expect(decode("RpcError", body)).to.include({ code: "unknown-rpc" });
       expect(errors).to.deep.equal([]);
     });
   });

@@ -35,9 +35,6 @@ import type { RedisContext } from "./context.ts";
 
 const PAGE_KEYS = 1000;
 
-/** A list reads the values from disk, so a count lists no further page beyond this size. */
-const MAX_LISTED_BYTES = 4 * 1024 * 1024;
-
 /** Bounds the memory of long work, which an idle node's pacer does not. */
 const MAX_CONCURRENT_PAGES = 4;
 
@@ -173,30 +170,12 @@ export class ReplicatedKeyspace implements Keyspace {
     const r = this.#level;
 
     // A count reads the index of all databases, so one that fits on a page is listed instead.
-    const request = {
-      prefix,
-      after: "",
-      includeValues: false,
-      r,
-      priority: "paced" as const,
-    };
-    const listed: ListedEntry[] = [];
-    let listedBytes = 0;
-    // On a link that loses messages, that page arrives in several parts.
-    while (listed.length < PAGE_KEYS && listedBytes < MAX_LISTED_BYTES) {
-      const { entries, nextCursor } = await this.#readPage(clientSignal, (signal) =>
-        replicator.coordinator.list({ ...request, limit: PAGE_KEYS - listed.length }, signal),
-      );
-      listed.push(...entries);
-      if (nextCursor === undefined) {
-        return countEntries(listed, except);
-      }
-      // An empty page has reached the limit on what a replica reads.
-      if (entries.length === 0) {
-        break;
-      }
-      listedBytes += entries.reduce((sum, { size }) => sum + size, 0);
-      request.after = nextCursor;
+    const request = { prefix, after: "", limit: PAGE_KEYS, includeValues: false, r };
+    const { entries, nextCursor } = await this.#readPage(clientSignal, (signal) =>
+      replicator.coordinator.list({ ...request, priority: "paced" }, signal),
+    );
+    if (nextCursor === undefined) {
+      return countEntries(entries, except);
     }
     return this.#countInTurn(prefix, except, clientSignal).catch(this.#report);
   }
