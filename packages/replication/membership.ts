@@ -190,7 +190,7 @@ export class Membership {
    * Hands off all partitions, so that this node can leave the cluster. The peers must also see it
    * as `isLeaving`.
    *
-   * @throws {DndError} `timeout` if the signal aborts first
+   * @throws {DndError} `timeout` if the signal aborts first; `storage-failed`
    */
   async decommission(signal?: AbortSignal): Promise<void> {
     // A hold from a recent replacement would take effect again. The handoffs spread its release.

@@ -361,8 +361,9 @@ export class AutoBatcher {
       );
 
       const response = await deadline.wait(
-        transport.open(request, attempts[0] as RequestAttempt, deadline.signal),
+        transport.open(request, members[0].attempt, deadline.signal),
       );
+      attempts.forEach((attempt) => (attempt.hasResponse = true));
       const body = await deadline.wait(response.bytes());
       // The response is complete, so keep `leaveBatch` from aborting the request, which would close
       // a connection that can be reused.

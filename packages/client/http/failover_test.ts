@@ -271,18 +271,35 @@ describe("A client with three nodes", () => {
       }));
   }
 
-  it("gives a read all of its time on a node that is slow, but passes its checks", () =>
-    withNodes(async ({ nodes, connect }) => {
-      for (const node of nodes) {
-        node.respond((request, response) => {
-          const delayMs = request.url?.startsWith("/health/") === true ? 0 : 2_500;
-          setTimeout(() => sendJson(response, { items: [] }), delayMs);
-        });
-      }
+  for (const [responseMs, timeoutMs] of [
+    [2_500, 4_000],
+    [600, 990],
+  ] as const) {
+    it(`gives a read all of its ${timeoutMs} ms on a node that is slow, but ready`, () =>
+      withNodes(async ({ nodes, connect }) => {
+        for (const node of nodes) {
+          node.respond((request, response) => {
+            const delayMs = request.url?.startsWith("/health/") === true ? 0 : responseMs;
+            setTimeout(() => sendJson(response, { items: [] }), delayMs);
+          });
+        }
 
-      await connect().list({ timeoutMs: 4_000 });
+        await connect().list({ timeoutMs });
 
-      expect(nodes.flatMap(callsTo)).to.have.length(1);
+        expect(nodes.flatMap(callsTo)).to.have.length(1);
+      }));
+  }
+
+  it("leaves a home that passes its checks, but answers no read of one key", () =>
+    withNodes(async ({ nodes: [home], connect }) => {
+      home.respond((request, response) => {
+        if (request.url?.startsWith("/health/") === true) {
+          sendJson(response, {});
+        }
+      });
+      const client = connect();
+
+      await expectToLeave(home, () => client.get("k", { timeoutMs: 700 }));
     }));
 
   it("keeps its administrative calls on an unready node that answers slowly", () =>

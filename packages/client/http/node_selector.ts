@@ -209,7 +209,7 @@ export class NodeSelector {
     const urls = [this.currentUrl, ...this.#otherUrls()].filter((url) => !exceptUrls.includes(url));
     const checks = urls.map((url) => ({
       url,
-      result: resultWithin(this.#checkOnce(url), timeoutMs),
+      result: resultWithin(this.check(url), timeoutMs),
     }));
 
     const silentUrls: string[] = [];
@@ -222,7 +222,8 @@ export class NodeSelector {
     return silentUrls;
   }
 
-  #checkOnce(url: string): Promise<Condition> {
+  /** Asks a node whether it is ready. Concurrent callers share one request. */
+  check(url: string): Promise<Condition> {
     const check =
       this.#checks.get(url) ??
       this.#options.check(url, CHECK_TIMEOUT_MS).finally(() => this.#checks.delete(url));

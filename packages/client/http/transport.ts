@@ -5,10 +5,10 @@
 // and all attempts of a request share one deadline. Failures end a request after a few rotations.
 // Overload (429) is expected to pass, so only the deadline ends it.
 //
-// A read whose node gives no sign of life in half of its time spends the rest on another node. A
-// write that timed out cannot be retried, so its attempt gets all the time.
+// A read that has no response after half of its time checks its node, and moves to another unless
+// that one is ready. A write that timed out cannot be retried, so its attempt gets all the time.
 import { DndError, TIMEOUT_ADVICE } from "@dnd/api";
-import { Backoff, Deadline, MAX_TIMEOUT_MS, sleep, withTimeout } from "@dnd/async";
+import { Backoff, Deadline, MAX_TIMEOUT_MS, resultWithin, sleep, withTimeout } from "@dnd/async";
 import { mayNeedAllReplicas } from "./consistency.ts";
 import type { HttpClient, HttpResponse } from "./http_client.ts";
 import { type Condition, NodeSelector, SILENCE_MS } from "./node_selector.ts";
@@ -59,6 +59,8 @@ export interface RequestAttempt {
   failedUrls: readonly string[];
   /** The node that the request has been sent to. Until then, it cannot have had any effect. */
   url?: string | undefined;
+  /** Whether the response has begun. Another node would have to start its transfer over. */
+  hasResponse?: boolean;
 }
 
 /** Sends requests to the nodes of a cluster. */
@@ -67,8 +69,6 @@ export class Transport {
   readonly #closing = new AbortController();
   /** The attempts of reads that could move to another node. */
   readonly #movableReads = new Set<RequestAttempt>();
-  /** When each node last began a response, by the monotonic clock. */
-  readonly #heardAt = new Map<string, number>();
   readonly nodes: NodeSelector;
 
   constructor(options: TransportOptions) {
@@ -168,7 +168,6 @@ export class Transport {
       if (response.status !== 200 && !isJson) {
         return "silent";
       }
-      this.#heardAt.set(url, performance.now());
       return response.status === 200 ? "ready" : "unready";
     } catch {
       // The calls to the node report the reason.
@@ -223,7 +222,7 @@ export class Transport {
       }
       if (isMovable && failedUrls.length < urlCount - 1) {
         const delayMs = Math.min(timeoutMs / 2, MAX_TIMEOUT_MS);
-        halfTimer = setTimeout(() => this.#expireIfUnheard(attempt, startedAt), delayMs);
+        halfTimer = setTimeout(() => void this.#expireUnlessReady(attempt), delayMs);
       }
 
       let error: unknown;
@@ -267,8 +266,9 @@ export class Transport {
         case "key-or-node":
           suspectUrl ??= attempt.url;
           this.nodes.recordSuspicion(attempt.url, lacksQuorum ? undefined : action);
-          // The check takes too long for the renewal of a short lease.
-          if (deadline.hasExpired && isQuickWrite(request)) {
+          // A check takes too long for the renewal of a short lease, and may pass although the
+          // node answers no call.
+          if (deadline.hasExpired && owesResponse(request, attempt)) {
             this.nodes.recordFailure(attempt.url);
           }
           break;
@@ -338,7 +338,7 @@ export class Transport {
       connectTimeoutMs: this.#connectTimeoutMs(attempt),
     });
     signal.throwIfAborted();
-    this.#heardAt.set(url, performance.now());
+    attempt.hasResponse = true;
 
     const isSuccess = response.status >= 200 && response.status < 300;
     if (!isSuccess && response.status !== acceptedStatus) {
@@ -357,8 +357,15 @@ export class Transport {
     return Math.min(remainingMs / 2, failedUrls.length === 0 ? FIRST_CONNECT_MS : Infinity);
   }
 
-  #expireIfUnheard(attempt: RequestAttempt, startedAt: number): void {
-    if (attempt.url !== undefined && (this.#heardAt.get(attempt.url) ?? -Infinity) < startedAt) {
+  async #expireUnlessReady(attempt: RequestAttempt): Promise<void> {
+    const isWaiting = () => attempt.hasResponse !== true && this.#movableReads.has(attempt);
+    if (attempt.url === undefined || !isWaiting()) {
+      return;
+    }
+
+    const waitMs = Math.min((attempt.endsAt - performance.now()) / 2, MAX_TIMEOUT_MS);
+    const condition = await resultWithin(this.nodes.check(attempt.url), waitMs);
+    if (condition !== "ready" && isWaiting()) {
       attempt.endsAt = performance.now();
       attempt.deadline.restart(0);
     }
@@ -396,6 +403,7 @@ export class Transport {
 }
 
 /** Whether a working node responds before the client's timeout, if only to report its own. */
-function isQuickWrite({ isWrite, body = "", path }: ApiRequest): boolean {
-  return isWrite && body.length <= SMALL_BODY_BYTES && !mayNeedAllReplicas(path);
+function owesResponse({ isWrite, body = "", path }: ApiRequest, attempt: RequestAttempt): boolean {
+  const isQuick = isWrite ? body.length <= SMALL_BODY_BYTES : attempt.timeoutMs >= SILENCE_MS;
+  return isQuick && attempt.hasResponse !== true && !mayNeedAllReplicas(path);
 }
