@@ -109,12 +109,9 @@ export class ReplicatedKeyspace implements Keyspace {
     const { replicator } = this.#context.core;
     return this.#admit("list", (timeoutMs) => {
       clientSignal?.throwIfAborted();
-      return withDeadline(
-        (signal) => replicator.coordinator.scan(request, { r: this.#level, signal }),
-        {
-          timeoutMs,
-        },
-      );
+      const scan = (signal: AbortSignal) =>
+        replicator.coordinator.scan(request, { r: this.#level, signal });
+      return withDeadline(scan, { timeoutMs });
     });
   }
 
@@ -260,9 +257,7 @@ export class ReplicatedKeyspace implements Keyspace {
     read: (signal: AbortSignal) => Promise<T>,
   ): Promise<T> {
     return this.#pages
-      .run(() => withDeadline(read, { timeoutMs: PACED_TIMEOUT_MS }), {
-        signal: clientSignal,
-      })
+      .run(() => withDeadline(read, { timeoutMs: PACED_TIMEOUT_MS }), { signal: clientSignal })
       .catch(this.#report);
   }
 
