@@ -295,7 +295,7 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
       responses,
       reachedQuorum,
       includesSelf: this.responses.has(placement.self.id),
-      shortfall: reachedQuorum ? "" : describeShortfall(this.#context, partition, this),
+      shortfall: reachedQuorum ? "" : describeShortfall(this.#context, this.#request, this),
       errorCode: isFull ? "storage-full" : "quorum-unavailable",
     });
 
@@ -414,8 +414,8 @@ function hasFailed({ placement, rpc }: NodeContext, id: string, outcomes: Outcom
 }
 
 function describeShortfall(
-  { placement }: NodeContext,
-  partition: number,
+  { placement, rpc }: NodeContext,
+  { partition, signal }: Pick<QuorumRequest, "partition" | "signal">,
   outcomes: Outcomes,
 ): string {
   const describe = (id: string) => {
@@ -425,7 +425,10 @@ function describeShortfall(
     }
 
     const name = peer === undefined ? "this node" : displayName(peer);
-    const status = outcomes.responses.has(id) ? "not in sync" : "no response";
+    // A peer that is still responsive at the deadline is busy, or is receiving a large value.
+    const needsTime = signal.aborted && peer !== undefined && rpc.to(peer).isResponsive;
+    const pending = needsTime ? "no response yet, so use a longer timeout" : "no response";
+    const status = outcomes.responses.has(id) ? "not in sync" : pending;
     return `${name}: ${peer?.isAlive === false ? "down" : (outcomes.errors.get(id)?.message ?? status)}`;
   };
 

@@ -63,6 +63,7 @@ export const NARROW_LINK_SCENARIOS: readonly Scenario[] = [
         .catch((error: unknown) => error);
       await assertWithin(11 * SECOND_MS, result);
       invariant(hasCode(await result, "quorum-unavailable"), "The write has met its deadline");
+      invariant(/longer timeout/.test(String(await result)), "The error names no remedy");
 
       await sleep(20 * SECOND_MS);
       invariant(
