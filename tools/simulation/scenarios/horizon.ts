@@ -60,18 +60,14 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
     title: "refuses a write that has waited in a send queue until its tombstone was purged",
     size: 2,
     async run({ network, nodes }, [node, peer]) {
-      const write = (key: string, bytes: number) =>
-        node.replicator.coordinator.execute(
-          { op: "put", key, value: new Uint8Array(bytes) },
-          { w: "one" },
-        );
-      // Each of these fills a batch, and holds up the queue until just before it would time out.
+      // Each write fills a batch, and holds up the next until just before it would time out. A
+      // write of another key could overtake them.
+      const value = new Uint8Array(4_200_000);
       network.serviceDelayMs = ({ name, body }) =>
         name === "Replicate" && body.length > 1_000_000 ? 4.5 * SECOND_MS : 0;
       for (let count = 0; count < 12; count++) {
-        await write("large", 4_200_000);
+        await node.replicator.coordinator.execute({ op: "put", key: KEY, value }, { w: "one" });
       }
-      await write(KEY, 20_000);
       await sleep(SECOND_MS);
       await peer.replicator.coordinator.execute({ op: "delete", key: KEY }, { w: "one" });
 
