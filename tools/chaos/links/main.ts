@@ -18,7 +18,7 @@ import {
 import { createReportDirectory } from "../experiment.ts";
 import { deadConnections, wrongMtu } from "./broken.ts";
 import { concurrentCommands, latencyTable } from "./distant.ts";
-import { catchUp, largeReads, restartedJoin } from "./narrow.ts";
+import { catchUp, largeReads, longWork, restartedJoin } from "./narrow.ts";
 import { oldCluster } from "./old_cluster.ts";
 import type { Testbed } from "./testbed.ts";
 
@@ -31,6 +31,7 @@ const CASES: readonly Case[] = [
   { name: "mtu", run: wrongMtu },
   { name: "catch-up", run: catchUp },
   { name: "large-reads", run: largeReads },
+  { name: "long-work", run: longWork },
   { name: "dead-connections", run: deadConnections },
   { name: "distant", run: concurrentCommands },
   { name: "restarted-join", run: restartedJoin },

@@ -1,5 +1,6 @@
 // Links whose bandwidth is the bottleneck, so that each wasted or misplaced byte shows.
 import { randomBytes } from "node:crypto";
+import type { ExportLine } from "@dnd/api";
 import { becomesTrue, median, percentile, waitUntil } from "@dnd/harness";
 import {
   degradeAll,
@@ -66,6 +67,37 @@ export async function largeReads(testbed: Testbed): Promise<void> {
     large.every(Number.isFinite),
     `all ${large.length} MGETs of 30 MB succeed: median ${median(large).toFixed(0)} ms`,
   );
+}
+
+/** Uses the default timeouts, on a node whose clients and peers share a link of 5 Mbit/s. */
+export async function longWork({ network, nodes, check }: Testbed): Promise<void> {
+  const [{ client, host }] = nodes;
+  const keys = Array.from({ length: 8 }, (_, index) => `large/${index}`);
+  for (const key of keys) {
+    await client.put(key, randomBytes(1024 * 1024), { w: "all" });
+  }
+  await network.degrade(host, { bitsPerSecond: 5_000_000, traffic: "all" });
+
+  async function time(description: string, work: () => Promise<boolean>): Promise<void> {
+    const start = performance.now();
+    check(await work(), `${description}: ${secondsSince(start)} s`);
+  }
+
+  const lines: ExportLine[] = [];
+  await time("an export of 8 MiB finishes", async () => {
+    for await (const line of client.export()) {
+      lines.push(line);
+    }
+    return lines.filter((line) => "key" in line).length === keys.length;
+  });
+  await time("so does a list of the values", async () => {
+    let count = 0;
+    for await (const item of client.entries({ values: true })) {
+      count += Number(item.value !== undefined);
+    }
+    return count === keys.length;
+  });
+  await time("and an import", async () => (await client.import(lines)).imported === keys.length);
 }
 
 export async function restartedJoin({ cluster, network, nodes, check }: Testbed): Promise<void> {
