@@ -208,6 +208,7 @@ export class AutoBatcher {
   #enqueue(pending: PendingAttempt): void {
     pending.queued.leaveBatch?.();
     pending.attempt.url = undefined;
+    pending.attempt.hasResponse = false;
     pending.queued.unsent = pending;
     this.#schedule(pending.queued.queue);
   }
@@ -338,6 +339,7 @@ export class AutoBatcher {
     let awaitedCount = members.length;
     for (const { queued, attempt } of members) {
       attempt.url = url;
+      attempt.sentAt = performance.now();
       queued.mayStillRun = queued.call.request.isWrite;
       queued.leaveBatch = () => {
         queued.leaveBatch = undefined;

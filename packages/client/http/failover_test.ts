@@ -225,6 +225,24 @@ describe("A client with three nodes", () => {
         expect(others.flatMap(callsTo)).to.deep.equal([]);
       }));
 
+    it("leaves it if it answers only checks, as unready, and the calls repeat one key", () =>
+      forEachCase(READS, async ({ nodes: [home], connect }, call) => {
+        home.respond((request, response) => {
+          if (request.url?.startsWith("/health/") === true) {
+            response.writeHead(503, { "content-type": "application/json" }).end("{}");
+          }
+        });
+        const client = connect();
+
+        // The call ends just after the check that its own wait has caused.
+        await rejectionOf(call(client, 750));
+        // This outlasts the timeouts of the checks that follow.
+        await sleep(3_500);
+
+        await call(client, 1_900);
+        expect(callsTo(home)).to.have.length(1);
+      }));
+
     it("also uses a node that is not ready, if no other answers", () =>
       forEachCase(READS, async ({ nodes: [home, down, unready], connect }, call) => {
         const client = connect();

@@ -92,7 +92,7 @@ type Watch =
   /** It owes a response, and is checked when the timer fires. */
   | { name: "waiting"; timer: ReturnType<typeof setTimeout> }
   /** A check is running, or has just ended. */
-  | { name: "checking"; hasAnswered: boolean };
+  | { name: "checking"; mustBeReady: boolean; hasAnswered: boolean };
 
 /** Fails over from a client's home node, and returns to it once it has recovered. */
 export class NodeSelector {
@@ -196,7 +196,8 @@ export class NodeSelector {
 
     if (action !== undefined && this.#failedActions.add(action).size >= MAX_FAILED_KEYS) {
       this.recordFailure(url);
-    } else if (this.#watch.name !== "checking") {
+    } else if (this.#watch.name !== "checking" || !this.#watch.mustBeReady) {
+      // The check of a mere silence would accept an unready node.
       void this.#checkCurrentNode({ mustBeReady: true });
     }
   }
@@ -273,10 +274,15 @@ export class NodeSelector {
   async #checkCurrentNode({ mustBeReady }: { mustBeReady: boolean }): Promise<void> {
     const { check, onSilent } = this.#options;
     const url = this.currentUrl;
-    const watch: Watch = { name: "checking", hasAnswered: false };
+    const watch: Watch = { name: "checking", mustBeReady, hasAnswered: false };
     this.#setWatch(watch);
 
     const condition = await check(url, CHECK_TIMEOUT_MS);
+    if (this.#watch !== watch && url === this.currentUrl) {
+      // A later check has taken over, and has counted the responses since.
+      return;
+    }
+
     // On a busy link, the check can wait behind responses that show that the node is working.
     const isSilent = condition === "silent" && !watch.hasAnswered;
     if (url === this.currentUrl && (isSilent || (condition === "unready" && mustBeReady))) {

@@ -5,8 +5,8 @@
 // and all attempts of a request share one deadline. Failures end a request after a few rotations.
 // Overload (429) is expected to pass, so only the deadline ends it.
 //
-// A read that has no response after half of its time checks its node, and moves to another unless
-// that one is ready. A write that timed out cannot be retried, so its attempt gets all the time.
+// A read that has no response after half of its time checks its node, and moves to another if that
+// one is silent. A write that timed out cannot be retried, so its attempt gets all the time.
 import { DndError, TIMEOUT_ADVICE } from "@dnd/api";
 import { Backoff, Deadline, MAX_TIMEOUT_MS, resultWithin, sleep, withTimeout } from "@dnd/async";
 import { mayNeedAllReplicas } from "./consistency.ts";
@@ -59,6 +59,8 @@ export interface RequestAttempt {
   failedUrls: readonly string[];
   /** The node that the request has been sent to. Until then, it cannot have had any effect. */
   url?: string | undefined;
+  /** When it was sent, by the monotonic clock. */
+  sentAt?: number;
   /** Whether the response has begun. Another node would have to start its transfer over. */
   hasResponse?: boolean;
 }
@@ -222,7 +224,7 @@ export class Transport {
       }
       if (isMovable && failedUrls.length < urlCount - 1) {
         const delayMs = Math.min(timeoutMs / 2, MAX_TIMEOUT_MS);
-        halfTimer = setTimeout(() => void this.#expireUnlessReady(attempt), delayMs);
+        halfTimer = setTimeout(() => void this.#expireIfSilent(attempt), delayMs);
       }
 
       let error: unknown;
@@ -329,6 +331,7 @@ export class Transport {
     const { method, path, body, acceptedStatus } = request;
     const url = (attempt.url ??= this.nodes.nextUrl(attempt.failedUrls));
 
+    attempt.sentAt = performance.now();
     this.nodes.recordRequest(url);
     const response = await this.#options.http.request(url + path, {
       method,
@@ -357,7 +360,7 @@ export class Transport {
     return Math.min(remainingMs / 2, failedUrls.length === 0 ? FIRST_CONNECT_MS : Infinity);
   }
 
-  async #expireUnlessReady(attempt: RequestAttempt): Promise<void> {
+  async #expireIfSilent(attempt: RequestAttempt): Promise<void> {
     const isWaiting = () => attempt.hasResponse !== true && this.#movableReads.has(attempt);
     if (attempt.url === undefined || !isWaiting()) {
       return;
@@ -365,7 +368,7 @@ export class Transport {
 
     const waitMs = Math.min((attempt.endsAt - performance.now()) / 2, MAX_TIMEOUT_MS);
     const condition = await resultWithin(this.nodes.check(attempt.url), waitMs);
-    if (condition !== "ready" && isWaiting()) {
+    if ((condition ?? "silent") === "silent" && isWaiting()) {
       attempt.endsAt = performance.now();
       attempt.deadline.restart(0);
     }
@@ -404,6 +407,7 @@ export class Transport {
 
 /** Whether a working node responds before the client's timeout, if only to report its own. */
 function owesResponse({ isWrite, body = "", path }: ApiRequest, attempt: RequestAttempt): boolean {
-  const isQuick = isWrite ? body.length <= SMALL_BODY_BYTES : attempt.timeoutMs >= SILENCE_MS;
+  const waitedMs = performance.now() - (attempt.sentAt ?? Infinity);
+  const isQuick = isWrite ? body.length <= SMALL_BODY_BYTES : waitedMs >= SILENCE_MS;
   return isQuick && attempt.hasResponse !== true && !mayNeedAllReplicas(path);
 }
