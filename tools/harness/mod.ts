@@ -18,6 +18,7 @@
  * @module
  */
 export { canDegradeLinks, type LinkConditions, type Traffic } from "./bridge_port.ts";
+export { binOf, buildCommit } from "./builds.ts";
 export {
   Cluster,
   type ClusterOptions,
@@ -42,7 +43,7 @@ export { NodeProcess, type NodeProcessOptions } from "./node_process.ts";
 export { anonymousMegabytes, connectedClientPorts, cpuTimeMs, diskBytes } from "./proc.ts";
 export { EXIT_NO_VERDICT, parsePositive, reportSkip, runProgram, select } from "./program.ts";
 export { sample, shuffle } from "./random.ts";
-export { median, percentile } from "./statistics.ts";
+export { median, percentile, sum } from "./statistics.ts";
 export {
   becomesTrue,
   DEADLINE_MS,

@@ -4,6 +4,10 @@ export function percentile(samples: readonly number[], fraction: number): number
   return sorted[Math.ceil(sorted.length * fraction) - 1] ?? NaN;
 }
 
+export function sum(samples: readonly number[]): number {
+  return samples.reduce((total, sample) => total + sample, 0);
+}
+
 export function median(samples: readonly number[]): number {
   return percentile(samples, 0.5);
 }

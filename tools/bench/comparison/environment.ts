@@ -2,6 +2,7 @@
 import { spawnSync } from "node:child_process";
 import os from "node:os";
 import process from "node:process";
+import { ROOT } from "../pages.ts";
 import type { Case } from "./cases.ts";
 
 export interface Environment {
@@ -25,8 +26,8 @@ export function withInstalledDrivers(cases: readonly Case[]): Case[] {
   }));
 }
 
-export function describeEnvironment(cases: readonly Case[], checkout: string): Environment {
-  const git = spawnSync("git", ["-C", checkout, "describe", "--always", "--dirty"]);
+export function describeEnvironment(cases: readonly Case[]): Environment {
+  const git = spawnSync("git", ["-C", ROOT, "describe", "--always", "--dirty"]);
   const versions: Record<string, string> = {
     dnd: git.status === 0 ? `at ${git.stdout.toString().trim()}` : "at an unknown commit",
     "Node.js": process.versions.node,

@@ -3,8 +3,6 @@
 //     npx nx run bench:comparison                        runs all cases
 //     npx nx run bench:comparison -- --publish           also updates the page and the README
 //     npx nx run bench:comparison -- --only put,get      runs some cases
-//     npx nx run bench:comparison -- --checkout ../old   measures another built checkout
-import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { parsePositive, runProgram, select } from "@dnd/harness";
 import { ROOT } from "../pages.ts";
@@ -21,12 +19,11 @@ await runProgram(async () => {
       duration: { type: "string", default: String(DEFAULT_SETTINGS.seconds) },
       "warm-up": { type: "string", default: String(DEFAULT_SETTINGS.warmUpSeconds) },
       rounds: { type: "string", default: String(DEFAULT_SETTINGS.rounds) },
-      checkout: { type: "string" },
       publish: { type: "boolean", default: false },
     },
   });
-  if (flags.publish && (flags.only ?? flags.checkout) !== undefined) {
-    throw new RangeError("--publish cannot be combined with --only or --checkout");
+  if (flags.publish && flags.only !== undefined) {
+    throw new RangeError("--publish cannot be combined with --only");
   }
 
   // wrk takes whole seconds.
@@ -35,7 +32,6 @@ await runProgram(async () => {
     warmUpSeconds: Math.ceil(parsePositive("--warm-up", flags["warm-up"])),
     rounds: Math.ceil(parsePositive("--rounds", flags.rounds)),
   };
-  const checkout = resolve(flags.checkout ?? ROOT);
 
   const selected = select(CASES, flags.only);
   const cases = withInstalledDrivers(selected);
@@ -46,8 +42,8 @@ await runProgram(async () => {
     throw new RangeError("--publish needs every program on the PATH");
   }
 
-  const environment = describeEnvironment(cases, checkout);
-  const results = await measureCases(cases, { ...settings, checkout });
+  const environment = describeEnvironment(cases);
+  const results = await measureCases(cases, settings);
   const report = { ...environment, settings, results };
   console.log(`\n${renderReport(report)}`);
 

@@ -50,7 +50,7 @@ export interface Result {
 /** Prints its progress. Rejects as soon as a run has a failed request. */
 export async function measureCases(
   cases: readonly Case[],
-  { seconds, warmUpSeconds, rounds, checkout }: Settings & { checkout: string },
+  { seconds, warmUpSeconds, rounds }: Settings,
 ): Promise<Result[]> {
   await using cluster = new Cluster();
   const deployments = new Map<System, Deployment>();
@@ -58,7 +58,7 @@ export async function measureCases(
 
   for (const { name, title, workload, drivers } of cases) {
     for (const driver of drivers) {
-      const deployment = deployments.get(driver.system) ?? (await driver.system(cluster, checkout));
+      const deployment = deployments.get(driver.system) ?? (await driver.system(cluster));
       deployments.set(driver.system, deployment);
 
       const result: Result = { case: name, title, driver: driver.name, rounds: [] };
@@ -83,7 +83,7 @@ export async function measureCases(
     for (const each of round % 2 === 0 ? series : series.toReversed()) {
       const label = `${each.result.title}: ${each.driver.name}`;
       const runSeconds = isWarmUp ? warmUpSecondsOf(each.driver, each.deployment) : seconds;
-      const options = { ...each, checkout, seconds: runSeconds };
+      const options = { ...each, seconds: runSeconds };
       const run = isWarmUp ? warmUp : measure;
       const measurement = await run(each.driver, options).catch((cause: unknown) => {
         throw new Error(`Cannot measure ${label}`, { cause });
@@ -105,7 +105,6 @@ interface MeasureOptions {
   /** The expected throughput. */
   opsPerSecond: number;
   seconds: number;
-  checkout: string;
 }
 
 /** A tool that takes a request count can end early, and then runs again for the remaining time. */
@@ -119,14 +118,14 @@ async function warmUp(driver: Driver, options: MeasureOptions): Promise<Measurem
 
 async function measure(
   driver: Driver,
-  { deployment, workload, opsPerSecond, seconds, checkout }: MeasureOptions,
+  { deployment, workload, opsPerSecond, seconds }: MeasureOptions,
 ): Promise<Measurement> {
   const port = await deployment.findPort();
   const requestCount = Math.max(MIN_REQUEST_COUNT, Math.round(opsPerSecond * seconds));
 
   const serverStartMs = serverCpuMs(deployment);
   const clientStartMs = clientCpuMs();
-  const run = driver.run({ ...workload, port, seconds, requestCount, checkout });
+  const run = driver.run({ ...workload, port, seconds, requestCount });
   if (workload.hasSlowReplica === true && deployment.preferredPeerPid !== undefined) {
     await throttleDuring(run, deployment.preferredPeerPid);
   }

@@ -5,18 +5,16 @@
 //     npx nx run bench:scale                                             all
 //     npx nx run bench:scale -- --only size --publish                    also updates the docs
 //     npx nx run bench:scale -- --only size --sizes 3,12 --p50-ms 10     on a larger machine
-//     npx nx run bench:scale -- --only size --checkout ../old            another built checkout
 //     npx nx run bench:scale -- --only quarantine --keys 200000          a smaller store
 //     npx nx run bench:scale -- --only tombstones --tombstones 200000    fewer tombstones
-import { resolve } from "node:path";
+//     npx nx run bench:scale -- --only purge                             a restart during a purge
 import { parseArgs } from "node:util";
 import { Cluster, parsePositive, runProgram, select } from "@dnd/harness";
 import { describeEnvironment } from "../comparison/environment.ts";
-import { ROOT } from "../pages.ts";
 import { measureQuarantine } from "./quarantine.ts";
 import { measureScaling } from "./scaling/measure.ts";
 import { publish, renderReport } from "./scaling/report.ts";
-import { measureTombstones } from "./tombstones.ts";
+import { measurePurge, measureTombstones } from "./tombstones.ts";
 
 await runProgram(async () => {
   const { values: flags } = parseArgs({
@@ -28,13 +26,9 @@ await runProgram(async () => {
       "p99-ms": { type: "string", default: "2000" },
       tombstones: { type: "string", default: "2000000" },
       only: { type: "string" },
-      checkout: { type: "string" },
       publish: { type: "boolean", default: false },
     },
   });
-  if (flags.publish && flags.checkout !== undefined) {
-    throw new RangeError("--publish cannot be combined with --checkout");
-  }
 
   const parseCount = (flag: string, text: string) => Math.ceil(parsePositive(flag, text));
   const keyCount = parseCount("--keys", flags.keys);
@@ -45,14 +39,10 @@ await runProgram(async () => {
     p50Ms: parsePositive("--p50-ms", flags["p50-ms"]),
     p99Ms: parsePositive("--p99-ms", flags["p99-ms"]),
   };
-  const checkout = resolve(flags.checkout ?? ROOT);
-  const options = {
-    bin: resolve(checkout, "packages/server/bin/dnd.js"),
-    flags: ["--log-level=error"],
-  };
+  const options = { flags: ["--log-level=error"] };
 
   async function reportScaling(): Promise<void> {
-    const environment = describeEnvironment([], checkout);
+    const environment = describeEnvironment([]);
     const report = { ...environment, settings, results: await measureScaling(options, settings) };
     console.log(`\n${renderReport(report)}`);
     if (flags.publish) {
@@ -69,6 +59,7 @@ await runProgram(async () => {
     { name: "size", run: reportScaling },
     { name: "quarantine", run: () => onNewCluster(measureQuarantine, keyCount) },
     { name: "tombstones", run: () => onNewCluster(measureTombstones, tombstoneCount) },
+    { name: "purge", run: () => onNewCluster(measurePurge, tombstoneCount) },
   ];
   for (const { run } of select(benchmarks, flags.only)) {
     await run();

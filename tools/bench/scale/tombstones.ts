@@ -1,4 +1,4 @@
-// What tombstones cost an idle cluster while it must keep them. They are written anew for each run,
+// What tombstones cost an idle cluster while it keeps or purges them. Each run writes its own,
 // because a healthy cluster may purge those that are older than an hour.
 import assert from "node:assert/strict";
 import { setTimeout } from "node:timers/promises";
@@ -12,6 +12,10 @@ const LIVE_KEYS = 10_000;
 const BATCH_SIZE = 1000;
 const TIMEOUT_MS = 900_000;
 const POLL_INTERVAL_MS = 500;
+const HOUR_MS = 3_600_000;
+
+/** As after a member has held the purge horizon for a day. */
+const BACKLOG_AGE_HOURS = { min: 3, span: 24 };
 
 /** Measures SCAN, DBSIZE, a restart after a crash and a join, on three nodes. */
 export async function measureTombstones(cluster: Cluster, tombstoneCount: number): Promise<void> {
@@ -30,11 +34,7 @@ export async function measureTombstones(cluster: Cluster, tombstoneCount: number
     console.log(`${name}: ${seconds.toFixed(1)} s, CPU of all nodes ${cpuSeconds.toFixed(1)} s`);
   };
 
-  console.log(`Seeding ${LIVE_KEYS} keys and ${tombstoneCount} tombstones`);
-  await startCluster(members);
-  await Promise.all(members.map((node) => node.stop()));
-  await seed(members, tombstoneCount);
-  await Promise.all(members.map((node) => node.start()));
+  await startWithTombstones(members, tombstoneCount, () => 0);
   await pollUntil(() => hasSettled(first));
   console.log("The cluster has settled");
 
@@ -58,14 +58,57 @@ export async function measureTombstones(cluster: Cluster, tombstoneCount: number
   console.log(`The fourth node has ${map.size} keys and ${map.tombstoneCount} tombstones`);
 }
 
+/** Measures a restart after a crash, while three nodes purge a backlog of tombstones. */
+export async function measurePurge(cluster: Cluster, tombstoneCount: number): Promise<void> {
+  const [first, second, third] = [cluster.define("a"), cluster.define("b"), cluster.define("c")];
+  const members = [first, second, third];
+  const { min, span } = BACKLOG_AGE_HOURS;
+  await startWithTombstones(members, tombstoneCount, () => (min + Math.random() * span) * HOUR_MS);
+  await pollUntil(async () => (await countTombstones(third)) < 0.9 * tombstoneCount);
+
+  await third.kill();
+  const killedAt = performance.now();
+  const report = async (event: string) => {
+    const seconds = (performance.now() - killedAt) / 1000;
+    const counts = await Promise.all(members.map(countTombstones));
+    console.log(`${event}: ${seconds.toFixed(1)} s, tombstones left: ${counts.join(", ")}`);
+  };
+  await startUntilReady(third, first);
+  await report("ready after kill -9 during a purge");
+  for (const node of members) {
+    await pollUntil(async () => (await countTombstones(node)) === 0);
+  }
+  await report("purged");
+}
+
+async function countTombstones({ client }: NodeProcess): Promise<number> {
+  return Number(/^dnd_tombstones (\d+)/m.exec(await client.metrics())?.[1]);
+}
+
+async function startWithTombstones(
+  nodes: NodeProcess[],
+  tombstoneCount: number,
+  chooseAgeMs: () => number,
+): Promise<void> {
+  console.log(`Seeding ${LIVE_KEYS} keys and ${tombstoneCount} tombstones`);
+  await startCluster(nodes);
+  await Promise.all(nodes.map((node) => node.stop()));
+  await seed(nodes, tombstoneCount, chooseAgeMs);
+  await Promise.all(nodes.map((node) => node.start()));
+}
+
 /** Writes each store itself, because a node would take a copy of another's for a replaced disk. */
-async function seed(nodes: NodeProcess[], tombstoneCount: number): Promise<void> {
+async function seed(
+  nodes: NodeProcess[],
+  tombstoneCount: number,
+  chooseAgeMs: () => number,
+): Promise<void> {
   const total = LIVE_KEYS + tombstoneCount;
   const stride = Math.floor(total / LIVE_KEYS);
   const entryAt = (index: number) => {
     const isLive = index % stride === 0 && index < stride * LIVE_KEYS;
     const value = isLive ? Buffer.from(VALUE) : undefined;
-    return createEntry({ key: `redis/0/${keyAt(index)}`, value }, Date.now());
+    return createEntry({ key: `redis/0/${keyAt(index)}`, value }, Date.now() - chooseAgeMs());
   };
 
   const maps = await Promise.all(

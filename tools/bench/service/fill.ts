@@ -76,7 +76,8 @@ export async function writeExpiring(
   }
 }
 
-function dataLines(index: number, valueBytes: number): string[] {
+/** Returns the lines that import a session, and the counter that goes with it, if any. */
+export function dataLines(index: number, valueBytes: number): string[] {
   const lines = [
     sessionLine(DATA_PREFIX, index, Date.now() + 1000 * randomTtlSeconds(), valueBytes),
   ];
@@ -96,7 +97,7 @@ function sessionLine(prefix: string, index: number, expiresAt: number, bytes?: n
   );
 }
 
-async function importRange(
+export async function importRange(
   nodes: readonly NodeProcess[],
   linesOf: (index: number) => string[],
   { start, end, signal }: { start: number; end: number; signal: AbortSignal },

@@ -1,9 +1,7 @@
 // Up to three `dnd` processes with the default options, so each has a replica of every key.
-import { join } from "node:path";
 import { createHistogram } from "node:perf_hooks";
 import process from "node:process";
-import { pathToFileURL } from "node:url";
-import type * as ClientModule from "@dnd/client";
+import { createClient } from "@dnd/client";
 import { localHost, startCluster } from "@dnd/harness";
 import { benchmarkKeyOf, runUnpipelined } from "./redis_benchmark.ts";
 import {
@@ -32,10 +30,9 @@ const PROTOCOLS = {
 function defineSystem(protocol: keyof typeof PROTOCOLS, nodeCount: number): System {
   const { port, keyOf } = PROTOCOLS[protocol];
 
-  return async (cluster, checkout) => {
+  return async (cluster) => {
     const defineNode = (index: number) =>
       cluster.define(`dnd-${protocol}-${index + 1}-of-${nodeCount}`, {
-        bin: join(checkout, "packages/server/bin/dnd.js"),
         host: localHost(HOST),
         flags: ["--log-level=error"],
         redis: protocol === "redis",
@@ -45,7 +42,7 @@ function defineSystem(protocol: keyof typeof PROTOCOLS, nodeCount: number): Syst
     const nodes = [coordinator, ...peers];
     await startCluster(nodes);
 
-    await using client = await connect(checkout, coordinator.httpPort);
+    const { client } = coordinator;
     for (let start = 0; start < KEY_COUNT; start += LOAD_BATCH_SIZE) {
       const keys = Array.from({ length: LOAD_BATCH_SIZE }, (_, offset) => keyOf(start + offset));
       await Promise.all(keys.map((key) => client.put(key, randomValue(), { w: "all" })));
@@ -78,17 +75,10 @@ export const dndWithRedisPort: Driver = {
 
 export const standaloneDnd: Driver = { ...dndWithRedisPort, system: defineSystem("redis", 1) };
 
-/** Uses the checkout's own client, which is sure to match its server. */
-async function connect(checkout: string, port: number): Promise<ClientModule.Client> {
-  const moduleUrl = pathToFileURL(join(checkout, "packages/client/dist/mod.js"));
-  const module = (await import(moduleUrl.href)) as typeof ClientModule;
-  return module.createClient({ urls: [`http://${HOST}:${port}`] });
-}
-
 /** Shares one client with the default options among workers that each await one call at a time. */
 async function runClient(run: Run): Promise<Sample> {
-  const { operation, level, concurrency, keyCount, port, seconds, checkout } = run;
-  await using client = await connect(checkout, port);
+  const { operation, level, concurrency, keyCount, port, seconds } = run;
+  await using client = createClient({ urls: [`http://${HOST}:${port}`] });
 
   const value = randomValue();
   const put = (index: number) => client.put(`user${index}`, value, { w: level });

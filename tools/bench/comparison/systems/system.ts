@@ -29,8 +29,6 @@ export interface Run extends Workload {
   seconds: number;
   /** For a tool that cannot stop after a time: the requests that should take `seconds`. */
   requestCount: number;
-  /** The root of the built checkout whose server and client are measured. */
-  checkout: string;
 }
 
 /** What a load generator reports about a run in which every request succeeded. */
@@ -52,7 +50,7 @@ export interface Deployment {
 }
 
 /** Starts processes that belong to the cluster, and stores {@linkcode KEY_COUNT} values. */
-export type System = (cluster: Cluster, checkout: string) => Promise<Deployment>;
+export type System = (cluster: Cluster) => Promise<Deployment>;
 
 /** A system together with one way to generate load for it. */
 export interface Driver {

@@ -4,7 +4,14 @@ import { join } from "node:path";
 import { joinBlocks, table } from "@dnd/reference/markdown";
 import type { Environment } from "../../comparison/environment.ts";
 import { COLORS, formatNumber, replaceResults, ROOT, svgDocument } from "../../pages.ts";
-import { quotaOf, type ScalingResult, type ScalingSettings } from "./measure.ts";
+import {
+  type Layout,
+  layoutsOf,
+  nameOf,
+  quotaOf,
+  type ScalingResult,
+  type ScalingSettings,
+} from "./measure.ts";
 import { CONNECTIONS_PER_NODE, type Trial } from "./traffic.ts";
 
 const HEADER = [
@@ -19,14 +26,14 @@ const HEADER = [
   "Commits",
 ];
 const SATURATED = `Saturated by ${CONNECTIONS_PER_NODE} connections to each node`;
-const CHART = { width: 760, top: 50, left: 70, maxBarWidth: 560, barHeight: 18, rowHeight: 24 };
+const CHART = { width: 760, top: 50, left: 95, maxBarWidth: 535, barHeight: 18, rowHeight: 24 };
 
 export interface ScalingReport extends Environment {
   settings: ScalingSettings;
   results: ScalingResult[];
 }
 
-type Phase = Exclude<keyof ScalingResult, "size">;
+type Phase = Exclude<keyof ScalingResult, "layout">;
 
 /** Returns Markdown. */
 export function renderReport(report: ScalingReport): string {
@@ -54,11 +61,11 @@ export async function publish(report: ScalingReport): Promise<void> {
 }
 
 function renderTable(report: ScalingReport, phase: Phase): string {
-  const rows = report.settings.sizes.map((size) => {
-    const trials = trialsOf(report, size, phase);
+  const rows = layoutsOf(report.settings).map((layout) => {
+    const trials = trialsOf(report, layout, phase);
     const rates = trials.map(({ rate }) => rate);
     return [
-      String(size),
+      nameOf(layout),
       formatNumber(meanOf(trials, "rate")),
       `${formatNumber(Math.min(...rates))} to ${formatNumber(Math.max(...rates))}`,
       String(Math.ceil(meanOf(trials, "failedCount"))),
@@ -69,7 +76,7 @@ function renderTable(report: ScalingReport, phase: Phase): string {
   return table(HEADER, rows);
 }
 
-/** Draws a bar for each size, inside the outline that linear scaling would fill. */
+/** Draws a bar for each layout, inside the outline that linear scaling would fill. */
 function renderChart(report: ScalingReport): string {
   const { width, top, left, maxBarWidth, barHeight, rowHeight } = CHART;
   const { settings } = report;
@@ -84,12 +91,12 @@ function renderChart(report: ScalingReport): string {
   let baseline = top;
   for (const { heading, bars } of panels) {
     elements.push(`<text y="${baseline}" font-weight="bold">${heading}</text>`);
-    for (const { size, rate, linearRate, factor } of bars) {
+    for (const { name, rate, linearRate, factor } of bars) {
       baseline += rowHeight;
       const box = `x="${left}" y="${baseline - barHeight + 4}" height="${barHeight}"`;
       const labelX = left + widthOf(Math.max(rate, linearRate)) + 6;
       elements.push(
-        `<text y="${baseline}">${size} nodes</text>`,
+        `<text y="${baseline}">${name} nodes</text>`,
         `<rect ${box} width="${widthOf(rate)}" fill="${COLORS.primary}"/>`,
         `<rect ${box} width="${widthOf(linearRate)}" fill="none" stroke="${COLORS.secondary}"/>`,
         `<text x="${labelX}" y="${baseline}">${formatNumber(rate)} (${factor.toFixed(1)}×)</text>`,
@@ -102,16 +109,15 @@ function renderChart(report: ScalingReport): string {
   return svgDocument({ title, width, height: baseline - rowHeight }, elements);
 }
 
-/** Compares each size with the smallest. */
+/** Compares each layout with the smallest. */
 function barsOf(report: ScalingReport, phase: Phase) {
-  const { sizes } = report.settings;
-  const rateOf = (size: number) => meanOf(trialsOf(report, size, phase), "rate");
-  const smallest = Math.min(...sizes);
-  return sizes.map((size) => ({
-    size,
-    rate: rateOf(size),
-    linearRate: (rateOf(smallest) * size) / smallest,
-    factor: rateOf(size) / rateOf(smallest),
+  const rateOf = (layout: Layout) => meanOf(trialsOf(report, layout, phase), "rate");
+  const smallest = { clusterCount: 1, size: Math.min(...report.settings.sizes) };
+  return layoutsOf(report.settings).map((layout) => ({
+    name: nameOf(layout),
+    rate: rateOf(layout),
+    linearRate: (rateOf(smallest) * layout.clusterCount * layout.size) / smallest.size,
+    factor: rateOf(layout) / rateOf(smallest),
   }));
 }
 
@@ -123,8 +129,10 @@ function describeLimits({ p50Ms, p99Ms }: ScalingSettings): string {
   return `The highest rate with a median within ${p50Ms} ms, and 99% within ${p99Ms / 1000} s`;
 }
 
-function trialsOf({ results }: ScalingReport, size: number, phase: Phase): Trial[] {
-  return results.filter((result) => result.size === size).map((result) => result[phase]);
+function trialsOf({ results }: ScalingReport, layout: Layout, phase: Phase): Trial[] {
+  return results
+    .filter((result) => nameOf(result.layout) === nameOf(layout))
+    .map((result) => result[phase]);
 }
 
 function meanOf(trials: readonly Trial[], figure: keyof Trial): number {

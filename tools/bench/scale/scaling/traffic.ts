@@ -1,7 +1,7 @@
 // The commands of a session store, spread over all nodes, and what they cost the cluster.
 import { randomInt } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
-import { cpuTimeMs, type NodeProcess, percentile, sample } from "@dnd/harness";
+import { cpuTimeMs, type NodeProcess, percentile, sample, sum } from "@dnd/harness";
 import { CheckedCommands, type Send, WrongReplyError } from "../../service/checked_commands.ts";
 import { DATABASES } from "../../service/data_set.ts";
 import { connect, Load, type Outcome } from "../../service/load.ts";
@@ -25,33 +25,42 @@ export interface Trial {
 
 type Timing = Pick<Outcome, "latencyMs" | "error">;
 
+/** One of the clusters that share the traffic. Each has its own data. */
+interface Target {
+  nodes: readonly NodeProcess[];
+  commands: CheckedCommands;
+}
+
 /** Every method rejects if a reply is wrong. */
 export class Traffic {
   readonly #nodes: readonly NodeProcess[];
-  readonly #commands = new CheckedCommands();
+  readonly #targets: readonly Target[];
 
-  constructor(nodes: readonly NodeProcess[]) {
-    this.#nodes = nodes;
+  constructor(clusters: readonly Pick<Target, "nodes">[]) {
+    this.#nodes = clusters.flatMap(({ nodes }) => nodes);
+    this.#targets = clusters.map(({ nodes }) => ({ nodes, commands: new CheckedCommands() }));
   }
 
   async fill(): Promise<void> {
-    let nextIndex = 0;
-    await onEachConnection(this.#nodes.slice(0, 1), async (send) => {
-      while (nextIndex < KEY_COUNT) {
-        await this.#commands.set(send, nextIndex++);
-      }
-    });
+    for (const { nodes, commands } of this.#targets) {
+      let nextIndex = 0;
+      await onEachConnection(nodes.slice(0, 1), async (send) => {
+        while (nextIndex < KEY_COUNT) {
+          await commands.set(send, nextIndex++);
+        }
+      });
+    }
   }
 
   /** A closed loop: each connection sends a command as soon as it has the previous reply. */
   saturate(seconds: number): Promise<Trial> {
-    return this.#measure(async () => {
+    return this.#measure(async ({ nodes, commands }) => {
       const endsAt = performance.now() + 1000 * seconds;
       const timings: Timing[] = [];
-      await onEachConnection(this.#nodes, async (send) => {
+      await onEachConnection(nodes, async (send) => {
         while (performance.now() < endsAt) {
           const sentAt = performance.now();
-          const error = await this.#sendOne(send).then(() => undefined, describeFailure);
+          const error = await sendOne(commands, send).then(() => undefined, describeFailure);
           timings.push({ latencyMs: performance.now() - sentAt, error });
         }
       });
@@ -61,11 +70,11 @@ export class Traffic {
 
   /** An open loop: commands are sent on a schedule, and timed from when they were due. */
   offer(rate: number, seconds: number): Promise<Trial> {
-    return this.#measure(async () => {
-      const load = new Load((sendTo) => this.#sendOne(sendTo(DATABASES.permanent)));
+    return this.#measure(async ({ nodes, commands }) => {
+      const load = new Load((sendTo) => sendOne(commands, sendTo(DATABASES.permanent)));
       const pending: Promise<Outcome>[] = [];
-      this.#nodes.forEach((node) => load.add(node));
-      load.start(rate, (_dueAt, outcome) => pending.push(outcome));
+      nodes.forEach((node) => load.add(node));
+      load.start(rate / this.#targets.length, (_dueAt, outcome) => pending.push(outcome));
       await setTimeout(1000 * seconds);
       await load.stop();
 
@@ -77,18 +86,14 @@ export class Traffic {
     });
   }
 
-  #sendOne(send: Send): Promise<void> {
-    return this.#commands[sample(MIX)](send, randomInt(KEY_COUNT));
-  }
-
-  async #measure(run: () => Promise<Timing[]>): Promise<Trial> {
+  async #measure(run: (target: Target) => Promise<Timing[]>): Promise<Trial> {
     const totalCpuMs = () => sum(this.#nodes.map(({ pid }) => cpuTimeMs(pid)));
 
     // The metrics are read outside the timed span, because reading them takes CPU time too.
     const before = await readCounters(this.#nodes);
     const cpuMsBefore = totalCpuMs();
     const startedAt = performance.now();
-    const timings = await run();
+    const timings = (await Promise.all(this.#targets.map(run))).flat();
     const seconds = (performance.now() - startedAt) / 1000;
     const cpuMs = totalCpuMs() - cpuMsBefore;
     const after = await readCounters(this.#nodes);
@@ -105,6 +110,10 @@ export class Traffic {
       commits: (after.commits - before.commits) / count,
     };
   }
+}
+
+function sendOne(commands: CheckedCommands, send: Send): Promise<void> {
+  return commands[sample(MIX)](send, randomInt(KEY_COUNT));
 }
 
 /** An overloaded cluster may fail a command, but must never answer it wrongly. */
@@ -141,8 +150,4 @@ async function readCounters(
     rpcs: total(/^dnd_rpc_duration_seconds_count\S* (\d+)/gm),
     commits: total(/^dnd_store_commit_duration_seconds_count (\d+)/gm),
   };
-}
-
-function sum(values: number[]): number {
-  return values.reduce((total, value) => total + value, 0);
 }

@@ -1,0 +1,112 @@
+// The requests that bench:ab sends, all at quorum and on the data set of bench:service.
+import { once } from "node:events";
+import { Agent, type IncomingMessage, request } from "node:http";
+import { resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+import type * as ClientModule from "@dnd/client";
+import type { NodeProcess } from "@dnd/harness";
+import { check, CheckedCommands, type Send } from "../service/checked_commands.ts";
+import { createValue, DATABASES, sessionKey } from "../service/data_set.ts";
+import { DATA_PREFIX } from "../service/fill.ts";
+import { connect } from "../service/load.ts";
+import { MIX } from "../service/workload.ts";
+
+/** The fixed window of a typical rate limiter. */
+const LIMITER_SCRIPT = `
+  local count = redis.call("INCR", KEYS[1])
+  if count == 1 then redis.call("PEXPIRE", KEYS[1], ARGV[1]) end
+  return count`;
+const LIMITER_WINDOW_MS = 3_600_000;
+
+/** The cluster of one build. */
+export interface Target {
+  checkout: string;
+  nodes: readonly NodeProcess[];
+}
+
+export interface Connections {
+  /** Sends one request about a session, and rejects if its reply is wrong. */
+  send(sessionIndex: number, worker: number): Promise<unknown>;
+  close(): unknown;
+}
+
+export interface Case {
+  name: string;
+  /** About how many of its requests cost as much as one PUT, so that all turns take as long. */
+  requestsPerPut: number;
+  connect(target: Target): Connections | Promise<Connections>;
+}
+
+export const CASES: readonly Case[] = [
+  { name: "put", requestsPerPut: 1, connect: (target) => overHttp(target, "PUT") },
+  { name: "get", requestsPerPut: 3, connect: (target) => overHttp(target, "GET") },
+  { name: "client-put", requestsPerPut: 1, connect: (target) => withClient(target, putSession) },
+  { name: "client-get", requestsPerPut: 4, connect: (target) => withClient(target, getSession) },
+  { name: "mix", requestsPerPut: 1, connect: (target) => overRedis(target, createMix()) },
+  { name: "limiter", requestsPerPut: 0.5, connect: (target) => overRedis(target, runLimiter) },
+];
+
+/** Sends all requests to one node. */
+function overHttp({ nodes }: Target, method: "PUT" | "GET"): Connections {
+  const agent = new Agent({ keepAlive: true });
+  const { host, httpPort: port } = nodes[0] as NodeProcess;
+  const query = method === "PUT" ? "w=quorum" : "r=quorum";
+  const headers = method === "PUT" ? { "Content-Type": "application/octet-stream" } : {};
+
+  return {
+    async send(index) {
+      const path = `/kv/${DATA_PREFIX}${sessionKey(index)}?${query}`;
+      const outgoing = request({ agent, host: host.address, port, method, path, headers });
+      outgoing.end(method === "PUT" ? createValue(index) : undefined);
+      const [response] = (await once(outgoing, "response")) as [IncomingMessage];
+      await once(response.resume(), "end");
+      check(response.statusCode === 200, `status ${response.statusCode}`, path);
+    },
+    close: () => agent.destroy(),
+  };
+}
+
+/** Shares one client among the workers. It is the build's own, so its changes are measured too. */
+async function withClient(
+  { checkout, nodes }: Target,
+  call: (client: ClientModule.Client, index: number) => Promise<void>,
+): Promise<Connections> {
+  const moduleUrl = pathToFileURL(resolve(checkout, "packages/client/dist/mod.js"));
+  const { createClient } = (await import(moduleUrl.href)) as typeof ClientModule;
+  const client = createClient({ urls: nodes.map(({ url }) => url) });
+  return { send: (index) => call(client, index), close: () => client.close() };
+}
+
+async function putSession(client: ClientModule.Client, index: number): Promise<void> {
+  await client.put(DATA_PREFIX + sessionKey(index), createValue(index), { w: "quorum" });
+}
+
+async function getSession(client: ClientModule.Client, index: number): Promise<void> {
+  const key = DATA_PREFIX + sessionKey(index);
+  check((await client.get(key, { r: "quorum" })) !== undefined, "missing key", key);
+}
+
+type RedisCall = (send: Send, index: number) => Promise<unknown>;
+
+/** Gives each worker a connection, and spreads them over the nodes. */
+function overRedis({ nodes }: Target, call: RedisCall): Connections {
+  const connections: ReturnType<typeof connect>[] = [];
+  return {
+    send(index, worker) {
+      const node = nodes[worker % nodes.length] as NodeProcess;
+      const connection = (connections[worker] ??= connect(node, DATABASES.permanent));
+      return call((name, ...args) => connection.callBuffer(name, ...args), index);
+    },
+    close: () => connections.forEach((connection) => connection.disconnect()),
+  };
+}
+
+function createMix(): RedisCall {
+  const commands = new CheckedCommands();
+  let sentCount = 0;
+  return (send, index) => commands[MIX[sentCount++ % MIX.length] ?? "get"](send, index);
+}
+
+function runLimiter(send: Send, index: number): Promise<unknown> {
+  return send("eval", LIMITER_SCRIPT, 1, `limit:${index}`, LIMITER_WINDOW_MS);
+}

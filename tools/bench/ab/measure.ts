@@ -1,0 +1,157 @@
+// A machine's speed drifts by more than most changes are worth, so builds cannot be measured one
+// after the other. Each gets a cluster, and they take *turns* at the same small amount of work,
+// several times a second and in random order. A drift then affects all alike.
+//
+// Two processes of one build also differ, by what their compilers and collectors have decided. More
+// turns do not remove that error, so each *round* starts new clusters.
+//
+// The nodes' CPU time includes the turns of the others. Otherwise a build could seem cheaper by
+// postponing work, and a compaction would count or not depending on when it ran.
+import { randomInt } from "node:crypto";
+import process from "node:process";
+import { binOf, Cluster, cpuTimeMs, shuffle, sum } from "@dnd/harness";
+import { VALUE_BYTES } from "../service/data_set.ts";
+import { dataLines, importRange } from "../service/fill.ts";
+import type { Case, Connections, Target } from "./cases.ts";
+
+const NODE_COUNT = 3;
+const FILL_TIMEOUT_MS = 3_600_000;
+
+/** The work of a turn. Each worker sends several requests, or the turn would only ramp up and down. */
+const PUTS_PER_TURN = { base: 30, perWorker: 5 };
+
+export interface Build {
+  name: string;
+  checkout: string;
+  /** Flags for Node.js. */
+  execArgv: string[];
+}
+
+export interface Settings {
+  cases: readonly Case[];
+  keyCount: number;
+  concurrency: number;
+  rounds: number;
+  turns: number;
+}
+
+/** What the turns of one build have taken together. */
+export interface Cost {
+  build: string;
+  requestCount: number;
+  elapsedMs: number;
+  serverCpuMs: number;
+  clientCpuMs: number;
+}
+
+/** For the name of each case, the cost of each build in their given order. */
+export type Results = Map<string, Cost[]>;
+
+interface Contender {
+  target: Target;
+  connections: Connections;
+  cost: Cost;
+}
+
+/** Prints its progress. Rejects as soon as a request has failed. */
+export async function measureBuilds(builds: Build[], settings: Settings): Promise<Results> {
+  const results: Results = new Map();
+
+  for (let round = 1; round <= settings.rounds; round++) {
+    const clusters = builds.map(({ checkout, execArgv }) => {
+      const options = { bin: binOf(checkout), execArgv, redis: true, flags: ["--log-level=error"] };
+      return { checkout, cluster: new Cluster(options) };
+    });
+    try {
+      console.log(`Round ${round} of ${settings.rounds}: filling`);
+      await Promise.all(clusters.map(({ cluster }) => startAndFill(cluster, settings.keyCount)));
+      const targets = clusters.map(({ checkout, cluster }) => ({ checkout, nodes: cluster.nodes }));
+
+      for (const benchCase of settings.cases) {
+        console.log(`Round ${round} of ${settings.rounds}: ${benchCase.name}`);
+        const costs = results.get(benchCase.name) ?? builds.map(({ name }) => emptyCost(name));
+        results.set(benchCase.name, costs);
+        await measureCase(benchCase, targets, costs, settings);
+      }
+    } finally {
+      await Promise.all(clusters.map(({ cluster }) => cluster.close()));
+    }
+  }
+  return results;
+}
+
+function emptyCost(build: string): Cost {
+  return { build, requestCount: 0, elapsedMs: 0, serverCpuMs: 0, clientCpuMs: 0 };
+}
+
+async function startAndFill(cluster: Cluster, keyCount: number): Promise<void> {
+  await cluster.start(NODE_COUNT);
+  const range = { start: 0, end: keyCount, signal: AbortSignal.timeout(FILL_TIMEOUT_MS) };
+  await importRange(cluster.nodes, (index) => dataLines(index, VALUE_BYTES), range);
+}
+
+/** Adds to the cost of each target. */
+async function measureCase(
+  { connect, requestsPerPut }: Case,
+  targets: Target[],
+  costs: Cost[],
+  { keyCount, concurrency, turns }: Settings,
+): Promise<void> {
+  const contenders = await Promise.all(
+    targets.map(async (target, position): Promise<Contender> => {
+      return { target, connections: await connect(target), cost: costs[position] as Cost };
+    }),
+  );
+  const length = requestsPerPut * (PUTS_PER_TURN.base + PUTS_PER_TURN.perWorker * concurrency);
+  const alternate = async (turnCount: number, takeTurn: typeof sendAll) => {
+    for (let turn = 0; turn < turnCount; turn++) {
+      const sessions = Array.from({ length }, () => randomInt(keyCount));
+      for (const contender of shuffle(contenders)) {
+        await takeTurn(contender, sessions, concurrency);
+      }
+    }
+  };
+
+  try {
+    await alternate(turns / 2, sendAll);
+    contenders.forEach(({ target, cost }) => (cost.serverCpuMs -= serverCpuMs(target)));
+    await alternate(turns, sendAllTimed);
+    contenders.forEach(({ target, cost }) => (cost.serverCpuMs += serverCpuMs(target)));
+  } finally {
+    await Promise.all(contenders.map(({ connections }) => connections.close()));
+  }
+}
+
+async function sendAll(
+  { connections }: Contender,
+  sessions: number[],
+  concurrency: number,
+): Promise<void> {
+  const remaining = sessions.values();
+  const runWorker = async (_: unknown, worker: number) => {
+    for (const index of remaining) {
+      await connections.send(index, worker);
+    }
+  };
+  await Promise.all(Array.from({ length: concurrency }, runWorker));
+}
+
+async function sendAllTimed(
+  contender: Contender,
+  sessions: number[],
+  concurrency: number,
+): Promise<void> {
+  const { cost } = contender;
+  const usageBefore = process.cpuUsage();
+  const startedAt = performance.now();
+  await sendAll(contender, sessions, concurrency);
+
+  const { user, system } = process.cpuUsage(usageBefore);
+  cost.elapsedMs += performance.now() - startedAt;
+  cost.clientCpuMs += (user + system) / 1000;
+  cost.requestCount += sessions.length;
+}
+
+function serverCpuMs({ nodes }: Target): number {
+  return sum(nodes.map(({ pid }) => cpuTimeMs(pid)));
+}
