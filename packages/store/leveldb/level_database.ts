@@ -4,6 +4,7 @@ import { DndError } from "@dnd/api";
 import { sleepInBackground, type TaskList, type WorkContext } from "@dnd/async";
 import { ClassicLevel } from "classic-level";
 import type {
+  AreNeighbors,
   Database,
   Row,
   RowRange,
@@ -139,8 +140,10 @@ export class LevelDatabase implements Database {
     }
   }
 
-  getEach(rowNames: string[]): Promise<(Buffer | undefined)[]> {
-    return this.#pointReader.read(rowNames).catch((error: unknown) => this.#fail(error));
+  getEach(rowNames: string[], areNeighbors?: AreNeighbors): Promise<(Buffer | undefined)[]> {
+    return this.#pointReader
+      .read(rowNames, areNeighbors)
+      .catch((error: unknown) => this.#fail(error));
   }
 
   getTogether(rowNames: string[]): Promise<(Buffer | undefined)[]> {

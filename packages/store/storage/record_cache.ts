@@ -43,8 +43,11 @@ interface CachedEntry extends Omit<Entry, "value"> {
 export class RecordCache {
   readonly #headers = new LRUCache<string, CacheHit<EntryHeader>>({ maxSize: INDEX_CACHE_BYTES });
   readonly #entries = new LRUCache<string, CachedEntry>({ maxSize: VALUE_CACHE_BYTES });
-  /** A token for each key that is being read. A write removes it, so the read is not cached. */
-  readonly #readTokens = new InFlightMap<string, object>();
+  /** A token for each row that is being read. A write removes it, so the read is not cached. */
+  readonly #readTokens = {
+    header: new InFlightMap<string, object>(),
+    entry: new InFlightMap<string, object>(),
+  };
   #keysBeingWritten = new Set<string>();
   readonly #setters: { [F in RecordForm]: (key: string, record: Records[F] | undefined) => void } =
     {
@@ -82,39 +85,44 @@ export class RecordCache {
     return hit && (hit.record?.version ?? "");
   }
 
+  /** Whether a row is not cached, and as far as the cache knows exists and would fit. */
+  lacks(key: string, form: RecordForm): boolean {
+    const indexed = this.#headers.get(key);
+    if (form === "header") {
+      return indexed === undefined;
+    }
+    const mayFit = indexed === undefined || (indexed.record?.size ?? Infinity) <= MAX_ROW_BYTES;
+    return mayFit && !this.#entries.has(key);
+  }
+
   /**
-   * Reads a row from disk, and caches the result.
-   *
-   * @param read resolves to undefined if the result must not be cached
+   * Call this before reading a row from disk, and the returned function afterwards, even after a
+   * failure. It caches the result, if there is one.
    */
-  async fill<F extends RecordForm>(
+  trackRead<F extends RecordForm>(
     key: string,
     form: F,
-    read: () => Promise<CacheHit<Records[F]> | undefined>,
-  ): Promise<CacheHit<Records[F]> | undefined> {
-    const token = this.#readTokens.get(key) ?? {};
+  ): (result: CacheHit<Records[F]> | undefined) => void {
+    const tokens = this.#readTokens[form];
+    const token = tokens.get(key) ?? {};
     if (!this.#keysBeingWritten.has(key)) {
-      this.#readTokens.set(key, token);
+      tokens.set(key, token);
     }
 
-    let result: CacheHit<Records[F]> | undefined;
-    try {
-      result = await read();
-    } finally {
-      if (this.#readTokens.get(key) === token) {
-        this.#readTokens.delete(key);
+    return (result) => {
+      if (tokens.get(key) === token) {
+        tokens.delete(key);
         if (result !== undefined) {
           this.#setters[form](key, result.record);
         }
       }
-    }
-    return result;
+    };
   }
 
   /** Runs the write of a group commit, and updates the cache if it succeeds. */
   async write(changes: readonly KeyChange[], write: () => Promise<void>): Promise<void> {
     for (const { key } of changes) {
-      this.#readTokens.delete(key);
+      this.#spoilReads(key);
       this.#keysBeingWritten.add(key);
     }
 
@@ -146,13 +154,19 @@ export class RecordCache {
   invalidate(key: string): void {
     this.#headers.delete(key);
     this.#entries.delete(key);
-    this.#readTokens.delete(key);
+    this.#spoilReads(key);
   }
 
   clear(): void {
     this.#headers.clear();
     this.#entries.clear();
-    this.#readTokens.clear();
+    this.#readTokens.header.clear();
+    this.#readTokens.entry.clear();
+  }
+
+  #spoilReads(key: string): void {
+    this.#readTokens.header.delete(key);
+    this.#readTokens.entry.delete(key);
   }
 }
 
@@ -164,5 +178,7 @@ function toCachedEntry(entry: Entry): CachedEntry {
 }
 
 function toEntry(row: CachedEntry): Entry {
-  return { ...row, value: row.value === undefined ? undefined : Buffer.from(row.value, "latin1") };
+  const { key, version, contentType, expiresAt, shortTombstone, receivedAt } = row;
+  const value = row.value === undefined ? undefined : Buffer.from(row.value, "latin1");
+  return { key, version, value, contentType, expiresAt, shortTombstone, receivedAt };
 }

@@ -19,7 +19,8 @@ describe("RecordCache", () => {
   it("ignores a read that started before a write and finished after it", async () => {
     const cache = new RecordCache();
     const { open, opened } = createGate();
-    const read = cache.fill("k", "entry", () => opened.then(() => ({ record: OLD })));
+    const fill = cache.trackRead("k", "entry");
+    const read = opened.then(() => fill({ record: OLD }));
 
     await cache.write(OVERWRITE, () => Promise.resolve());
     open();
@@ -30,11 +31,11 @@ describe("RecordCache", () => {
 
   it("neither serves nor accepts a key while it is being written", async () => {
     const cache = new RecordCache();
-    await cache.fill("k", "entry", () => Promise.resolve({ record: OLD }));
+    cache.trackRead("k", "entry")({ record: OLD });
     const { open, opened } = createGate();
 
     const write = cache.write(OVERWRITE, () => opened);
-    await cache.fill("k", "entry", () => Promise.resolve({ record: OLD }));
+    cache.trackRead("k", "entry")({ record: OLD });
     expect(cache.get("k", "entry")).to.equal(undefined);
 
     open();
@@ -44,7 +45,7 @@ describe("RecordCache", () => {
 
   it("updates the cached keys of a large write, and adds no others", async () => {
     const cache = new RecordCache();
-    await cache.fill("k", "header", () => Promise.resolve({ record: headerOf(OLD) }));
+    cache.trackRead("k", "header")({ record: headerOf(OLD) });
     const inserts = numberedKeys(10).map((key) => ({
       key,
       before: undefined,
@@ -96,6 +97,10 @@ describe("RecordCache", () => {
             () => map.delete(key),
             () => map.reader.read(key, "entry"),
             () => map.reader.read(key, "header"),
+            () =>
+              map.reader
+                .prefetch({ header: [key], entry: [key] })
+                .then(() => map.reader.read(key, "entry")),
           ])();
 
           const version = entry?.version ?? "";
