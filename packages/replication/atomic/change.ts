@@ -14,6 +14,8 @@ export interface UpdateRequest {
    * The size of the function's value or patch, which counts against the queue's limit. Default: 0.
    */
   inputBytes?: number | undefined;
+  /** Whether only an error can leave the key as it is. Default: false. */
+  isUnconditional?: boolean;
   /** Whether the result may be purged an hour after it expires. Default: false. */
   mayLeaveShortTombstone?: boolean;
 }

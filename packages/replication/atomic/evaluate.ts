@@ -51,13 +51,18 @@ export interface Decided extends Evaluated {
   acked: number;
 }
 
-/** Evaluates commands one after the other. Each that is applied gets a version of its own. */
+/**
+ * Evaluates commands one after the other. Each that is applied gets a version of its own.
+ *
+ * @param options.stopsAtChange defers the commands after the first that is applied
+ */
 export function evaluateAll(
   key: string,
   current: Entry | undefined,
   commands: readonly PendingUpdate[],
   ballot: string,
   clock: Clock,
+  { stopsAtChange = false }: { stopsAtChange?: boolean } = {},
 ): Evaluated {
   let entry = underBallot(current ?? { key, version: absentVersion(clock) }, ballot);
   assertInvariant(entry.version >= (current?.version ?? ""), "a ballot never lowers a version");
@@ -72,6 +77,9 @@ export function evaluateAll(
     // Skip a command whose client has given up: the state may include that client's later writes,
     // which the command would overwrite. Also defer the rest once the round has processed enough.
     if (signal.aborted || processedBytes > MAX_MESSAGE_BYTES || elapsedMs > TIME_SLICE_MS) {
+      return { status: "deferred" };
+    }
+    if (stopsAtChange && replaced !== current) {
       return { status: "deferred" };
     }
 

@@ -40,7 +40,10 @@ export function toUpdateRequest(operation: WriteOperation, maxValueBytes: number
     return { next, result: current !== undefined };
   };
 
-  return { key, change, inputBytes: valueBytesOf(operation) };
+  const isUnconditional =
+    (op === "increment" || op === "patch" || op === "put") &&
+    (operation.ifMatch ?? operation.ifNoneMatch) === undefined;
+  return { key, change, isUnconditional, inputBytes: valueBytesOf(operation) };
 }
 
 /** Evaluates `If-Match` and `If-None-Match` (RFC 9110, section 13.1). */

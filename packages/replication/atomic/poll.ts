@@ -13,9 +13,7 @@ import { registerKey } from "../replica/registers.ts";
 import type { VoteResponse } from "../replica/replica.ts";
 import { trackSuspects } from "../replica/suspect_values.ts";
 import { TINY_VALUE_BYTES } from "../size_classes.ts";
-
-/** How long a Prepare waits for the local disk, which a quorum does not need. */
-const LOCAL_READ_TIMEOUT_MS = 50;
+import { readLocalCopy } from "./local_copy.ts";
 
 export interface PollOptions extends Pick<QuorumHooks, "onNoMajority"> {
   /** Whether a Prepare also looks for plain writes that no majority has. Default: false. */
@@ -70,30 +68,12 @@ export async function pollQuorum(
 }
 
 /** Returns the local entry, unless it is tiny, so that the acceptors need not send their copies. */
-async function readKnownValue(
-  { map, placement }: NodeContext,
-  key: string,
-): Promise<Entry | undefined> {
-  const { reader, writer } = map;
-  if (
-    !placement.states.isInSync(partitionOf(key)) ||
-    writer.isStalled ||
-    placement.liveReplicas(partitionOf(key)).length === 0
-  ) {
+async function readKnownValue(context: NodeContext, key: string): Promise<Entry | undefined> {
+  if (context.placement.liveReplicas(partitionOf(key)).length === 0) {
     return undefined;
   }
-
-  // Under load, the round budget has just read the header into the cache.
-  const cached = reader.peek(key, "header");
-  const header =
-    cached === undefined
-      ? await resultWithin(reader.read(key, "header"), LOCAL_READ_TIMEOUT_MS)
-      : cached.record;
-  if ((header?.size ?? 0) <= TINY_VALUE_BYTES) {
-    return undefined;
-  }
-  const entry = await resultWithin(reader.read(key, "entry"), LOCAL_READ_TIMEOUT_MS);
-  return entry?.value === undefined ? undefined : entry;
+  const entry = (await readLocalCopy(context, key))?.record;
+  return (entry?.value?.length ?? 0) > TINY_VALUE_BYTES ? entry : undefined;
 }
 
 /**

@@ -7,7 +7,7 @@
 import { DndError } from "@dnd/api";
 import { sloppyBallot } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
-import { readOne } from "../coordinator/read.ts";
+import { readStored } from "../coordinator/read.ts";
 import { sloppyWrite } from "../coordinator/sloppy_write.ts";
 import {
   type PendingUpdate,
@@ -30,7 +30,7 @@ export async function sloppyUpdate(
   signal: AbortSignal,
 ): Promise<Decided> {
   const { clock } = context.map;
-  const current = await readOne(context, key, signal);
+  const current = await readStored(context, key, "one", signal);
 
   // Use a fresh ballot. A failed proposer may have left a proposal with a higher ballot than that
   // of `current` on an unreachable replica. If sloppy updates inherited the old ballot, all of them

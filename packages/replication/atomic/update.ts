@@ -9,6 +9,7 @@
 //     one              a majority, and briefly for the others      sloppy_update.ts
 //
 // Waiting for the others lets an update build on a plain write that has reached only one replica.
+// An update that does not wait for them, and changes nothing, needs no round (read_only_update.ts).
 import { DndError, hasCode } from "@dnd/api";
 import { offAbort, onAbort } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";

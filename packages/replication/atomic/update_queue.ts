@@ -25,6 +25,7 @@ import { hasResponsiveMajority } from "../coordinator/quorum.ts";
 import type { UpdateRequest } from "./change.ts";
 import type { PendingUpdate, CommandResult, Decided } from "./evaluate.ts";
 import { propose } from "./proposer.ts";
+import { tryReadOnly } from "./read_only_update.ts";
 import { RoundBudget } from "./round_budget.ts";
 import { sloppyUpdate } from "./sloppy_update.ts";
 
@@ -127,8 +128,17 @@ export class UpdateQueue {
       await withTimeout(sloppyUpdates, { signal }).catch(() => {});
     }
 
+    // A quorum read could miss the plain write for which an update awaits all replicas.
+    const awaitsAllReplicas = commands.some((command) => command.awaitsAllReplicas);
+    if (!awaitsAllReplicas && !commands.some(({ request }) => request.isUnconditional)) {
+      const decided = await tryReadOnly(this.#context, key, commands, signal);
+      if (decided !== undefined) {
+        return decided;
+      }
+    }
+
     return propose(this.#context, key, commands, signal, {
-      awaitsAllReplicas: commands.some(({ awaitsAllReplicas }) => awaitsAllReplicas),
+      awaitsAllReplicas,
       onNoMajority: () => this.#fallBack(key),
     });
   }
@@ -206,8 +216,23 @@ class KeyQueues {
     return queue;
   }
 
-  /** A batch runs for as long as any of its clients waits. */
   async #runBatch(key: string, commands: QueuedCommand[]): Promise<ItemResult<CommittedResult>[]> {
+    // A signal is expensive to create, and most batches have only one client.
+    const { signal } = commands[0] as QueuedCommand;
+    const {
+      entry: committed,
+      results,
+      acked,
+    } = commands.every((command) => command.signal === signal)
+      ? await this.#run(key, commands, signal)
+      : await this.#runWhileAwaited(key, commands);
+    return results.map((result) =>
+      result.status === "deferred" ? DEFERRED : { committed, acked, ...result },
+    );
+  }
+
+  /** A batch runs for as long as any of its clients waits. */
+  async #runWhileAwaited(key: string, commands: QueuedCommand[]): Promise<Decided> {
     const batch = new AbortController();
     const signals = new Set(commands.map(({ signal }) => signal));
     const handleAbort = () => {
@@ -221,10 +246,7 @@ class KeyQueues {
     signals.forEach((signal) => onAbort(signal, handleAbort));
 
     try {
-      const { entry: committed, results, acked } = await this.#run(key, commands, batch.signal);
-      return results.map((result) =>
-        result.status === "deferred" ? DEFERRED : { committed, acked, ...result },
-      );
+      return await this.#run(key, commands, batch.signal);
     } finally {
       signals.forEach((signal) => offAbort(signal, handleAbort));
     }

@@ -7,6 +7,7 @@
 // a vote: the response shows the higher ballot, and the proposer counts it as a refusal.
 import { DndError } from "@dnd/api";
 import { type Entry, isInternalKey, ownerOf, type PaxosMessage, type Vote } from "@dnd/protocol";
+import type { VersionedMap } from "@dnd/store";
 import { checkEntry, checkKey, versionTime } from "@dnd/store/replica";
 import type { PartitionSet } from "../placement/partition_set.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
@@ -41,6 +42,10 @@ export async function voteOnAll(
 ): Promise<{ votes: Vote[]; covered: PartitionSet }> {
   const { reader, clock } = map;
   const covered = trackCoverage(placement);
+  const preparedKeys = messages
+    .filter(({ proposal }) => proposal === undefined)
+    .map(({ key }) => key);
+  await prefetchForPrepares(map, preparedKeys);
   const isDiskFull = (await map.disk.availableBytes({ allowsRecent: true })) === 0;
   const votes = new Map<PaxosMessage, Vote>();
 
@@ -97,6 +102,24 @@ export async function voteOnAll(
   return { votes: messages.map(voteOn), covered: covered() };
 }
 
+/**
+ * Brings the rows that Prepares need into the cache, with one trip to the disk instead of one for
+ * each step. The reads that count still follow the stored promise.
+ */
+export function prefetchForPrepares(
+  { reader }: VersionedMap,
+  keys: readonly string[],
+): Promise<void> {
+  // Most keys have no proposal, so its value is wanted only if the cache knows of one.
+  const knownProposalKeys = keys
+    .map(proposalKey)
+    .filter((key) => reader.peekVersion(key) !== undefined);
+  return reader.prefetch({
+    header: keys.flatMap((key) => [key, proposalKey(key), promiseKey(key)]),
+    entry: [...keys, ...knownProposalKeys],
+  });
+}
+
 /** Returns the votes for as many promised Prepares as fit into a response, and at least one. */
 async function answerPrepares(
   context: Pick<ReplicaContext, "map" | "placement">,
@@ -108,8 +131,7 @@ async function answerPrepares(
   const isSuspect = trackSuspects(context);
   const unlessSuspect = (entry: Entry | undefined) => (isSuspect(entry) ? undefined : entry);
 
-  // The headers cost no extra reads, because the Accept and the commit then find them in the cache.
-  // They also save looking for the values that do not exist.
+  // The headers give the sizes, and save looking for the values that do not exist.
   const keys = prepares.map(({ key }) => key);
   const proposalKeys = keys.map(proposalKey);
   const headers = await reader.readAll([...keys, ...proposalKeys], "header", onUnreadable);

@@ -2,6 +2,63 @@ import type { Mutant } from "./mutant.ts";
 
 /** The mutants of single-key Paxos. */
 export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
+  // Updates that change nothing
+  "read-only update: a refusal takes a round": {
+    file: "replication/atomic/update_queue.ts",
+    original: "decided !== undefined",
+    replacement: "false",
+    caughtBy: "refusals-write-nothing",
+  },
+  "read-only update: the read needs no prediction": {
+    file: "replication/atomic/read_only_update.ts",
+    original: "predicted === undefined ||",
+    replacement: "",
+    caughtBy: "change-without-read",
+  },
+  "read-only update: the prediction decides": {
+    file: "replication/atomic/read_only_update.ts",
+    original: "isAsPredicted ? predicted",
+    replacement: "true ? predicted",
+    caughtBy: "refusal-from-stale-copy",
+  },
+  "read-only update: the read asks one replica": {
+    file: "replication/atomic/read_only_update.ts",
+    original: '"quorum", signal',
+    replacement: '"one", signal',
+    caughtBy: "refusal-from-stale-copy",
+  },
+  "read-only update: the record is not repaired": {
+    file: "replication/atomic/read_only_update.ts",
+    original: 'await readStored(context, key, "quorum", signal)',
+    replacement:
+      'await (await import("../coordinator/read.js")).readDisputed(context, key, "value", {}, signal)',
+    caughtBy: "refusal-from-partial-delete",
+  },
+  "read-only update: only the first command counts": {
+    file: "replication/atomic/read_only_update.ts",
+    original: "results.some(isApplied)",
+    replacement: "isApplied(results[0])",
+    caughtBy: "change-behind-refusal",
+  },
+  "read-only update: a local proposal is ignored": {
+    file: "replication/atomic/read_only_update.ts",
+    original: "!isCovered(proposed, committed)",
+    replacement: "false",
+    caughtBy: "refusal-with-local-proposal",
+  },
+  "read-only update: an expired value needs no round": {
+    file: "replication/atomic/read_only_update.ts",
+    original: "hasExpired(record, clock) ? undefined : decided",
+    replacement: "decided",
+    caughtBy: "refusal-of-expired-value",
+  },
+  "read-only update: it does not await all replicas": {
+    file: "replication/atomic/update_queue.ts",
+    original: "!awaitsAllReplicas &&",
+    replacement: "",
+    caughtBy: "refusal-after-plain-write",
+  },
+
   // The steps of a round
   "consensus: a create gets a fresh stamp": {
     file: "replication/atomic/evaluate.ts",

@@ -475,8 +475,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "update: a sloppy update uses whatever it can reach": {
     file: "replication/atomic/sloppy_update.ts",
-    original: "readOne(context, key, signal)",
-    replacement: "readOne(context, key, signal).catch(() => undefined)",
+    original: 'readStored(context, key, "one", signal)',
+    replacement: 'readStored(context, key, "one", signal).catch(() => undefined)',
     caughtBy: "sloppy-patch-without-replica",
   },
   "update: a sloppy update inherits its ballot": {

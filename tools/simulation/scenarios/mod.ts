@@ -21,6 +21,7 @@ import { PIPELINING_SCENARIOS } from "./pipelining.ts";
 import { PURGE_SCENARIOS } from "./purges.ts";
 import { QUARANTINE_SCENARIOS } from "./quarantine.ts";
 import { QUORUM_LIST_SCENARIOS } from "./quorum_lists.ts";
+import { READ_ONLY_UPDATE_SCENARIOS } from "./read_only_updates.ts";
 import { REBALANCING_SCENARIOS } from "./rebalancing.ts";
 import { REGISTER_SCENARIOS } from "./registers.ts";
 import { REPLACEMENT_SCENARIOS } from "./replacement.ts";
@@ -45,6 +46,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...RUN_SCENARIOS,
   ...SLOPPY_UPDATE_SCENARIOS,
   ...CONSENSUS_SCENARIOS,
+  ...READ_ONLY_UPDATE_SCENARIOS,
   ...REGISTER_SCENARIOS,
   ...FOUNDING_SCENARIOS,
   ...STARTUP_SCENARIOS,

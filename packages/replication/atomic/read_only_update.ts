@@ -1,0 +1,78 @@
+// An update that changes nothing, such as a refused `SET NX`, is only a read. A round would store a
+// promise on every replica for it, and that promise would outbid the updates that do change the
+// key: the clients that wait for a lock would keep its holder from releasing it.
+//
+// A batch therefore gets one chance to be a quorum read, before its first Prepare. It is then
+// linearizable as any such read is, because the record that it reports is on a majority. Most
+// updates do change their key and must not pay for that read, so the local copy has to predict it.
+//
+// A read does not see proposals. It leaves an interrupted update pending, which a round would have
+// finished. That is allowed, but a client could learn that a value is gone, and then see a pending
+// renewal bring it back. The round therefore still runs where that is likely: if the value has
+// expired, or if the local replica has such a proposal.
+import type { Entry } from "@dnd/protocol";
+import { type Clock, isLive, nextVersion, secondStamp } from "@dnd/store/replica";
+import type { NodeContext } from "../context.ts";
+import { readStored } from "../coordinator/read.ts";
+import { isCovered, proposalIn, proposalKey } from "../replica/registers.ts";
+import { type Decided, evaluateAll, isApplied, type PendingUpdate } from "./evaluate.ts";
+import { readLocalCopy } from "./local_copy.ts";
+
+/**
+ * Decides commands without a write, or resolves to undefined if they need a round.
+ *
+ * @throws {DndError} as a quorum read. No command has then taken effect.
+ */
+export async function tryReadOnly(
+  context: NodeContext,
+  key: string,
+  commands: readonly PendingUpdate[],
+  signal: AbortSignal,
+): Promise<Decided | undefined> {
+  const { clock } = context.map;
+  const local = await readLocalCopy(context, key);
+  if (local === undefined || hasExpired(local.record, clock)) {
+    return undefined;
+  }
+  const predicted = evaluateIfUnchanged(key, local.record, commands, clock);
+  if (predicted === undefined || (await mayHaveOpenProposal(context, key, local.record))) {
+    return undefined;
+  }
+
+  const record = await readStored(context, key, "quorum", signal);
+  const isAsPredicted = record?.version === local.record?.version;
+  const decided = isAsPredicted ? predicted : evaluateIfUnchanged(key, record, commands, clock);
+  return hasExpired(record, clock) ? undefined : decided;
+}
+
+function evaluateIfUnchanged(
+  key: string,
+  record: Entry | undefined,
+  commands: readonly PendingUpdate[],
+  clock: Clock,
+): Decided | undefined {
+  // Nothing is stored under this ballot, and clients see none.
+  const ballot = nextVersion(clock.earliest(), secondStamp(record?.version ?? ""));
+  const { entry, results } = evaluateAll(key, record, commands, ballot, clock, {
+    stopsAtChange: true,
+  });
+  return results.some(isApplied) ? undefined : { entry, results, acked: 0 };
+}
+
+/** Whether a record is a value that may have expired by now, or the tombstone of one. */
+function hasExpired(record: Entry | undefined, clock: Clock): boolean {
+  return record?.expiresAt !== undefined && !isLive(record, clock.latest());
+}
+
+async function mayHaveOpenProposal(
+  context: NodeContext,
+  key: string,
+  committed: Entry | undefined,
+): Promise<boolean> {
+  const register = await readLocalCopy(context, proposalKey(key));
+  if (register === undefined) {
+    return true;
+  }
+  const proposed = register.record && proposalIn(register.record).entry;
+  return proposed !== undefined && !isCovered(proposed, committed);
+}
