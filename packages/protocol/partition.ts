@@ -19,13 +19,20 @@ export const BUCKET_COUNT: number = PARTITION_COUNT * BUCKETS_PER_PARTITION;
 /** The number of scan positions in a bucket. */
 export const POSITIONS_PER_BUCKET: number = 2 ** 32;
 
+/** Each layer of a request asks for the same key in turn, and a CRC takes a native call. */
+const latest = { key: "", bucket: 0 };
+
 /**
  * Returns the bucket of a key, from 0 to 65,535: the upper 16 bits of the CRC-32 of its UTF-8
  * bytes. Buckets are numbered across all partitions, so partition `p` has buckets `64p` to `64p +
  * 63`. An internal key is in the bucket of its owner.
  */
 export function bucketOf(key: string): number {
-  return crc32(ownerOf(key)) >>> 16;
+  if (key !== latest.key) {
+    latest.bucket = crc32(ownerOf(key)) >>> 16;
+    latest.key = key;
+  }
+  return latest.bucket;
 }
 
 /**

@@ -11,6 +11,7 @@ const BITMAP_BYTES = PARTITION_COUNT / 8;
 /** An immutable set of partitions. On the wire it is a bitmap, least significant bit first. */
 export class PartitionSet {
   readonly #bitmap = new Uint8Array(BITMAP_BYTES);
+  #isEmpty: boolean | undefined;
 
   static of(partitions: Iterable<number>): PartitionSet {
     const set = new PartitionSet();
@@ -35,7 +36,8 @@ export class PartitionSet {
   }
 
   get isEmpty(): boolean {
-    return this.#bitmap.every((byte) => byte === 0);
+    this.#isEmpty ??= this.#bitmap.every((byte) => byte === 0);
+    return this.#isEmpty;
   }
 
   has(partition: number): boolean {

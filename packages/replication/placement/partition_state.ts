@@ -116,6 +116,10 @@ export class PartitionStates {
     return this.stateOf(partition) === "caught-up" && !this.isDraining(partition);
   }
 
+  get isAnyDraining(): boolean {
+    return this.#draining.size > 0 || this.#purging.size > 0;
+  }
+
   isDraining(partition: number): boolean {
     return this.#draining.has(partition) || this.isPurging(partition);
   }

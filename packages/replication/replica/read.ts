@@ -111,51 +111,67 @@ export function withHandoffGrace(
 }
 
 export async function handleRead(
-  { map, placement }: ReplicaContext,
-  {
-    keys,
-    headerKeys,
-    lookups,
-    omitValues,
-    requireCaughtUp,
-    allowUnreadable,
-    salvagedPartitions,
-  }: Messages["ReadRequest"],
+  context: ReplicaContext,
+  request: Messages["ReadRequest"],
 ): Promise<RpcResponse<"Read">> {
-  const covered = trackCoverage(placement, { requireCaughtUp });
-  const isSuspect = trackSuspects({ map, placement });
-  const unreadableKeys: string[] = [];
+  const { map, placement } = context;
+  const { keys, headerKeys, lookups } = request;
+  const covered = trackCoverage(placement, request);
+  const isSuspect = trackSuspects(context);
+  const response: RpcResponse<"Read"> = {
+    entries: [],
+    headers: [],
+    remainingKeys: [],
+    unreadableKeys: [],
+    absentKeys: [],
+  };
   const onUnreadable =
-    allowUnreadable === true ? (key: string) => unreadableKeys.push(key) : undefined;
+    request.allowUnreadable === true
+      ? (key: string) => response.unreadableKeys.push(key)
+      : undefined;
 
   // Headers are small, so all of them fit into the response.
-  const [{ suspects, ...batch }, found, lookedUp] = await Promise.all([
-    readBatch({ map, placement }, keys, { allowUnreadable }),
+  const [found, lookedUp] = await Promise.all([
     map.reader.readAll(headerKeys, "header", onUnreadable),
     lookups.length === 0 ? [] : lookUp(map.reader, lookups, onUnreadable),
+    keys.length === 0 ? undefined : addWholeEntries(context, request, response),
   ]);
-  batch.entries.push(
-    ...suspects.filter(({ key }) => salvagedPartitions.includes(partitionOf(key))),
-  );
-  const headers = omitValues === true ? batch.entries.splice(0).map(typedHeaderOf) : [];
   for (const record of [...found, ...lookedUp]) {
     if (record === undefined || isSuspect(record)) {
       continue;
     }
     if (omitsValue(record)) {
-      headers.push(record);
+      response.headers.push(record);
     } else if ("value" in record) {
-      batch.entries.push(withHandoffGrace({ map, placement }, record));
+      response.entries.push(withHandoffGrace(context, record));
     } else {
-      headers.push(headerOf(withHandoffGrace({ map, placement }, tombstoneOf(record))));
+      response.headers.push(headerOf(withHandoffGrace(context, tombstoneOf(record))));
     }
   }
-  unreadableKeys.push(...batch.unreadableKeys);
 
-  const { entries, remainingKeys } = batch;
-  const status = replicaStatus(placement, covered());
-  const response = { status, entries, headers, remainingKeys, unreadableKeys, absentKeys: [] };
-  return { ...response, absentKeys: unansweredKeys({ keys, headerKeys, lookups }, response) };
+  response.status = replicaStatus(placement, covered());
+  response.absentKeys = unansweredKeys(request, response);
+  return response;
+}
+
+/** Answers the `keys` of a request: for a transfer, a large value or a content type. */
+async function addWholeEntries(
+  context: ReplicaContext,
+  { keys, omitValues, allowUnreadable, salvagedPartitions }: Messages["ReadRequest"],
+  response: RpcResponse<"Read">,
+): Promise<void> {
+  const { entries, suspects, remainingKeys, unreadableKeys } = await readBatch(context, keys, {
+    allowUnreadable,
+  });
+  entries.push(...suspects.filter(({ key }) => salvagedPartitions.includes(partitionOf(key))));
+
+  if (omitValues === true) {
+    response.headers.push(...entries.map(typedHeaderOf));
+  } else {
+    response.entries.push(...entries);
+  }
+  response.remainingKeys = remainingKeys;
+  response.unreadableKeys.push(...unreadableKeys);
 }
 
 /** Returns the requested keys that are in none of a response's lists. */

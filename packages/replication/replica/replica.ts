@@ -85,7 +85,7 @@ export function inTurn<T>({ pacer, priority }: ReplicaContext, read: () => Promi
 
 /** A draining partition takes no write and no vote, because its handoff could miss them. */
 export function isWritable({ states }: Placement, key: string): boolean {
-  return !states.isDraining(partitionOf(key));
+  return !states.isAnyDraining || !states.isDraining(partitionOf(key));
 }
 
 /**

@@ -29,7 +29,7 @@ export function trackSuspects(context: Context): SuspectTest {
   const before = placement.states.damaged;
 
   return function isSuspect(record) {
-    if (record === undefined) {
+    if (record === undefined || (before.isEmpty && placement.states.damaged.isEmpty)) {
       return false;
     }
 

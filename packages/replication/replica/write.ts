@@ -54,7 +54,9 @@ export async function mergeWhatFits(
       onUnreadable: (entry) => unreadable.push(entry),
     });
     refused.push(...unreadable);
-    placement.markMissed(refused);
+    if (refused.length > 0) {
+      placement.markMissed(refused);
+    }
     if (origin === "write") {
       publish(stored);
     }
