@@ -1,0 +1,125 @@
+// What each kind of operation costs on three healthy replicas, for all of them together. A loss of
+// a few percent disappears in the noise of a benchmark, but not in a count. A change that raises a
+// figure has to edit this table, and to say why.
+import { mock } from "node:test";
+import { promiseHooks } from "node:v8";
+import { hasCode } from "@dnd/api";
+import { sleep } from "@dnd/async";
+import { createEntry } from "@dnd/store/replica";
+import { expect } from "chai";
+import { MemoryLevel } from "memory-level";
+import { LiveCluster, type LiveNode } from "./_test_utils.ts";
+import type { ExecuteOptions, Operation } from "./coordinator/operation.ts";
+
+/**
+ * `reads` are calls of the database, each of which is a trip to the thread pool on a small store.
+ * On a large one, the trips follow the `rows`. `promises` are JavaScript's, and stand for the steps
+ * from the coordinator down.
+ */
+type Cost = [rpcs: number, commits: number, reads: number, rows: number, promises: number];
+type KeyState = "absent" | "on disk" | "cached";
+
+const VALUE = Buffer.from("1");
+
+const OPERATIONS = {
+  get: (key) => ({ op: "get", key }),
+  put: (key) => ({ op: "put", key, value: VALUE }),
+  delete: (key) => ({ op: "delete", key }),
+  touch: (key) => ({ op: "touch", key, ttlMs: 3_600_000 }),
+  increment: (key) => ({ op: "increment", key }),
+  patch: (key) => ({ op: "patch", key, value: VALUE }),
+  create: (key) => ({ op: "put", key, value: VALUE, ifNoneMatch: "*" }),
+  modify: (key) => ({ op: "modify", key, change: () => ({ next: { value: VALUE }, result: 0 }) }),
+} satisfies Record<string, (key: string) => Operation>;
+
+// prettier-ignore
+const BUDGETS: [keyof typeof OPERATIONS, "default" | "quorum", KeyState, Cost][] = [
+  //                                  RPCs  commits  reads  rows  promises
+  ["get",       "default", "cached",  [0,    0,       0,     0,    19]],
+  ["get",       "default", "on disk", [0,    0,       1,     1,    39]],
+  ["get",       "quorum",  "cached",  [1,    0,       0,     0,    54]],
+  ["get",       "quorum",  "on disk", [1,    0,       2,     2,    89]],
+  ["get",       "quorum",  "absent",  [1,    0,       3,     3,    105]],
+  ["put",       "default", "on disk", [2,    3,       3,     3,    253]],
+  ["put",       "quorum",  "cached",  [3,    3,       0,     0,    266]],
+  ["put",       "quorum",  "on disk", [3,    3,       3,     3,    304]],
+  ["delete",    "quorum",  "on disk", [3,    3,       3,     3,    304]],
+  ["touch",     "quorum",  "on disk", [6,    9,       3,     12,   762]],
+  ["increment", "default", "cached",  [6,    9,       0,     0,    713]],
+  ["increment", "quorum",  "absent",  [6,    9,       3,     12,   755]],
+  ["patch",     "quorum",  "on disk", [6,    9,       3,     12,   758]],
+  ["modify",    "quorum",  "on disk", [6,    9,       3,     12,   762]],
+  ["create",    "quorum",  "absent",  [6,    9,       3,     12,   759]],
+  ["create",    "quorum",  "cached",  [1,    0,       0,     0,    91]],
+  ["touch",     "quorum",  "absent",  [1,    0,       3,     6,    150]],
+  ["create",    "default", "cached",  [2,    3,       0,     0,    315]],
+];
+
+/** Background work can only add to a count, so the lowest of several is the operation's own. */
+const SAMPLE_COUNT = 6;
+const STARTUP_MS = 10_000;
+const SETTLE_MS = 50;
+
+describe("The cost of an operation", () => {
+  let cluster: LiveCluster;
+  let commitCount = 0;
+
+  before(async () => {
+    cluster = new LiveCluster();
+    await cluster.addBalanced(3);
+    await sleep(STARTUP_MS);
+    cluster.nodes.forEach(({ map }) => map.on("commit", () => commitCount++));
+    // Without a delay, two steps of one operation could share a commit or a read by chance.
+    cluster.network.intercept = () => sleep(5);
+  });
+  after(() => cluster[Symbol.asyncDispose]());
+
+  async function measure(operation: Operation, options: ExecuteOptions): Promise<Cost> {
+    const { coordinator } = (cluster.nodes[0] as LiveNode).replicator;
+    const reads = mock.method(MemoryLevel.prototype, "getMany").mock;
+    cluster.network.rpcs.length = 0;
+    commitCount = 0;
+    let promiseCount = 0;
+    const stopCounting = promiseHooks.onInit(() => promiseCount++) as () => void;
+
+    try {
+      await coordinator.execute(operation, options).catch(rethrowUnlessRefusal);
+      await sleep(SETTLE_MS);
+    } finally {
+      stopCounting();
+      reads.restore();
+    }
+    const rows = reads.calls.flatMap((call) => call.arguments[0] as string[]);
+    return [cluster.network.rpcs.length, commitCount, reads.callCount(), rows.length, promiseCount];
+  }
+
+  for (const [row, [name, level, state, budget]] of BUDGETS.entries()) {
+    it(`equals its budget: ${name} at the ${level} level, of a key that is ${state}`, async () => {
+      const options = level === "default" ? {} : { r: level, w: level };
+      const keys = Array.from({ length: SAMPLE_COUNT }, (_, index) => `${row}/${index}`);
+      if (state !== "absent") {
+        // A commit of this many keys adds none of them to the cache.
+        const entries = keys.map((key) => createEntry({ key, value: VALUE }, Date.now()));
+        await Promise.all(cluster.nodes.map(({ map }) => map.merge(entries)));
+      }
+
+      const samples: Cost[] = [];
+      for (const operation of keys.map<Operation>(OPERATIONS[name])) {
+        if (state === "cached") {
+          await measure(operation, options);
+          await measure(operation, options);
+        }
+        samples.push(await measure(operation, options));
+      }
+
+      const cost = budget.map((_, column) => Math.min(...samples.map((each) => each[column] ?? 0)));
+      expect(cost).to.deep.equal(budget);
+    });
+  }
+});
+
+function rethrowUnlessRefusal(error: unknown): void {
+  if (!hasCode(error, "precondition-failed", "not-found")) {
+    throw error;
+  }
+}
