@@ -8943,12 +8943,19 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             GetDigestsRequest.prototype.partitions = $util.emptyArray;
             GetDigestsRequest.prototype.table = null;
+            GetDigestsRequest.prototype.valuesOnly = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(GetDigestsRequest.prototype, "_table", {
                 get: $util.oneOfGetter($oneOfFields = ["table"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(GetDigestsRequest.prototype, "_valuesOnly", {
+                get: $util.oneOfGetter($oneOfFields = ["valuesOnly"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -8963,6 +8970,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(10).uint32s(message.partitions);
                 if (message.table != null && $Object.hasOwnProperty.call(message, "table"))
                     $root.dnd.v1.RoutingTable.encode(message.table, writer.uint32(18).fork(), _depth + 1).ldelim();
+                if (message.valuesOnly != null && $Object.hasOwnProperty.call(message, "valuesOnly"))
+                    writer.uint32(24).bool(message.valuesOnly);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -9017,6 +9026,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._table = "table";
                             continue;
                         }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            message.valuesOnly = reader.bool();
+                            message._valuesOnly = "valuesOnly";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -9056,6 +9072,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         throw $TypeError(".dnd.v1.GetDigestsRequest.table: object expected");
                     message.table = $root.dnd.v1.RoutingTable.fromObject(object.table, _depth + 1);
                 }
+                if (object.valuesOnly != null)
+                    message.valuesOnly = $Boolean(object.valuesOnly);
                 return message;
             };
 
@@ -9076,6 +9094,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 }
                 if (message.table != null && $Object.hasOwnProperty.call(message, "table"))
                     object.table = $root.dnd.v1.RoutingTable.toObject(message.table, options, _depth + 1);
+                if (message.valuesOnly != null && $Object.hasOwnProperty.call(message, "valuesOnly"))
+                    object.valuesOnly = message.valuesOnly;
                 return object;
             };
 

@@ -2949,6 +2949,12 @@ export declare namespace dnd {
 
             /** The caller's table, which the receiver merges before it reads the digests. */
             table: (dnd.v1.RoutingTable|null);
+
+            /**
+             * Whether the digests of buckets leave out tombstones and internal keys. A receiver that ignores
+             * this only makes the caller compare more versions.
+             */
+            valuesOnly: (boolean|null);
         }
 
         namespace GetDigestsRequest {
@@ -2964,6 +2970,12 @@ export declare namespace dnd {
 
                 /** The caller's table, which the receiver merges before it reads the digests. */
                 table?: (dnd.v1.RoutingTable.$Properties|null);
+
+                /**
+                 * Whether the digests of buckets leave out tombstones and internal keys. A receiver that ignores
+                 * this only makes the caller compare more versions.
+                 */
+                valuesOnly?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -15,7 +15,10 @@ export interface PartitionPlan {
   mode: "push" | "exchange" | "merge";
   /** If false, the difference is only reported. */
   isRepairDue: boolean;
-  /** Whether the repair waits while either side sweeps its registers, as their digests differ. */
+  /**
+   * Whether equal values are enough while either side removes registers or tombstones. Nearly every
+   * bucket then differs, and a scan would find only records that are about to go. Default: false.
+   */
   yieldsToSweep?: boolean;
   /** Whether its last repair has left out an unreadable key. */
   wasUnreadable?: boolean;
@@ -50,15 +53,15 @@ export interface SessionPlan {
 export interface PartitionOutcome {
   /**
    * - `skipped`: not in the plan, or different because of the peer's bootstrap
-   * - `yielded`: different, but perhaps only because of a sweep
    * - `deferred`: different, and left to a later session
    * - `unreadable`: repaired, apart from keys that either side cannot read
    * - `identical`: the digests were equal
    * - `reconciled`: repaired, apart from concurrent writes
    * - `refused`: reconciled, but the peer still lacks values, because its disk is full
    */
-  status:
-    "skipped" | "yielded" | "deferred" | "unreadable" | "identical" | "reconciled" | "refused";
+  status: "skipped" | "deferred" | "unreadable" | "identical" | "reconciled" | "refused";
+  /** Whether the repair has yielded to a sweep, so that tombstones and registers may still differ. */
+  valuesOnly?: boolean;
   /** Whether the repair has changed either store. */
   hasMovedEntries: boolean;
   /** Whether the peer was in sync when the session began. */

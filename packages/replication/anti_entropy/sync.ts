@@ -60,6 +60,7 @@ export interface SyncResult {
   /** Indexed by partition. */
   outcomes: readonly PartitionOutcome[];
   size: SizeEstimate;
+  isEitherSweeping: boolean;
 }
 
 /** Whether a session has left no difference that it could have repaired. */
@@ -122,7 +123,7 @@ export async function syncWithPeer(
     outcomeOf: (partition) => outcomes[partition] as PartitionOutcome,
   };
   await (shared?.lock.run(() => compareAndRepair(session)) ?? compareAndRepair(session));
-  return { epoch, outcomes, size: session.size };
+  return { epoch, outcomes, size: session.size, isEitherSweeping: session.isEitherSweeping };
 }
 
 async function compareAndRepair(session: Session): Promise<void> {
@@ -143,10 +144,9 @@ async function compareAndRepair(session: Session): Promise<void> {
     const outcome = session.outcomeOf(partition);
     if (digests.partitions[partition] === peerDigests[partition]) {
       outcome.status = "identical";
-    } else if (yieldsToSweep === true && session.isEitherSweeping && outcome.isPeerInSync) {
-      outcome.status = "yielded";
     } else if (outcome.isPeerInSync || mode === "merge") {
       outcome.status = "deferred";
+      outcome.valuesOnly = yieldsToSweep === true && session.isEitherSweeping;
       if (isRepairDue && admit(session, partition)) {
         toRepair.push(partition);
       }
@@ -191,11 +191,15 @@ function tombstonesAsKeys({ tombstonesPerPartition }: SizeEstimate): number {
 async function repairPartitions(session: Session, partitions: number[]): Promise<number[]> {
   const { digests, peerDigests } = session;
   const partitionDigests = digests.partitions;
+  const inScope = (valuesOnly: boolean) => (partition: number) =>
+    session.outcomeOf(partition).valuesOnly === valuesOnly;
 
   // An empty partition lacks every bucket, so there are no digests to compare.
-  const empty = partitions.filter(
-    (partition) => partitionDigests[partition] === EMPTY_DIGEST && shouldPull(session, partition),
-  );
+  const empty = partitions
+    .filter(inScope(false))
+    .filter(
+      (partition) => partitionDigests[partition] === EMPTY_DIGEST && shouldPull(session, partition),
+    );
   const unfinished = await fetchWhole(session, empty);
   const finished = partitions.filter((partition) => !unfinished.includes(partition));
 
@@ -206,7 +210,10 @@ async function repairPartitions(session: Session, partitions: number[]): Promise
     return [];
   }
 
-  await repairBuckets(session, await findDivergedBuckets(session, differing));
+  for (const valuesOnly of [true, false]) {
+    const group = differing.filter(inScope(valuesOnly));
+    await repairBuckets(session, await findDivergedBuckets(session, group, { valuesOnly }));
+  }
   return finished;
 }
 
@@ -267,8 +274,15 @@ async function fetchWhole(session: Session, partitions: number[]): Promise<numbe
  * Returns the buckets that differ in two comparisons, a moment apart. A write in flight makes its
  * bucket differ only briefly, so busy partitions are not scanned for that. It is safe to skip a
  * bucket that matched even once, since it then had every write from before the session.
+ *
+ * @param scope applies to the second comparison. The first includes tombstones, so that a value
+ *   which only one side has expired yet makes no difference.
  */
-async function findDivergedBuckets(session: Session, partitions: number[]): Promise<number[]> {
+async function findDivergedBuckets(
+  session: Session,
+  partitions: number[],
+  scope: { valuesOnly: boolean },
+): Promise<number[]> {
   if (partitions.length === 0) {
     return [];
   }
@@ -279,19 +293,23 @@ async function findDivergedBuckets(session: Session, partitions: number[]): Prom
   }
 
   await sleep(SETTLE_DELAY_MS);
-  const second = new Set(await findDifferingBuckets(session, partitions));
+  const second = new Set(await findDifferingBuckets(session, partitions, scope));
   return first.filter((bucket) => second.has(bucket));
 }
 
-async function findDifferingBuckets(session: Session, partitions: number[]): Promise<number[]> {
+async function findDifferingBuckets(
+  session: Session,
+  partitions: number[],
+  { valuesOnly }: { valuesOnly?: boolean } = {},
+): Promise<number[]> {
   const { digests } = session;
-  const response = await callPeer(session, "GetDigests", { partitions });
+  const response = await callPeer(session, "GetDigests", { partitions, valuesOnly });
   const peerDigests = decodeDigests(response.digests);
   const buckets: number[] = [];
 
   for (const [index, partition] of partitions.entries()) {
     const isPulling = shouldPull(session, partition);
-    for (const [offset, digest] of digests.bucketsOf(partition).entries()) {
+    for (const [offset, digest] of digests.bucketsOf(partition, { valuesOnly }).entries()) {
       const differs = digest !== peerDigests[index * BUCKETS_PER_PARTITION + offset];
       // An empty bucket has nothing to push.
       if (differs && (isPulling || digest !== EMPTY_DIGEST)) {

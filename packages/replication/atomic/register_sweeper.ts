@@ -3,7 +3,7 @@
 // An old proposal that the entry does not cover was left by a proposer that failed before its
 // commit. It may have been decided, so it is never dropped. A round without commands finishes it,
 // and a later sweep removes the registers of that round.
-import { Semaphore, SLICE_ENTRIES, withTimeout } from "@dnd/async";
+import { Semaphore, Throttle, withTimeout } from "@dnd/async";
 import { type Entry, ownerOf } from "@dnd/protocol";
 import { versionTime } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
@@ -13,6 +13,9 @@ import { propose } from "./proposer.ts";
 
 /** The slowest that a round may move its value, which crosses each link up to three times. */
 const MIN_BYTES_PER_MS = 4;
+
+/** All replicas sweep at once, so under load they take their time, but end well before the next. */
+const SWEEP_TIME_MS = BALLOT_LIFETIME_MS / 2;
 
 /** Limits the rounds that a sweep has in flight. */
 const CONCURRENCY = 16;
@@ -43,11 +46,15 @@ export class RegisterSweeper {
   }
 
   async #sweep(signal: AbortSignal): Promise<void> {
-    const { map, pacer, tasks, events } = this.#context;
+    const { map, pacer, tasks, events, quarantine } = this.#context;
     const slots = new Semaphore(CONCURRENCY);
     const task = tasks.start("sweep", map.recordCount - map.size - map.tombstoneCount);
-    const paced = <T>(slice: () => Promise<T>) =>
-      pacer.run(slice, { signal, overdueMs: performance.now() - task.startedAt });
+    const throttle = new Throttle(pacer, {
+      total: task.total,
+      withinMs: SWEEP_TIME_MS,
+      // A quarantine waits for the sweep, and proposals take space.
+      isUrgent: () => quarantine.isOutdated || map.disk.isFull(),
+    });
 
     let oldestLeft = map.clock.confirmed();
     const recordLeft = ({ version }: Entry) => {
@@ -55,21 +62,18 @@ export class RegisterSweeper {
     };
 
     try {
-      const pages = map.reader.scanInternalEntries();
-      const nextPage = () => paced(() => pages.next());
-      for (let page = await nextPage(); !page.done; page = await nextPage()) {
-        const expired = page.value.filter(({ version }) => hasExpired(map, version));
-        page.value.filter(({ version }) => !hasExpired(map, version)).forEach(recordLeft);
-        while (expired.length > 0) {
-          const unfinished = await paced(() =>
-            this.#purgeObsolete(expired.splice(0, SLICE_ENTRIES)),
-          );
+      for await (const page of map.reader.scanInternalEntries()) {
+        for await (const { slice, overdueMs } of throttle.slicesOf(page)) {
+          const expired = slice.filter(({ version }) => hasExpired(map, version));
+          slice.filter((register) => !expired.includes(register)).forEach(recordLeft);
+          const purge = () => this.#purgeObsolete(expired);
+          const unfinished = await pacer.run(purge, { signal, overdueMs });
           unfinished.forEach(recordLeft);
           await Promise.all(
             unfinished.map((register) => slots.run(() => this.#finish(register, signal))),
           );
+          task.advance(slice.length);
         }
-        task.advance(page.value.length);
       }
       this.sweptUpTo = oldestLeft;
     } catch (error) {

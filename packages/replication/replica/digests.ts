@@ -45,7 +45,7 @@ export function requireDigests({ digests }: VersionedMap): CompleteDigests {
 
 export async function handleGetDigests(
   { map, placement, tasks }: ReplicaContext,
-  { partitions, table }: Messages["GetDigestsRequest"],
+  { partitions, table, valuesOnly }: Messages["GetDigestsRequest"],
 ): Promise<RpcResponse<"GetDigests">> {
   // Merge the caller's table before reading the digests. A bootstrapping caller then misses no
   // write: either the write is in the digests, or its acknowledgement carries the new routing
@@ -57,7 +57,7 @@ export async function handleGetDigests(
   const digests =
     partitions.length === 0
       ? [local.partitions]
-      : partitions.map((partition) => local.bucketsOf(partition));
+      : partitions.map((partition) => local.bucketsOf(partition, { valuesOnly }));
   const { inSync, registered, purging } = placement.states;
   // Errs on the low side while this node has partitions that are only partly copied or purged.
   const inSyncShare = inSync.size / Math.max(registered.size + purging.length, 1);

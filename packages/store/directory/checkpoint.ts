@@ -9,7 +9,7 @@ import type { StorePosition } from "../model/position.ts";
 const CHECKPOINT_FILE = "checkpoint";
 
 /** A checkpoint with another layout is ignored, which only costs a scan. */
-const LAYOUT_VERSION = 2;
+const LAYOUT_VERSION = 3;
 
 /** Saves a checkpoint beside a closed database. Never rejects. */
 export async function saveCheckpoint(

@@ -1,5 +1,6 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
 import {
   createDirectory,
@@ -42,6 +43,9 @@ describe("The digests and size of a reopened map", () => {
     expect(reopened.size).to.equal(KEY_COUNT + 1);
     expect(reopened.digests?.partitions).to.deep.equal(map.digests?.partitions);
     expect(reopened.digests?.bucketsOf(7)).to.deep.equal(map.digests?.bucketsOf(7));
+    const valuesOf = ({ digests }: VersionedMap) =>
+      digests?.bucketsOf(partitionOf("key0"), { valuesOnly: true });
+    expect(valuesOf(reopened)).to.deep.equal(valuesOf(map));
   });
 
   it("are correct after a crash, even if the first rebuild is interrupted", async () => {

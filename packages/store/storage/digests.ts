@@ -4,6 +4,9 @@
 // A digest is the XOR of a 64-bit hash of every (key, version) pair in its range, tombstones
 // included. XOR is commutative and its own inverse, so the digest does not depend on the order of
 // writes, and a write updates it in constant time without reading other keys.
+//
+// Each bucket has a second digest, of only the clients' values. A replica purges its tombstones and
+// internal keys by itself, and meanwhile nearly all of its other digests differ from a peer's.
 import { hash } from "node:crypto";
 import {
   BUCKET_COUNT,
@@ -27,11 +30,17 @@ export class Digests {
   readonly partitions: BigUint64Array = new BigUint64Array(PARTITION_COUNT);
   counts: RecordCounts = { values: 0, tombstones: 0, internal: 0 };
   readonly #buckets = new BigUint64Array(BUCKET_COUNT);
+  readonly #valueBuckets = new BigUint64Array(BUCKET_COUNT);
 
-  /** Returns a copy of the bucket digests of one partition. */
-  bucketsOf(partition: number): BigUint64Array {
+  /**
+   * Returns a copy of the bucket digests of one partition.
+   *
+   * @param options.valuesOnly leaves out tombstones and internal keys. Default: false.
+   */
+  bucketsOf(partition: number, { valuesOnly }: { valuesOnly?: boolean } = {}): BigUint64Array {
+    const buckets = valuesOnly === true ? this.#valueBuckets : this.#buckets;
     const firstBucket = partition * BUCKETS_PER_PARTITION;
-    return this.#buckets.slice(firstBucket, firstBucket + BUCKETS_PER_PARTITION);
+    return buckets.slice(firstBucket, firstBucket + BUCKETS_PER_PARTITION);
   }
 
   add(entry: Entry | EntryHeader): void {
@@ -48,7 +57,7 @@ export class Digests {
   serialize(): Uint8Array {
     const { values, tombstones, internal } = this.counts;
     const counts = BigUint64Array.from([values, tombstones, internal], BigInt);
-    const sections = [counts, this.partitions, this.#buckets];
+    const sections = [counts, this.partitions, this.#buckets, this.#valueBuckets];
     return Buffer.concat(sections.map(({ buffer }) => new Uint8Array(buffer)));
   }
 
@@ -65,15 +74,20 @@ export class Digests {
       internal: Number(internal),
     };
     this.partitions.set(words.subarray(COUNT_WORDS, bucketsOffset));
-    this.#buckets.set(words.subarray(bucketsOffset));
+    this.#buckets.set(words.subarray(bucketsOffset, bucketsOffset + BUCKET_COUNT));
+    this.#valueBuckets.set(words.subarray(bucketsOffset + BUCKET_COUNT));
   }
 
-  #toggle({ key, version }: Entry | EntryHeader): void {
+  #toggle(entry: Entry | EntryHeader): void {
+    const { key, version } = entry;
     const entryHash = BigInt(`0x${hash("sha1", version + key).slice(0, HASH_HEX_DIGITS)}`);
     const bucket = bucketOf(key);
     const partition = Math.floor(bucket / BUCKETS_PER_PARTITION);
 
     this.partitions[partition] = (this.partitions[partition] ?? 0n) ^ entryHash;
     this.#buckets[bucket] = (this.#buckets[bucket] ?? 0n) ^ entryHash;
+    if (kindOf(entry) === "values") {
+      this.#valueBuckets[bucket] = (this.#valueBuckets[bucket] ?? 0n) ^ entryHash;
+    }
   }
 }

@@ -5,16 +5,16 @@
 // advances, the collector visits only those full hours, and skips the expiries between them.
 //
 // A whole hour's tombstones become due at once, and nobody waits for their purge. It therefore runs
-// beside expiry, in small commits at a fixed rate. The pacer alone would let it run until requests
-// are slow, and at another speed on each replica, so that anti-entropy would scan the difference.
+// beside expiry, throttled to a fixed rate.
 //
 // Both steps are irreversible, so they go by the confirmed time (see `model/clock.ts`).
-import { sleep, SLICE_ENTRIES, type Task, type WorkContext } from "@dnd/async";
+import { SLICE_ENTRIES, type Task, Throttle, type WorkContext } from "@dnd/async";
 import type { EntryHeader } from "@dnd/protocol";
 import type { Database, Row, RowRange } from "../database.ts";
 import type { Clock } from "../model/clock.ts";
 import { hasValue, tombstoneOf } from "../model/header.ts";
 import { HOUR_MS, isBehindHorizon, isDueForGc, TOMBSTONE_GRACE_MS } from "../model/tombstone.ts";
+import type { DigestTracker } from "./digest_tracker.ts";
 import type { GroupCommit } from "./group_commit.ts";
 import { dueTimeOf, gcRange, isMarkedAsTombstone, keyOfRow } from "./row_layout.ts";
 import type { Decision, Mutation } from "./write_group.ts";
@@ -31,21 +31,17 @@ const PURGE_DELAY_MS = HOUR_MS;
  */
 const LOOKAHEAD_MS = 10_000;
 
-/** While there are requests, a purge takes this long per tombstone, or less to end in time. */
-const PURGE_MS_PER_KEY = 2;
+/** While there are requests, a purge may take this long. */
 const PURGE_TIME_MS = 20 * 60_000;
 
-/** Clients' writes wait for each commit of a purge, so it is small unless the purge lags. */
-const PURGE_SLICE_ENTRIES = 16;
-const MAX_PURGE_LAG_MS = 5_000;
-
-/** A run with fewer keys is routine, and is not shown as a task. */
+/** An expiry of fewer keys is routine, and is not shown as a task. */
 const MIN_TASK_KEYS = 1_000;
 
 export interface GarbageCollectorOptions extends WorkContext {
   database: Pick<Database, "scan" | "isFull">;
   writer: GroupCommit;
   clock: Clock;
+  digestTracker: Pick<DigestTracker, "ready">;
   /** Aborts when the store closes. */
   signal: AbortSignal;
 }
@@ -95,13 +91,7 @@ export class GarbageCollector {
     await writer.flush();
 
     const decide = (current: EntryHeader | undefined) => this.#decide(current, upTo, confirmedTime);
-    const isWanted = (row: Row) => !isMarkedAsTombstone(row);
-    await this.#forEachPage(gcRange(scanStart, upTo), isWanted, async (rows, task) => {
-      const dueAt = dueTimeOf((rows[0] as Row)[0]);
-      while (rows.length > 0) {
-        await this.#commit(rows.splice(0, SLICE_ENTRIES), decide, clock.now() - dueAt, task);
-      }
-    });
+    await this.#expireRange(gcRange(scanStart, upTo), decide);
     this.#collectedUpTo = upTo;
 
     if (isIdle && (await this.#firstDueTime(upTo, upTo + LOOKAHEAD_MS)) === undefined) {
@@ -120,15 +110,14 @@ export class GarbageCollector {
     }
 
     const finishedHorizon = this.#purgedHorizon <= horizon ? this.#purgedHorizon : 0;
-    const deadline = performance.now() + PURGE_TIME_MS;
     this.#purgedHour = hour;
     this.#purgedHorizon = horizon;
     try {
       // Later commits store no tombstone behind this horizon, but a running one may.
       await writer.flush();
-      await this.#purgeRange(gcRange(0, hour), deadline);
       const finishedHour = Math.max(hour, finishedHorizon + TOMBSTONE_GRACE_MS);
-      await this.#purgeFullHours(finishedHour, horizon + TOMBSTONE_GRACE_MS, deadline);
+      const behindHorizon = await this.#findFullHours(finishedHour, horizon + TOMBSTONE_GRACE_MS);
+      await this.#purgeRanges([gcRange(0, hour), ...behindHorizon]);
     } catch (error) {
       this.#purgedHour = 0;
       this.#purgedHorizon = 0;
@@ -136,63 +125,72 @@ export class GarbageCollector {
     }
   }
 
-  async #purgeFullHours(finishedHour: number, lastHour: number, deadline: number): Promise<void> {
+  /** Returns the range of each full hour that may have GC rows. */
+  async #findFullHours(finishedHour: number, lastHour: number): Promise<RowRange[]> {
+    const ranges: RowRange[] = [];
     let hour = finishedHour;
     while (hour < lastHour) {
       const nextRowAt = (await this.#firstDueTime(hour + 1, lastHour)) ?? lastHour;
       // A corrupted row name can yield any time, or none.
       hour = Math.ceil((nextRowAt > hour ? nextRowAt : hour + 1) / HOUR_MS) * HOUR_MS;
-      await this.#purgeRange(gcRange(hour, hour), deadline);
+      ranges.push(gcRange(hour, hour));
+    }
+    return ranges;
+  }
+
+  /** All ranges are one task, so that its rate and its estimate cover the whole backlog. */
+  async #purgeRanges(ranges: RowRange[]): Promise<void> {
+    const { database, clock, pacer, tasks, digestTracker } = this.#options;
+    const decide = (current: EntryHeader | undefined) =>
+      this.#decide(current, clock.confirmed(), clock.confirmed());
+    const task = tasks.start("expiry", 0);
+
+    try {
+      // The node is not ready until it has its digests, and a purge would slow their rebuild down.
+      // A rebuild that fails reports that itself.
+      await digestTracker.ready.catch(() => undefined);
+      for (const range of ranges) {
+        task.total += await this.#countRows(range, mayBeTombstone);
+      }
+
+      const throttle = new Throttle(pacer, {
+        total: task.total,
+        withinMs: PURGE_TIME_MS,
+        isUrgent: () => database.isFull(),
+      });
+      for (const range of ranges) {
+        for await (const page of database.scan(range)) {
+          for await (const { slice, overdueMs } of throttle.slicesOf(page.filter(mayBeTombstone))) {
+            await this.#commit(slice, decide, overdueMs, task);
+          }
+        }
+      }
+    } finally {
+      task.end();
     }
   }
 
-  /** @param deadline a `performance.now()` */
-  async #purgeRange(range: RowRange, deadline: number): Promise<void> {
-    const { database, clock, pacer } = this.#options;
-    const decide = (current: EntryHeader | undefined) =>
-      this.#decide(current, clock.confirmed(), clock.confirmed());
-    let dueAt = performance.now();
-    const availableMs = Math.max(deadline - dueAt, 0);
-
-    // Tombstones from earlier releases are not marked, but all are dated to a full hour.
-    const isWanted = ([name]: Row) => dueTimeOf(name) % HOUR_MS === 0;
-    await this.#forEachPage(range, isWanted, async (rows, task) => {
-      const msPerKey = Math.min(PURGE_MS_PER_KEY, availableMs / Math.max(task?.total ?? 0, 1));
-      while (rows.length > 0) {
-        const lagMs = performance.now() - dueAt;
-        const shouldYield = lagMs < MAX_PURGE_LAG_MS && !pacer.isIdle && !(await database.isFull());
-        if (shouldYield && lagMs < 0) {
-          await sleep(-lagMs);
-        }
-
-        const slice = rows.splice(0, shouldYield ? PURGE_SLICE_ENTRIES : SLICE_ENTRIES);
-        dueAt = Math.min(dueAt, performance.now()) + slice.length * msPerKey;
-        await this.#commit(slice, decide, lagMs, task);
-      }
-    });
-  }
-
-  /** Passes the wanted GC rows of a range to `handle`, with a task once there have been many. */
-  async #forEachPage(
-    { gte, lt }: RowRange,
-    isWanted: (row: Row) => boolean,
-    handle: (rows: Row[], task: Task | undefined) => Promise<void>,
-  ): Promise<void> {
-    const { database, tasks } = this.#options;
+  async #expireRange({ gte, lt }: RowRange, decide: Mutation["decide"]): Promise<void> {
+    const { database, clock, tasks } = this.#options;
     let handledCount = 0;
     let task: Task | undefined;
 
     try {
       for await (const page of database.scan({ gte, lt })) {
-        const rows = page.filter(isWanted);
-        if (rows[0] === undefined) {
+        const rows = page.filter(mayBeValue);
+        const first = rows[0]?.[0];
+        if (first === undefined) {
           continue;
         }
         if (handledCount >= MIN_TASK_KEYS) {
-          task ??= tasks.start("expiry", await this.#countRows({ gte: rows[0][0], lt }, isWanted));
+          task ??= tasks.start("expiry", await this.#countRows({ gte: first, lt }, mayBeValue));
         }
+
         handledCount += rows.length;
-        await handle(rows, task);
+        while (rows.length > 0) {
+          const overdueMs = clock.now() - dueTimeOf(first);
+          await this.#commit(rows.splice(0, SLICE_ENTRIES), decide, overdueMs, task);
+        }
       }
     } finally {
       task?.end();
@@ -270,4 +268,13 @@ export class GarbageCollector {
     const mayPurge = isDueForGc(current, confirmedTime, purgeHorizon) && wasDelivered;
     return { action: mayPurge ? "purge" : "skip" };
   }
+}
+
+function mayBeValue(gcRow: Row): boolean {
+  return !isMarkedAsTombstone(gcRow);
+}
+
+/** Tombstones from earlier releases are not marked, but all are dated to a full hour. */
+function mayBeTombstone([gcRowName]: Row): boolean {
+  return dueTimeOf(gcRowName) % HOUR_MS === 0;
 }

@@ -180,6 +180,8 @@ describe("Garbage collection", () => {
         await serveRequests(4_000);
 
         expect(map.size).to.equal(0);
+        // The purge counts its rows first.
+        await serveRequests(2_000);
         expect(map.tombstoneCount).to.be.within(100, 2_999);
       });
     }
@@ -203,9 +205,22 @@ describe("Garbage collection", () => {
       await deleteKeys();
       now = purgeAt;
 
-      // The rate rises when the rows are counted, after the first 1,500.
-      await serveRequests(4_000 + 750);
+      await serveRequests(2_500);
       expect(map.tombstoneCount).to.equal(0);
+    });
+
+    it("estimates the time for the whole backlog, of however many hours", async () => {
+      for (let hour = 0; hour < 3; hour++) {
+        await Promise.all(numberedKeys(3_000).map((key) => map.delete(`${hour}/${key}`)));
+        now += HOUR_MS;
+      }
+      map.purgeHorizon = purgeAt + HOUR_MS;
+      now += HOUR_MS;
+
+      await serveRequests(6_500);
+
+      expect(tasks.progress[0]).to.include({ kind: "expiry", total: 9_000 });
+      expect(tasks.progress[0]?.etaMs).to.be.closeTo(2 * map.tombstoneCount, 500);
     });
   });
 

@@ -94,7 +94,11 @@ export class StorageEngine {
     });
 
     const shared = { ...work, writer: this.writer, clock, signal: this.#closing.signal };
-    this.#garbageCollector = new GarbageCollector({ ...shared, database });
+    this.#garbageCollector = new GarbageCollector({
+      ...shared,
+      database,
+      digestTracker: this.digestTracker,
+    });
     this.#scrubber = new Scrubber(database, {
       ...shared,
       reader: this.reader,

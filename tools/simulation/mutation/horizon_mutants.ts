@@ -145,7 +145,7 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
   },
   "horizon: tombstones stay for their week": {
     file: "store/storage/garbage_collector.ts",
-    original: "await this.#purgeFullHours(finishedHour, horizon + TOMBSTONE_GRACE_MS, deadline);",
+    original: "...behindHorizon",
     replacement: "",
     caughtBy: "purge-under-writes",
   },

@@ -2,6 +2,30 @@ import type { Mutant } from "./mutant.ts";
 
 /** Bugs in bulk copies, purges and pacing. */
 export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
+  "a sweep runs at full speed under load": {
+    file: "replication/atomic/register_sweeper.ts",
+    original: "withinMs: SWEEP_TIME_MS",
+    replacement: "withinMs: 0",
+    caughtBy: "sweep-under-load",
+  },
+  "a catch-up scans for the tombstones of a purge": {
+    file: "replication/anti_entropy/scheduler.ts",
+    original: "isAwaited || !hasYieldedTooLong",
+    replacement: "!isAwaited && !hasYieldedTooLong",
+    caughtBy: "restart-during-tombstone-purge",
+  },
+  "a transfer compares only the values": {
+    file: "replication/anti_entropy/scheduler.ts",
+    original: "yieldsToSweep: transfer === undefined &&",
+    replacement: "yieldsToSweep:",
+    caughtBy: "handoff-during-tombstone-purge",
+  },
+  "a comparison of values counts for a pass": {
+    file: "replication/anti_entropy/scheduler.ts",
+    original: "outcome.valuesOnly !== true",
+    replacement: "true",
+    caughtBy: "pass-after-catch-up",
+  },
   "a page that is arriving is hedged": {
     file: "replication/coordinator/list.ts",
     original: "&& isArriving",
@@ -224,16 +248,10 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
     replacement: "",
     caughtBy: "repair-during-sweep",
   },
-  "a sweep defers bootstraps": {
-    file: "replication/anti_entropy/sync.ts",
-    original: "yieldsToSweep === true &&",
-    replacement: "",
-    caughtBy: "repair-during-sweep",
-  },
   "a sweep defers repair without a limit": {
     file: "replication/anti_entropy/scheduler.ts",
-    original: "&& !isOverdue(state, partition)",
-    replacement: "",
+    original: "!hasYieldedTooLong(state)",
+    replacement: "true",
     caughtBy: "alternating-sweeps",
   },
   "sessions wait for a bulk copy that has lost its majority": {

@@ -1,8 +1,9 @@
 // Long work yields to requests, but it ends, and what requests depend on does not wait for it.
 import { growTo, seedKeys } from "../cluster/growth.ts";
 import { expireRegisters, registersOf } from "../cluster/registers.ts";
+import { REGISTER_EXPIRY_MS } from "../cluster/registers.ts";
 import { invariant } from "../invariant_violation.ts";
-import { MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
+import { MINUTE_MS, SECOND_MS, skipTime, sleep } from "../virtual_time.ts";
 import { assertStored } from "./assertions.ts";
 import { assertCounts, awaitState, KEY, rankNodes, VALUE } from "./fixtures.ts";
 import { assertDeliversHint, assertSettles, awaitThat, Gate, storeOnlyOn } from "./long_work.ts";
@@ -58,7 +59,7 @@ export const PACING_SCENARIOS: readonly Scenario[] = [
   },
   {
     id: "repair-during-sweep",
-    title: "defers routine repair for a bounded time during a sweep, but not a bootstrap",
+    title: "repairs values during a sweep, and leaves the other differences until it has ended",
     size: 1,
     async run(cluster, [sweeping]) {
       const gate = new Gate();
@@ -74,27 +75,49 @@ export const PACING_SCENARIOS: readonly Scenario[] = [
       await growTo(cluster, 2, { timeoutMs: 30 * SECOND_MS });
       await sleep(5 * SECOND_MS);
 
+      await other.map.delete("absent");
       await storeOnlyOn(other, KEY);
       await sleep(20 * SECOND_MS);
-      assertStored([sweeping], { key: KEY, value: undefined });
+      assertStored([sweeping], { key: KEY, value: VALUE });
+      invariant(!sweeping.disk.has("absent"), "A bucket with equal values was scanned");
 
-      await awaitThat("the key is repaired", () => sweeping.map.get(KEY) === VALUE, 50 * SECOND_MS);
       gate.open();
+      await awaitThat("the tombstone arrives", () => sweeping.disk.has("absent"), MINUTE_MS);
+    },
+  },
+  {
+    id: "sweep-under-load",
+    title: "spreads a sweep over time while there are requests",
+    size: 1,
+    async run(_cluster, [node]) {
+      const { coordinator } = node.replicator;
+      const keys = Array.from({ length: 1_500 }, (_, index) => `counter/${index}`);
+      await Promise.all(keys.map((key) => coordinator.execute({ op: "increment", key })));
+      const requests = setInterval(() => node.pacer.recordRequest(), 100);
+      const countRegisters = () => node.map.recordCount - node.map.size;
+
+      skipTime(REGISTER_EXPIRY_MS);
+      await awaitThat("a sweep begins", () => countRegisters() < 2 * keys.length);
+      await sleep(2 * SECOND_MS);
+      invariant(countRegisters() > keys.length, `Only ${countRegisters()} registers are left`);
+      await awaitThat("the sweep ends", () => countRegisters() === 0, 5 * SECOND_MS);
+      clearInterval(requests);
     },
   },
   {
     id: "alternating-sweeps",
-    title: "repairs a replica while it and its peer take turns to sweep",
+    title: "delivers a tombstone although a replica and its peer keep taking turns to sweep",
     size: 2,
     async run(_cluster, [first, second]) {
-      await storeOnlyOn(first, KEY);
+      await first.map.delete(KEY);
       for (const { tasks } of [first, second, first, second]) {
         const sweep = tasks.start("sweep", 0);
-        await sleep(17 * SECOND_MS);
+        skipTime(11 * MINUTE_MS);
+        await sleep(70 * SECOND_MS);
         sweep.end();
       }
 
-      assertStored([second], { key: KEY, value: VALUE });
+      invariant(second.disk.has(KEY), "The tombstone has not arrived");
     },
   },
 ];

@@ -4,9 +4,12 @@ import { createEntry } from "@dnd/store/replica";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { SimulatedDisk } from "../cluster/disk.ts";
 import { countRpcs, describeRpcs, seedKeys } from "../cluster/growth.ts";
+import { skipHours } from "../cluster/hours.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
+import { assertStored } from "./assertions.ts";
+import { KEY, keysStoredOnlyOn, put, textEntry, VALUE } from "./fixtures.ts";
 import { assertSettles, awaitThat, reportSize } from "./long_work.ts";
 import type { Scenario } from "./scenario.ts";
 
@@ -80,6 +83,80 @@ export const TOMBSTONE_TRANSFER_SCENARIOS: readonly Scenario[] = [
       const hasFinished = () => steps.add(receiver.replicator.status.pendingPartitions).has(0);
       await awaitThat("the bootstrap ends", hasFinished, MINUTE_MS);
       invariant(steps.size > 20, `The bootstrap took only ${steps.size} steps`);
+    },
+  },
+  {
+    id: "restart-during-tombstone-purge",
+    title:
+      "catches up on writes and deletes without a scan for the tombstones that its peers purge",
+    size: 4,
+    replicationFactor: 3,
+    async run(cluster) {
+      const [node, ...peers] = cluster.nodes.filter(isReplica) as [SimulatedNode, SimulatedNode];
+      const [written = "", deleted = ""] = keysStoredOnlyOn(cluster, [node, ...peers]);
+      await put(node, { key: deleted, w: "all" });
+      const purges = peers.map(({ tasks }) => tasks.start("expiry", 0));
+      await seedTombstones([node]);
+      node.crash();
+      await sleep(10 * SECOND_MS);
+      const missed = [textEntry(written), { key: deleted }].map((each) =>
+        createEntry(each, Date.now()),
+      );
+      await Promise.all(peers.map(({ map }) => map.merge(missed)));
+
+      await node.start();
+      await awaitThat("the node has caught up", () => node.replicator.status.hasCaughtUp);
+      assertStored([node], { key: written, value: VALUE });
+      assertStored([node], { key: deleted, value: undefined });
+      invariant(
+        peers.every(({ map }) => map.tombstoneCount === 1),
+        "The catch-up has moved tombstones",
+      );
+
+      // These tombstones were not due after all, so routine anti-entropy must still deliver them.
+      purges.forEach((task) => task.end());
+      const haveArrived = () => peers.every(({ map }) => map.tombstoneCount > TOMBSTONE_COUNT);
+      await awaitThat("the tombstones arrive", haveArrived, 2 * MINUTE_MS);
+    },
+  },
+  {
+    id: "handoff-during-tombstone-purge",
+    title: "hands off tombstones during a purge, although the values are equal",
+    size: 2,
+    replicationFactor: 1,
+    async run(cluster) {
+      const replica = cluster.nodes.find(isReplica) as SimulatedNode;
+      const fallback = cluster.nodes.find((node) => node !== replica) as SimulatedNode;
+      cluster.network.shouldDrop = ({ name }) => name === "GetDigests";
+      await seedTombstones([fallback]);
+      await fallback.stop();
+      replica.tasks.start("expiry", 0);
+      cluster.network.heal();
+
+      await fallback.start();
+      await awaitThat(
+        "the tombstones arrive",
+        () => replica.map.tombstoneCount === TOMBSTONE_COUNT,
+      );
+    },
+  },
+  {
+    id: "pass-after-catch-up",
+    title: "makes no pass by a catch-up that has compared only the values",
+    size: 2,
+    async run({ network }, [node, peer]) {
+      network.shouldDrop = ({ name }) => name === "GetDigests";
+      await peer.map.delete(KEY);
+      peer.tasks.start("expiry", 0);
+      await node.stop();
+      await node.start();
+      await skipHours(1);
+      const { cleanAt } = node.map;
+
+      network.heal();
+      await sleep(20 * SECOND_MS);
+      const isJustified = node.map.cleanAt === cleanAt || node.disk.has(KEY);
+      invariant(isJustified, `${node.id} has finished a pass without the tombstone`);
     },
   },
 ];
