@@ -60,7 +60,6 @@ export interface SyncResult {
   /** Indexed by partition. */
   outcomes: readonly PartitionOutcome[];
   size: SizeEstimate;
-  isEitherSweeping: boolean;
 }
 
 /** Whether a session has left no difference that it could have repaired. */
@@ -123,7 +122,7 @@ export async function syncWithPeer(
     outcomeOf: (partition) => outcomes[partition] as PartitionOutcome,
   };
   await (shared?.lock.run(() => compareAndRepair(session)) ?? compareAndRepair(session));
-  return { epoch, outcomes, size: session.size, isEitherSweeping: session.isEitherSweeping };
+  return { epoch, outcomes, size: session.size };
 }
 
 async function compareAndRepair(session: Session): Promise<void> {

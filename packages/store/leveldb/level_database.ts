@@ -52,8 +52,8 @@ const PAUSE_POLL_INTERVAL_MS = 100;
  */
 const MAX_CHUNK_DELAY_MS = 5 * 60_000;
 
-/** Nobody waits for these tasks, and under load they can take hours. */
-const HOUSEKEEPING_KINDS = ["compaction", "scrub", "table-check"];
+/** Nobody waits for these tasks, and under load they can take very long. */
+const HOUSEKEEPING_KINDS = ["compaction", "scrub", "sweep", "table-check"];
 
 /** Where the data lives. Free space is managed only for a `directory`. */
 export type DatabaseLocation =

@@ -89,9 +89,7 @@ export class PointReader {
       return this.readTogether(names);
     }
 
-    // The snapshot lasts no longer than that of a `getMany`, so this needs no `openIterator`, whose
-    // extra native object would lengthen the pause of each full garbage collection.
-    const iterator = this.#level.iterator({
+    const iterator = openIterator(this.#level, {
       gte: first,
       lte: names.at(-1),
       fillCache: true,

@@ -10,14 +10,20 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
   },
   "a catch-up scans for the tombstones of a purge": {
     file: "replication/anti_entropy/scheduler.ts",
-    original: "isAwaited || !hasYieldedTooLong",
-    replacement: "!isAwaited && !hasYieldedTooLong",
+    original: "=== otherReplicaCount",
+    replacement: "< 0",
     caughtBy: "restart-during-tombstone-purge",
+  },
+  "a catch-up leaves out tombstones although a replica is down": {
+    file: "replication/anti_entropy/scheduler.ts",
+    original: "=== otherReplicaCount",
+    replacement: ">= 0",
+    caughtBy: "catch-up-with-replica-down",
   },
   "a transfer compares only the values": {
     file: "replication/anti_entropy/scheduler.ts",
     original: "yieldsToSweep: transfer === undefined &&",
-    replacement: "yieldsToSweep:",
+    replacement: "yieldsToSweep: transfer !== undefined ||",
     caughtBy: "handoff-during-tombstone-purge",
   },
   "a comparison of values counts for a pass": {
@@ -250,7 +256,7 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
   },
   "a sweep defers repair without a limit": {
     file: "replication/anti_entropy/scheduler.ts",
-    original: "!hasYieldedTooLong(state)",
+    original: "yieldedMs < MAX_SWEEP_DEFERRAL_MS",
     replacement: "true",
     caughtBy: "alternating-sweeps",
   },

@@ -9,8 +9,8 @@ import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertStored } from "./assertions.ts";
-import { KEY, keysStoredOnlyOn, put, textEntry, VALUE } from "./fixtures.ts";
-import { assertSettles, awaitThat, reportSize } from "./long_work.ts";
+import { KEY, keysStoredOnlyOn, put, rankNodes, textEntry, VALUE } from "./fixtures.ts";
+import { assertSettles, awaitThat, reportSize, storeOnlyOn } from "./long_work.ts";
 import type { Scenario } from "./scenario.ts";
 
 /** They all lie in one partition, which is then as dense as in a store with millions. */
@@ -117,6 +117,26 @@ export const TOMBSTONE_TRANSFER_SCENARIOS: readonly Scenario[] = [
       purges.forEach((task) => task.end());
       const haveArrived = () => peers.every(({ map }) => map.tombstoneCount > TOMBSTONE_COUNT);
       await awaitThat("the tombstones arrive", haveArrived, 2 * MINUTE_MS);
+    },
+  },
+  {
+    id: "catch-up-with-replica-down",
+    title: "catches up on a tombstone during a purge, if a replica that is down may have its value",
+    size: 4,
+    replicationFactor: 3,
+    async run(cluster) {
+      const [node, peer, down] = rankNodes(cluster, KEY);
+      node.crash();
+      cluster.network.isolate([down]);
+      await storeOnlyOn(down, KEY);
+      down.crash();
+      await sleep(10 * SECOND_MS);
+      await peer.map.delete(KEY);
+      peer.tasks.start("expiry", 0);
+
+      await node.start();
+      await awaitThat("the node has caught up", () => node.replicator.status.hasCaughtUp);
+      invariant(node.disk.has(KEY), `${node.id} has caught up without the tombstone`);
     },
   },
   {
