@@ -40,7 +40,13 @@ export {
   type TcpBlock,
 } from "./network.ts";
 export { NodeProcess, type NodeProcessOptions } from "./node_process.ts";
-export { anonymousMegabytes, connectedClientPorts, cpuTimeMs, diskBytes } from "./proc.ts";
+export {
+  anonymousMegabytes,
+  connectedClientPorts,
+  cpuTimeMs,
+  diskBytes,
+  threadCpuTimesMs,
+} from "./proc.ts";
 export { EXIT_NO_VERDICT, parsePositive, reportSkip, runProgram, select } from "./program.ts";
 export { sample, shuffle } from "./random.ts";
 export { median, percentile, sum } from "./statistics.ts";

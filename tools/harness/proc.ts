@@ -1,5 +1,5 @@
 // Observes processes through Linux's /proc, which works even while their event loops are blocked.
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 
 const MS_PER_CLOCK_TICK = 10;
 
@@ -16,7 +16,21 @@ export function anonymousMegabytes(pid: number): number {
 
 /** Returns the user and system time that a process has used, in milliseconds. */
 export function cpuTimeMs(pid: number): number {
-  const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
+  return readCpuTimeMs(`/proc/${pid}`);
+}
+
+/** Like {@linkcode cpuTimeMs}, for each thread in the order of their creation. */
+export function threadCpuTimesMs(pid: number): number[] {
+  const threadIds = readdirSync(`/proc/${pid}/task`)
+    .map(Number)
+    .sort((a, b) => a - b);
+  // Thread ids wrap around.
+  const inOrder = [...threadIds.filter((id) => id >= pid), ...threadIds.filter((id) => id < pid)];
+  return inOrder.map((id) => readCpuTimeMs(`/proc/${pid}/task/${id}`));
+}
+
+function readCpuTimeMs(directory: string): number {
+  const stat = readFileSync(`${directory}/stat`, "utf8");
   const [user, system] = stat.slice(stat.lastIndexOf(")")).split(" ").slice(12);
   return (Number(user) + Number(system)) * MS_PER_CLOCK_TICK;
 }

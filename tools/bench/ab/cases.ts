@@ -26,7 +26,7 @@ export interface Target {
 
 export interface Connections {
   /** Sends one request about a session, and rejects if its reply is wrong. */
-  send(sessionIndex: number, worker: number): Promise<unknown>;
+  send(sessionIndex: number, origin: { worker: number; turn: number }): Promise<unknown>;
   close(): unknown;
 }
 
@@ -39,22 +39,22 @@ export interface Case {
 
 export const CASES: readonly Case[] = [
   { name: "put", requestsPerPut: 1, connect: (target) => overHttp(target, "PUT") },
-  { name: "get", requestsPerPut: 3, connect: (target) => overHttp(target, "GET") },
+  { name: "get", requestsPerPut: 2, connect: (target) => overHttp(target, "GET") },
   { name: "client-put", requestsPerPut: 1, connect: (target) => withClient(target, putSession) },
   { name: "client-get", requestsPerPut: 4, connect: (target) => withClient(target, getSession) },
   { name: "mix", requestsPerPut: 1, connect: (target) => overRedis(target, createMix()) },
   { name: "limiter", requestsPerPut: 0.5, connect: (target) => overRedis(target, runLimiter) },
 ];
 
-/** Sends all requests to one node. */
+/** Sends all requests of a turn to one node. */
 function overHttp({ nodes }: Target, method: "PUT" | "GET"): Connections {
   const agent = new Agent({ keepAlive: true });
-  const { host, httpPort: port } = nodes[0] as NodeProcess;
   const query = method === "PUT" ? "w=quorum" : "r=quorum";
   const headers = method === "PUT" ? { "Content-Type": "application/octet-stream" } : {};
 
   return {
-    async send(index) {
+    async send(index, { turn }) {
+      const { host, httpPort: port } = inRotation(nodes, turn);
       const path = `/kv/${DATA_PREFIX}${sessionKey(index)}?${query}`;
       const outgoing = request({ agent, host: host.address, port, method, path, headers });
       outgoing.end(method === "PUT" ? createValue(index) : undefined);
@@ -66,15 +66,18 @@ function overHttp({ nodes }: Target, method: "PUT" | "GET"): Connections {
   };
 }
 
-/** Shares one client among the workers. It is the build's own, so its changes are measured too. */
+/** The workers of a turn share a client. It is the build's own, so its changes count too. */
 async function withClient(
   { checkout, nodes }: Target,
   call: (client: ClientModule.Client, index: number) => Promise<void>,
 ): Promise<Connections> {
   const moduleUrl = pathToFileURL(resolve(checkout, "packages/client/dist/mod.js"));
   const { createClient } = (await import(moduleUrl.href)) as typeof ClientModule;
-  const client = createClient({ urls: nodes.map(({ url }) => url) });
-  return { send: (index) => call(client, index), close: () => client.close() };
+  const clients = nodes.map(({ url }) => createClient({ urls: [url] }));
+  return {
+    send: (index, { turn }) => call(inRotation(clients, turn), index),
+    close: () => Promise.all(clients.map((client) => client.close())),
+  };
 }
 
 async function putSession(client: ClientModule.Client, index: number): Promise<void> {
@@ -92,8 +95,8 @@ type RedisCall = (send: Send, index: number) => Promise<unknown>;
 function overRedis({ nodes }: Target, call: RedisCall): Connections {
   const connections: ReturnType<typeof connect>[] = [];
   return {
-    send(index, worker) {
-      const node = nodes[worker % nodes.length] as NodeProcess;
+    send(index, { worker }) {
+      const node = inRotation(nodes, worker);
       const connection = (connections[worker] ??= connect(node, DATABASES.permanent));
       return call((name, ...args) => connection.callBuffer(name, ...args), index);
     },
@@ -104,9 +107,13 @@ function overRedis({ nodes }: Target, call: RedisCall): Connections {
 function createMix(): RedisCall {
   const commands = new CheckedCommands();
   let sentCount = 0;
-  return (send, index) => commands[MIX[sentCount++ % MIX.length] ?? "get"](send, index);
+  return (send, index) => commands[inRotation(MIX, sentCount++)](send, index);
 }
 
 function runLimiter(send: Send, index: number): Promise<unknown> {
   return send("eval", LIMITER_SCRIPT, 1, `limit:${index}`, LIMITER_WINDOW_MS);
+}
+
+function inRotation<T>(choices: readonly T[], count: number): T {
+  return choices[count % choices.length] as T;
 }

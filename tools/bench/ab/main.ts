@@ -14,7 +14,7 @@ after commas: .,--single-threaded-gc. The ratios are relative to the first.
 --only <list>     any of ${CASES.map(({ name }) => name).join(",")}
 --keys 10000      sessions of 1 kB; 200000 make a store above 128 MiB, which reads differently
 --concurrency 64  requests in flight
---rounds 2        each has new clusters; more of them lower the error
+--rounds 1        each has new clusters; more of them lower the error
 --turns 150       of each build, for each case and round, after half as many to warm up`;
 
 await runProgram(async () => {
@@ -24,7 +24,7 @@ await runProgram(async () => {
       only: { type: "string" },
       keys: { type: "string", default: "10000" },
       concurrency: { type: "string", default: "64" },
-      rounds: { type: "string", default: "2" },
+      rounds: { type: "string", default: "1" },
       turns: { type: "string", default: "150" },
       help: { type: "boolean" },
     },

@@ -2,20 +2,24 @@
 // after the other. Each gets a cluster, and they take *turns* at the same small amount of work,
 // several times a second and in random order. A drift then affects all alike.
 //
-// Two processes of one build also differ, by what their compilers and collectors have decided. More
-// turns do not remove that error, so each *round* starts new clusters.
+// Two processes of one build also differ, mostly by when and how V8 compiles their code. Every node
+// therefore coordinates some turns, and each *round* starts new clusters. V8's own threads work in
+// bursts that would hide a small change, so they get a figure of their own.
 //
 // The nodes' CPU time includes the turns of the others. Otherwise a build could seem cheaper by
 // postponing work, and a compaction would count or not depending on when it ran.
 import { randomInt } from "node:crypto";
 import process from "node:process";
-import { binOf, Cluster, cpuTimeMs, shuffle, sum } from "@dnd/harness";
+import { binOf, Cluster, shuffle, sum, threadCpuTimesMs } from "@dnd/harness";
 import { VALUE_BYTES } from "../service/data_set.ts";
 import { dataLines, importRange } from "../service/fill.ts";
 import type { Case, Connections, Target } from "./cases.ts";
 
 const NODE_COUNT = 3;
 const FILL_TIMEOUT_MS = 3_600_000;
+
+/** Node.js 20 names no thread. It starts V8's scheduler and four workers right after the main one. */
+const V8_THREADS = { first: 1, count: 5 };
 
 /** The work of a turn. Each worker sends several requests, or the turn would only ramp up and down. */
 const PUTS_PER_TURN = { base: 30, perWorker: 5 };
@@ -40,12 +44,22 @@ export interface Cost {
   build: string;
   requestCount: number;
   elapsedMs: number;
+  /** The event loop, the thread pool and compactions. */
   serverCpuMs: number;
+  /** The background threads of the compiler and the garbage collector. */
+  v8CpuMs: number;
   clientCpuMs: number;
 }
 
 /** For the name of each case, the cost of each build in their given order. */
 export type Results = Map<string, Cost[]>;
+
+/** What each build does in one turn. */
+interface Work {
+  turn: number;
+  sessions: number[];
+  concurrency: number;
+}
 
 interface Contender {
   target: Target;
@@ -59,7 +73,12 @@ export async function measureBuilds(builds: Build[], settings: Settings): Promis
 
   for (let round = 1; round <= settings.rounds; round++) {
     const clusters = builds.map(({ checkout, execArgv }) => {
-      const options = { bin: binOf(checkout), execArgv, redis: true, flags: ["--log-level=error"] };
+      const options = {
+        bin: binOf(checkout),
+        execArgv,
+        redis: true,
+        flags: ["--log-level=error"],
+      };
       return { checkout, cluster: new Cluster(options) };
     });
     try {
@@ -81,7 +100,7 @@ export async function measureBuilds(builds: Build[], settings: Settings): Promis
 }
 
 function emptyCost(build: string): Cost {
-  return { build, requestCount: 0, elapsedMs: 0, serverCpuMs: 0, clientCpuMs: 0 };
+  return { build, requestCount: 0, elapsedMs: 0, serverCpuMs: 0, v8CpuMs: 0, clientCpuMs: 0 };
 }
 
 async function startAndFill(cluster: Cluster, keyCount: number): Promise<void> {
@@ -107,16 +126,16 @@ async function measureCase(
     for (let turn = 0; turn < turnCount; turn++) {
       const sessions = Array.from({ length }, () => randomInt(keyCount));
       for (const contender of shuffle(contenders)) {
-        await takeTurn(contender, sessions, concurrency);
+        await takeTurn(contender, { turn, sessions, concurrency });
       }
     }
   };
 
   try {
     await alternate(turns / 2, sendAll);
-    contenders.forEach(({ target, cost }) => (cost.serverCpuMs -= serverCpuMs(target)));
+    contenders.forEach((contender) => addCpuTimes(contender, -1));
     await alternate(turns, sendAllTimed);
-    contenders.forEach(({ target, cost }) => (cost.serverCpuMs += serverCpuMs(target)));
+    contenders.forEach((contender) => addCpuTimes(contender, 1));
   } finally {
     await Promise.all(contenders.map(({ connections }) => connections.close()));
   }
@@ -124,34 +143,33 @@ async function measureCase(
 
 async function sendAll(
   { connections }: Contender,
-  sessions: number[],
-  concurrency: number,
+  { turn, sessions, concurrency }: Work,
 ): Promise<void> {
   const remaining = sessions.values();
   const runWorker = async (_: unknown, worker: number) => {
     for (const index of remaining) {
-      await connections.send(index, worker);
+      await connections.send(index, { worker, turn });
     }
   };
   await Promise.all(Array.from({ length: concurrency }, runWorker));
 }
 
-async function sendAllTimed(
-  contender: Contender,
-  sessions: number[],
-  concurrency: number,
-): Promise<void> {
+async function sendAllTimed(contender: Contender, work: Work): Promise<void> {
   const { cost } = contender;
   const usageBefore = process.cpuUsage();
   const startedAt = performance.now();
-  await sendAll(contender, sessions, concurrency);
+  await sendAll(contender, work);
 
   const { user, system } = process.cpuUsage(usageBefore);
   cost.elapsedMs += performance.now() - startedAt;
   cost.clientCpuMs += (user + system) / 1000;
-  cost.requestCount += sessions.length;
+  cost.requestCount += work.sessions.length;
 }
 
-function serverCpuMs({ nodes }: Target): number {
-  return sum(nodes.map(({ pid }) => cpuTimeMs(pid)));
+function addCpuTimes({ target, cost }: Contender, sign: 1 | -1): void {
+  for (const { pid } of target.nodes) {
+    const timesMs = threadCpuTimesMs(pid);
+    cost.v8CpuMs += sign * sum(timesMs.splice(V8_THREADS.first, V8_THREADS.count));
+    cost.serverCpuMs += sign * sum(timesMs);
+  }
 }

@@ -7,6 +7,7 @@ const MAX_ERROR = 0.03;
 
 const FIGURES: Record<string, (cost: Cost) => number> = {
   "Server CPU µs": ({ serverCpuMs, requestCount }) => (1000 * serverCpuMs) / requestCount,
+  "V8 threads µs": ({ v8CpuMs, requestCount }) => (1000 * v8CpuMs) / requestCount,
   "Client CPU µs": ({ clientCpuMs, requestCount }) => (1000 * clientCpuMs) / requestCount,
   "Requests a second": ({ elapsedMs, requestCount }) => (1000 * requestCount) / elapsedMs,
 };

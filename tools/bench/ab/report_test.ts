@@ -2,7 +2,7 @@ import { expect } from "chai";
 import { renderReport } from "./report.ts";
 
 function costsOf(...serverCpuMs: number[]) {
-  const others = { build: "a", requestCount: 1000, elapsedMs: 1, clientCpuMs: 1 };
+  const others = { build: "a", requestCount: 1000, elapsedMs: 1, v8CpuMs: 1, clientCpuMs: 1 };
   return serverCpuMs.map((ms) => ({ ...others, serverCpuMs: ms }));
 }
 
