@@ -310,8 +310,8 @@ async function findDifferingBuckets(
     const isPulling = shouldPull(session, partition);
     for (const [offset, digest] of digests.bucketsOf(partition, { valuesOnly }).entries()) {
       const differs = digest !== peerDigests[index * BUCKETS_PER_PARTITION + offset];
-      // An empty bucket has nothing to push.
-      if (differs && (isPulling || digest !== EMPTY_DIGEST)) {
+      // An empty bucket has nothing to push, but one without values may have a tombstone.
+      if (differs && (isPulling || valuesOnly === true || digest !== EMPTY_DIGEST)) {
         buckets.push(partition * BUCKETS_PER_PARTITION + offset);
       }
     }

@@ -149,8 +149,9 @@ export class GarbageCollector {
       // The node is not ready until it has its digests, and a purge would slow their rebuild down.
       // A rebuild that fails reports that itself.
       await digestTracker.ready.catch(() => undefined);
+      const dueAt = clock.now();
       for (const range of ranges) {
-        task.total += await this.#countRows(range, mayBeTombstone);
+        task.total += await this.#countRows(range, mayBeTombstone, dueAt);
       }
 
       const throttle = new Throttle(pacer, {
@@ -183,7 +184,10 @@ export class GarbageCollector {
           continue;
         }
         if (handledCount >= MIN_TASK_KEYS) {
-          task ??= tasks.start("expiry", await this.#countRows({ gte: first, lt }, mayBeValue));
+          task ??= tasks.start(
+            "expiry",
+            await this.#countRows({ gte: first, lt }, mayBeValue, dueTimeOf(first)),
+          );
         }
 
         handledCount += rows.length;
@@ -197,11 +201,15 @@ export class GarbageCollector {
     }
   }
 
-  async #countRows(range: RowRange, isWanted: (row: Row) => boolean): Promise<number> {
+  async #countRows(
+    range: RowRange,
+    isWanted: (row: Row) => boolean,
+    dueAt: number,
+  ): Promise<number> {
     const { database, clock } = this.#options;
     const pages = database.scan(range);
     for (let count = 0; ;) {
-      const page = await this.#pace(() => pages.next(), clock.now() - dueTimeOf(range.gte));
+      const page = await this.#pace(() => pages.next(), clock.now() - dueAt);
       if (page.done === true) {
         return count;
       }

@@ -9,7 +9,8 @@ import { renderReport } from "./report.ts";
 const USAGE = `npx nx run bench:ab -- HEAD~1 . --only put,get
 
 Each argument is a commit, or the directory of a built checkout. Flags for Node.js may follow it
-after commas: .,--single-threaded-gc. The ratios are relative to the first.
+after commas: .,--single-threaded-gc. Judge such flags by the CPU time with V8's threads.
+The ratios are relative to the first build. The cases share their clusters, and run in order.
 
 --only <list>     any of ${CASES.map(({ name }) => name).join(",")}
 --keys 10000      sessions of 1 kB; 200000 make a store above 128 MiB, which reads differently

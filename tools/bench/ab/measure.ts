@@ -4,7 +4,7 @@
 //
 // Two processes of one build also differ, mostly by when and how V8 compiles their code. Every node
 // therefore coordinates some turns, and each *round* starts new clusters. V8's own threads work in
-// bursts that would hide a small change, so they get a figure of their own.
+// bursts that would hide a small change, so the report has figures without and with them.
 //
 // The nodes' CPU time includes the turns of the others. Otherwise a build could seem cheaper by
 // postponing work, and a compaction would count or not depending on when it ran.

@@ -29,6 +29,8 @@ type Timing = Pick<Outcome, "latencyMs" | "error">;
 interface Target {
   nodes: readonly NodeProcess[];
   commands: CheckedCommands;
+  /** Its part of the keys, so that a node has as many as in one cluster of all the nodes. */
+  keyCount: number;
 }
 
 /** Every method rejects if a reply is wrong. */
@@ -38,14 +40,19 @@ export class Traffic {
 
   constructor(clusters: readonly Pick<Target, "nodes">[]) {
     this.#nodes = clusters.flatMap(({ nodes }) => nodes);
-    this.#targets = clusters.map(({ nodes }) => ({ nodes, commands: new CheckedCommands() }));
+    const keyCount = Math.ceil(KEY_COUNT / clusters.length);
+    this.#targets = clusters.map(({ nodes }) => ({
+      nodes,
+      keyCount,
+      commands: new CheckedCommands(),
+    }));
   }
 
   async fill(): Promise<void> {
-    for (const { nodes, commands } of this.#targets) {
+    for (const { nodes, commands, keyCount } of this.#targets) {
       let nextIndex = 0;
       await onEachConnection(nodes.slice(0, 1), async (send) => {
-        while (nextIndex < KEY_COUNT) {
+        while (nextIndex < keyCount) {
           await commands.set(send, nextIndex++);
         }
       });
@@ -54,13 +61,13 @@ export class Traffic {
 
   /** A closed loop: each connection sends a command as soon as it has the previous reply. */
   saturate(seconds: number): Promise<Trial> {
-    return this.#measure(async ({ nodes, commands }) => {
+    return this.#measure(async (target) => {
       const endsAt = performance.now() + 1000 * seconds;
       const timings: Timing[] = [];
-      await onEachConnection(nodes, async (send) => {
+      await onEachConnection(target.nodes, async (send) => {
         while (performance.now() < endsAt) {
           const sentAt = performance.now();
-          const error = await sendOne(commands, send).then(() => undefined, describeFailure);
+          const error = await sendOne(target, send).then(() => undefined, describeFailure);
           timings.push({ latencyMs: performance.now() - sentAt, error });
         }
       });
@@ -70,10 +77,10 @@ export class Traffic {
 
   /** An open loop: commands are sent on a schedule, and timed from when they were due. */
   offer(rate: number, seconds: number): Promise<Trial> {
-    return this.#measure(async ({ nodes, commands }) => {
-      const load = new Load((sendTo) => sendOne(commands, sendTo(DATABASES.permanent)));
+    return this.#measure(async (target) => {
+      const load = new Load((sendTo) => sendOne(target, sendTo(DATABASES.permanent)));
       const pending: Promise<Outcome>[] = [];
-      nodes.forEach((node) => load.add(node));
+      target.nodes.forEach((node) => load.add(node));
       load.start(rate / this.#targets.length, (_dueAt, outcome) => pending.push(outcome));
       await setTimeout(1000 * seconds);
       await load.stop();
@@ -112,8 +119,8 @@ export class Traffic {
   }
 }
 
-function sendOne(commands: CheckedCommands, send: Send): Promise<void> {
-  return commands[sample(MIX)](send, randomInt(KEY_COUNT));
+function sendOne({ commands, keyCount }: Target, send: Send): Promise<void> {
+  return commands[sample(MIX)](send, randomInt(keyCount));
 }
 
 /** An overloaded cluster may fail a command, but must never answer it wrongly. */
