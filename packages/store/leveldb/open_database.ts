@@ -1,7 +1,6 @@
 import { statfs } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { DndError } from "@dnd/api";
-import { ClassicLevel } from "classic-level";
 import type { Database } from "../database.ts";
 import { StoreDirectory } from "../directory/store_directory.ts";
 import {
@@ -10,6 +9,7 @@ import {
 } from "../directory/temporary_directory.ts";
 import type { WitnessStorage } from "../model/position.ts";
 import { inUseError, openFailedError } from "../store_error.ts";
+import { DiskLevel } from "./disk_level.ts";
 import { type Level, rootCause, ROW_ENCODING } from "./level.ts";
 import { type DatabaseOptions, LevelDatabase } from "./level_database.ts";
 import { type Sizes, sizesFor } from "./sizes.ts";
@@ -49,7 +49,7 @@ async function createLevel(path: string): Promise<{ level: Level; sizes: Sizes }
   // If the volume cannot be measured, the smallest sizes are safe.
   const { blocks, bsize } = await statfs(path).catch(() => ({ blocks: 0, bsize: 0 }));
   const sizes = sizesFor(blocks * bsize);
-  const level = new ClassicLevel(path, {
+  const level = new DiskLevel(path, {
     ...ROW_ENCODING,
     writeBufferSize: sizes.writeBufferBytes,
     maxFileSize: sizes.tableBytes,
