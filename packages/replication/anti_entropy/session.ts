@@ -60,7 +60,7 @@ export interface PartitionOutcome {
    * - `refused`: reconciled, but the peer still lacks values, because its disk is full
    */
   status: "skipped" | "deferred" | "unreadable" | "identical" | "reconciled" | "refused";
-  /** Whether the repair has yielded to a sweep, so that tombstones and registers may still differ. */
+  /** Whether the repair has yielded to a sweep. Tombstones and registers may still differ. */
   valuesOnly?: boolean;
   /** Whether the repair has changed either store. */
   hasMovedEntries: boolean;

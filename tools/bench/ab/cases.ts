@@ -34,7 +34,7 @@ export interface Case {
   name: string;
   /** About how many of its requests cost as much as one PUT, so that all turns take as long. */
   requestsPerPut: number;
-  connect(target: Target): Connections | Promise<Connections>;
+  connect: (target: Target) => Connections | Promise<Connections>;
 }
 
 export const CASES: readonly Case[] = [

@@ -18,10 +18,10 @@ import type { Case, Connections, Target } from "./cases.ts";
 const NODE_COUNT = 3;
 const FILL_TIMEOUT_MS = 3_600_000;
 
-/** Node.js 20 names no thread. It starts V8's scheduler and four workers right after the main one. */
+/** Node.js 20 names no thread. It starts V8's scheduler and four workers after the main one. */
 const V8_THREADS = { first: 1, count: 5 };
 
-/** The work of a turn. Each worker sends several requests, or the turn would only ramp up and down. */
+/** Each worker sends several requests, or a turn would only ramp up and down. */
 const PUTS_PER_TURN = { base: 30, perWorker: 5 };
 
 export interface Build {

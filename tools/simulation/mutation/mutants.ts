@@ -285,7 +285,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/coordinator/write.ts",
     original: "await queryQuorum(context, key, required, signal)",
     replacement: 'await map.reader.read(key, "header")',
-    caughtBy: "seed 1",
+    caughtBy: "write-after-fast-clock",
   },
   "a quorum read skips the write-back": {
     file: "replication/coordinator/read.ts",

@@ -331,6 +331,20 @@ export const CONSENSUS_SCENARIOS: readonly Scenario[] = [
     },
   ),
   {
+    id: "write-after-fast-clock",
+    title: "supersedes a write that a fast clock has dated, through a node that is no replica",
+    size: 4,
+    replicationFactor: 3,
+    async run(cluster) {
+      const [first, second, , outsider] = rankNodes(cluster, KEY);
+      const early = createEntry({ key: KEY, value: Buffer.from("0") }, Date.now() + HOUR_MS);
+      await Promise.all([first, second].map(({ map }) => map.merge([early])));
+
+      const { version } = await put(outsider, { key: KEY, w: "quorum" });
+      invariant(version > early.version, "An acknowledged write was lost");
+    },
+  },
+  {
     id: "state-from-the-future",
     title: "supersedes an update at the level `one` that a fast clock has dated",
     size: 3,
