@@ -240,10 +240,12 @@ export const CONSENSUS_SCENARIOS: readonly Scenario[] = [
     interleaving(
       `refusal-from-partial-${name}`,
       `completes a partial ${name} before it reports a failed precondition that depends on it`,
-      async (stage, [first, , , writer]) => {
+      async (stage, [first, , third, writer, outsider]) => {
         stage.holdAntiEntropy();
         await stage.interrupt(writer, operation, { step: "write", reaching: [first] });
-        await stage.call(first, create(2));
+        // A replica would refuse without a round.
+        stage.hold("prepare", outsider, [third]);
+        await stage.call(outsider, create(2));
         first.crash();
       },
     ),

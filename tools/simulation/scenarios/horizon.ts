@@ -341,6 +341,11 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
       const value = encode("Proposal", { entry });
       await node.map.merge([{ key: internalKey("a", entry.key), version, value }]);
       cluster.network.shouldDrop = ({ name }) => name === "Paxos";
+      // No repair during a sweep counts for a pass, so each hour needs time for a later one.
+      for (let hour = 0; hour < 3; hour++) {
+        await passHours(1);
+        await sleep(80 * SECOND_MS);
+      }
       await assertHeldUntilHealed(cluster, node);
     },
   },

@@ -4,7 +4,7 @@ import { invariant } from "../invariant_violation.ts";
 import { SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertWithin } from "./assertions.ts";
 import { KEY, put, rankNodes } from "./fixtures.ts";
-import { create, INCREMENT, interleaving, READ, STEP_MS } from "./interleaving.ts";
+import { create, INCREMENT, interleaving, STEP_MS } from "./interleaving.ts";
 import type { Scenario } from "./scenario.ts";
 
 const DELETE: Operation = { kind: "write" };
@@ -72,11 +72,20 @@ export const READ_ONLY_UPDATE_SCENARIOS: readonly Scenario[] = [
   interleaving(
     "change-behind-refusal",
     "runs a round for a batch of which only a later command changes the key",
-    async (stage, [first]) => {
+    async (stage, [first, , , other]) => {
       await stage.expect(first, create(1), 1);
+      await sleep(STEP_MS);
       const addOne: Operation = { kind: "modify", effect: { add: 1 } };
-      await Promise.all([stage.call(first, create(5)), stage.expect(first, addOne, 1)]);
-      await stage.expect(first, READ, 2);
+      stage.holdAntiEntropy();
+      const release = stage.hold("write", first);
+      const batch = Promise.all([stage.call(first, create(5)), stage.call(first, addOne)]);
+      await sleep(STEP_MS);
+
+      // Only a proposal can tell the other two replicas of the change.
+      stage.hold("prepare", other, [first]);
+      await stage.expect(other, INCREMENT, 3);
+      release();
+      await batch;
     },
   ),
   interleaving(

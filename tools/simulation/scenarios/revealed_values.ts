@@ -117,6 +117,9 @@ export const REVEALED_VALUE_SCENARIOS: readonly Scenario[] = [
       const { reader } = damaged.map;
       const readAll = reader.readAll.bind(reader);
       reader.readAll = (keys, form) => {
+        if (keys.length === 0) {
+          return readAll(keys, form);
+        }
         reader.readAll = readAll;
         return readAll(keys, form).finally(() => assertStaysDeleted(cluster));
       };
