@@ -10,4 +10,10 @@ describeSimulation("churnRun", () => {
       expect(hours).to.be.greaterThan(24);
     });
   }
+
+  // A tombstone outlasts three healthy hours. The likely cause is a repair during a sweep, which
+  // compares only values, and whose backoff of a minute then delays the full repair that a pass
+  // needs. These nodes run for only seconds each hour. That backoff should end with the sweep.
+  it.skip("purges in time after a repair that has yielded to a sweep (seed 12)", () =>
+    churnRun(12));
 });
