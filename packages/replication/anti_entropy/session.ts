@@ -61,7 +61,7 @@ export interface PartitionOutcome {
    */
   status: "skipped" | "deferred" | "unreadable" | "identical" | "reconciled" | "refused";
   /** Whether the repair has yielded to a sweep. Tombstones and registers may still differ. */
-  valuesOnly?: boolean;
+  valuesOnly: boolean;
   /** Whether the repair has changed either store. */
   hasMovedEntries: boolean;
   /** Whether the peer was in sync when the session began. */

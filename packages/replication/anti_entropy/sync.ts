@@ -100,6 +100,7 @@ export async function syncWithPeer(
   const peerDraining = new Set(response.drainingPartitions);
   const outcomes = ALL_PARTITIONS.map((partition): PartitionOutcome => ({
     status: "skipped",
+    valuesOnly: false,
     hasMovedEntries: false,
     isPeerInSync: peerInSync.has(partition),
     isPeerDraining: peerDraining.has(partition),

@@ -28,9 +28,15 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
   },
   "a comparison of values counts for a pass": {
     file: "replication/anti_entropy/scheduler.ts",
-    original: "outcome.valuesOnly !== true",
+    original: "!outcome.valuesOnly",
     replacement: "true",
     caughtBy: "pass-after-catch-up",
+  },
+  "the backoff of a repair outlasts the sweep": {
+    file: "replication/anti_entropy/scheduler.ts",
+    original: "!valuesOnly && yieldingSince.has(partition)",
+    replacement: "false",
+    caughtBy: "churn 12",
   },
   "a page that is arriving is hedged": {
     file: "replication/coordinator/list.ts",
@@ -256,7 +262,7 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
   },
   "a sweep defers repair without a limit": {
     file: "replication/anti_entropy/scheduler.ts",
-    original: "yieldedMs < MAX_SWEEP_DEFERRAL_MS",
+    original: "!hasYieldedTooLong(state, partition)",
     replacement: "true",
     caughtBy: "alternating-sweeps",
   },
