@@ -7,6 +7,7 @@ import type {
   KeyCount,
   Keyspace,
   Permissions,
+  Refusal,
   Reserve,
   ScanPage,
   KeyScan,
@@ -104,6 +105,7 @@ export class MemoryHost implements Host {
   readonly keyspace: MemoryKeyspace = new MemoryKeyspace();
   readonly version = "1.2.3";
   readonly reports: CommandReport[] = [];
+  readonly refusals: Refusal["limit"][] = [];
   /** Without passwords, the host permits everything. */
   passwords: Map<string | undefined, Permissions> | undefined;
 
@@ -111,6 +113,10 @@ export class MemoryHost implements Host {
     return this.passwords === undefined
       ? { read: [""], write: [""] }
       : this.passwords.get(password);
+  }
+
+  onRefusal({ limit }: Refusal): void {
+    this.refusals.push(limit);
   }
 
   onCommand(report: CommandReport): void {

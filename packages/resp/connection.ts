@@ -340,10 +340,13 @@ export class Connection {
         this.#reply([]);
         break;
       case "refused":
-        this.#session.failTransaction();
+        this.#session.recordRefusal({ limit: parsed.limit, message: parsed.error });
         this.#reply(encodeError(parsed.error));
         break;
       case "malformed":
+        if (parsed.limit !== undefined && this.#session.isAuthenticated) {
+          this.#session.recordRefusal({ limit: parsed.limit, message: parsed.error });
+        }
         this.#reply(encodeError(parsed.error));
         this.#stop();
         break;

@@ -97,6 +97,17 @@ export interface CommandReport {
   failure?: unknown;
 }
 
+/** A request that has exceeded a limit. Many applications hide the error that they get. */
+export interface Refusal {
+  /**
+   * `capacity` is the server's memory, `execution` the time or memory of a script or a transaction,
+   * and `argument` the range of an argument, such as a TTL.
+   */
+  limit: "key-size" | "value-size" | "request-size" | "capacity" | "execution" | "argument";
+  /** The error reply. It contains no key and no value. */
+  message: string;
+}
+
 /** The server's side of one connection. */
 export interface Host {
   readonly keyspace: Keyspace;
@@ -114,6 +125,8 @@ export interface Host {
   authenticate(password: string | undefined): Permissions | undefined;
   /** Called once for each command, for metrics and logs. */
   onCommand(report: CommandReport): void;
+  /** Called for each refusal, unless it is reported as the `failure` of a command. */
+  onRefusal?(refusal: Refusal): void;
 }
 
 /**

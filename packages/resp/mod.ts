@@ -59,6 +59,7 @@ export type {
   KeyCount,
   Keyspace,
   Permissions,
+  Refusal,
   Reserve,
   ScanPage,
   KeyScan,

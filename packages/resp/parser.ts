@@ -5,6 +5,7 @@
 // are copies, so one that is stored does not retain the buffer that it arrived in.
 //
 // The grammar and the error texts are those of `networking.c` in Redis 7.
+import type { Refusal } from "./host.ts";
 import { splitInline } from "./inline.ts";
 
 const CR = 0x0d;
@@ -47,9 +48,9 @@ export type Parsed =
   /** A request without a command, which gets no reply. */
   | { type: "empty" }
   /** A well-formed request that was skipped. The requests after it are intact. */
-  | { type: "refused"; error: string }
+  | { type: "refused"; error: string; limit: Refusal["limit"] }
   /** The rest of the input cannot be interpreted, so the parser must not be used again. */
-  | { type: "malformed"; error: string }
+  | { type: "malformed"; error: string; limit: Refusal["limit"] | undefined }
   /** The client speaks HTTP. The parser must not be used again. */
   | { type: "http" };
 
@@ -61,7 +62,7 @@ interface PartialRequest {
   /** What remains of the current argument with its CRLF, once its header has been read. */
   missingBytes: number | undefined;
   /** Set if the request is being skipped. */
-  error: string | undefined;
+  refusal: Parsed | undefined;
 }
 
 /** An incremental parser for the input of one connection. */
@@ -134,7 +135,7 @@ export class RequestParser {
       return false;
     }
 
-    skip(partial, error);
+    skip(partial, "capacity", error);
     return true;
   }
 
@@ -162,7 +163,7 @@ export class RequestParser {
   #readInline(isAuthenticated: boolean): Parsed | undefined {
     const lineEnd = this.#find(LF, this.#end);
     if (lineEnd === "too-long") {
-      return malformed("too big inline request");
+      return malformed("too big inline request", "request-size");
     }
     if (lineEnd === undefined) {
       return undefined;
@@ -198,7 +199,7 @@ export class RequestParser {
 
     const count = this.#readLength(lineEnd);
     if (count === undefined || count > MAX_DECLARED_ARGUMENTS) {
-      return malformed("invalid multibulk length");
+      return malformed("invalid multibulk length", count === undefined ? undefined : "request-size");
     }
     if (!isAuthenticated && count > MAX_UNAUTHENTICATED_ARGUMENTS) {
       return malformed("unauthenticated multibulk length");
@@ -213,7 +214,7 @@ export class RequestParser {
       bytes: 0,
       missingArguments: count,
       missingBytes: undefined,
-      error: undefined,
+      refusal: undefined,
     };
     return undefined;
   }
@@ -233,7 +234,7 @@ export class RequestParser {
 
     const length = this.#readLength(lineEnd);
     if (length === undefined || length < 0 || length > MAX_DECLARED_BYTES) {
-      return malformed("invalid bulk length");
+      return malformed("invalid bulk length", (length ?? 0) > 0 ? "value-size" : undefined);
     }
     if (!isAuthenticated && length > MAX_UNAUTHENTICATED_BYTES) {
       return malformed("unauthenticated bulk length");
@@ -241,9 +242,9 @@ export class RequestParser {
 
     const { maxArgumentBytes, maxRequestBytes } = this.#limits;
     if (length > maxArgumentBytes) {
-      skip(partial, `ERR string exceeds maximum allowed size (${maxArgumentBytes} bytes)`);
+      skip(partial, "value-size", `ERR string exceeds maximum allowed size (${maxArgumentBytes} bytes)`);
     } else if (partial.bytes + length + ARGUMENT_OVERHEAD_BYTES > maxRequestBytes) {
-      skip(partial, `ERR request exceeds maximum allowed size (${maxRequestBytes} bytes)`);
+      skip(partial, "request-size", `ERR request exceeds maximum allowed size (${maxRequestBytes} bytes)`);
     }
     partial.missingBytes = length + 2;
     return undefined;
@@ -253,14 +254,14 @@ export class RequestParser {
   #readArgument(partial: PartialRequest, missingBytes: number): Parsed | undefined {
     const unreadBytes = this.#end - this.#start;
     if (unreadBytes < missingBytes) {
-      if (partial.error !== undefined) {
+      if (partial.refusal !== undefined) {
         partial.missingBytes = missingBytes - unreadBytes;
         this.#start = this.#end;
       }
       return undefined;
     }
 
-    if (partial.error === undefined) {
+    if (partial.refusal === undefined) {
       const argument = copyOf(this.#buffer, this.#start, missingBytes - 2);
       partial.request.push(argument);
       partial.bytes += argument.length + ARGUMENT_OVERHEAD_BYTES;
@@ -272,8 +273,8 @@ export class RequestParser {
     }
 
     this.#partial = undefined;
-    const { request, bytes, error } = partial;
-    return error === undefined ? { type: "request", request, bytes } : { type: "refused", error };
+    const { request, bytes, refusal } = partial;
+    return refusal ?? { type: "request", request, bytes };
   }
 
   /** Returns the position of the byte that ends the current line, if it is before `end`. */
@@ -339,12 +340,12 @@ function copyOf(source: Buffer, start: number, length: number): Buffer {
   return copy;
 }
 
-function skip(partial: PartialRequest, error: string): void {
-  partial.error ??= error;
+function skip(partial: PartialRequest, limit: Refusal["limit"], error: string): void {
+  partial.refusal ??= { type: "refused", error, limit };
   partial.request = [];
   partial.bytes = 0;
 }
 
-function malformed(reason: string): Parsed {
-  return { type: "malformed", error: `ERR Protocol error: ${reason}` };
+function malformed(reason: string, limit?: Refusal["limit"]): Parsed {
+  return { type: "malformed", error: `ERR Protocol error: ${reason}`, limit };
 }

@@ -3,6 +3,7 @@
 //
 // Redis has no notion of text. Strings in this package therefore hold one byte per character
 // (latin1), so that a client's bytes are echoed unchanged.
+import type { Refusal } from "./host.ts";
 
 /** A larger value is sent from its own buffer. A smaller one is cheaper to copy. */
 const MAX_COPIED_BYTES = 4096;
@@ -16,7 +17,7 @@ export type ProtocolVersion = 2 | 3;
 export class ReplyError extends Error {}
 
 /**
- * An error for a use of a command that Redis supports and dnd does not, such as EVAL with several
+ * An error for a use of a command that Redis supports and dnd does not, such as MSETNX with several
  * keys. It is also reported to the operator.
  */
 export class UnsupportedError extends ReplyError {
@@ -29,7 +30,20 @@ export class UnsupportedError extends ReplyError {
   }
 }
 
-/** Strings and bytes are bulk strings, and numbers are integers. */
+/** An error for a request that exceeds one of dnd's limits. It is also reported to the operator. */
+export class RefusalError extends ReplyError implements Refusal {
+  readonly limit: Refusal["limit"];
+
+  constructor(limit: Refusal["limit"], message: string) {
+    super(message);
+    this.limit = limit;
+  }
+}
+
+/**
+ * Strings and bytes are bulk strings, and numbers are integers. In RESP2, a `double` is a bulk
+ * string, and `pairs` are one flat array.
+ */
 export type Reply =
   | null
   | number
@@ -41,6 +55,8 @@ export type Reply =
   | Set<Reply>
   | Map<string, Reply>
   | { simple: string }
+  | { double: string }
+  | { pairs: [Reply, Reply][] }
   | { verbatim: string };
 
 export const OK: Reply = { simple: "OK" };
@@ -58,7 +74,7 @@ export function sizeOf(reply: Reply): number {
   }
 
   const isAggregate = Symbol.iterator in reply;
-  const elements: Reply[] = isAggregate ? [...reply] : Object.values(reply);
+  const elements: Reply[] = isAggregate ? [...reply] : Object.values<Reply>(reply);
   const overheadBytes = isAggregate ? elements.length * ELEMENT_BYTES : 0;
   return elements.reduce<number>((bytes, element) => bytes + sizeOf(element), overheadBytes);
 }
@@ -95,6 +111,10 @@ export function encodeReply(reply: Reply, protocol: ProtocolVersion): Uint8Array
       [...item].forEach((pair) => pair.forEach(append));
     } else if ("simple" in item) {
       text += `+${item.simple}\r\n`;
+    } else if ("double" in item) {
+      text += isResp3 ? `,${item.double}\r\n` : `$${item.double.length}\r\n${item.double}\r\n`;
+    } else if ("pairs" in item) {
+      append(isResp3 ? item.pairs : item.pairs.flat());
     } else if (isResp3) {
       text += `=${"txt:".length + item.verbatim.length}\r\ntxt:${item.verbatim}\r\n`;
     } else {
@@ -116,7 +136,11 @@ export function toText(bytes: Uint8Array): string {
  * A command has exceeded a limit on time or memory. All changes that its transaction has made to
  * the command's key are discarded.
  */
-export class LimitError extends ReplyError {}
+export class LimitError extends RefusalError {
+  constructor(message: string) {
+    super("execution", message);
+  }
+}
 
 /** The result of a script that has changed nothing and must run again. No client receives it. */
 export const INTERRUPTED: ReplyError = new ReplyError("ERR the script was interrupted");

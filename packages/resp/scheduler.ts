@@ -11,9 +11,9 @@
 //     ones wait for it.
 import { DndError } from "@dnd/api";
 import { InFlightMap, Semaphore } from "@dnd/async";
+import { awaitTurn, needsTurn } from "./collections/turns.ts";
 import { type Step, tryChange } from "./commands/command.ts";
 import { contentOf, Draft, typeOf, Unloaded } from "./commands/types.ts";
-import { awaitTurn, needsTurn } from "./hash_turns.ts";
 import type { Changed, Keyspace, Reserve, StoredValue } from "./host.ts";
 import { INTERRUPTED, LimitError, type Reply, sizeOf } from "./reply.ts";
 import { startStopwatch } from "./stopwatch.ts";
@@ -29,7 +29,7 @@ const TIME_SLICE_MS = 50;
 
 /**
  * Limits how long a transaction may block the event loop. Its steps on one key run without
- * yielding, and each of them may run a script or return a large hash.
+ * yielding, and each of them may run a script or return a large collection.
  */
 const TRANSACTION_TIMEOUT_MS = 500;
 

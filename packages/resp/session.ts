@@ -12,9 +12,9 @@ import {
   replyWith,
 } from "./commands/command.ts";
 import { lookUp, unsupportedError } from "./commands/table.ts";
-import type { CommandStatus, Host, Reserve } from "./host.ts";
+import type { CommandStatus, Host, Refusal, Reserve } from "./host.ts";
 import { confine, isUnderAny } from "./permissions.ts";
-import { encodeReply, OK, type Reply, ReplyError, toText, UnsupportedError } from "./reply.ts";
+import { encodeReply, OK, RefusalError, type Reply, ReplyError, toText, UnsupportedError } from "./reply.ts";
 import { MAX_CONCURRENT_KEYS, OUT_OF_MEMORY, Scheduler } from "./scheduler.ts";
 import { ScriptClient } from "./scripting/script_client.ts";
 import { runTransaction, StoreFailure } from "./transaction.ts";
@@ -146,9 +146,11 @@ export class Session {
       const replies = await runTransaction(Array.isArray(work) ? work : [work], context);
       reply = Array.isArray(work) ? replies : (replies[0] ?? null);
       unsupported = replies.find((each) => each instanceof UnsupportedError)?.feature;
+      this.#reportRefusals(replies);
     } catch (error) {
       if (error instanceof ReplyError) {
         reply = error;
+        this.#reportRefusals([error]);
       } else {
         const failure =
           error instanceof StoreFailure ? error : new StoreFailure(error, { mayHaveApplied: true });
@@ -172,7 +174,20 @@ export class Session {
   }
 
   /** Call this for a request that was refused before it could be executed. EXEC then runs none. */
-  failTransaction(): void {
+  recordRefusal(refusal: Refusal): void {
+    this.#failTransaction();
+    this.#host.onRefusal?.(refusal);
+  }
+
+  #reportRefusals(replies: readonly Reply[]): void {
+    for (const reply of replies) {
+      if (reply instanceof RefusalError) {
+        this.#host.onRefusal?.(reply);
+      }
+    }
+  }
+
+  #failTransaction(): void {
     if (this.#queue !== undefined) {
       this.#queue.hasErrors = true;
     }
@@ -196,7 +211,7 @@ export class Session {
 
     if (spec.isCostly === true && ++this.#queue.costlyCount > MAX_COSTLY_COMMANDS) {
       const limit = `${MAX_COSTLY_COMMANDS} commands like '${name}'`;
-      throw this.#refuse(name, new ReplyError(`ERR a transaction can have at most ${limit}`));
+      throw this.#refuse(name, new RefusalError("request-size", `ERR a transaction can have at most ${limit}`));
     }
 
     // As in Redis, a forbidden key is reported when its command is queued. If the password is
@@ -249,7 +264,7 @@ export class Session {
       return new ReplyError(`EXECABORT Transaction discarded because of: ${reason}`);
     }
 
-    this.failTransaction();
+    this.#failTransaction();
     return refusal;
   }
 

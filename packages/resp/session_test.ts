@@ -241,13 +241,13 @@ describe("Session", () => {
     });
 
     it("reports unsupported commands, and keeps their input from ending the reply", async () => {
-      const replies = await send("ZADD a\r\n+OK 0", "client kill", "client|id");
+      const replies = await send("XADD a\r\n+OK 0", "client kill", "client|id");
 
       expect(replies[0]).to.equal(
-        "-ERR unknown command 'ZADD', with args beginning with: 'a  +OK' '0'",
+        "-ERR unknown command 'XADD', with args beginning with: 'a  +OK' '0'",
       );
       expect(host.reports.map(({ name, status }) => `${name} ${status}`)).to.deep.equal([
-        "zadd unsupported",
+        "xadd unsupported",
         "client|kill unsupported",
         "client|id unsupported",
       ]);
@@ -265,11 +265,11 @@ describe("Session", () => {
     });
 
     it("runs nothing before AUTH, or after RESET", async () => {
-      const replies = await send("get a", "zadd", "auth wrong", "auth writer", "reset", "ping");
+      const replies = await send("get a", "xadd", "auth wrong", "auth writer", "reset", "ping");
 
       expect(replies[2]).to.match(/^-WRONGPASS/);
       expect(replies.toSpliced(2, 1)).to.deep.equal([NOAUTH, NOAUTH, "+OK", "+RESET", NOAUTH]);
-      expect(host.reports.map(({ name }) => name)).not.to.include("zadd");
+      expect(host.reports.map(({ name }) => name)).not.to.include("xadd");
     });
 
     it("authenticates with HELLO, and changes nothing if that fails", async () => {

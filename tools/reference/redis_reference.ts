@@ -5,6 +5,8 @@ import { inlineCode, joinBlocks, table } from "./markdown.ts";
 const GROUP_TITLES: Record<CommandSpec["group"], string> = {
   string: "Strings and counters",
   hash: "Hashes",
+  set: "Sets",
+  "sorted-set": "Sorted sets",
   generic: "Keys and expiry",
   scripting: "Scripting",
   transactions: "Transactions",

@@ -1,6 +1,6 @@
 // Reading the arguments of a command, with the error texts of Redis 7.
 import { databasePrefix, escapeKey } from "../keys.ts";
-import { ReplyError, toText } from "../reply.ts";
+import { RefusalError, ReplyError, toText } from "../reply.ts";
 import type { ClientState } from "./command.ts";
 
 const INTEGER = /^(0|-?[1-9]\d*)$/;
@@ -23,6 +23,14 @@ export function quote(argument: Buffer, maxBytes: number = MAX_QUOTED_BYTES): st
 /** Returns the name of a command or an option in lowercase. */
 export function toKeyword(argument: Buffer): string {
   return argument.toString("latin1", 0, MAX_QUOTED_BYTES).toLowerCase();
+}
+
+/** Groups an even number of arguments. */
+export function toPairs(args: readonly Buffer[]): [Buffer, Buffer][] {
+  return Array.from({ length: args.length / 2 }, (_, index) => [
+    args[2 * index] as Buffer,
+    args[2 * index + 1] as Buffer,
+  ]);
 }
 
 export function isInt64(integer: bigint): boolean {
@@ -48,7 +56,7 @@ export function toKey(key: Buffer, { database, host }: ClientState): string {
   const storeKey = databasePrefix(database) + escapeKey(key.subarray(0, maxKeyBytes));
   if (Buffer.byteLength(storeKey) > maxKeyBytes) {
     const limit = maxKeyBytes - databasePrefix(database).length;
-    throw new ReplyError(
+    throw new RefusalError("key-size",
       `ERR key of ${key.length} bytes is too long: the limit is ${limit} bytes, and a byte that ` +
         "is not UTF-8 counts as 5",
     );
@@ -59,7 +67,7 @@ export function toKey(key: Buffer, { database, host }: ClientState): string {
 export function checkStringLength(bytes: number, { host }: ClientState): void {
   const { maxValueBytes } = host.keyspace;
   if (bytes > maxValueBytes) {
-    throw new ReplyError(
+    throw new RefusalError("value-size",
       `ERR string exceeds maximum allowed size: it has ${bytes} bytes, and the limit is ` +
         `${maxValueBytes} (--max-value-bytes)`,
     );

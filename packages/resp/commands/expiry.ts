@@ -1,6 +1,6 @@
 // Setting, reading and removing the expiry time of a key.
 import type { StoredValue } from "../host.ts";
-import { ReplyError } from "../reply.ts";
+import { RefusalError, ReplyError } from "../reply.ts";
 import { isInt64, quote, toInteger, toKey, toKeyword } from "./arguments.ts";
 import { type Command, FIRST_KEY, modifyKey, readKey } from "./command.ts";
 import { Draft } from "./types.ts";
@@ -45,7 +45,7 @@ export function toExpiry(
     throw new ReplyError(invalid);
   }
   if (expiresAt - now > MAX_TTL_MS) {
-    throw new ReplyError(`${invalid}: the limit is 317 years from now`);
+    throw new RefusalError("argument", `${invalid}: the limit is 317 years from now`);
   }
   return (runAt) => Number(ms) + (isRelative ? Math.floor(runAt) : 0);
 }

@@ -2,7 +2,7 @@
 import { setImmediate } from "node:timers/promises";
 import { compileGlob, type Glob } from "../glob.ts";
 import { DATABASE_PREFIXES, databasePrefix, escapePrefix, unescapeKey } from "../keys.ts";
-import { type Reply, ReplyError, toText } from "../reply.ts";
+import { RefusalError, type Reply, ReplyError, toText } from "../reply.ts";
 import { syntaxError, toInteger, toKey, toKeyword } from "./arguments.ts";
 import {
   type ClientState,
@@ -83,11 +83,11 @@ async function filterKeys(escapedKeys: string[], glob: Glob): Promise<string[]> 
 function reserveKeys({ reserve }: Databases, keys: string[]): void {
   // Each key counts twice, because it is in memory both as text and in the encoded reply.
   if (!reserve(keys.reduce((bytes, key) => bytes + 2 * key.length + LISTED_KEY_BYTES, 0))) {
-    throw new ReplyError("OOM not enough memory for this many keys: use SCAN with a small COUNT");
+    throw new RefusalError("capacity", "OOM not enough memory for this many keys: use SCAN with a small COUNT");
   }
 }
 
-function toPosition(cursor: Buffer): number {
+export function toPosition(cursor: Buffer): number {
   const text = toText(cursor);
   if (!/^\d{1,20}$/.test(text) || BigInt(text) >= 2n ** 64n) {
     throw new ReplyError("ERR invalid cursor");
@@ -101,7 +101,7 @@ interface ScanOptions {
   type?: string;
 }
 
-function parseScanOptions(args: Buffer[]): ScanOptions {
+export function parseScanOptions(args: Buffer[], { hasTypes }: { hasTypes: boolean }): ScanOptions {
   const options: ScanOptions = { pattern: "*", count: DEFAULT_SCAN_COUNT };
 
   for (let index = 0; index < args.length; index += 2) {
@@ -111,7 +111,7 @@ function parseScanOptions(args: Buffer[]): ScanOptions {
       options.pattern = toText(value);
     } else if (keyword === "count" && value !== undefined && toInteger(value) > 0n) {
       options.count = Math.min(Number(toInteger(value)), MAX_PAGE_KEYS);
-    } else if (keyword === "type" && value !== undefined) {
+    } else if (keyword === "type" && hasTypes && value !== undefined) {
       options.type = toKeyword(value);
     } else {
       throw syntaxError();
@@ -170,7 +170,7 @@ export const GENERIC_COMMANDS: Command[] = [
   {
     name: "type",
     group: "generic",
-    summary: "Returns `string` or `hash`, or `none` if the key does not exist.",
+    summary: "Returns `string`, `hash`, `set` or `zset`, or `none` if the key does not exist.",
     arity: 2,
     access: "read",
     keys: FIRST_KEY,
@@ -189,7 +189,7 @@ export const GENERIC_COMMANDS: Command[] = [
     access: "read",
     plan([cursor, ...options], client) {
       const position = toPosition(cursor);
-      const { pattern, count, type } = parseScanOptions(options);
+      const { pattern, count, type } = parseScanOptions(options, { hasTypes: true });
 
       return listing(client, pattern, async ({ prefix, select }, databases) => {
         const { keys, next } = await databases.scan({ prefix, position, count }, type);

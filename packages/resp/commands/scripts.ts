@@ -1,6 +1,6 @@
 // EVAL and SCRIPT. The folder scripting/ has what runs and stores the scripts.
 import { isUnderAny } from "../permissions.ts";
-import { OK, ReplyError, UnsupportedError } from "../reply.ts";
+import { OK, RefusalError, ReplyError } from "../reply.ts";
 import { type EvalRequest, Evaluation, READ_ONLY_SCRIPT } from "../scripting/evaluation.ts";
 import { noScriptError } from "../scripting/script_client.ts";
 import { type Script, SCRIPTS_PREFIX, sha1Hex } from "../scripting/script_store.ts";
@@ -48,12 +48,6 @@ function toKeyCount(argument: Buffer, available: number): number {
   if (count < 0) {
     throw new ReplyError("ERR Number of keys can't be negative");
   }
-  // Some clients retry forever after "unknown command" or NOSCRIPT, so a script with several keys
-  // is refused with a different error, before the script is looked up.
-  if (count > 1) {
-    const message = `ERR a script can declare at most one key, but this one has ${count}`;
-    throw new UnsupportedError("eval with several keys", message);
-  }
   return count;
 }
 
@@ -100,8 +94,8 @@ export function scriptCommands(lookUp: LookUp): Command[] {
   });
 
   return [
-    evalCommand("eval", bySource, "Runs a Lua script on at most one key."),
-    evalCommand("evalsha", bySha, "Runs a stored script on at most one key."),
+    evalCommand("eval", bySource, "Runs a Lua script, which may use only its first key."),
+    evalCommand("evalsha", bySha, "Runs a stored script, which may use only its first key."),
     evalCommand("eval_ro", bySource, "Runs a Lua script that does not write."),
     evalCommand("evalsha_ro", bySha, "Runs a stored script that does not write."),
     {
@@ -121,7 +115,7 @@ export function scriptCommands(lookUp: LookUp): Command[] {
       arity: -3,
       plan(shas, { scripts }) {
         if (shas.length > MAX_QUERIED_SCRIPTS) {
-          throw new ReplyError(`ERR ask for at most ${MAX_QUERIED_SCRIPTS} scripts at a time`);
+          throw new RefusalError("request-size", `ERR ask for at most ${MAX_QUERIED_SCRIPTS} scripts at a time`);
         }
         return task(async (signal) =>
           (await scripts.exist(shas.map(toKeyword), signal)).map(Number),

@@ -1,12 +1,14 @@
 // The table of all commands, and COMMAND, which describes it.
-import { type Reply, ReplyError } from "../reply.ts";
+import { HASH_COMMANDS } from "../collections/hashes.ts";
+import { SET_COMMANDS } from "../collections/sets.ts";
+import { SORTED_SET_COMMANDS } from "../collections/sorted_sets.ts";
+import { RefusalError, type Reply, ReplyError } from "../reply.ts";
 import { arityError, MAX_QUOTED_BYTES, quote, toKeyword } from "./arguments.ts";
 import { CLIENT_COMMANDS } from "./client.ts";
 import { type Command, type CommandLookup, type CommandSpec, replyWith } from "./command.ts";
 import { COUNTER_COMMANDS } from "./counters.ts";
 import { EXPIRY_COMMANDS } from "./expiry.ts";
 import { GENERIC_COMMANDS } from "./generic.ts";
-import { HASH_COMMANDS } from "./hashes.ts";
 import { RENAME_COMMAND } from "./rename.ts";
 import { scriptCommands } from "./scripts.ts";
 import { STRING_COMMANDS } from "./strings.ts";
@@ -107,13 +109,15 @@ const HELP_COMMANDS = WITH_SUBCOMMANDS.map((container): Command => ({
  * ```ts
  * import { SUPPORTED_COMMANDS } from "@dnd/resp";
  *
- * console.log(SUPPORTED_COMMANDS.some(({ name }) => name === "zadd")); // false
+ * console.log(SUPPORTED_COMMANDS.some(({ name }) => name === "lpush")); // false
  * ```
  */
 export const SUPPORTED_COMMANDS: readonly CommandSpec[] = [
   ...STRING_COMMANDS,
   ...COUNTER_COMMANDS,
   ...HASH_COMMANDS,
+  ...SET_COMMANDS,
+  ...SORTED_SET_COMMANDS,
   ...GENERIC_COMMANDS,
   RENAME_COMMAND,
   ...EXPIRY_COMMANDS,
@@ -178,7 +182,8 @@ function help(container: string): Reply {
 /** Returns the commands with the given names, or all of them if there are no names. */
 function named(names: readonly Buffer[], commandName: string): (CommandSpec | null)[] {
   if (names.length > MAX_DESCRIBED_COMMANDS) {
-    throw arityError(commandName);
+    const limit = `at most ${MAX_DESCRIBED_COMMANDS} commands`;
+throw new RefusalError("request-size", `${arityError(commandName).message}: name ${limit}`);
   }
   return names.length === 0
     ? topLevelCommands()

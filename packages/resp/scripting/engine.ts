@@ -336,6 +336,10 @@ export class LuaEngine {
       lua.lua_setfield(state, -2, isError ? "err" : "ok");
     } else if ("verbatim" in reply) {
       this.#push(reply.verbatim);
+    } else if ("double" in reply) {
+      this.#push(reply.double);
+    } else if ("pairs" in reply) {
+      this.#push(reply.pairs.flat());
     } else {
       const elements = reply instanceof Map ? [...reply].flat() : [...reply];
       lua.lua_createtable(state, elements.length, 0);

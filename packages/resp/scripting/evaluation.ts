@@ -12,7 +12,7 @@ import {
   tryChange,
 } from "../commands/command.ts";
 import type { Changed, StoredValue } from "../host.ts";
-import { INTERRUPTED, type Reply, ReplyError, toText, UnsupportedError } from "../reply.ts";
+import { INTERRUPTED, RefusalError, type Reply, ReplyError, toText, UnsupportedError } from "../reply.ts";
 import type { Script } from "./script_store.ts";
 
 /** The commands that a script may call although they name no key. */
@@ -25,9 +25,9 @@ export interface EvalRequest {
   /** Returns the script, or a promise of it. It is called in the order of the commands. */
   findScript(): Script | Promise<Script>;
   lookUp(request: readonly Buffer[]): CommandLookup;
-  /** At most one. */
+  /** Only the first may be used as a key. Some applications pass other arguments here. */
   keys: Buffer[];
-  /** The store's key for the declared key, if there is one. */
+  /** The store's key for the first declared key, if there is one. */
   key: string | undefined;
   args: Buffer[];
   /** Why the script may not write, if it may not. */
@@ -41,8 +41,8 @@ interface Effects {
   current: StoredValue | undefined;
   next?: StoredValue | null;
   /**
-   * Set if the script has tried to use an undeclared key. The script then fails, even if it catches
-   * the error.
+   * Set if the script has tried to use another key than its first. The script then fails, even if
+   * it catches the error.
    */
   violation?: ReplyError;
   /** The name of an unsupported command that the script has tried. */
@@ -57,6 +57,7 @@ export class Evaluation implements Gate {
   /** Why the script cannot run. */
   #failure: Error | undefined;
   #hasRun = false;
+  #hasReportedRefusal = false;
 
   constructor(request: EvalRequest) {
     this.#request = request;
@@ -137,14 +138,22 @@ export class Evaluation implements Gate {
   }
 
   #call(request: Buffer[], effects: Effects): Reply {
+    let reply: Reply;
     try {
-      return this.#runCommand(request, effects);
+      reply = this.#runCommand(request, effects);
     } catch (error) {
-      if (error instanceof ReplyError) {
-        return error;
+      if (!(error instanceof ReplyError)) {
+        throw error;
       }
-      throw error;
+      reply = error;
     }
+
+    // The session sees only what the script makes of the error, and the script may ignore it.
+    if (reply instanceof RefusalError && !this.#hasReportedRefusal) {
+      this.#hasReportedRefusal = true;
+      this.#request.client.host.onRefusal?.(reply);
+    }
+    return reply;
   }
 
   #runCommand(request: Buffer[], effects: Effects): Reply {
@@ -174,7 +183,7 @@ export class Evaluation implements Gate {
 
     const plan = spec.plan(args as readonly Buffer[] as Args, client);
     if (plan.type !== "keys" || plan.steps.some((step) => step.key !== key)) {
-      const rule = "a script can only use the one key that it declares, and has changed nothing";
+      const rule = "a script can only use the first key that it declares, and has changed nothing";
       effects.violation = new UnsupportedError("eval on another key", `ERR ${name}: ${rule}`);
       throw effects.violation;
     }

@@ -103,11 +103,19 @@ describe("A script", () => {
     expect(Buffer.concat(await reply).toString()).to.equal(":1\r\n");
   });
 
-  it("with several keys gets an error that no client retries, before it is looked up", async () => {
-    const [reply] = await send(`evalsha ${"0".repeat(40)} 2 a b`);
+  it("may declare keys that it does not use", async () => {
+    const source = "return redis.call('incrby', KEYS[1], KEYS[2])";
 
-    expect(reply).to.equal("-ERR a script can declare at most one key, but this one has 2");
-    expect(host.reports[0]).to.include({ name: "eval with several keys", status: "unsupported" });
+    expect(await send(["eval", source, "3", "a", "5", "x".repeat(3000)])).to.deep.equal([":5"]);
+  });
+
+  it("changes nothing if it uses its second key, even if it catches the error", async () => {
+    const source = "redis.call('set', KEYS[1], 1) redis.pcall('get', KEYS[2])";
+
+    const replies = await send(["eval", source, "2", "a", "b"], "exists a");
+
+    expect(replies.join()).to.match(/^-ERR get: .*first key.*,:0$/);
+    expect(host.reports[0]).to.include({ name: "eval on another key", status: "unsupported" });
   });
 
   it("commits although each of its runs is slow", async () => {

@@ -6,7 +6,7 @@
 // and then send the script again.
 import { createHash } from "node:crypto";
 import type { Keyspace, StoredValue } from "../host.ts";
-import { ReplyError, toText } from "../reply.ts";
+import { RefusalError, toText } from "../reply.ts";
 
 export const SCRIPTS_PREFIX = "redis/scripts/";
 
@@ -92,12 +92,12 @@ export class ScriptStore {
     }
   }
 
-  /** @throws {ReplyError} if the script is too large */
+  /** @throws {RefusalError} if the script is too large */
   async add({ source, sha }: Script, { isLoaded }: { isLoaded: boolean }): Promise<void> {
     const added = { source: toText(source), isLoaded };
     const { length } = encode([added]);
     if (length > this.#maxBucketBytes) {
-      throw new ReplyError(
+      throw new RefusalError("request-size",
         `ERR the script takes ${length} bytes, and at most ${this.#maxBucketBytes} can be ` +
           "stored: run it with EVAL",
       );

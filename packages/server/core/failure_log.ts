@@ -1,7 +1,10 @@
 // One fault can fail thousands of operations per second, so all failures are reported here, where
 // each cause is logged at most once a minute. A failed request is logged immediately. Background
 // tasks retry by themselves, so only one that keeps failing deserves a warning.
+import type { DndError } from "@dnd/api";
+import type { Refusal } from "@dnd/resp";
 import type { Logger } from "../options.ts";
+import { type Limit, LIMITS_BY_CODE, REMEDIES } from "./refusals.ts";
 
 const TASKS = [
   "anti-entropy",
@@ -68,6 +71,7 @@ export class FailureLog {
   readonly #logger: Logger;
   readonly #now: () => number;
   readonly #totals = new Map<TaskName, number>(TASKS.map((task) => [task, 0]));
+  readonly #refusalTotals = new Map(Object.keys(REMEDIES).map((limit) => [limit as Limit, 0]));
   readonly #streaks = new Map<string, Streak>();
   readonly #intervals = new Map<string, LogInterval>();
 
@@ -80,6 +84,28 @@ export class FailureLog {
   /** How often each task has failed since the node started. */
   get totals(): ReadonlyMap<TaskName, number> {
     return this.#totals;
+  }
+
+  /** How many requests each limit has refused since the node started. */
+  get refusalTotals(): ReadonlyMap<Limit, number> {
+    return this.#refusalTotals;
+  }
+
+  /** Counts a refusal, and logs it with its remedy, unless its limit was logged recently. */
+  recordRefusal({ limit, message }: Refusal): void {
+    this.#refusalTotals.set(limit, (this.#refusalTotals.get(limit) ?? 0) + 1);
+    const suppressed = this.#admit(`refusal/${limit}`, "");
+    if (suppressed !== undefined) {
+      this.#logger.warn({ limit, suppressed }, `refused a request: ${message}. ${REMEDIES[limit]}`);
+    }
+  }
+
+  /** Records a refusal if a limit has caused the error. */
+  recordIfRefusal({ code, message }: Pick<DndError, "code" | "message">): void {
+    const limit = LIMITS_BY_CODE[code];
+    if (limit !== undefined) {
+      this.recordRefusal({ limit, message });
+    }
   }
 
   /**

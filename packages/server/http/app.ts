@@ -10,6 +10,7 @@
 import { DndError, type OperationWith } from "@dnd/api";
 import Router from "@koa/router";
 import Koa from "koa";
+import { REJECTIONS } from "../limits/admission.ts";
 import type { ApiContext } from "./api_context.ts";
 import { checkOrigin } from "./middleware/cors.ts";
 import { respondWithError } from "./middleware/errors.ts";
@@ -101,6 +102,7 @@ async function handleRequest(
       // Add the CORS headers. Without them, a browser would hide the 429 from the page, which could
       // then not know that it may retry.
       checkOrigin(core.settings, ctx);
+      core.failures.recordIfRefusal(REJECTIONS.overloaded);
       metrics.traffic.record({ requests: 1, errors: 1 });
       return;
     }

@@ -96,6 +96,7 @@ export class HttpApi {
       tls: this.#credentials.tls,
       getNodeId: () => this.#context?.core.id,
       onConnection: () => this.#context?.limits.admission.connectionAccepted(),
+      onRefusal: (error) => this.#context?.core.failures.recordIfRefusal(error),
       onError: (error) => this.#context?.core.failures.report("accepting a connection", error),
     });
     const address = await server.listen(port, this.#settings.serverAddress);

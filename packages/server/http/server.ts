@@ -42,6 +42,8 @@ export interface HttpServerOptions {
   onConnection: () => void;
   /** Called if a connection cannot be accepted. */
   onError: (error: Error) => void;
+  /** Called for a connection or a request that is refused before it reaches the listener. */
+  onRefusal?: (error: DndError) => void;
 }
 
 /** An HTTP or HTTPS server on one port, with graceful shutdown. */
@@ -59,7 +61,7 @@ export class HttpServer {
   #isClosing = false;
 
   constructor(listener: RequestListener, options: HttpServerOptions) {
-    const { tls, getNodeId, onConnection, onError } = options;
+    const { tls, getNodeId, onConnection, onError, onRefusal } = options;
     this.#server = createServer(tls);
     this.#getNodeId = getNodeId;
 
@@ -72,7 +74,7 @@ export class HttpServer {
     });
     this.#server.once("listening", () => this.#server.on("error", onError));
     this.#server.on("drop", () => {
-      onError(TOO_MANY_CONNECTIONS);
+      onRefusal?.(TOO_MANY_CONNECTIONS);
       // Idle keep-alive connections must not lock new clients out.
       this.#server.closeIdleConnections();
     });
@@ -87,7 +89,9 @@ export class HttpServer {
 
     this.#server.on("clientError", (error: ParserError, socket: Duplex) => {
       if (error.code !== "ECONNRESET" && this.#canRespond(socket)) {
-        rejectConnection(socket, rawProblemResponse(translateClientError(error), getNodeId()));
+const refusal = translateClientError(error);
+onRefusal?.(refusal);
+        rejectConnection(socket, rawProblemResponse(refusal, getNodeId()));
       } else if (!socket.writableEnded) {
         socket.destroy();
       }

@@ -30,6 +30,19 @@ export function registerNodeMetrics(
   });
 
   new Counter({
+    name: "dnd_limit_refusals_total",
+    help: "Number of requests, operations and connections of HTTP and Redis clients that a limit has refused",
+    labelNames: ["limit"],
+    registers: [registry],
+    collect() {
+      this.reset();
+      for (const [limit, count] of core.failures.refusalTotals) {
+        this.inc({ limit }, count);
+      }
+    },
+  });
+
+  new Counter({
     name: "dnd_log_lines_dropped_total",
     help: "Number of log lines that were dropped because their destination was stalled or failing",
     registers: [registry],

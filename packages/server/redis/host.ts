@@ -1,5 +1,5 @@
 import { DndError, invalidArgument } from "@dnd/api";
-import type { CommandReport, Host, Keyspace, Permissions } from "@dnd/resp";
+import type { CommandReport, Host, Keyspace, Permissions, Refusal } from "@dnd/resp";
 import { ALL_GRANTS, type Grants } from "../access/grants.ts";
 import type { Tokens } from "../access/tokens.ts";
 import { isServerFailure } from "../metrics/traffic_history.ts";
@@ -90,7 +90,13 @@ export class ConnectionHost implements Host {
     metrics.commandDuration.observe({ command: name, status }, durationMs / 1000);
     if (isDefect) {
       core.failures.report("Redis command", failure, { command: name });
+    } else if (failure instanceof DndError) {
+      core.failures.recordIfRefusal(failure);
     }
+  }
+
+  onRefusal(refusal: Refusal): void {
+    this.#context.core.failures.recordRefusal(refusal);
   }
 
   /** Some libraries swallow the error, so the operator has to learn of it from the node. */

@@ -7,6 +7,7 @@ import net, { type Socket } from "node:net";
 import tls, { type SecureContextOptions } from "node:tls";
 import { Connection, Session } from "@dnd/resp";
 import { type Credentials, EXPIRY_CHECK_INTERVAL_MS } from "../access/credentials.ts";
+import { REJECTIONS } from "../limits/admission.ts";
 import {
   CLIENT_DRAIN_TIMEOUT_MS,
   DRAIN_TIMEOUT_MS,
@@ -69,7 +70,7 @@ export class RedisServer {
       this.#running?.context.admission.connectionAccepted();
     });
     this.#server.on("drop", () => {
-      this.#reportAcceptError(TOO_MANY_CONNECTIONS);
+      this.#running?.context.core.failures.recordIfRefusal(TOO_MANY_CONNECTIONS);
       // At the connection limit, close the unauthenticated connections, so that they cannot lock
       // out the clients that have a password.
       this.#disconnect((_, { session }) => !session.isAuthenticated);
@@ -169,7 +170,12 @@ export class RedisServer {
       session,
       maxValueBytes: keyspace.maxValueBytes,
       budget,
-      onDrop: (reason) => metrics.disconnections.inc({ reason }),
+      onDrop(reason) {
+ metrics.disconnections.inc({ reason });
+ if (reason === "memory") {
+  context.core.failures.recordIfRefusal(REJECTIONS.memory);
+ }
+},
     });
 
     socket.setTimeout(STALL_TIMEOUT_MS).on("timeout", () => {

@@ -124,21 +124,55 @@ describe("The Redis port", function () {
     for (const probe of ["CLIENT MAINT_NOTIFICATIONS ON", "LATENCY LATEST", "SLOWLOG LEN"]) {
       expect(await client.call(...probe.split(" "))).to.match(/^-ERR/);
     }
-    for (const name of ["WATCH", "FUNCTION", "LPUSH", "ZADD", "ZADD", "forged\nline"]) {
+    for (const name of ["WATCH", "FUNCTION", "LPUSH", "XADD", "XADD", "forged\nline"]) {
       expect(await client.call(name)).to.match(/^-ERR/);
     }
     for (let index = 0; index < 200; index++) {
       await client.call(index.toString(2).replaceAll("0", "a").replaceAll("1", "b"));
     }
 
-    expect(await metric('dnd_redis_unsupported_commands_total{command="zadd"}')).to.equal(2);
+    expect(await metric('dnd_redis_unsupported_commands_total{command="xadd"}')).to.equal(2);
     expect((await node.metrics()).match(/^dnd_redis_unsupported/gm)).to.have.length.below(70);
     expect(warnings.filter((line) => String(line).includes("not supported"))).to.have.length.below(
       70,
     );
-    expect(warnings.filter((line) => String(line).includes("ZADD failed"))).to.have.length(1);
+    expect(warnings.filter((line) => String(line).includes("XADD failed"))).to.have.length(1);
     expect(warnings.join() + (await node.metrics())).not.to.match(
       /forged|maint_notifications|"latency"|slowlog/i,
     );
+  });
+
+  it("counts every refusal for a limit on both ports, and logs each limit once", async () => {
+    const warnings: unknown[] = [];
+    const ignore = () => undefined;
+    const warn = (_: object, message?: string) => warnings.push(message);
+    const logger = { trace: ignore, debug: ignore, info: ignore, error: ignore, warn };
+    const { node, connect, metric } = await start({ logger, maxValueBytes: 2048, http: {} });
+    const client = connect();
+    const large = "x".repeat(3000);
+    const post = (path: string, body: unknown) =>
+      fetch(`http://${node.httpAddress}/${path}`, {
+        method: "POST",
+        headers: { "content-type": "application/json" },
+        body: JSON.stringify(body),
+      }).then((response) => response.text());
+
+    await client.call("SET", "a", large.repeat(100));
+    await client.call("SET", "a", large);
+    await client.call("SADD", "a", large);
+    await post("kv/a", large);
+    await post("batch", { ops: [{ op: "put", key: "a", value: large }] });
+    await client.call("GET", large);
+    await post(`kv/${large.repeat(10)}`, 1);
+    await client.call("EXPIRE", "a", "99999999999");
+    await client.call("EVAL", "return string.rep('x', 2^25)", "0");
+
+    const expected = { "value-size": 5, "key-size": 2, argument: 1, execution: 1, capacity: 0 };
+    for (const [limit, count] of Object.entries(expected)) {
+      expect(await metric(`dnd_limit_refusals_total{limit="${limit}"}`), limit).to.equal(count);
+    }
+    const logged = warnings.filter((line) => String(line).startsWith("refused"));
+    expect(logged).to.have.length(4);
+    expect(logged[0]).to.include("--max-value-bytes");
   });
 });

@@ -134,6 +134,7 @@ export async function importLines(
     }
     for (const failure of batchFailures.sort((a, b) => a.line - b.line)) {
       addImportFailure(result, failure);
+      core.failures.recordIfRefusal({ code: failure.code, message: failure.detail });
     }
 
     task.advance(batch.length);

@@ -116,11 +116,54 @@ const hashCommand = (key: fc.Arbitrary<string>) =>
   fc.oneof(
     words(flag("HSET", "HMSET"), key, field, value, upTo(2, words(field, value))),
     words("HSETNX", key, field, value),
-    words(flag("HGET", "HEXISTS"), key, field),
+    words(flag("HGET", "HEXISTS", "HSTRLEN"), key, field),
     words(flag("HMGET", "HDEL"), key, field, upTo(2, field)),
     words(flag("HGETALL", "HLEN", "HKEYS", "HVALS"), key),
     words("HINCRBY", key, field, mostly(integer, notInteger)),
     words("HINCRBYFLOAT", key, field, mostly(float, value)),
+  );
+
+/** None is an integer, for which Redis has another encoding. The last ones sort unlike escapes. */
+const member = mostly(oneOf("a", "b", "c", "d"), oneOf("", "__proto__", '"', "\x80", "\xc3\xa9", "\xff"));
+const smallInteger = fc.integer({ min: -3, max: 4 }).map(String);
+const count = mostly(smallInteger, notInteger);
+const score = mostly(smallInteger, fc.oneof(float, integer, notInteger, oneOf("1700000000.00390625")));
+const scoreBound = fc
+  .tuple(oneOf("", "("), mostly(fc.oneof(smallInteger, oneOf("-inf", "+inf")), oneOf("", " 1", "x", "1e400", "nan")))
+  .map((parts) => parts.join(""));
+const lexBound = fc.oneof(oneOf("-", "+"), words(mostly(oneOf("[", "("), oneOf("")), member).map((parts) => parts.join("")));
+const rangeOptions = upTo(2, fc.oneof(flag("WITHSCORES", "REV"), words("LIMIT", count, count)));
+const collectionScan = words(
+  mostly(oneOf("0"), oneOf("x")),
+  oneOf("COUNT"),
+  mostly(oneOf("1000"), oneOf("0")),
+  upTo(1, fc.oneof(words("MATCH", oneOf("*", "[a-b]", "?", "")), words("TYPE", oneOf("set")))),
+);
+
+const setCommand = (key: fc.Arbitrary<string>) =>
+  fc.oneof(
+    words("SADD", key, member, upTo(3, member)),
+    words(flag("SREM", "SMISMEMBER"), key, member, upTo(2, member)),
+    words("SISMEMBER", key, member),
+    words(flag("SCARD", "SMEMBERS"), key),
+    words("SSCAN", key, collectionScan),
+  );
+
+const sortedSetCommand = (key: fc.Arbitrary<string>) =>
+  fc.oneof(
+    words("ZADD", key, score, member, upTo(4, words(smallInteger, member))),
+    words("ZADD", key, upTo(3, flag("NX", "XX", "GT", "LT", "CH", "INCR")), score, member, upTo(1, words(score, member))),
+    words("ZINCRBY", key, score, member),
+    words(flag("ZREM", "ZMSCORE"), key, member, upTo(2, member)),
+    words(flag("ZSCORE", "ZRANK", "ZREVRANK"), key, member),
+    words("ZCARD", key),
+    words(flag("ZPOPMIN", "ZPOPMAX"), key, upTo(1, count)),
+    words(flag("ZCOUNT", "ZREMRANGEBYSCORE"), key, scoreBound, scoreBound),
+    words("ZREMRANGEBYRANK", key, count, offset),
+    words(flag("ZRANGE", "ZREVRANGE"), key, count, offset, rangeOptions),
+    words(flag("ZRANGEBYSCORE", "ZREVRANGEBYSCORE"), key, scoreBound, scoreBound, rangeOptions),
+    words("ZRANGE", key, scoreBound, scoreBound, "BYSCORE", rangeOptions),
+    words(flag("ZSCAN", "HSCAN"), key, collectionScan),
   );
 
 const keyCommand = (key: fc.Arbitrary<string>) =>
@@ -137,7 +180,7 @@ const keyCommand = (key: fc.Arbitrary<string>) =>
 const scanOption = fc.oneof(
   words("MATCH", glob),
   words("COUNT", mostly(oneOf("1000"), oneOf("0", "-1", "x"))),
-  words("TYPE", oneOf("string", "STRING", "hash")),
+  words("TYPE", oneOf("string", "STRING", "hash", "set", "zset")),
 );
 const databaseCommand = fc.oneof(
   words("KEYS", fc.oneof(oneOf("*"), glob)),
@@ -180,6 +223,8 @@ const wellFormed = fc.oneof(
   { arbitrary: stringCommand(key), weight: 10 },
   { arbitrary: keyCommand(key), weight: 7 },
   { arbitrary: hashCommand(key), weight: 7 },
+  { arbitrary: setCommand(key), weight: 4 },
+  { arbitrary: sortedSetCommand(key), weight: 7 },
   { arbitrary: words("RENAME", key, key), weight: 2 },
   { arbitrary: key.chain((name) => inScript(name, hashCommand(oneOf(name)))), weight: 2 },
   { arbitrary: databaseCommand, weight: 2 },
@@ -191,6 +236,8 @@ const malformed = fc
   .tuple(wellFormed, fc.nat(), fc.boolean())
   // Before 7.2, Redis applies each option of HELLO before it checks the syntax of the next one.
   .filter(([command]) => nameOf(command) !== "HELLO" || command.length <= 2)
+  // Redis 7.2 has added an option to these.
+  .filter(([command]) => !["ZRANK", "ZREVRANK"].includes(nameOf(command)))
   // A script could come to name a key that it has not declared.
   .filter(([command]) => !nameOf(command).startsWith("EVAL"))
   .map(([command, offset, isTooLong]): Command => {
@@ -240,6 +287,32 @@ const transition = fc
 export const transitions: fc.Arbitrary<Command[][]> = fc
   .array(transition, { maxLength: 200, size: "max" })
   .map((steps) => withDistinctTtls([steps.flat()]));
+
+/** These are defined only while all scores are equal. */
+const lexCommand = fc.oneof(
+  words("ZADD", onlyKey, upTo(5, words(oneOf("0"), member))),
+  words(flag("ZLEXCOUNT", "ZREMRANGEBYLEX"), onlyKey, lexBound, lexBound),
+  words(flag("ZRANGEBYLEX", "ZREVRANGEBYLEX"), onlyKey, lexBound, lexBound, rangeOptions),
+  words("ZRANGE", onlyKey, lexBound, lexBound, "BYLEX", rangeOptions),
+);
+
+/** With at most one member, a random choice has only one outcome. */
+const randomCommand = fc.oneof(
+  fc.constantFrom<Command>(["DEL", "a"], ["SADD", "a", "m"], ["ZADD", "a", "1.5", "m"], ["HSET", "a", "m", "v"]),
+  words(flag("SPOP", "SRANDMEMBER", "ZRANDMEMBER", "HRANDFIELD"), onlyKey, upTo(1, words(count, upTo(1, flag("WITHSCORES", "WITHVALUES"))))),
+  words("HSCAN", onlyKey, collectionScan),
+);
+
+/** Many commands on one collection, which a {@linkcode script} would soon overwrite. */
+export const collectionHistory: fc.Arbitrary<Command[][]> = fc.oneof(
+  ...[
+    setCommand(onlyKey),
+    sortedSetCommand(onlyKey),
+    mostly(sortedSetCommand(onlyKey), inScript("a", sortedSetCommand(onlyKey))),
+    lexCommand,
+    randomCommand,
+  ].map((each) => fc.array(fc.array(each, { maxLength: 50, size: "max" }), { maxLength: 8 })),
+);
 
 export function nameOf(command: Command): string {
   return command[0]?.toUpperCase() ?? "";

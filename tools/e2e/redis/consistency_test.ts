@@ -56,6 +56,40 @@ describe("Redis clients of five nodes", function () {
     }
   });
 
+  it("receive exact counts from a sliding-window limiter", async () => {
+    const outcomes = await race(async (key) => {
+      textOf(await nextConnection().send("ZADD", key, "1", "outdated"));
+      const hits = connections.map(async (connection, id) => {
+        const replies = await connection.pipeline([
+          ["MULTI"],
+          ["ZREMRANGEBYSCORE", key, "0", "100"],
+          ["ZADD", key, "200", `request${id}`],
+          ["ZCARD", key],
+          ["EXPIRE", key, "600"],
+          ["EXEC"],
+        ]);
+        return Number(textOf(elementsOf(replies.at(-1))[2]));
+      });
+      return Promise.all(hits);
+    });
+
+    for (const counts of outcomes) {
+      expect(counts).to.have.members(connections.map((_, index) => index + 1));
+    }
+  });
+
+  it("each pop another member of a set", async () => {
+    const members = connections.map((_, index) => `member${index}`);
+    const outcomes = await race(async (key) => {
+      textOf(await nextConnection().send("SADD", key, ...members));
+      return (await sendOnAll("SPOP", key)).map(textOf);
+    });
+
+    for (const popped of outcomes) {
+      expect(popped).to.have.members(members);
+    }
+  });
+
   it("have one winner of SET NX, whose value all of them read", async () => {
     const outcomes = await race(async (key) => {
       const replies = await Promise.all(

@@ -10,7 +10,7 @@ import { expect } from "chai";
 import fc from "fast-check";
 import { temporaryPath, useNodeProcesses } from "../support/fixtures.ts";
 import { requirePrograms, skip } from "../support/prerequisites.ts";
-import { FIXED_TIME_MS, glob, globKey, nameOf, script, transitions } from "./_test_commands.ts";
+import { collectionHistory, FIXED_TIME_MS, glob, globKey, nameOf, script, transitions } from "./_test_commands.ts";
 import {
   type Command,
   elementsOf,
@@ -36,6 +36,8 @@ const INSPECTION: Command[] = [
     ["MGET", "a", "b", "c"],
     ...["a", "b", "c"].flatMap((key) => [
       ["HGETALL", key],
+["SMEMBERS", key],
+["ZRANGE", key, "0", "-1", "WITHSCORES"],
       ["PEXPIRETIME", key],
     ]),
   ]),
@@ -133,6 +135,14 @@ describe("The Redis port of a node, compared with redis-server", function () {
       await fc.assert(property, { numRuns: PROPERTY_RUNS, includeErrorInReport: true });
     });
 
+    it(`edits and queries a collection alike in RESP${version}`, async () => {
+      const property = fc.asyncProperty(collectionHistory, (pipelines) =>
+        expectSameReplies([[["HELLO", version]], ...pipelines, INSPECTION]),
+      );
+
+      await fc.assert(property, { numRuns: PROPERTY_RUNS, includeErrorInReport: true });
+    });
+
     it(`converts the values and errors of scripts alike in RESP${version}`, async () => {
       await expectSameReplies([[["HELLO", version]], SCRIPT_COMMANDS]);
     });
@@ -224,9 +234,16 @@ function expectSameReply(exchange: Exchange, context: { queued: Command[]; elaps
     }
 
     case "KEYS":
+    case "SMEMBERS":
       expectEqual(sorted);
       break;
 
+    case "ZSCAN":
+      // Redis prints a huge integer in full here, and with an exponent everywhere else.
+      expectEqual((reply) => elementsOf(elementsOf(reply)[1]).map((each) => Number(each.value) || each));
+      break;
+
+    case "SSCAN":
     case "SCAN":
       // The servers may divide the keys into pages differently.
       if ([actual, expected].every((reply) => elementsOf(reply)[0]?.value === "0")) {

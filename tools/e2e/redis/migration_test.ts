@@ -22,14 +22,14 @@ const SUPPORTED_WRITES: Command[] = DATABASES.flatMap((database) => [
   ["MSET", "empty", "", "counter", database, ALL_BYTES, ALL_BYTES],
   ["SET", "cached", "text", "PX", "3600123"],
   ["HSET", "hash", ALL_BYTES, ALL_BYTES, "", "", "__proto__", database],
+  ["SADD", "set", ALL_BYTES],
+  ["ZADD", "zset", "0.1", ALL_BYTES, "-inf", ""],
   ["HSET", "session", "user", "Jack"],
   ["PEXPIRE", "session", "7200456"],
 ]);
 
 const UNSUPPORTED_WRITES: Command[] = [
   ["RPUSH", "list", "a"],
-  ["SADD", "set", "a"],
-  ["ZINCRBY", "zset", "1", "a"],
   ["XADD", "stream", "*", "a", "1"],
   ["PUBLISH", "channel", "a"],
 ];
@@ -94,11 +94,11 @@ describe("The guide to moving from Redis and back", function () {
 
   it("keeps values and expiry times in both directions", async function () {
     const original = await contentsOf(redis);
-    expect(original.values.size).to.equal(12);
+    expect(original.values.size).to.equal(16);
 
     const { stdout } = await runScript(this, "Moving in with");
     expect(await contentsOf(dnd)).to.deep.equal(original);
-    expect(stdout.match(/^Skipped/gm)).to.have.length(4);
+    expect(stdout.match(/^Skipped/gm)).to.have.length(2);
 
     await redis.send("FLUSHALL");
     await runScript(this, "Moving back");

@@ -14,6 +14,7 @@ export function respondWithError(
   const error = toDndError(thrown);
   const { requestId, routePath } = ctx.state;
   logger.debug({ code: error.code, detail: error.message, requestId }, "request rejected");
+  failures.recordIfRefusal(error);
   if (error.status >= 500) {
     failures.report("request", error, { requestId, method: ctx.method, route: routePath });
   }

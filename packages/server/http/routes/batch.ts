@@ -233,6 +233,13 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
       // The status of a batch says nothing about its operations, so each is counted by itself.
       const errors = results.filter(({ status }) => isServerFailure(status)).length;
       ctx.state.batch = { requests: results.length, errors };
+      for (const { error } of results) {
+        // This only tells the client to fetch a large value with a request of its own.
+        const isRedirection = error?.code === "body-too-large" && limits.maxResultBytes < Infinity;
+        if (error !== undefined && !isRedirection) {
+          core.failures.recordIfRefusal(error);
+        }
+      }
       ctx.type = "json";
       const chunks = serializeResults(results, ops);
       if (returnedBytes(results) > MAX_BUFFERED_VALUE_BYTES) {

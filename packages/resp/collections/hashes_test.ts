@@ -2,7 +2,7 @@
 import { setImmediate } from "node:timers/promises";
 import { expect } from "chai";
 import { connect, MemoryHost, type Send } from "../_test_host.ts";
-import { HASH_TYPE } from "./types.ts";
+import { HASH } from "./encoding.ts";
 
 describe("A hash", () => {
   let host: MemoryHost;
@@ -14,7 +14,7 @@ describe("A hash", () => {
   });
 
   function store(json: string): void {
-    host.keyspace.values.set("redis/0/h", { value: Buffer.from(json), contentType: HASH_TYPE });
+    host.keyspace.values.set("redis/0/h", { value: Buffer.from(json), contentType: HASH.mediaType });
   }
 
   it("is stored as a JSON object, with bytes that are not UTF-8 escaped", async () => {
@@ -22,7 +22,7 @@ describe("A hash", () => {
 
     const { value = [], contentType } = host.keyspace.values.get("redis/0/h") ?? {};
     expect(Buffer.from(value).toString()).to.equal('{"user":"Jäck","__proto__":"\ufffdff"}');
-    expect(contentType).to.equal(HASH_TYPE);
+    expect(contentType).to.equal(HASH.mediaType);
   });
 
   it("is read in the order of its JSON, however that is formatted", async () => {

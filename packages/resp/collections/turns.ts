@@ -1,11 +1,11 @@
-// The store completes many reads at once. If each went on to parse a large hash and to build its
-// reply, a pool of connections would hold the event loop for the sum of them. Such reads therefore
-// take turns, one in each iteration of the loop.
+// The store completes many reads at once. If each went on to parse a large collection and to build
+// its reply, a pool of connections would hold the event loop for the sum of them. Such reads
+// therefore take turns, one in each iteration of the loop.
 import { setImmediate } from "node:timers/promises";
-import { typeOf } from "./commands/types.ts";
-import type { StoredValue } from "./host.ts";
+import { typeOf } from "../commands/types.ts";
+import type { StoredValue } from "../host.ts";
 
-const SMALL_HASH_BYTES = 16 * 1024;
+const SMALL_COLLECTION_BYTES = 16 * 1024;
 
 /** A waiting read holds its value. Beyond this total, reads skip the wait to free their memory. */
 const MAX_WAITING_BYTES = 64 * 1024 * 1024;
@@ -17,8 +17,8 @@ let waitingBytes = 0;
 export function needsTurn(stored: StoredValue): boolean {
   const { length } = stored.value;
   return (
-    length > SMALL_HASH_BYTES &&
-    typeOf(stored) === "hash" &&
+    length > SMALL_COLLECTION_BYTES &&
+    typeOf(stored) !== "string" &&
     waitingBytes + length <= MAX_WAITING_BYTES
   );
 }

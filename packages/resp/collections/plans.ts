@@ -1,0 +1,142 @@
+// What the commands on hashes, sets and sorted sets have in common. A collection is one value, so
+// each operation on the store reads or rewrites all of it.
+import { toKey } from "../commands/arguments.ts";
+import {
+  type Args,
+  type ClientState,
+  modifyKey,
+  type Plan,
+  readKey,
+} from "../commands/command.ts";
+import { parseScanOptions, toPosition } from "../commands/generic.ts";
+import { collectionOf, Draft } from "../commands/types.ts";
+import { compileGlob } from "../glob.ts";
+import { type Reply, RefusalError } from "../reply.ts";
+import { EditedCollection } from "./edited_collection.ts";
+import { type CollectionType, fromStored, type Members, toStored } from "./encoding.ts";
+
+/** Collects the changes of one command, which take effect only if the command succeeds. */
+export class Editor<Value> {
+  /** The members before the command. */
+  readonly members: Members<Value>;
+  readonly changes: Map<string, Value | null> = new Map();
+  readonly #checkLength: (bytes: number) => void;
+  #addedNameBytes = 0;
+
+  constructor(members: Members<Value>, checkLength: (bytes: number) => void) {
+    this.members = members;
+    this.#checkLength = checkLength;
+  }
+
+  get(name: string): Value | undefined {
+    return (this.changes.has(name) ? this.changes : this.members).get(name) ?? undefined;
+  }
+
+  /** @returns whether the member is new */
+  set(name: string, value: Value): boolean {
+    const isNew = this.get(name) === undefined;
+    if (isNew) {
+      // V8 hashes a string above 16 KiB by its length alone, so a map of many such names takes
+      // quadratic time to fill. Stop as soon as they cannot fit.
+      this.#addedNameBytes += name.length;
+      this.#checkLength(this.#addedNameBytes);
+    }
+    this.changes.set(name, value);
+    return isNew;
+  }
+
+  /** @returns how many of the members existed */
+  delete(names: readonly string[]): number {
+    const existing = new Set(names.filter((name) => this.get(name) !== undefined));
+    existing.forEach((name) => this.changes.set(name, null));
+    return existing.size;
+  }
+}
+
+/** Plans the commands of one type of collection. An absent key counts as an empty collection. */
+export class Planner<Value> {
+  readonly #type: CollectionType<Value>;
+
+  constructor(type: CollectionType<Value>) {
+    this.#type = type;
+  }
+
+  read(key: Buffer, client: ClientState, replyOf: (members: Members<Value>) => Reply): Plan {
+    return readKey(toKey(key, client), (current) =>
+      replyOf(collectionOf(current, this.#type).members),
+    );
+  }
+
+  /** Keeps the expiry time, and deletes the key with its last member. */
+  edit(key: Buffer, client: ClientState, edit: (editor: Editor<Value>) => Reply): Plan {
+    return modifyKey(toKey(key, client), (current) => {
+      const previous = collectionOf(current, this.#type);
+      const editor = new Editor(previous.members, (bytes) => this.#checkLength(bytes, client));
+      const result = edit(editor);
+      if (editor.changes.size === 0) {
+        return { result };
+      }
+
+      const edited = new EditedCollection(previous, editor.changes);
+      this.#checkLength(edited.length, client);
+      const next = edited.members.size === 0 ? null : new Draft(edited, current?.expiresAt);
+      return { next, result };
+    });
+  }
+
+  /** HDEL, SREM and ZREM. */
+  remove([key, ...names]: Args, client: ClientState): Plan {
+    return this.edit(key, client, (editor) => editor.delete(names.map(toStored)));
+  }
+
+  /**
+   * HSCAN, SSCAN and ZSCAN. Each page would read the whole value, so the first has all members, as
+   * in Redis for a small collection.
+   *
+   * @param rowsOf returns each member, followed by its value if it has one
+   */
+  scan(
+    [key, cursor, ...options]: Args,
+    client: ClientState,
+    rowsOf: (members: Members<Value>) => [string, ...string[]][],
+  ): Plan {
+    toPosition(cursor);
+    return this.read(key, client, (members) => {
+      // Redis ignores the options if the key is absent.
+      const { pattern } = parseScanOptions(members.size > 0 ? options : [], { hasTypes: false });
+      const matches = toMatcher(pattern, client);
+      const rows = rowsOf(members).filter(([member]) => matches(member));
+      return ["0", rows.flat()];
+    });
+  }
+
+  #checkLength(bytes: number, { host }: ClientState): void {
+    const { maxValueBytes } = host.keyspace;
+    if (bytes > maxValueBytes) {
+      throw new RefusalError(
+        "value-size",
+        `ERR ${this.#type.name} exceeds maximum allowed size: it takes ${bytes} bytes or more as ` +
+          `JSON, and the limit is ${maxValueBytes} (--max-value-bytes)`,
+      );
+    }
+  }
+}
+
+export function namesOf(members: Members<unknown>): string[] {
+  return Array.from(members.keys(), fromStored);
+}
+
+function toMatcher(pattern: string, { host }: ClientState): (member: string) => boolean {
+  if (pattern === "*") {
+    return () => true;
+  }
+
+  // Matching takes the product of the two lengths, and cannot yield in the middle of a step.
+  const { maxKeyBytes } = host.keyspace;
+  if (pattern.length > maxKeyBytes) {
+    const reason = `pattern of ${pattern.length} bytes is too long: the limit is ${maxKeyBytes}`;
+    throw new RefusalError("argument", `ERR ${reason}`);
+  }
+  const glob = compileGlob(pattern, maxKeyBytes);
+  return (member) => glob.matches(Buffer.from(member, "latin1"));
+}

@@ -1,0 +1,68 @@
+// The commands that return or remove several members: the counts that they take, and random choice.
+import { randomInt } from "node:crypto";
+import { syntaxError, toInteger, toKeyword } from "../commands/arguments.ts";
+import { RefusalError, type Reply, ReplyError } from "../reply.ts";
+
+/** A reply is built before its memory is reserved, so a short request must not ask for billions. */
+const MAX_REPEATED_MEMBERS = 100_000;
+
+/** Parses the optional count of SPOP, ZPOPMIN and ZPOPMAX. */
+export function toPopCount([argument, ...excess]: readonly Buffer[]): number | undefined {
+  if (excess.length > 0) {
+    throw syntaxError();
+  }
+
+  const complaint = "value is out of range, must be positive";
+  const count = argument && Number(toInteger(argument, complaint));
+  if (count !== undefined && count < 0) {
+    throw new ReplyError(`ERR ${complaint}`);
+  }
+  return count;
+}
+
+/**
+ * Parses the arguments after the key of HRANDFIELD, SRANDMEMBER or ZRANDMEMBER. Returns a function
+ * that makes the reply from all members, each with its value.
+ *
+ * @param valuesOption the option that adds the values to the reply, if the command has one
+ */
+export function toSampler(
+  [argument, ...options]: readonly Buffer[],
+  valuesOption?: string,
+): (pairs: [Reply, Reply][]) => Reply {
+  if (argument === undefined) {
+    return (pairs) => sample(pairs, 1)[0]?.[0] ?? null;
+  }
+  // Redis checks the syntax before the count in SRANDMEMBER, and after it in the other two.
+  if (valuesOption === undefined && options.length > 0) {
+    throw syntaxError();
+  }
+
+  const count = Number(toInteger(argument));
+  if (options.length > 1 || options.some((option) => toKeyword(option) !== valuesOption)) {
+    throw syntaxError();
+  }
+  if (count < -MAX_REPEATED_MEMBERS) {
+    const reason = `the count is ${count}, and the limit is -${MAX_REPEATED_MEMBERS}`;
+    throw new RefusalError("argument", `ERR value is out of range: ${reason}`);
+  }
+
+  return (pairs) => {
+    const chosen = sample(pairs, count);
+    return options.length > 0 ? { pairs: chosen } : chosen.map(([member]) => member);
+  };
+}
+
+/** Chooses items at random, and reorders `items`. With a negative count, an item may repeat. */
+export function sample<T>(items: T[], count: number): T[] {
+  if (count < 0 && items.length > 0) {
+    return Array.from({ length: -count }, () => items[randomInt(items.length)] as T);
+  }
+
+  // The first steps of a Fisher-Yates shuffle.
+  for (let index = 0; index < Math.min(count, items.length); index++) {
+    const other = randomInt(index, items.length);
+    [items[index], items[other]] = [items[other] as T, items[index] as T];
+  }
+  return items.slice(0, count);
+}

@@ -1,0 +1,90 @@
+import { type Command, FIRST_KEY } from "../commands/command.ts";
+import { fromStored, SET, toStored } from "./encoding.ts";
+import { namesOf, Planner } from "./plans.ts";
+import { sample, toPopCount, toSampler } from "./sampling.ts";
+
+const READS_SET = { group: "set", access: "read", keys: FIRST_KEY } as const;
+const WRITES_SET = { group: "set", access: "write", keys: FIRST_KEY } as const;
+
+const sets = new Planner(SET);
+
+export const SET_COMMANDS: Command[] = [
+  {
+    ...WRITES_SET,
+    name: "sadd",
+    summary: "Adds members, and returns how many are new.",
+    arity: -3,
+    plan: ([key, ...names], client) => sets.edit(key, client, (editor) => {
+ const missing = names.map(toStored).filter((name) => !editor.members.has(name));
+ missing.forEach((name) => editor.set(name, true));
+ return editor.changes.size;
+}),
+  },
+  {
+    ...WRITES_SET,
+    name: "srem",
+    summary: "Removes members, and with the last one the key.",
+    arity: -3,
+    plan: (args, client) => sets.remove(args, client),
+  },
+  {
+    ...WRITES_SET,
+    name: "spop",
+    summary: "Removes and returns random members.",
+    arity: -2,
+    plan([key, ...args], client) {
+ const count = toPopCount(args);
+ return sets.edit(key, client, (editor) => {
+  const names = sample([...editor.members.keys()], count ?? 1);
+  editor.delete(names);
+  const popped = names.map(fromStored);
+  return count === undefined ? (popped[0] ?? null) : new Set(popped);
+ });
+},
+  },
+  {
+    ...READS_SET,
+    name: "smembers",
+    summary: "Returns all members.",
+    arity: 2,
+    plan: ([key], client) => sets.read(key, client, (members) => new Set(namesOf(members))),
+  },
+  {
+    ...READS_SET,
+    name: "sismember",
+    summary: "Returns whether a member exists.",
+    arity: 3,
+    plan: ([key, name], client) => sets.read(key, client, (members) => Number(members.has(toStored(name)))),
+  },
+  {
+    ...READS_SET,
+    name: "smismember",
+    summary: "Returns which of several members exist.",
+    arity: -3,
+    plan: ([key, ...names], client) => sets.read(key, client, (members) => names.map((name) => Number(members.has(toStored(name))))),
+  },
+  {
+    ...READS_SET,
+    name: "scard",
+    summary: "Returns the number of members.",
+    arity: 2,
+    plan: ([key], client) => sets.read(key, client, ({ size }) => size),
+  },
+  {
+    ...READS_SET,
+    name: "srandmember",
+    summary: "Returns random members.",
+    arity: -2,
+    plan([key, ...args], client) {
+      const sampleOf = toSampler(args);
+      return sets.read(key, client, (members) => sampleOf(namesOf(members).map((name) => [name, null])));
+    },
+  },
+  {
+    ...READS_SET,
+    name: "sscan",
+    summary: "Returns all matching members, as one page.",
+    arity: -3,
+    plan: (args, client) => sets.scan(args, client, (members) => namesOf(members).map((name) => [name])),
+  },
+];
