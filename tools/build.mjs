@@ -19,8 +19,9 @@ import {
 import { dirname, join, relative, resolve } from "node:path";
 import process from "node:process";
 import { pathToFileURL } from "node:url";
+import { convertToCommonJs } from "./commonjs.mjs";
 import { withLock } from "./lock.mjs";
-import { ROOT, readPackages } from "./workspace.mjs";
+import { ROOT, readManifest, readPackages } from "./workspace.mjs";
 
 const TSC = join(ROOT, "node_modules/@typescript/native/bin/tsc");
 const COMMENT_LINE = /^\s*\/\/.*$/gm;
@@ -68,13 +69,11 @@ function compileOrExit(projects) {
   }
 }
 
-/** Makes `dist/bundle` hold exactly the static files that the project's `bundle.mjs` returns. */
-async function updateBundle(project) {
-  const { bundle } = await import(pathToFileURL(join(project, "bundle.mjs")).href);
-  const directory = join(project, "dist/bundle");
+/** Makes a directory hold exactly the given files. */
+function updateDirectory(directory, files) {
   const obsolete = new Set(listFiles(directory).map((name) => join(directory, name)));
 
-  for (const [name, contents] of await bundle()) {
+  for (const [name, contents] of files) {
     const path = join(directory, name);
     obsolete.delete(path);
 
@@ -105,8 +104,14 @@ await withLock("build", async () => {
 
   projects.forEach(removeOrphans);
   compileOrExit(projects);
-  for (const project of projects.filter((path) => existsSync(join(path, "bundle.mjs")))) {
-    await updateBundle(project);
+  for (const project of projects) {
+    if (existsSync(join(project, "bundle.mjs"))) {
+      const { bundle } = await import(pathToFileURL(join(project, "bundle.mjs")).href);
+      updateDirectory(join(project, "dist/bundle"), await bundle());
+    }
+    if (readManifest(project).private !== true) {
+      updateDirectory(join(project, "dist/cjs"), await convertToCommonJs(project));
+    }
   }
 
   console.log(`Built in ${((performance.now() - startedAt) / 1000).toFixed(1)} s`);

@@ -4,6 +4,8 @@ import tseslint from "typescript-eslint";
 
 const PRINT_WIDTH = 100;
 
+const TIMER_GLOBALS = ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "setImmediate", "performance"];
+
 export default tseslint.config(
   { ignores: ["**/dist/**", "**/testdata/**", "**/*.d.ts", "packages/protocol/generated/**"] },
   {
@@ -38,6 +40,17 @@ export default tseslint.config(
           selector: "PropertyDefinition[accessibility='private']",
           message: "Use a #private field instead of the private modifier.",
         },
+      ],
+    },
+  },
+  {
+    // This code runs inside applications, whose tests may replace the global timers.
+    files: ["packages/{async,client,concurrency,replication,resp,server,store}/**/*.ts"],
+    ignores: ["**/*_test*", "packages/server/cli/**"],
+    rules: {
+      "no-restricted-globals": [
+        "error",
+        ...TIMER_GLOBALS.map((name) => ({ name, message: "Import it from @dnd/async." })),
       ],
     },
   },

@@ -74,14 +74,6 @@ export function checkAmount(by: number | undefined): void {
   }
 }
 
-/** Rejects `increment(key, 5)`, which would otherwise add 1. */
-export function checkIncrementOptions(options: unknown): void {
-  if (typeof options !== "object" || options === null) {
-    const remedy = "pass the amount as an option, as in increment(key, { by: 5 })";
-    throw invalidArgument(`Invalid options ${String(options)}: ${remedy}`);
-  }
-}
-
 /** A UTF-16 code unit takes one to three bytes, so most keys need not be encoded. */
 function exceedsKeySize(text: string): boolean {
   if (text.length <= MAX_KEY_BYTES / 3) {

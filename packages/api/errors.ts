@@ -109,6 +109,9 @@ const RETRY_AFTER_MS = 1000;
 const MAX_MESSAGE_LENGTH = 2048;
 const ELLIPSIS = "...";
 
+/** Shared by all copies of this module, such as its CommonJS build, or one inside a bundle. */
+const BRAND = Symbol.for("dnd.DndError");
+
 /**
  * The details of a {@linkcode DndError}. Each one is described on the property of that name.
  *
@@ -159,6 +162,18 @@ export class DndError extends Error {
   /** For a refused RPC, the node that responded. */
   readonly peer: DndErrorOptions["peer"];
 
+  static {
+    Object.defineProperty(this.prototype, BRAND, { value: true });
+  }
+
+  /** Makes `instanceof DndError` hold whichever copy of the class has created an error. */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    if (this !== DndError) {
+      return super[Symbol.hasInstance](value);
+    }
+    return typeof value === "object" && value !== null && BRAND in value;
+  }
+
   constructor(code: DndErrorCode, message: string, options: DndErrorOptions = {}) {
     super(shorten(message), { cause: options.cause });
     const implied = options.status === undefined ? impliedBy(code) : {};
@@ -177,6 +192,14 @@ export class DndError extends Error {
 /** Creates the error for an argument that was rejected before anything was written. */
 export function invalidArgument(message: string, cause?: unknown): DndError {
   return new DndError("invalid-argument", message, { cause });
+}
+
+/**
+ * Like `instanceof Error`, but also for an error from another realm. Under Jest, all errors of
+ * Node.js itself are from another realm.
+ */
+export function isError(value: unknown): value is Error {
+  return value instanceof Error || Object.prototype.toString.call(value) === "[object Error]";
 }
 
 /** Whether a value is a {@linkcode DndError} with one of the given codes. */

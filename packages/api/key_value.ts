@@ -34,7 +34,8 @@ export type Updater<T> = (current: T | undefined) => T | Promise<T>;
  * The key-value API, implemented by both the HTTP client and an embedded node.
  *
  * A key is 1 to 2,048 bytes of UTF-8, and keys sort in byte order. There are no transactions. A
- * method that fails rejects with a {@linkcode DndError}.
+ * method that fails rejects with a {@linkcode DndError}. An unknown option, or one of the wrong
+ * type, gets the code `invalid-argument`.
  */
 export interface KeyValue {
   /** Stores a string as text, a `Uint8Array` as bytes, and any other value as JSON. */
@@ -112,8 +113,8 @@ export interface KeyValue {
   /**
    * Runs up to 1,000 operations and returns a result for each, in the same order. Not atomic.
    *
-   * @throws {DndError} `invalid-argument` for a malformed level. The HTTP client also throws, and
-   * runs nothing, if an operation has a malformed field, such as a negative TTL.
+   * @throws {DndError} `invalid-argument` for a malformed level, or a field that is unknown or has
+   * the wrong type. The HTTP client also throws, and runs nothing, for a negative TTL.
    */
   batch<T = unknown>(
     operations: readonly BatchOperation[],

@@ -84,6 +84,7 @@ export {
   HTTP_STATUS_BY_CODE,
   type HttpErrorCode,
   invalidArgument,
+  isError,
   type WriteOutcome,
 } from "./errors.ts";
 export {
@@ -105,15 +106,23 @@ export {
 } from "./limits.ts";
 export {
   checkAmount,
-  checkIncrementOptions,
   checkKeyText,
   checkLevel,
   checkPreconditions,
   checkPrefix,
 } from "./arguments.ts";
+export { guardMethods } from "./method_guards.ts";
+export { checkArgument, checkOptions, type OptionTypes } from "./option_types.ts";
 
 // The value codec.
-export { decodeUtf8, decodeValue, encodePatch, encodeValue, isWellFormed } from "./value/codec.ts";
+export {
+  decodeUtf8,
+  decodeValue,
+  encodePatch,
+  encodeValue,
+  isBytes,
+  isWellFormed,
+} from "./value/codec.ts";
 export { checkJsonDepth, hasInexactNumber, MAX_JSON_DEPTH, scanJson } from "./value/json.ts";
 export {
   BINARY_TYPE,

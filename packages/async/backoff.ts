@@ -1,3 +1,5 @@
+import { performance } from "./timers.ts";
+
 const INITIAL_WINDOW_MS = 100;
 const MAX_WINDOW_MS = 3000;
 

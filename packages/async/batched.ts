@@ -2,6 +2,7 @@
 // that their callers have abandoned, so a consumer that is slow or stalled cannot exhaust memory.
 import { DndError } from "@dnd/api";
 import { offAbort, onAbort } from "./abort.ts";
+import { clearTimeout, performance, setImmediate, setTimeout } from "./timers.ts";
 
 // A batch is limited, so that processing it blocks the event loop only briefly.
 const MAX_BATCH_ITEMS = 500;
@@ -160,7 +161,8 @@ export function batched<Item, Result>(
     if (!isBusy && queue.length > 0 && running.length < PIPELINE_DEPTH) {
       isBusy = true;
       if (options.lingers === true) {
-        setImmediate(linger, performance.now() + LINGER_LIMITS.ms, 0, 0);
+        const deadline = performance.now() + LINGER_LIMITS.ms;
+        setImmediate(() => linger(deadline, 0, 0));
       } else {
         setImmediate(runNextBatch);
       }
@@ -180,7 +182,8 @@ export function batched<Item, Result>(
       performance.now() >= deadline;
 
     if (hasConcurrentCallers && !isDue) {
-      setImmediate(linger, deadline, queue.length, quietTurns);
+      const { length } = queue;
+      setImmediate(() => linger(deadline, length, quietTurns));
     } else {
       runNextBatch();
     }
@@ -267,7 +270,7 @@ export function batched<Item, Result>(
       scheduleBatch();
     };
     const transitMs = options.transitMs?.();
-    const spacing = transitMs && setTimeout(allowNext, transitMs / PIPELINE_DEPTH);
+    const spacing = transitMs ? setTimeout(allowNext, transitMs / PIPELINE_DEPTH) : undefined;
 
     try {
       settle(batch, await run(batch.map(({ item }) => item)));

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { install } from "@sinonjs/fake-timers";
 import { expect } from "chai";
 import { batched, DEFERRED, MAX_QUEUED_ITEMS } from "./batched.ts";
+import { setTimerSource } from "./timers.ts";
 
 const MIB = 1024 * 1024;
 
@@ -33,6 +34,7 @@ describe("batched", () => {
       ["starts a growing batch after 100 ms", steady, 25, [8, 8, 4]],
     ] as const) {
       it(name, async () => {
+        setTimerSource(globalThis);
         const clock = install({ toFake: ["performance"] });
         const sizes: number[] = [];
         const run = async (items: number[]) => {
@@ -61,6 +63,7 @@ describe("batched", () => {
     ["runs at most four batches at once", 60, 200, [0, 15, 30, 45, 200]],
   ] as const) {
     it(name, async () => {
+      setTimerSource(globalThis);
       const clock = install({ toFake: ["setTimeout", "clearTimeout"] });
       const startTimes: number[] = [];
       const run = (items: number[]) => {

@@ -4,6 +4,7 @@
 import { DndError } from "@dnd/api";
 import { createSharedController, offAbort, onAbort } from "./abort.ts";
 import { InFlightMap } from "./in_flight.ts";
+import { clearTimeout, performance, setTimeout } from "./timers.ts";
 
 /** The longest delay that a timer supports, about 24.8 days. */
 export const MAX_TIMEOUT_MS: number = 2 ** 31 - 1;

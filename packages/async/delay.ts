@@ -1,5 +1,6 @@
 // Waits that end without an error.
 import { offAbort, onAbort } from "./abort.ts";
+import { clearTimeout, setTimeout } from "./timers.ts";
 
 /** Waits for `delayMs`. Resolves early if one of the signals aborts. */
 export function sleep(delayMs: number, ...signals: (AbortSignal | undefined)[]): Promise<void> {

@@ -9,6 +9,7 @@
 // hung peers, which doing less here cannot help. The pacer therefore measures for how much of the
 // time a new request would have waited too long for the event loop or the store.
 import type { TaskList } from "./task_list.ts";
+import { clearTimeout, performance, setTimeout } from "./timers.ts";
 
 /**
  * How a piece of work shares a node's time.

@@ -3,6 +3,7 @@ import { type Clock, install } from "@sinonjs/fake-timers";
 import { expect } from "chai";
 import { sleep } from "./delay.ts";
 import { Pacer, SLICE_MS, type SliceOptions } from "./pacer.ts";
+import { setTimerSource } from "./timers.ts";
 
 describe("Pacer", () => {
   let clock: Clock;
@@ -12,6 +13,7 @@ describe("Pacer", () => {
   let hasRequests: boolean;
 
   beforeEach(async () => {
+    setTimerSource(globalThis);
     clock = install({ toFake: ["setTimeout", "clearTimeout", "setInterval", "performance"] });
     pacer = new Pacer();
     waitMs = 100;

@@ -1,4 +1,5 @@
 import type { TaskProgress } from "@dnd/api";
+import { performance } from "./timers.ts";
 
 /** Shorter work is routine, and would only make a display flicker. */
 const MIN_REPORTED_AGE_MS = 2_000;

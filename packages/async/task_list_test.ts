@@ -1,12 +1,14 @@
 import { install } from "@sinonjs/fake-timers";
 import { expect } from "chai";
 import { type Task, TaskList } from "./task_list.ts";
+import { setTimerSource } from "./timers.ts";
 
 describe("TaskList", () => {
   let clock: ReturnType<typeof install>;
   let list: TaskList;
 
   beforeEach(() => {
+    setTimerSource(globalThis);
     clock = install({ toFake: ["performance"] });
     list = new TaskList();
   });

@@ -3,6 +3,7 @@
 // so that anti-entropy would scan the difference. Such work runs at a fixed rate instead.
 import { sleep } from "./delay.ts";
 import { type Pacer, SLICE_ENTRIES } from "./pacer.ts";
+import { performance } from "./timers.ts";
 
 const MAX_MS_PER_ITEM = 2;
 

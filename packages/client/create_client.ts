@@ -1,4 +1,13 @@
-import { type AdminApi, DEFAULT_TIMEOUT_MS, invalidArgument, type KeyValue } from "@dnd/api";
+import {
+  type AdminApi,
+  checkArgument,
+  checkOptions,
+  DEFAULT_TIMEOUT_MS,
+  guardMethods,
+  invalidArgument,
+  type KeyValue,
+  type OptionTypes,
+} from "@dnd/api";
 import { createAdminApi, waitUntilReady } from "./http/admin.ts";
 import { createFetchClient, type Fetch, type HttpClient } from "./http/http_client.ts";
 import { createKeyValueApi } from "./http/key_value.ts";
@@ -46,6 +55,18 @@ export interface ClientOptions extends TlsOptions {
   inOrder?: boolean;
 }
 
+const OPTION_TYPES: OptionTypes<ClientOptions> = {
+  urls: "an array",
+  token: "a string",
+  timeoutMs: "a number",
+  autoBatch: "a boolean",
+  fetch: "a function",
+  ca: "anything",
+  cert: "a string or bytes",
+  key: "a string or bytes",
+  inOrder: "a boolean",
+};
+
 /** The key-value and administration APIs of a cluster, over HTTP. */
 export interface Client extends KeyValue, AdminApi {}
 
@@ -72,6 +93,8 @@ export interface Client extends KeyValue, AdminApi {}
  * ```
  */
 export function createClient(options: ClientOptions): Client {
+  checkOptions("createClient()", options, OPTION_TYPES);
+  checkArgument("urls of createClient()", options?.urls, "an array");
   const urls = options.urls.map(parseBaseUrl);
   if (urls.length === 0) {
     throw invalidArgument("Cannot create a client: urls must contain at least one URL");
@@ -90,13 +113,15 @@ export function createClient(options: ClientOptions): Client {
     adminTransport.close();
   };
 
-  return {
+  const client: Client = {
     ...createKeyValueApi(transport, { autoBatch: options.autoBatch ?? true }),
     ...createAdminApi(adminTransport, transport),
     ready: (callOptions) => waitUntilReady(transport, callOptions),
     close,
     [Symbol.asyncDispose]: close,
   };
+  guardMethods(client);
+  return client;
 }
 
 /** Chooses the fastest HTTP implementation that supports the URLs and the options. */

@@ -1,16 +1,17 @@
 // The compare-and-set loop behind `update()`, shared by the HTTP client and the embedded node.
 import {
   DndError,
+  isBytes,
   isJsonType,
   type Item,
   type KeyValue,
   type PutOptions,
+  TIMEOUT_ADVICE,
   type UpdateOptions,
   type Updater,
   type UpdateResult,
-  TIMEOUT_ADVICE,
 } from "@dnd/api";
-import { Deadline, sleep } from "@dnd/async";
+import { Deadline, performance, sleep } from "@dnd/async";
 
 // The bounds of the backoff window. A conflicting write is over within a round trip, so the first
 // window is far shorter than that of `Backoff`, which waits for a failed node.
@@ -119,15 +120,15 @@ function withContentType(
     return { value, contentType };
   }
 
-  const isBytes = value instanceof Uint8Array;
-  const wasBytes = current.value instanceof Uint8Array;
-  if (isJsonType(current.contentType) && !isBytes && !wasBytes) {
+  const isBinary = isBytes(value);
+  const wasBinary = isBytes(current.value);
+  if (isJsonType(current.contentType) && !isBinary && !wasBinary) {
     // With a JSON media type, a bare string would be taken as JSON that is already serialized.
     const json = typeof value === "string" ? JSON.stringify(value) : value;
     return { value: json, contentType: current.contentType };
   }
 
-  const isSameKind = isBytes ? wasBytes : typeof value === "string" && !wasBytes;
+  const isSameKind = isBinary ? wasBinary : typeof value === "string" && !wasBinary;
   return { value, contentType: isSameKind ? current.contentType : undefined };
 }
 

@@ -10,7 +10,7 @@
 // Each may be up to a second from the cluster's time before it is corrected. What remains is for
 // the drift of the holder's clock, and for the holder to stop its work.
 import { DndError, type Lock } from "@dnd/api";
-import { offAbort, onAbort, sleep } from "@dnd/async";
+import { clearTimeout, offAbort, onAbort, performance, setTimeout, sleep } from "@dnd/async";
 import { lockClosedError, type LockRecord } from "./lock_record.ts";
 
 const RENEWAL_SHARE = 1 / 6;

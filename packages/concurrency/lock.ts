@@ -16,7 +16,7 @@
 //
 // This file acquires a lock, and lease.ts keeps it.
 import { DndError, hasCode, invalidArgument, type Lock, type LockOptions } from "@dnd/api";
-import { MAX_TIMEOUT_MS, withTimeout, sleep } from "@dnd/async";
+import { MAX_TIMEOUT_MS, performance, sleep, withTimeout } from "@dnd/async";
 import { Lease, leaseEnd } from "./lease.ts";
 import { lockClosedError, isTransient, LockRecord, type LockTarget } from "./lock_record.ts";
 
@@ -141,10 +141,6 @@ async function tryLock(
 }
 
 function checkOptions(options: LockOptions): LockOptions & { ttlMs: number; waitMs: number } {
-  if (typeof options !== "object" || options === null) {
-    throw invalidArgument(`Invalid options ${String(options)}: expected { ttlMs, waitMs, signal }`);
-  }
-
   const { ttlMs = DEFAULT_LOCK_TTL_MS, waitMs = Infinity, signal } = options;
   if (!Number.isFinite(ttlMs) || ttlMs < MIN_TTL_MS || ttlMs > MAX_TIMEOUT_MS) {
     const expected = `between ${MIN_TTL_MS} ms and 24 days`;

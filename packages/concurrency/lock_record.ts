@@ -1,5 +1,6 @@
 // The key of a lock, as one would-be holder reads and writes it. See lock.ts for the protocol.
 import { type CallOptions, DndError, hasCode, type KeyValue } from "@dnd/api";
+import { performance } from "@dnd/async";
 
 /** Shorter than the default timeout, so that a node that hangs is soon replaced by another. */
 const REQUEST_TIMEOUT_MS = 3_000;

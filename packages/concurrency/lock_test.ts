@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { DndError, type Item, type LockOptions, type PutOptions } from "@dnd/api";
 import { type Clock, install } from "@sinonjs/fake-timers";
 import { expect } from "chai";
-import { withTimeout } from "@dnd/async";
+import { setTimerSource, withTimeout } from "@dnd/async";
 import { sleep } from "@dnd/async";
 import { acquireLock } from "./lock.ts";
 import type { LockTarget } from "./lock_record.ts";
@@ -91,6 +91,7 @@ describe("acquireLock", () => {
 
   function test(title: string, body: () => Promise<void>): void {
     it(title, async () => {
+      setTimerSource(globalThis);
       clock = install({ toFake: ["setTimeout", "clearTimeout", "Date", "performance"] });
       key = new ModelKey();
       [client, rival] = [new ModelClient(key), new ModelClient(key)];

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { EventEmitter } from "node:events";
 import { DndError, type StoredValue } from "@dnd/api";
-import { Pacer, sleep, TaskList, type WorkContext } from "@dnd/async";
+import { Pacer, setTimerSource, sleep, TaskList, type WorkContext } from "@dnd/async";
 import { type Entry, partitionOf, type RpcName } from "@dnd/protocol";
 import { VersionedMap } from "@dnd/store";
 import { install } from "@sinonjs/fake-timers";
@@ -35,6 +35,7 @@ const realSetImmediate = setImmediate;
 
 /** Replaces the timers and clocks of the process. Returns a function that restores them. */
 function startVirtualTime(): () => void {
+  setTimerSource(globalThis);
   const clock = install({
     now: Date.now(),
     toFake: [

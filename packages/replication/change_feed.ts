@@ -7,7 +7,7 @@
 import { randomUUID } from "node:crypto";
 import { EventEmitter, once } from "node:events";
 import { hasCode } from "@dnd/api";
-import { resultWithin, Semaphore, sleep, withTimeout } from "@dnd/async";
+import { performance, resultWithin, Semaphore, sleep, withTimeout } from "@dnd/async";
 import {
   type ChangeMessage,
   ChangeType,

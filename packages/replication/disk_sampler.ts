@@ -1,4 +1,4 @@
-import { resultWithin } from "@dnd/async";
+import { performance, resultWithin } from "@dnd/async";
 import type { VersionedMap } from "@dnd/store";
 
 /** A measurement inspects every file of the store, so status requests share it for this long. */

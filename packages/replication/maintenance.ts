@@ -7,6 +7,7 @@
 // hints, the sweep of registers, bulk copies and purges.
 import { setMaxListeners } from "node:events";
 import type { Issue } from "@dnd/api";
+import { clearTimeout, performance, setTimeout } from "@dnd/async";
 import { detectPauses } from "./anti_entropy/pause_detector.ts";
 import { rebuildFromReplicas } from "./anti_entropy/rebuild.ts";
 import { AntiEntropyScheduler } from "./anti_entropy/scheduler.ts";

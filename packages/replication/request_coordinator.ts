@@ -8,7 +8,13 @@ import {
   kindOf,
   type OperationWith,
 } from "@dnd/api";
-import { MAX_QUEUED_ITEMS, type Priority, SharedDeadlines } from "@dnd/async";
+import {
+  MAX_QUEUED_ITEMS,
+  performance,
+  type Priority,
+  setImmediate,
+  SharedDeadlines,
+} from "@dnd/async";
 import { type EntryHeader, partitionOf } from "@dnd/protocol";
 import { update } from "./atomic/update.ts";
 import type { UpdateQueue } from "./atomic/update_queue.ts";

@@ -4,7 +4,7 @@
 // the bulk copy, a handoff for the bootstrap of another member, and any repair for hints. A node
 // has therefore stalled only if neither its own transfers advance, nor the work that they wait for.
 import type { Issue, TaskProgress } from "@dnd/api";
-import type { Task } from "@dnd/async";
+import { clearInterval, performance, setInterval, type Task } from "@dnd/async";
 import type { NodeContext } from "./context.ts";
 import { localIssues } from "./diagnostics.ts";
 import { RPC_TIMEOUT_MS } from "./link/link.ts";

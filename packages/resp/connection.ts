@@ -17,6 +17,7 @@
 // answers with a reset. So after a FIN, the first byte of a slow reply is sent ahead as a *probe*.
 // The reset that it provokes stops only reads: the writes of the whole pipeline still run.
 import type { Duplex } from "node:stream";
+import { clearTimeout, setImmediate, setTimeout } from "@dnd/async";
 import type { Reserve } from "./host.ts";
 import { type Parsed, RequestParser } from "./parser.ts";
 import type { Session } from "./session.ts";

@@ -199,7 +199,10 @@ export class RequestParser {
 
     const count = this.#readLength(lineEnd);
     if (count === undefined || count > MAX_DECLARED_ARGUMENTS) {
-      return malformed("invalid multibulk length", count === undefined ? undefined : "request-size");
+      return malformed(
+        "invalid multibulk length",
+        count === undefined ? undefined : "request-size",
+      );
     }
     if (!isAuthenticated && count > MAX_UNAUTHENTICATED_ARGUMENTS) {
       return malformed("unauthenticated multibulk length");
@@ -242,9 +245,17 @@ export class RequestParser {
 
     const { maxArgumentBytes, maxRequestBytes } = this.#limits;
     if (length > maxArgumentBytes) {
-      skip(partial, "value-size", `ERR string exceeds maximum allowed size (${maxArgumentBytes} bytes)`);
+      skip(
+        partial,
+        "value-size",
+        `ERR string exceeds maximum allowed size (${maxArgumentBytes} bytes)`,
+      );
     } else if (partial.bytes + length + ARGUMENT_OVERHEAD_BYTES > maxRequestBytes) {
-      skip(partial, "request-size", `ERR request exceeds maximum allowed size (${maxRequestBytes} bytes)`);
+      skip(
+        partial,
+        "request-size",
+        `ERR request exceeds maximum allowed size (${maxRequestBytes} bytes)`,
+      );
     }
     partial.missingBytes = length + 2;
     return undefined;

@@ -10,7 +10,7 @@
 //   - A command on whole databases is a barrier. It waits for all earlier commands, and all later
 //     ones wait for it.
 import { DndError } from "@dnd/api";
-import { InFlightMap, Semaphore } from "@dnd/async";
+import { InFlightMap, performance, Semaphore } from "@dnd/async";
 import { awaitTurn, needsTurn } from "./collections/turns.ts";
 import { type Step, tryChange } from "./commands/command.ts";
 import { contentOf, Draft, typeOf, Unloaded } from "./commands/types.ts";

@@ -1,4 +1,5 @@
 import { DndError, hasCode, invalidArgument } from "@dnd/api";
+import { performance } from "@dnd/async";
 import { arityError } from "./commands/arguments.ts";
 import {
   type Args,
@@ -14,7 +15,15 @@ import {
 import { lookUp, unsupportedError } from "./commands/table.ts";
 import type { CommandStatus, Host, Refusal, Reserve } from "./host.ts";
 import { confine, isUnderAny } from "./permissions.ts";
-import { encodeReply, OK, RefusalError, type Reply, ReplyError, toText, UnsupportedError } from "./reply.ts";
+import {
+  encodeReply,
+  OK,
+  RefusalError,
+  type Reply,
+  ReplyError,
+  toText,
+  UnsupportedError,
+} from "./reply.ts";
 import { MAX_CONCURRENT_KEYS, OUT_OF_MEMORY, Scheduler } from "./scheduler.ts";
 import { ScriptClient } from "./scripting/script_client.ts";
 import { runTransaction, StoreFailure } from "./transaction.ts";
@@ -211,7 +220,10 @@ export class Session {
 
     if (spec.isCostly === true && ++this.#queue.costlyCount > MAX_COSTLY_COMMANDS) {
       const limit = `${MAX_COSTLY_COMMANDS} commands like '${name}'`;
-      throw this.#refuse(name, new RefusalError("request-size", `ERR a transaction can have at most ${limit}`));
+      throw this.#refuse(
+        name,
+        new RefusalError("request-size", `ERR a transaction can have at most ${limit}`),
+      );
     }
 
     // As in Redis, a forbidden key is reported when its command is queued. If the password is

@@ -1,4 +1,5 @@
 import process from "node:process";
+import { performance } from "@dnd/async";
 
 /**
  * Times synchronous code in milliseconds, without the time in which the process was stopped or

@@ -1,6 +1,6 @@
 // Turns the options that a user gives into complete, validated settings.
 import process from "node:process";
-import { type DndError, invalidArgument } from "@dnd/api";
+import { checkArgument, checkOptions, type DndError, invalidArgument } from "@dnd/api";
 import type { z } from "zod";
 import { type OptionName, optionsSchema } from "./options_schema.ts";
 
@@ -25,6 +25,7 @@ type DisplayName = (name: OptionName) => string;
 export interface NodeSettings extends z.output<typeof optionsSchema> {
   webPort: number | "off";
   serverAddress: string;
+  now?: (() => number) | undefined;
 }
 
 /** The subset of pino's logger interface that a node uses. */
@@ -47,6 +48,11 @@ export interface NodeOptions extends OptionsInput {
    * Returns how many lines the logger has dropped, for `dnd_log_lines_dropped_total`. Default: 0.
    */
   droppedLogLines?: () => number;
+  /**
+   * For tests: a clock in Unix milliseconds that the node trusts, however it jumps. By default, the
+   * node compares the system clock with those of the other members.
+   */
+  now?: () => number;
 }
 
 /**
@@ -55,18 +61,22 @@ export interface NodeOptions extends OptionsInput {
  * @throws {DndError} `invalid-argument`
  */
 export function resolveNodeOptions(nodeOptions: NodeOptions): NodeSettings {
-  const { http, logger, droppedLogLines, ...options } = nodeOptions;
-  if (droppedLogLines !== undefined && typeof droppedLogLines !== "function") {
-    throw invalidArgument("Invalid droppedLogLines: expected a function that returns a count");
-  }
-  if (logger !== undefined && typeof logger.info !== "function") {
+  checkArgument("options of createNode()", nodeOptions, "an object");
+  const { http, logger, droppedLogLines, now, ...options } = nodeOptions;
+  checkOptions(
+    "createNode()",
+    { droppedLogLines, now },
+    { droppedLogLines: "a function", now: "a function" },
+  );
+  checkOptions("http", http, { port: "anything", webPort: "anything", address: "anything" });
+  if (logger !== undefined && typeof logger?.info !== "function") {
     throw invalidArgument(
       "Invalid logger: expected an object with the methods trace, debug, info, warn and error",
     );
   }
 
   const httpPort = http === undefined ? "off" : (http.port ?? 0);
-  return resolveSettings({
+  const settings = resolveSettings({
     ...options,
     port: options.port ?? 0,
     ephemeral: options.ephemeral ?? options.dataDir === undefined,
@@ -74,6 +84,7 @@ export function resolveNodeOptions(nodeOptions: NodeOptions): NodeSettings {
     webPort: options.webPort ?? http?.webPort ?? "off",
     serverAddress: options.serverAddress ?? http?.address,
   });
+  return { ...settings, now };
 }
 
 /**

@@ -14,7 +14,8 @@
  *
  * @module
  */
-import { setTimeout } from "node:timers/promises";
+import { checkArgument, invalidArgument } from "@dnd/api";
+import { sleep } from "@dnd/async";
 import { createNode } from "./node/create_node.ts";
 import type { DndNode } from "./node/dnd_node.ts";
 import type { NodeOptions } from "./options.ts";
@@ -40,10 +41,22 @@ export interface TestClusterOptions extends Omit<
 
 /**
  * Starts a cluster, and resolves once every node is ready and sees all members as alive, and
- * rebalancing has finished.
+ * rebalancing has finished. The nodes ignore fake timers, but their keys expire by a fake `Date`.
+ *
+ * @throws {DndError} `invalid-argument`
  */
 export async function createTestCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
-  const { nodes: nodeCount = 3, ...nodeOptions } = options;
+  checkArgument("options of createTestCluster()", options, "an object");
+  const { nodes: nodeCount = 3, now = () => Date.now(), ...nodeOptions } = options;
+  if (!Number.isInteger(nodeCount) || nodeCount < 1) {
+    throw invalidArgument(
+      `Invalid nodes ${JSON.stringify(nodeCount)}: expected a positive integer`,
+    );
+  }
+  if ("seeds" in options) {
+    throw invalidArgument("A test cluster takes no seeds: use createNode() to join a cluster");
+  }
+
   const nodes: DndNode[] = [];
   const close = async () => {
     await Promise.all(nodes.map((node) => node.close()));
@@ -53,7 +66,7 @@ export async function createTestCluster(options: TestClusterOptions = {}): Promi
     while (nodes.length < nodeCount) {
       const [firstNode] = nodes;
       const seeds = firstNode === undefined ? [] : [firstNode.gossipAddress];
-      nodes.push(await createNode({ profile: "local", ...nodeOptions, seeds }));
+      nodes.push(await createNode({ profile: "local", ...nodeOptions, now, seeds }));
     }
     await Promise.all(nodes.map((node) => waitUntilJoined(node, nodeCount)));
     await Promise.all(nodes.map(waitUntilBalanced));
@@ -72,7 +85,7 @@ async function waitUntilJoined(node: DndNode, nodeCount: number): Promise<void> 
     if (ready && aliveCount === nodeCount) {
       return;
     }
-    await setTimeout(POLL_INTERVAL_MS);
+    await sleep(POLL_INTERVAL_MS);
   }
 }
 
@@ -82,6 +95,6 @@ async function waitUntilBalanced(node: DndNode): Promise<void> {
     if (health === "healthy" && pendingPartitions === 0) {
       return;
     }
-    await setTimeout(POLL_INTERVAL_MS);
+    await sleep(POLL_INTERVAL_MS);
   }
 }

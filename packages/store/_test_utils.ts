@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { setTimeout } from "node:timers/promises";
+import { setTimerSource } from "@dnd/async";
 import { BUCKET_COUNT, type EntryHeader } from "@dnd/protocol";
 import FakeTimers from "@sinonjs/fake-timers";
 import { ClassicLevel } from "classic-level";
@@ -191,6 +192,7 @@ export async function digestsOf(map: VersionedMap): Promise<BigUint64Array> {
 export async function openWithoutMaintenance(
   ...args: Parameters<typeof VersionedMap.open>
 ): Promise<VersionedMap> {
+  setTimerSource(globalThis);
   const timers = FakeTimers.install({ toFake: ["setInterval"] });
   const map = await VersionedMap.open(...args).finally(() => timers.uninstall());
   await map.digestsReady;

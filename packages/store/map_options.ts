@@ -1,4 +1,5 @@
 // The options and argument types of `VersionedMap`.
+import type { OptionTypes } from "@dnd/api";
 import type { WorkContext } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import type { Clock } from "./model/clock.ts";
@@ -71,3 +72,33 @@ export interface MergeOptions {
    */
   onUnreadable?: ((entry: Entry) => void) | undefined;
 }
+
+export const MAP_OPTION_TYPES: OptionTypes<MapOptions> = {
+  sync: "a boolean",
+  now: "a function",
+  clock: "an object",
+  witness: "an object",
+  pacer: "an object",
+  tasks: "an object",
+};
+
+export const DELETE_OPTION_TYPES: OptionTypes<ConditionOptions> = { if: "a function" };
+
+/** A TTL and a media type are checked with the value, and get its error code. */
+export const SET_OPTION_TYPES: OptionTypes<SetOptions> = {
+  ttlMs: "anything",
+  contentType: "anything",
+  if: "a function",
+};
+
+export const ENTRIES_OPTION_TYPES: OptionTypes<MapEntriesOptions> = {
+  prefix: "a string",
+  after: "a string",
+  limit: "a number",
+  snapshot: "a boolean",
+};
+
+export const MERGE_OPTION_TYPES: OptionTypes<MergeOptions> = {
+  onRefused: "a function",
+  onUnreadable: "a function",
+};

@@ -1,7 +1,7 @@
-// Checks what the integrations page says about esbuild, Next.js, Deno and Bun, with the settings
-// from that page. Each tool is installed in turn into a temporary project.
+// Checks what the documentation says about package managers, compilers, test runners, bundlers and
+// runtimes, with the settings that it gives. Each tool is installed into a temporary project.
 //
-//     npm run compat-check [-- esbuild next16 next15 deno bun]
+//     npm run compat-check [-- npm pnpm esbuild next16 next15 deno bun]
 import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -18,6 +18,7 @@ import {
   startNode,
 } from "./examples.mjs";
 import { readDocumentedBlock } from "./documented_block.mjs";
+import { checkProjects } from "./projects.mjs";
 import { report, run } from "./run.mjs";
 import { pack, publicPackages } from "./tarballs.mjs";
 
@@ -184,6 +185,8 @@ function checkRuntime(project, [name, ...args]) {
 }
 
 const TOOLS = {
+  npm: { packages: [], check: (project) => checkProjects("npm", project) },
+  pnpm: { packages: ["pnpm@10"], check: (project) => checkProjects("pnpm", project) },
   esbuild: { packages: ["esbuild"], check: checkEsbuild },
   next16: nextTool(16, { Turbopack: [], webpack: ["--webpack"] }),
   next15: nextTool(15, { Turbopack: ["--turbopack"], webpack: [] }),

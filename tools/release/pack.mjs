@@ -7,6 +7,22 @@ import process from "node:process";
 import { buildOrExit } from "./build.mjs";
 import { pack, publicPackages, withDependencies } from "./tarballs.mjs";
 
+/**
+ * pnpm and Yarn ask the registry for a dependency, even if its tarball is installed beside it. No
+ * package manager asks for an optional peer, and all of them find it among the project's packages.
+ */
+function withSiblingsAsPeers(original) {
+  const manifest = structuredClone(original);
+  for (const [dependency, range] of Object.entries(manifest.dependencies ?? {})) {
+    if (publicPackages.has(dependency)) {
+      delete manifest.dependencies[dependency];
+      (manifest.peerDependencies ??= {})[dependency] = range;
+      (manifest.peerDependenciesMeta ??= {})[dependency] = { optional: true };
+    }
+  }
+  return manifest;
+}
+
 const [packageArg = "", directoryArg] = process.argv.slice(2);
 const name = packageArg.startsWith("@dnd/") ? packageArg : `@dnd/${packageArg}`;
 
@@ -22,6 +38,6 @@ buildOrExit(withDependencies(name));
 const destination = resolve(process.env.INIT_CWD ?? ".", directoryArg);
 mkdirSync(destination, { recursive: true });
 
-for (const { path } of pack(withDependencies(name), destination).values()) {
+for (const { path } of pack(withDependencies(name), destination, withSiblingsAsPeers).values()) {
   console.log(path);
 }

@@ -1,3 +1,5 @@
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ROOT, readPackages } from "../workspace.mjs";
 import { run } from "./run.mjs";
@@ -17,17 +19,34 @@ export function withDependencies(name) {
   return [...new Set([name, ...workspaceDependencies.flatMap(withDependencies)])];
 }
 
-/** Packs built packages and returns each tarball's path and file list, by package name. */
-export function pack(names, destination) {
-  const workspaceArgs = names.flatMap((name) => ["--workspace", name]);
-  const flags = ["--json", "--ignore-scripts", "--pack-destination", destination];
-  const output = run("npm", ["pack", ...flags, ...workspaceArgs], { cwd: ROOT });
-  const results = Object.values(JSON.parse(output));
+/**
+ * Packs built packages and returns each tarball's path and file list, by package name. The files
+ * are copied first, so that the manifests can differ from those in the repository.
+ */
+export function pack(names, destination, editManifest = (manifest) => manifest) {
+  const stage = mkdtempSync(join(tmpdir(), "dnd-stage-"));
+  try {
+    const workspaceArgs = names.flatMap((name) => ["--workspace", name]);
+    for (const { name, files } of npmPack(["--dry-run", ...workspaceArgs], ROOT)) {
+      const { directory, manifest } = publicPackages.get(name);
+      for (const { path } of files) {
+        cpSync(join(directory, path), join(stage, name, path));
+      }
+      writeFileSync(join(stage, name, "package.json"), JSON.stringify(editManifest(manifest), null, 2));
+    }
 
-  return new Map(
-    results.map(({ name, filename, files }) => [
-      name,
-      { path: join(destination, filename), files: files.map((file) => file.path) },
-    ]),
-  );
+    const directories = names.map((name) => join(stage, name));
+    return new Map(
+      npmPack(["--pack-destination", destination, ...directories], stage).map(({ name, filename, files }) => [
+        name,
+        { path: join(destination, filename), files: files.map((file) => file.path) },
+      ]),
+    );
+  } finally {
+    rmSync(stage, { recursive: true, force: true });
+  }
+}
+
+function npmPack(args, cwd) {
+  return Object.values(JSON.parse(run("npm", ["pack", "--json", "--ignore-scripts", ...args], { cwd })));
 }

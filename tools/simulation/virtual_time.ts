@@ -7,6 +7,7 @@
 // One detail does vary: the last eight digits of a version come from a counter in @dnd/store that
 // starts at a random value. Only the order of versions affects a run, and that stays the same.
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
+import { setTimerSource } from "@dnd/async";
 import { INVARIANT_CHANNEL } from "@dnd/store/replica";
 import { type Clock, install } from "@sinonjs/fake-timers";
 import { InvariantViolation } from "./invariant_violation.ts";
@@ -35,6 +36,7 @@ let fatalErrors: unknown[] = [];
 export async function inVirtualTime<T>(seed: number, program: () => Promise<T>): Promise<T> {
   const realRandom = Math.random;
   Math.random = seededRandom(seed);
+  setTimerSource(globalThis);
   const clock = install({
     now: START_TIME_MS,
     toFake: [

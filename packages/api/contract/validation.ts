@@ -38,6 +38,34 @@ const INVALID_LEVELS = [0, -1, 1.5, NaN, 256, "most", "1", 99] as ConsistencyLev
 /** Registers the tests that every method refuses the same arguments with the same codes. */
 export function describeValidation(subject: () => KeyValue): void {
   describe("validation", () => {
+    it("refuses a slip instead of giving it another meaning", async () => {
+      const dnd = subject();
+      const key = "validation";
+      const slips = [
+        () => dnd.put(key, 1, 5000 as never),
+        () => dnd.put(key, 1, { ttl: 5000 } as never),
+        () => dnd.put(key, 1, { ttlMs: "5000" } as never),
+        () => dnd.put(key, 1, { r: "quorum" } as never),
+        () => dnd.put(key, 1, null as never),
+        () => dnd.get(key, AbortSignal.abort() as never),
+        () => dnd.touch(key, 5000 as never),
+        () => dnd.delete(key, "other" as never),
+        () => dnd.update(key, 1 as never),
+        () => dnd.lock(key, { timeoutMs: 5 } as never),
+        () => dnd.list("prefix/" as never),
+        () => dnd.entries({ limit: 1 } as never).next(),
+        () => dnd.watch("prefix/" as never).next(),
+        () => dnd.batch({ op: "get", key } as never),
+        () => dnd.batch([{ op: "put", key, value: 1, ttl: 5000 } as never]),
+      ];
+
+      for (const slip of slips) {
+        await assert.rejects(slip, { code: "invalid-argument" }, String(slip));
+      }
+      const levels = { r: "quorum", w: "quorum" } as const;
+      assert.equal(await dnd.get(key, levels), undefined);
+    });
+
     it("refuses a delete with a TTL", async () => {
       for (const key of ["validation", ".."]) {
         const operation = { op: "delete", key, ttlMs: 5, w: "one" } as const;

@@ -13,6 +13,9 @@ import {
 } from "./media_type.ts";
 import type { StoredValue } from "./stored_value.ts";
 
+/** `Uint8Array<ArrayBuffer>`, in a form that TypeScript understands before version 5.7. */
+type Bytes = ReturnType<Uint8Array["slice"]>;
+
 const encoder = new TextEncoder();
 // A byte order mark is part of the value.
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true, fatal: true });
@@ -31,7 +34,7 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true, fatal: true });
 export function encodeValue(
   value: unknown,
   contentType: string = defaultType(value),
-): StoredValue & { value: Uint8Array<ArrayBuffer>; contentType: string } {
+): StoredValue & { value: Bytes; contentType: string } {
   checkMediaType(contentType);
 
   if (typeof value === "string" || isBytes(value)) {
@@ -54,7 +57,7 @@ export function encodeValue(
  *
  * @throws {DndError} as {@linkcode encodeValue}
  */
-export function encodePatch(patch: unknown): Uint8Array<ArrayBuffer> {
+export function encodePatch(patch: unknown): Bytes {
   // `encodeValue` would treat a bare string as JSON that is already serialized.
   const value = typeof patch === "string" ? JSON.stringify(patch) : patch;
   try {
@@ -101,7 +104,8 @@ export function isWellFormed(text: string): boolean {
   return !/\p{Surrogate}/u.test(text);
 }
 
-function isBytes(value: unknown): value is Uint8Array {
+/** Like `instanceof Uint8Array`, but also for bytes from another realm. */
+export function isBytes(value: unknown): value is Uint8Array {
   return ArrayBuffer.isView(value) && tagOf(value) === "Uint8Array";
 }
 
@@ -112,7 +116,7 @@ function defaultType(value: unknown): string {
   return isBytes(value) ? BINARY_TYPE : JSON_TYPE;
 }
 
-function encodeText(text: string): Uint8Array<ArrayBuffer> {
+function encodeText(text: string): Bytes {
   if (!isWellFormed(text)) {
     const message = "Cannot store text with a lone surrogate: call toWellFormed(), or pass bytes";
     throw invalidArgument(message);

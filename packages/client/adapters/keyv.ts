@@ -5,7 +5,13 @@
  * @module
  */
 import { EventEmitter } from "node:events";
-import type { ConsistencyLevel, KeyValue } from "@dnd/api";
+import {
+  checkArgument,
+  checkLevel,
+  checkOptions,
+  type ConsistencyLevel,
+  type KeyValue,
+} from "@dnd/api";
 import { hashedKey, isHashedKey, storageKey } from "./storage_key.ts";
 
 /** A longer TTL, such as `Infinity`, is not passed on to dnd. */
@@ -44,8 +50,13 @@ export default class KeyvDnd extends EventEmitter {
   readonly #prefix: string;
   readonly #consistency: ConsistencyLevel | undefined;
 
-  constructor(client: KeyValue, { prefix = "keyv/", consistency }: KeyvDndOptions = {}) {
+  constructor(client: KeyValue, options: KeyvDndOptions = {}) {
     super();
+    checkArgument("first argument of KeyvDnd", client, "a client or a node");
+    checkOptions("KeyvDnd", options, { prefix: "a string", consistency: "anything" });
+    const { prefix = "keyv/", consistency } = options;
+    checkLevel(consistency);
+
     this.#client = client;
     this.#prefix = prefix;
     this.#consistency = consistency;

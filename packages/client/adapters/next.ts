@@ -7,6 +7,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { setTimeout } from "node:timers/promises";
 import { type BytesAsText, bytesToText, type KeyValue, textToBytes } from "@dnd/api";
+import { checkAdapterOptions } from "./adapter_options.ts";
 import { StoreCircuitBreaker } from "./circuit_breaker.ts";
 import { MAX_TTL_MS, TagRevalidations } from "./next_tags.ts";
 import { hashedKey } from "./storage_key.ts";
@@ -71,6 +72,7 @@ type StoredEntry = Omit<NextCacheEntry, "value"> & BytesAsText;
  * ```
  */
 export function nextCache(options: NextCacheOptions): NextCache {
+  checkAdapterOptions("nextCache()", options, { timeoutMs: "a number", onError: "a function" });
   const { client, prefix = "next/", timeoutMs = DEFAULT_TIMEOUT_MS, onError = warn } = options;
   const entryKey = (key: string) => hashedKey(`${prefix}entry/`, key);
   const revalidations = new TagRevalidations(client, prefix);

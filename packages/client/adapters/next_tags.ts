@@ -102,5 +102,5 @@ function* inChunks(tags: readonly string[]): Generator<string[], void> {
 
 /** The clock that Next.js uses for the timestamps of entries. */
 function now(): number {
-  return performance.timeOrigin + performance.now();
+  return globalThis.performance.timeOrigin + globalThis.performance.now();
 }

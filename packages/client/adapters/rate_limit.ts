@@ -4,6 +4,7 @@
  * @module
  */
 import { type ConsistencyLevel, invalidArgument, type KeyValue } from "@dnd/api";
+import { checkAdapterOptions } from "./adapter_options.ts";
 import { storageKey } from "./storage_key.ts";
 
 const DEFAULT_PREFIX = "rate-limit/";
@@ -48,8 +49,10 @@ export class DndRateLimitStore {
   readonly #consistency: ConsistencyLevel;
   #windowMs = DEFAULT_WINDOW_MS;
 
-  /** @throws {DndError} `invalid-argument` if the prefix is empty */
-  constructor({ client, prefix = DEFAULT_PREFIX, consistency = "one" }: DndRateLimitStoreOptions) {
+  /** @throws {DndError} `invalid-argument` if an option is invalid, or the prefix is empty */
+  constructor(options: DndRateLimitStoreOptions) {
+    checkAdapterOptions("DndRateLimitStore", options, { consistency: "anything" });
+    const { client, prefix = DEFAULT_PREFIX, consistency = "one" } = options;
     if (prefix === "") {
       throw invalidArgument("Cannot create a rate limit store: the prefix must not be empty");
     }

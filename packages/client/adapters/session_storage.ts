@@ -1,4 +1,5 @@
 import type { ConsistencyLevel, Item, KeyValue } from "@dnd/api";
+import { checkAdapterOptions } from "./adapter_options.ts";
 import { storageKey } from "./storage_key.ts";
 
 const DEFAULT_PREFIX = "session/";
@@ -38,6 +39,7 @@ export class SessionStorage {
   readonly #consistency: ConsistencyLevel;
 
   constructor(options: SessionOptions) {
+    checkAdapterOptions("a session store", options, { ttlMs: "a number", consistency: "anything" });
     this.#client = options.client;
     this.#prefix = options.prefix ?? DEFAULT_PREFIX;
     this.#defaultTtlMs = options.ttlMs ?? DEFAULT_TTL_MS;

@@ -9,7 +9,7 @@ import {
   type Readiness,
   type RemovalResult,
 } from "@dnd/api";
-import { MAX_TIMEOUT_MS } from "@dnd/async";
+import { MAX_TIMEOUT_MS, performance } from "@dnd/async";
 import { exportEntries, importEntries } from "./backup.ts";
 import { decodeObject } from "./decode.ts";
 import { isUnsafeInPath, keyPath, withQuery } from "./paths.ts";

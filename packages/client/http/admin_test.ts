@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { sleep } from "@dnd/async";
+import { setTimerSource, sleep } from "@dnd/async";
 import FakeTimers from "@sinonjs/fake-timers";
 import { expect } from "chai";
 import { createClient } from "../create_client.ts";
@@ -14,6 +14,7 @@ describe("readiness", () => {
   });
 
   it("rejects with not-ready if the last response leaves no time for another poll", async () => {
+    setTimerSource(globalThis);
     const clock = FakeTimers.install({ toFake: ["performance"] });
     const fetch = async () => {
       clock.tick(59_950);

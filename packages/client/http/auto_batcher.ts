@@ -16,7 +16,7 @@ import {
   type WireOperation,
   type WireResult,
 } from "@dnd/api";
-import { Deadline, InFlightMap } from "@dnd/async";
+import { Deadline, InFlightMap, performance, setImmediate } from "@dnd/async";
 import { batchRequest } from "./batch.ts";
 import { decodeResults } from "./decode.ts";
 import type { HttpResponse } from "./http_client.ts";
@@ -64,11 +64,6 @@ const MIN_PAUSABLE_MS = 500;
 
 /** A proxy answers with these statuses instead of forwarding a request. */
 const PROXY_REFUSALS = new Set([403, 404, 405, 413]);
-
-/** Browsers have no `setImmediate`, and their timers are too slow. */
-const atEndOfTurn: (callback: () => void) => void =
-  (globalThis as { process?: Partial<NodeJS.Process> }).process?.getBuiltinModule?.("node:timers")
-    ?.setImmediate ?? ((callback) => queueMicrotask(callback));
 
 interface BatcherOptions {
   /** If false, each call is a request of its own, and does not wait for others on its key. */
@@ -228,7 +223,7 @@ export class AutoBatcher {
 
   #schedule(queue: KeyQueue): void {
     if (this.#changed.size === 0) {
-      atEndOfTurn(() => this.#flush());
+      setImmediate(() => this.#flush());
     }
     this.#changed.add(queue);
   }

@@ -13,7 +13,7 @@ import {
   type WireOperation,
   type WireResult,
 } from "@dnd/api";
-import { Backoff } from "@dnd/async";
+import { Backoff, performance } from "@dnd/async";
 import { consistencyQuery } from "./consistency.ts";
 import { decodeResults } from "./decode.ts";
 import { withQuery } from "./paths.ts";

@@ -27,6 +27,7 @@ import {
   writeEtag,
   type WriteOptions,
 } from "@dnd/api";
+import { performance } from "@dnd/async";
 import { batchRequest, encodeOperation } from "./batch.ts";
 import { consistencyQuery, strictestOf, withNodeTimeout } from "./consistency.ts";
 import {

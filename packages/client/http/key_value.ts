@@ -2,7 +2,6 @@ import {
   type BatchOperation,
   type BatchOptions,
   type CallOptions,
-  checkIncrementOptions,
   type EntriesOptions,
   hasCode,
   type KeyValue,
@@ -97,7 +96,6 @@ function createMethods(
     },
 
     async increment(key, options = {}) {
-      checkIncrementOptions(options);
       return send(incrementCall(key, withDefaults(options)));
     },
 

@@ -5,6 +5,7 @@ import type { Agent, ClientRequest, IncomingMessage } from "node:http";
 import type { AgentOptions } from "node:https";
 import type { Duplex, Readable } from "node:stream";
 import { DndError, hasCode, invalidArgument } from "@dnd/api";
+import { clearTimeout, setImmediate, setTimeout } from "@dnd/async";
 import type { HttpClient, HttpRequest, HttpResponse } from "./http_client.ts";
 
 /** Shorter than the keep-alive timeout of common proxies, which close without a response. */
@@ -115,7 +116,6 @@ export function createNodeHttpClient(options: TlsOptions & { inOrder?: boolean }
     }
 
     // The event loop is sure to poll the sockets only between two turns.
-    const { setImmediate } = process.getBuiltinModule("node:timers");
     await new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
     resuming = undefined;
   }

@@ -11,7 +11,14 @@
 // key may lack a quorum on every node. So a node that falls silent or refuses a key is *checked*,
 // and is left for a node that is in a better condition. A node that passes its checks is left only
 // if another serves a call that it has failed, or if it fails several keys in a row.
-import { resultWithin, sleep, withTimeout } from "@dnd/async";
+import {
+  clearTimeout,
+  performance,
+  resultWithin,
+  setTimeout,
+  sleep,
+  withTimeout,
+} from "@dnd/async";
 
 /** How many checks in a row the home must pass. It doubles with a failure soon after a return. */
 const MIN_PASSED_CHECKS = 2;

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { promisify } from "node:util";
+import { setTimerSource } from "@dnd/async";
 import { type Clock, install } from "@sinonjs/fake-timers";
 import { expect } from "chai";
 import { ScriptedNode } from "../_test_utils.ts";
@@ -21,6 +22,7 @@ describe("NodeSelector", () => {
   let checkCount: number;
 
   beforeEach(() => {
+    setTimerSource(globalThis);
     clock = install({ toFake: ["setTimeout", "clearTimeout", "performance"] });
     faults = new Map();
     hosts = [];

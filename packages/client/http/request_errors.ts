@@ -2,7 +2,7 @@
 // the transport retries only writes that were `not-applied`. Retrying a write that did succeed
 // would give it a new version, which could overwrite a later write by another client. Whenever
 // there is doubt, the outcome is therefore `unknown`.
-import { DndError, type DndErrorCode, type WireResult, type WriteOutcome } from "@dnd/api";
+import { DndError, type DndErrorCode, isError, type WireResult, type WriteOutcome } from "@dnd/api";
 import type { HttpResponse } from "./http_client.ts";
 import type { ApiRequest } from "./request.ts";
 
@@ -57,7 +57,7 @@ export function unreachableError(
   let outcome: WriteOutcome = "unknown";
 
   // `fetch` wraps the system error, sometimes in several layers.
-  for (let error = cause; error instanceof Error; error = error.cause) {
+  for (let error = cause; isError(error); error = error.cause) {
     const { code = "" } = error as { code?: unknown };
     rootCause = error.message || String(code);
     if (isConnectError(error)) {
@@ -157,11 +157,11 @@ export function moreInformative(earlier: DndError | undefined, later: DndError):
  * since it also ends established connections. Browsers give no details, so they never prove it.
  */
 function isConnectError(error: unknown): boolean {
-  if (error instanceof AggregateError) {
-    return error.errors.length > 0 && error.errors.every(isConnectError);
-  }
-  if (!(error instanceof Error)) {
+  if (!isError(error)) {
     return false;
+  }
+  if ("errors" in error && Array.isArray(error.errors)) {
+    return error.errors.length > 0 && error.errors.every(isConnectError);
   }
 
   const { code, syscall } = error as { code?: unknown; syscall?: unknown };

@@ -8,7 +8,17 @@
 // A read that has no response after half of its time checks its node, and moves to another if that
 // one is silent. A write that timed out cannot be retried, so its attempt gets all the time.
 import { DndError, TIMEOUT_ADVICE } from "@dnd/api";
-import { Backoff, Deadline, MAX_TIMEOUT_MS, resultWithin, sleep, withTimeout } from "@dnd/async";
+import {
+  Backoff,
+  clearTimeout,
+  Deadline,
+  MAX_TIMEOUT_MS,
+  performance,
+  resultWithin,
+  setTimeout,
+  sleep,
+  withTimeout,
+} from "@dnd/async";
 import { mayNeedAllReplicas } from "./consistency.ts";
 import type { HttpClient, HttpResponse } from "./http_client.ts";
 import { type Condition, NodeSelector, SILENCE_MS } from "./node_selector.ts";

@@ -116,12 +116,35 @@ export interface GossipSettings {
 
 const MAX_CLUSTER_NAME_BYTES = 64;
 
+const OPTION_TYPES: Record<keyof GossipOptions, string> = {
+  port: "number",
+  address: "string",
+  advertise: "string",
+  cluster: "string",
+  clusterId: "string",
+  name: "string",
+  id: "string",
+  profile: "string",
+  seeds: "array",
+  keys: "array",
+  insecure: "boolean",
+  ephemeral: "boolean",
+  established: "boolean",
+  metadata: "object",
+  snapshot: "object",
+  logger: "object",
+  probe: "function",
+  mayForget: "function",
+  onForgotten: "function",
+};
+
 /**
  * Validates options and fills in their defaults.
  *
  * @throws {TypeError} if an option is invalid, or if the node would be open to the network
  */
 export function resolveOptions(options: GossipOptions): GossipSettings {
+  checkTypes(options);
   const settings: GossipSettings = {
     port: options.port ?? 0,
     address: options.address ?? "127.0.0.1",
@@ -194,6 +217,25 @@ export function serializeMetadata(metadata: Metadata): string {
   }
 
   return json === "{}" ? "" : json;
+}
+
+/** A misspelled `seeds` would start another cluster, and `insecure: "false"` would be true. */
+function checkTypes(options: GossipOptions): void {
+  const typeOf = (value: unknown) => (Array.isArray(value) ? "array" : typeof value);
+  if (typeOf(options) !== "object") {
+    throw invalidOption("options", options, "an object, such as { port: 5000 }");
+  }
+
+  for (const [name, value] of Object.entries(options)) {
+    if (!Object.hasOwn(OPTION_TYPES, name)) {
+      throw invalidOption("option", name, `one of ${Object.keys(OPTION_TYPES).join(", ")}`);
+    }
+    // The error leaves out the value, which may be a key.
+    const type = OPTION_TYPES[name as keyof GossipOptions];
+    if (value != null && typeOf(value) !== type) {
+      throw new TypeError(`Invalid ${name} of type ${typeOf(value)}: expected the type ${type}`);
+    }
+  }
 }
 
 function checkAddresses({ port, address, seeds, advertise }: GossipSettings): void {

@@ -1,3 +1,5 @@
+import { clearInterval, performance, setInterval } from "@dnd/async";
+
 const CHECK_INTERVAL_MS = 1_000;
 const MIN_PAUSE_MS = 10_000;
 

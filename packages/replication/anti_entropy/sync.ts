@@ -6,7 +6,7 @@
 // It therefore scans only the buckets that differ, and only after pending hints were delivered.
 // The same session serves bootstrap and handoff, which are only larger differences.
 // This file compares the digests, and repair.ts takes the last two steps.
-import { sleep, SLICE_ENTRIES } from "@dnd/async";
+import { performance, sleep, SLICE_ENTRIES } from "@dnd/async";
 import { BUCKETS_PER_PARTITION } from "@dnd/protocol";
 import type { NodeContext } from "../context.ts";
 import { CONCURRENT_TRANSFERS } from "../hints/value_transfer.ts";

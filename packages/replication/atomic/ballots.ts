@@ -11,7 +11,7 @@
 // takes outbid each other forever (Lamport, "Paxos Made Simple", section 2.4). A proposer whose
 // Accept is refused therefore also waits for as long as a round takes, which leaves the higher
 // ballot the time to finish.
-import { sleep } from "@dnd/async";
+import { performance, sleep } from "@dnd/async";
 import type { Vote } from "@dnd/protocol";
 import { type Clock, secondStamp, nextVersion, versionTime } from "@dnd/store/replica";
 

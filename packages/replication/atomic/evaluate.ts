@@ -1,5 +1,6 @@
 // From the current state of a key to the next: step 2 of a consensus round (see proposer.ts), and
 // of a sloppy update.
+import { performance } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import {
   allowsShortTombstone,

@@ -2,7 +2,7 @@
 // they share an ordered queue with the clients' writes, and a replica outside the quorum would fall
 // behind without slowing the coordinator. Each replica therefore reports its share of the time, and
 // the coordinator pauses for the busiest.
-import { MIN_SHARE, resultWithin, sleep, SLICE_MS } from "@dnd/async";
+import { MIN_SHARE, performance, resultWithin, sleep, SLICE_MS } from "@dnd/async";
 import type { NodeContext } from "../context.ts";
 
 /**

@@ -5,7 +5,7 @@
 // A count proceeds in attempts. Each surveys the members, and divides the remaining partitions into
 // *chunks* with the same replica. A chunk is counted entirely, or else left for the next attempt.
 import { DndError } from "@dnd/api";
-import { resultWithin, Semaphore, sleep, type Task, withTimeout } from "@dnd/async";
+import { performance, resultWithin, Semaphore, sleep, type Task, withTimeout } from "@dnd/async";
 import {
   bucketOf,
   BUCKETS_PER_PARTITION,

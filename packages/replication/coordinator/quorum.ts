@@ -8,7 +8,15 @@
 // A coordinator waits only while a quorum may still form: for a response, for a transfer, or to
 // learn the state of a member. Once too many replicas are known to have failed, it gives up.
 import { type ConsistencyLevel, DndError, hasCode } from "@dnd/api";
-import { offAbort, onAbort } from "@dnd/async";
+import {
+  clearInterval,
+  clearTimeout,
+  offAbort,
+  onAbort,
+  performance,
+  setInterval,
+  setTimeout,
+} from "@dnd/async";
 import { assertInvariant } from "@dnd/store/replica";
 import { type NodeContext, type Replica, replicaOf } from "../context.ts";
 import { SILENCE_THRESHOLD_MS } from "../link/circuit_breaker.ts";

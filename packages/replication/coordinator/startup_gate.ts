@@ -1,5 +1,5 @@
 import { DndError } from "@dnd/api";
-import { offAbort, onAbort } from "@dnd/async";
+import { clearInterval, offAbort, onAbort, performance, setInterval } from "@dnd/async";
 import type { Placement } from "../placement/placement.ts";
 
 const POLL_INTERVAL_MS = 50;

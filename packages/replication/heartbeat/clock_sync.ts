@@ -5,7 +5,7 @@
 // needs the time to decide on a quarantine. A node therefore calls `GetTime` on its peers while its
 // time is unconfirmed, or confirmed only by itself.
 import type { Issue } from "@dnd/api";
-import { Semaphore } from "@dnd/async";
+import { clearInterval, performance, Semaphore, setInterval } from "@dnd/async";
 import type { Clock } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import type { Peer } from "../peer.ts";

@@ -6,6 +6,7 @@
 // Gossip does not notice a broken TCP link, so an idle node finds one only when that peer's turn
 // comes. To keep that delay short, a node calls up to five peers per second.
 import { EventEmitter } from "node:events";
+import { clearInterval, performance, setInterval } from "@dnd/async";
 import type { Messages, RpcResponse } from "@dnd/protocol";
 import type { NodeContext } from "../context.ts";
 import type { HintDelivery } from "../hints/hint_delivery.ts";

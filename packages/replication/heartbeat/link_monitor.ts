@@ -12,6 +12,7 @@
 //
 // The verdict is only reported. Requests still go to the peer, because the small ones work.
 import { hasCode, type Issue } from "@dnd/api";
+import { performance } from "@dnd/async";
 import type { NodeContext } from "../context.ts";
 import type { ReplicationEvents } from "../events.ts";
 import { displayName, type Peer } from "../peer.ts";

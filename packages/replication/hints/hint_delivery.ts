@@ -11,7 +11,14 @@
 // a delivery sends what anti-entropy would: an entry that a member stores now, in a `Repair` RPC
 // that is subject to the same quarantine.
 import { hasCode } from "@dnd/api";
-import { type Priority, resultWithin, sleep, SLICE_ENTRIES, type Task } from "@dnd/async";
+import {
+  performance,
+  type Priority,
+  resultWithin,
+  sleep,
+  SLICE_ENTRIES,
+  type Task,
+} from "@dnd/async";
 import { decode, partitionOf, type RpcResponse } from "@dnd/protocol";
 import type { ReplicationEmitter } from "../events.ts";
 import type { Peer } from "../peer.ts";

@@ -1,6 +1,6 @@
 // How hints and sessions move values over a link, in either direction: in messages of limited size,
 // and only those values that no other sender has claimed (replica/inbound_values.ts).
-import { sleep, SLICE_ENTRIES } from "@dnd/async";
+import { clearInterval, setInterval, sleep, SLICE_ENTRIES } from "@dnd/async";
 import type { KeyVersion, Messages } from "@dnd/protocol";
 import { CLAIM_MS } from "../replica/inbound_values.ts";
 import { countFitting, headerBytes } from "../replica/message_size.ts";

@@ -6,6 +6,7 @@
 //
 // A pass does no work of its own, and only collects the results of heartbeats and sessions. Each
 // partition needs to match each peer just once, so steady writes do not keep a pass from ending.
+import { performance } from "@dnd/async";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { mayHaveData } from "../replica/digests.ts";
 import type { ReplicaContext } from "../replica/replica.ts";

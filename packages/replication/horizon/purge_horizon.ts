@@ -14,6 +14,7 @@
 // An ephemeral cluster has no horizon. It removes a member as soon as that seems dead, so each side
 // of a network partition could advance the horizon, and make the other side discard its data.
 import type { Issue } from "@dnd/api";
+import { performance } from "@dnd/async";
 import { HOUR_MS, isClearlyAhead, TOMBSTONE_GRACE_MS } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import type { HeartbeatResult, Heartbeats } from "../heartbeat/heartbeats.ts";

@@ -9,7 +9,7 @@
 // Both stages depend on silence, not on latency. A busy peer is slow, but it keeps responding.
 // The progress of a large message counts as a response.
 import { hasCode } from "@dnd/api";
-import { resultWithin, type Semaphore, sleep } from "@dnd/async";
+import { performance, resultWithin, type Semaphore, sleep } from "@dnd/async";
 import { isRpcError, notDeliveredError } from "../rpc/transport.ts";
 
 export const SILENCE_THRESHOLD_MS = 250;

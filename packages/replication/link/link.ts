@@ -4,7 +4,14 @@
 // network and a large value on a narrow link, and a transfer that is cut off only starts over. The
 // deadline of a client's request is a separate matter: it ends the client's wait, but no call.
 import { DndError, hasCode } from "@dnd/api";
-import { offAbort, onAbort, type Semaphore } from "@dnd/async";
+import {
+  clearTimeout,
+  offAbort,
+  onAbort,
+  performance,
+  type Semaphore,
+  setTimeout,
+} from "@dnd/async";
 import { decode, encode, type RpcName, type RpcRequest, type RpcResponse } from "@dnd/protocol";
 import type { ReplicationEmitter } from "../events.ts";
 import type { Peer } from "../peer.ts";

@@ -1,6 +1,6 @@
 import { EventEmitter } from "node:events";
 import type { DndError } from "@dnd/api";
-import { Semaphore } from "@dnd/async";
+import { Semaphore, setTimerSource } from "@dnd/async";
 import { type Clock, install } from "@sinonjs/fake-timers";
 import { expect } from "chai";
 import type { PeerTransport } from "../rpc/transport.ts";
@@ -28,6 +28,7 @@ describe("Link", () => {
       new Promise((resolve) => setTimeout(resolve, delayMs, new Uint8Array()));
 
   beforeEach(() => {
+    setTimerSource(globalThis);
     clock = install({ toFake: ["setTimeout", "clearTimeout", "performance"] });
     link = new Link(PEER, {
       transport: (peer, request) => transport(peer, request),

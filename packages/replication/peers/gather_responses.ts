@@ -1,4 +1,4 @@
-import { withTimeout } from "@dnd/async";
+import { clearInterval, setInterval, withTimeout } from "@dnd/async";
 
 const GIVE_UP_POLL_INTERVAL_MS = 25;
 

@@ -7,6 +7,7 @@ import {
   DEFERRED,
   InFlightMap,
   type ItemResult,
+  performance,
   type Priority,
 } from "@dnd/async";
 import {

@@ -11,6 +11,7 @@
 // never younger. A forged report lasts only until the next heartbeat to the member that it
 // describes, because a member's report about itself always has the age zero.
 import { hash } from "node:crypto";
+import { performance } from "@dnd/async";
 import type { Messages } from "@dnd/protocol";
 import { PartitionSet } from "../placement/partition_set.ts";
 import { MAX_ID_LENGTH } from "../placement/routing_table.ts";

@@ -5,7 +5,7 @@
 // therefore overtake each other, except for those of one key: a replica ignores a version that
 // arrives after a later one, and its watchers would never see it. A small write follows an earlier
 // one of its key into the bulk lane. A large write stays out of the small lane, and waits instead.
-import { batched, type BatchQueue, InFlightMap, type Priority } from "@dnd/async";
+import { batched, type BatchQueue, InFlightMap, performance, type Priority } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import type { ReplicaResponse } from "../replica/replica.ts";
 import { SMALL_VALUE_BYTES } from "../size_classes.ts";

@@ -8,6 +8,7 @@
 // needs no recovery protocol of its own.
 import { isDeepStrictEqual } from "node:util";
 import { DndError } from "@dnd/api";
+import { performance, setImmediate } from "@dnd/async";
 import {
   decode,
   encode,

@@ -11,7 +11,7 @@
 //
 // If a partition loses its majority during a pass, its sessions resume. The pass goes on beside
 // them, because after a brief outage the source would otherwise have to scan its values again.
-import { SLICE_ENTRIES, type Task } from "@dnd/async";
+import { performance, SLICE_ENTRIES, type Task } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import type { SyncResult } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../context.ts";

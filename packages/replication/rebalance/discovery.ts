@@ -1,6 +1,7 @@
 // A node that has started or resumed gives its peers a discovery period to respond, before it
 // serves an isolated replica or merges the survivors of a partition. Their silence never makes it
 // found a cluster: only `Membership.found` does that.
+import { performance } from "@dnd/async";
 import type { NodeContext } from "../context.ts";
 import type { ReplicationFactor } from "../placement/consistent_hashing.ts";
 

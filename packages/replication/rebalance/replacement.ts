@@ -18,6 +18,7 @@
 // whose tombstone the routing table has evicted, and would count in quorums as a replica that never
 // responds. It is cleared under only the two majority rules above.
 import type { Issue } from "@dnd/api";
+import { performance } from "@dnd/async";
 import type { NodeContext } from "../context.ts";
 import type { Heartbeats } from "../heartbeat/heartbeats.ts";
 import { displayName, type Peer } from "../peer.ts";

@@ -8,6 +8,7 @@
 // in a session or in the reports that heartbeats spread. It attempts only the transfers that would
 // finish. No guarantee depends on that forecast: a transfer finishes only on the sessions of a
 // single cycle.
+import { performance } from "@dnd/async";
 import type { CyclePlan } from "../anti_entropy/scheduler.ts";
 import { type SyncResult, trackRefusals } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../context.ts";

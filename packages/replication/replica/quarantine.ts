@@ -14,6 +14,7 @@
 //   cannot measure the absence, because it stands still on a running member whose pass is blocked.
 import { DndError } from "@dnd/api";
 import {
+  performance,
   Semaphore,
   sleepInBackground,
   SLICE_ENTRIES,

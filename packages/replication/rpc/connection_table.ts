@@ -10,7 +10,7 @@
 // little by being slow on purpose, because its bytes and its socket are taken when they are needed.
 import type { Socket } from "node:net";
 import { DndError } from "@dnd/api";
-import { InFlightMap } from "@dnd/async";
+import { clearInterval, InFlightMap, performance, setInterval } from "@dnd/async";
 import type { RejectionReason } from "../events.ts";
 import { type Notice, PROGRESS_BYTES, PROGRESS_INTERVAL_MS } from "./websocket.ts";
 

@@ -3,7 +3,7 @@
 import type { IncomingMessage } from "node:http";
 import net, { type Socket } from "node:net";
 import tls, { type ConnectionOptions } from "node:tls";
-import { offAbort, onAbort } from "@dnd/async";
+import { offAbort, onAbort, performance } from "@dnd/async";
 import { type Psk, RPC_CONTENT_TYPE, RPC_WEBSOCKET_PATH } from "@dnd/protocol";
 import { WebSocket } from "ws";
 import { findRevisionMismatch, readBody, TLS_OPTIONS } from "./http.ts";

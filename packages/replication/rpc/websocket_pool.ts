@@ -8,7 +8,7 @@
 // connection is dead, or the peer or the link is stalled. One new connection tells which: if that
 // works and the old one stays silent, the pool is replaced and its calls are repeated. Repeating
 // them without this check would double the load of a peer that is already overloaded.
-import { Semaphore, withTimeout } from "@dnd/async";
+import { clearInterval, performance, Semaphore, setInterval, withTimeout } from "@dnd/async";
 import { RPCS } from "./catalog.ts";
 import { notDeliveredError, type TransportRequest } from "./transport.ts";
 import { PROGRESS_INTERVAL_MS, type Reply } from "./websocket.ts";

@@ -50,7 +50,10 @@ export const HASH_COMMANDS: Command[] = [
     name: "hsetnx",
     summary: "Sets a field if it does not exist.",
     arity: 4,
-    plan: ([key, name, value], client) => hashes.edit(key, client, (hash) => hash.members.has(toStored(name)) ? 0 : Number(hash.set(toStored(name), toStored(value)))),
+    plan: ([key, name, value], client) =>
+      hashes.edit(key, client, (hash) =>
+        hash.members.has(toStored(name)) ? 0 : Number(hash.set(toStored(name), toStored(value))),
+      ),
   },
   {
     ...WRITES_HASH,
@@ -97,7 +100,8 @@ export const HASH_COMMANDS: Command[] = [
     name: "hget",
     summary: "Returns the value of a field.",
     arity: 3,
-    plan: ([key, name], client) => hashes.read(key, client, (fields) => valueOf(fields, toStored(name))),
+    plan: ([key, name], client) =>
+      hashes.read(key, client, (fields) => valueOf(fields, toStored(name))),
   },
   {
     ...READS_HASH,
@@ -134,14 +138,16 @@ export const HASH_COMMANDS: Command[] = [
     name: "hvals",
     summary: "Returns the values of all fields.",
     arity: 2,
-    plan: ([key], client) => hashes.read(key, client, (fields) => Array.from(fields.values(), fromStored)),
+    plan: ([key], client) =>
+      hashes.read(key, client, (fields) => Array.from(fields.values(), fromStored)),
   },
   {
     ...READS_HASH,
     name: "hexists",
     summary: "Returns whether a field exists.",
     arity: 3,
-    plan: ([key, name], client) => hashes.read(key, client, (fields) => Number(fields.has(toStored(name)))),
+    plan: ([key, name], client) =>
+      hashes.read(key, client, (fields) => Number(fields.has(toStored(name)))),
   },
   {
     ...READS_HASH,
@@ -155,7 +161,8 @@ export const HASH_COMMANDS: Command[] = [
     name: "hstrlen",
     summary: "Returns the length of a field's value.",
     arity: 3,
-    plan: ([key, name], client) => hashes.read(key, client, (fields) => valueOf(fields, toStored(name))?.length ?? 0),
+    plan: ([key, name], client) =>
+      hashes.read(key, client, (fields) => valueOf(fields, toStored(name))?.length ?? 0),
   },
   {
     ...READS_HASH,

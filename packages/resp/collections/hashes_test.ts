@@ -14,7 +14,10 @@ describe("A hash", () => {
   });
 
   function store(json: string): void {
-    host.keyspace.values.set("redis/0/h", { value: Buffer.from(json), contentType: HASH.mediaType });
+    host.keyspace.values.set("redis/0/h", {
+      value: Buffer.from(json),
+      contentType: HASH.mediaType,
+    });
   }
 
   it("is stored as a JSON object, with bytes that are not UTF-8 escaped", async () => {

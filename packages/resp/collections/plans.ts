@@ -1,13 +1,7 @@
 // What the commands on hashes, sets and sorted sets have in common. A collection is one value, so
 // each operation on the store reads or rewrites all of it.
 import { toKey } from "../commands/arguments.ts";
-import {
-  type Args,
-  type ClientState,
-  modifyKey,
-  type Plan,
-  readKey,
-} from "../commands/command.ts";
+import { type Args, type ClientState, modifyKey, type Plan, readKey } from "../commands/command.ts";
 import { parseScanOptions, toPosition } from "../commands/generic.ts";
 import { collectionOf, Draft } from "../commands/types.ts";
 import { compileGlob } from "../glob.ts";

@@ -30,7 +30,10 @@ describe("Sets and sorted sets", () => {
   });
 
   it("report JSON of another shape, and leave it alone", async () => {
-    for (const [{ mediaType }, command] of [[SET, "sadd k a"], [SORTED_SET, "zadd k 1 a"]] as const) {
+    for (const [{ mediaType }, command] of [
+      [SET, "sadd k a"],
+      [SORTED_SET, "zadd k 1 a"],
+    ] as const) {
       for (const json of ["[1]", '{"a":"1"}', '{"a":null}', "[", "null"]) {
         host.keyspace.values.set("redis/0/k", { value: Buffer.from(json), contentType: mediaType });
         expect((await send(command))[0], json).to.match(/^-ERR the z?set is not a JSON/);
@@ -52,16 +55,29 @@ describe("Sets and sorted sets", () => {
     const member = "x".repeat(host.keyspace.maxValueBytes - '[""]'.length);
     const script = ["eval", "redis.pcall('sadd', KEYS[1], 'b')", "1", "s"];
 
-    const replies = await send(`sadd s ${member}`, "sadd s b", `zadd z 1 ${member}`, script, "scard s");
+    const replies = await send(
+      `sadd s ${member}`,
+      "sadd s b",
+      `zadd z 1 ${member}`,
+      script,
+      "scard s",
+    );
 
     expect(replies.join()).to.match(/^:1,-ERR set exceeds.*,-ERR zset exceeds.*,\$-1,:1$/);
     expect(host.refusals).to.deep.equal(["value-size", "value-size", "value-size"]);
   });
 
   it("keep their order around a script whose edits are discarded", async () => {
-    const script = "redis.call('zpopmin', 'z') redis.call('zadd', 'z', 9, 'b') redis.call('get', 'x')";
+    const script =
+      "redis.call('zpopmin', 'z') redis.call('zadd', 'z', 9, 'b') redis.call('get', 'x')";
 
-    const replies = await send("multi", "zadd z 1 a 2 b 3 c", ["eval", script, "1", "z"], "zrange z 0 -1", "exec");
+    const replies = await send(
+      "multi",
+      "zadd z 1 a 2 b 3 c",
+      ["eval", script, "1", "z"],
+      "zrange z 0 -1",
+      "exec",
+    );
 
     expect(replies.at(-1)).to.match(/\*3 \$1 a \$1 b \$1 c$/);
   });
@@ -71,7 +87,9 @@ describe("Sets and sorted sets", () => {
     const membersIn = (replies: string[]) => replies.join().match(/[abc]/g) ?? [];
 
     for (const command of ["srandmember s", "zrandmember z", "hrandfield h"]) {
-      expect(membersIn(await send(...Array<string>(100).fill(command)))).to.include.members([..."abc"]);
+      expect(membersIn(await send(...Array<string>(100).fill(command)))).to.include.members([
+        ..."abc",
+      ]);
       expect(membersIn(await send(`${command} 5`))).to.have.members([..."abc"]);
       expect(membersIn(await send(`${command} -5`))).to.have.length(5);
       expect((await send(`${command} -4000000000`))[0]).to.match(/^-ERR value is out of range/);

@@ -89,7 +89,8 @@ export function toRangeQuery(
   }
 
   // From here on, positions count in the order of the reply. Reversed ranks already do.
-  const range = isReversed && kind !== "rank" ? mirrored(toRange(kind, to, from)) : toRange(kind, from, to);
+  const range =
+    isReversed && kind !== "rank" ? mirrored(toRange(kind, to, from)) : toRange(kind, from, to);
   const page = kind === "rank" ? range : limited(range, offset, count);
   const select = (ranking: Ranking) =>
     isReversed

@@ -14,11 +14,12 @@ export const SET_COMMANDS: Command[] = [
     name: "sadd",
     summary: "Adds members, and returns how many are new.",
     arity: -3,
-    plan: ([key, ...names], client) => sets.edit(key, client, (editor) => {
- const missing = names.map(toStored).filter((name) => !editor.members.has(name));
- missing.forEach((name) => editor.set(name, true));
- return editor.changes.size;
-}),
+    plan: ([key, ...names], client) =>
+      sets.edit(key, client, (editor) => {
+        const missing = names.map(toStored).filter((name) => !editor.members.has(name));
+        missing.forEach((name) => editor.set(name, true));
+        return editor.changes.size;
+      }),
   },
   {
     ...WRITES_SET,
@@ -33,14 +34,14 @@ export const SET_COMMANDS: Command[] = [
     summary: "Removes and returns random members.",
     arity: -2,
     plan([key, ...args], client) {
- const count = toPopCount(args);
- return sets.edit(key, client, (editor) => {
-  const names = sample([...editor.members.keys()], count ?? 1);
-  editor.delete(names);
-  const popped = names.map(fromStored);
-  return count === undefined ? (popped[0] ?? null) : new Set(popped);
- });
-},
+      const count = toPopCount(args);
+      return sets.edit(key, client, (editor) => {
+        const names = sample([...editor.members.keys()], count ?? 1);
+        editor.delete(names);
+        const popped = names.map(fromStored);
+        return count === undefined ? (popped[0] ?? null) : new Set(popped);
+      });
+    },
   },
   {
     ...READS_SET,
@@ -54,14 +55,16 @@ export const SET_COMMANDS: Command[] = [
     name: "sismember",
     summary: "Returns whether a member exists.",
     arity: 3,
-    plan: ([key, name], client) => sets.read(key, client, (members) => Number(members.has(toStored(name)))),
+    plan: ([key, name], client) =>
+      sets.read(key, client, (members) => Number(members.has(toStored(name)))),
   },
   {
     ...READS_SET,
     name: "smismember",
     summary: "Returns which of several members exist.",
     arity: -3,
-    plan: ([key, ...names], client) => sets.read(key, client, (members) => names.map((name) => Number(members.has(toStored(name))))),
+    plan: ([key, ...names], client) =>
+      sets.read(key, client, (members) => names.map((name) => Number(members.has(toStored(name))))),
   },
   {
     ...READS_SET,
@@ -77,7 +80,9 @@ export const SET_COMMANDS: Command[] = [
     arity: -2,
     plan([key, ...args], client) {
       const sampleOf = toSampler(args);
-      return sets.read(key, client, (members) => sampleOf(namesOf(members).map((name) => [name, null])));
+      return sets.read(key, client, (members) =>
+        sampleOf(namesOf(members).map((name) => [name, null])),
+      );
     },
   },
   {
@@ -85,6 +90,7 @@ export const SET_COMMANDS: Command[] = [
     name: "sscan",
     summary: "Returns all matching members, as one page.",
     arity: -3,
-    plan: (args, client) => sets.scan(args, client, (members) => namesOf(members).map((name) => [name])),
+    plan: (args, client) =>
+      sets.scan(args, client, (members) => namesOf(members).map((name) => [name])),
   },
 ];

@@ -1,5 +1,11 @@
 import { syntaxError, toKeyword, toPairs } from "../commands/arguments.ts";
-import { type Args, type ClientState, type Command, FIRST_KEY, type Plan } from "../commands/command.ts";
+import {
+  type Args,
+  type ClientState,
+  type Command,
+  FIRST_KEY,
+  type Plan,
+} from "../commands/command.ts";
 import { type Reply, ReplyError } from "../reply.ts";
 import { SORTED_SET, toStored } from "./encoding.ts";
 import { Planner } from "./plans.ts";
@@ -66,7 +72,11 @@ function checkAddFlags(flags: ReadonlySet<string>, pairCount: number): void {
 }
 
 /** Returns the score that ZADD gives a member, or undefined if a flag leaves the member alone. */
-function nextScore(current: number | undefined, operand: number, flags: ReadonlySet<string>): number | undefined {
+function nextScore(
+  current: number | undefined,
+  operand: number,
+  flags: ReadonlySet<string>,
+): number | undefined {
   if (current === undefined) {
     return flags.has("xx") ? undefined : operand;
   }
@@ -93,7 +103,10 @@ function popCommand(name: string, end: "lowest" | "highest"): Command {
       return sortedSets.edit(key, client, (editor) => {
         const ranking = rankingOf(editor.members);
         const length = Math.min(count ?? 1, ranking.length);
-        const popped = end === "lowest" ? ranking.slice(0, length) : ranking.slice(ranking.length - length).reverse();
+        const popped =
+          end === "lowest"
+            ? ranking.slice(0, length)
+            : ranking.slice(ranking.length - length).reverse();
         editor.delete(popped.map((each) => each.name));
         return count === undefined ? popped.flatMap(toPair) : { pairs: popped.map(toPair) };
       });
@@ -199,24 +212,28 @@ export const SORTED_SET_COMMANDS: Command[] = [
     arity: -3,
     plan: (args, client) => sortedSets.remove(args, client),
   },
-removeRangeCommand("zremrangebyrank", "rank"),
-removeRangeCommand("zremrangebyscore", "score"),
-removeRangeCommand("zremrangebylex", "lex"),
-popCommand("zpopmin", "lowest"),
-popCommand("zpopmax", "highest"),
+  removeRangeCommand("zremrangebyrank", "rank"),
+  removeRangeCommand("zremrangebyscore", "score"),
+  removeRangeCommand("zremrangebylex", "lex"),
+  popCommand("zpopmin", "lowest"),
+  popCommand("zpopmax", "highest"),
   {
     ...READS_SORTED_SET,
     name: "zscore",
     summary: "Returns the score of a member.",
     arity: 3,
-    plan: ([key, name], client) => sortedSets.read(key, client, (scores) => scoreReply(scores.get(toStored(name)))),
+    plan: ([key, name], client) =>
+      sortedSets.read(key, client, (scores) => scoreReply(scores.get(toStored(name)))),
   },
   {
     ...READS_SORTED_SET,
     name: "zmscore",
     summary: "Returns the scores of several members.",
     arity: -3,
-    plan: ([key, ...names], client) => sortedSets.read(key, client, (scores) => names.map((name) => scoreReply(scores.get(toStored(name))))),
+    plan: ([key, ...names], client) =>
+      sortedSets.read(key, client, (scores) =>
+        names.map((name) => scoreReply(scores.get(toStored(name)))),
+      ),
   },
   {
     ...READS_SORTED_SET,
@@ -225,16 +242,16 @@ popCommand("zpopmax", "highest"),
     arity: 2,
     plan: ([key], client) => sortedSets.read(key, client, ({ size }) => size),
   },
-countCommand("zcount", "score"),
-countCommand("zlexcount", "lex"),
-rankCommand("zrank", "lowest"),
-rankCommand("zrevrank", "highest"),
-rangeCommand("zrange", {}),
-rangeCommand("zrangebyscore", { kind: "score", isReversed: false }),
-rangeCommand("zrangebylex", { kind: "lex", isReversed: false }),
-rangeCommand("zrevrange", { kind: "rank", isReversed: true }),
-rangeCommand("zrevrangebyscore", { kind: "score", isReversed: true }),
-rangeCommand("zrevrangebylex", { kind: "lex", isReversed: true }),
+  countCommand("zcount", "score"),
+  countCommand("zlexcount", "lex"),
+  rankCommand("zrank", "lowest"),
+  rankCommand("zrevrank", "highest"),
+  rangeCommand("zrange", {}),
+  rangeCommand("zrangebyscore", { kind: "score", isReversed: false }),
+  rangeCommand("zrangebylex", { kind: "lex", isReversed: false }),
+  rangeCommand("zrevrange", { kind: "rank", isReversed: true }),
+  rangeCommand("zrevrangebyscore", { kind: "score", isReversed: true }),
+  rangeCommand("zrevrangebylex", { kind: "lex", isReversed: true }),
   {
     ...READS_SORTED_SET,
     name: "zrandmember",
@@ -250,6 +267,9 @@ rangeCommand("zrevrangebylex", { kind: "lex", isReversed: true }),
     name: "zscan",
     summary: "Returns all matching members and their scores, as one page.",
     arity: -3,
-    plan: (args, client) => sortedSets.scan(args, client, (scores) => rankingOf(scores).map(({ member, score }) => [member, formatScore(score)])),
+    plan: (args, client) =>
+      sortedSets.scan(args, client, (scores) =>
+        rankingOf(scores).map(({ member, score }) => [member, formatScore(score)]),
+      ),
   },
 ];

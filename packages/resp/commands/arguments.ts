@@ -56,7 +56,8 @@ export function toKey(key: Buffer, { database, host }: ClientState): string {
   const storeKey = databasePrefix(database) + escapeKey(key.subarray(0, maxKeyBytes));
   if (Buffer.byteLength(storeKey) > maxKeyBytes) {
     const limit = maxKeyBytes - databasePrefix(database).length;
-    throw new RefusalError("key-size",
+    throw new RefusalError(
+      "key-size",
       `ERR key of ${key.length} bytes is too long: the limit is ${limit} bytes, and a byte that ` +
         "is not UTF-8 counts as 5",
     );
@@ -67,7 +68,8 @@ export function toKey(key: Buffer, { database, host }: ClientState): string {
 export function checkStringLength(bytes: number, { host }: ClientState): void {
   const { maxValueBytes } = host.keyspace;
   if (bytes > maxValueBytes) {
-    throw new RefusalError("value-size",
+    throw new RefusalError(
+      "value-size",
       `ERR string exceeds maximum allowed size: it has ${bytes} bytes, and the limit is ` +
         `${maxValueBytes} (--max-value-bytes)`,
     );

@@ -1,7 +1,14 @@
 // The commands that set up a connection, and those with which a client learns about the server.
 import { compileGlob } from "../glob.ts";
 import { DATABASE_COUNT, DATABASE_PREFIXES } from "../keys.ts";
-import { OK, type ProtocolVersion, type Reply, RefusalError, ReplyError, toText } from "../reply.ts";
+import {
+  OK,
+  type ProtocolVersion,
+  type Reply,
+  RefusalError,
+  ReplyError,
+  toText,
+} from "../reply.ts";
 import { arityError, quote, syntaxError, toInteger, toKeyword } from "./arguments.ts";
 import { type ClientState, type Command, type Plan, replyWith } from "./command.ts";
 
@@ -31,7 +38,10 @@ function authenticate(client: ClientState, user: string, argument: Buffer): void
 
 function toName(argument: Buffer, subject: string): string | undefined {
   if (argument.length > MAX_NAME_BYTES) {
-    throw new RefusalError("argument", `ERR ${subject} cannot be longer than ${MAX_NAME_BYTES} bytes.`);
+    throw new RefusalError(
+      "argument",
+      `ERR ${subject} cannot be longer than ${MAX_NAME_BYTES} bytes.`,
+    );
   }
 
   const name = toText(argument);

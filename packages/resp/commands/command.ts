@@ -105,7 +105,16 @@ export interface ClientState {
 export interface CommandSpec {
   /** In lowercase. A subcommand is named as in `client|id`. */
   name: string;
-  group: "connection" | "server" | "string" | "hash" | "set" | "sorted-set" | "generic" | "transactions" | "scripting";
+  group:
+    | "connection"
+    | "server"
+    | "string"
+    | "hash"
+    | "set"
+    | "sorted-set"
+    | "generic"
+    | "transactions"
+    | "scripting";
   summary: string;
   /** The number of arguments including the name, or the negative of their minimum number. */
   arity: number;

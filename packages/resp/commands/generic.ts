@@ -1,5 +1,6 @@
 // Finding, counting and deleting keys.
 import { setImmediate } from "node:timers/promises";
+import { performance } from "@dnd/async";
 import { compileGlob, type Glob } from "../glob.ts";
 import { DATABASE_PREFIXES, databasePrefix, escapePrefix, unescapeKey } from "../keys.ts";
 import { RefusalError, type Reply, ReplyError, toText } from "../reply.ts";
@@ -83,7 +84,10 @@ async function filterKeys(escapedKeys: string[], glob: Glob): Promise<string[]> 
 function reserveKeys({ reserve }: Databases, keys: string[]): void {
   // Each key counts twice, because it is in memory both as text and in the encoded reply.
   if (!reserve(keys.reduce((bytes, key) => bytes + 2 * key.length + LISTED_KEY_BYTES, 0))) {
-    throw new RefusalError("capacity", "OOM not enough memory for this many keys: use SCAN with a small COUNT");
+    throw new RefusalError(
+      "capacity",
+      "OOM not enough memory for this many keys: use SCAN with a small COUNT",
+    );
   }
 }
 

@@ -115,7 +115,10 @@ export function scriptCommands(lookUp: LookUp): Command[] {
       arity: -3,
       plan(shas, { scripts }) {
         if (shas.length > MAX_QUERIED_SCRIPTS) {
-          throw new RefusalError("request-size", `ERR ask for at most ${MAX_QUERIED_SCRIPTS} scripts at a time`);
+          throw new RefusalError(
+            "request-size",
+            `ERR ask for at most ${MAX_QUERIED_SCRIPTS} scripts at a time`,
+          );
         }
         return task(async (signal) =>
           (await scripts.exist(shas.map(toKeyword), signal)).map(Number),

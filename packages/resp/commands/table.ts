@@ -183,7 +183,7 @@ function help(container: string): Reply {
 function named(names: readonly Buffer[], commandName: string): (CommandSpec | null)[] {
   if (names.length > MAX_DESCRIBED_COMMANDS) {
     const limit = `at most ${MAX_DESCRIBED_COMMANDS} commands`;
-throw new RefusalError("request-size", `${arityError(commandName).message}: name ${limit}`);
+    throw new RefusalError("request-size", `${arityError(commandName).message}: name ${limit}`);
   }
   return names.length === 0
     ? topLevelCommands()

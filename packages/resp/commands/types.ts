@@ -2,7 +2,12 @@
 import { isUtf8 } from "node:buffer";
 import { BINARY_TYPE, TEXT_TYPE } from "@dnd/api";
 import { type Collection, EditedCollection } from "../collections/edited_collection.ts";
-import { type CollectionType, decode, encode, TYPES_BY_MEDIA_TYPE } from "../collections/encoding.ts";
+import {
+  type CollectionType,
+  decode,
+  encode,
+  TYPES_BY_MEDIA_TYPE,
+} from "../collections/encoding.ts";
 import type { StoredValue, ValueHeader } from "../host.ts";
 import { ReplyError } from "../reply.ts";
 import { AppendedString } from "./appended_string.ts";
@@ -28,12 +33,16 @@ export class Draft implements StoredValue {
   get value(): Uint8Array {
     const { content } = this;
     this.#value ??=
-      content instanceof AppendedString ? content.subarray() : encode(content.type, content.takeMembers());
+      content instanceof AppendedString
+        ? content.subarray()
+        : encode(content.type, content.takeMembers());
     return this.#value;
   }
 
   get contentType(): string {
-    return this.content instanceof AppendedString ? stringTypeOf(this.value) : this.content.type.mediaType;
+    return this.content instanceof AppendedString
+      ? stringTypeOf(this.value)
+      : this.content.type.mediaType;
   }
 }
 
@@ -84,7 +93,10 @@ export function stringLengthOf(current: StoredValue | undefined): number {
 }
 
 /** @throws {ReplyError} WRONGTYPE, or an error if an HTTP client has stored malformed JSON */
-export function collectionOf<Value>(current: StoredValue | undefined, type: CollectionType<Value>): Collection<Value> {
+export function collectionOf<Value>(
+  current: StoredValue | undefined,
+  type: CollectionType<Value>,
+): Collection<Value> {
   checkType(current, type.name);
   const content = contentOf(current);
   if (content instanceof EditedCollection) {

@@ -12,7 +12,14 @@ import {
   tryChange,
 } from "../commands/command.ts";
 import type { Changed, StoredValue } from "../host.ts";
-import { INTERRUPTED, RefusalError, type Reply, ReplyError, toText, UnsupportedError } from "../reply.ts";
+import {
+  INTERRUPTED,
+  RefusalError,
+  type Reply,
+  ReplyError,
+  toText,
+  UnsupportedError,
+} from "../reply.ts";
 import type { Script } from "./script_store.ts";
 
 /** The commands that a script may call although they name no key. */

@@ -5,6 +5,7 @@
 // script. That bounds them without any bookkeeping. Clients expect to get NOSCRIPT at any time,
 // and then send the script again.
 import { createHash } from "node:crypto";
+import { performance } from "@dnd/async";
 import type { Keyspace, StoredValue } from "../host.ts";
 import { RefusalError, toText } from "../reply.ts";
 
@@ -97,7 +98,8 @@ export class ScriptStore {
     const added = { source: toText(source), isLoaded };
     const { length } = encode([added]);
     if (length > this.#maxBucketBytes) {
-      throw new RefusalError("request-size",
+      throw new RefusalError(
+        "request-size",
         `ERR the script takes ${length} bytes, and at most ${this.#maxBucketBytes} can be ` +
           "stored: run it with EVAL",
       );

@@ -5,6 +5,7 @@ import { VERSION } from "../version.ts";
 import type { ClientFlags } from "./client_options.ts";
 import { ExitCode, exitCodeOf } from "./exit_code.ts";
 import { print } from "./output.ts";
+import { markOwnArguments } from "./own_arguments.ts";
 
 interface CommandModule {
   /** The names and aliases of the commands that can run with only this module loaded. */
@@ -67,10 +68,11 @@ export interface RunOptions {
  */
 export async function run(args: readonly string[], options: RunOptions = {}): Promise<number> {
   const { writeError = (line) => process.stderr.write(line) } = options;
-  const commandLine = withDefaultCommand(args);
+  let commandLine = withDefaultCommand(args);
 
   try {
     const program = await createProgram(commandLine[0]);
+    commandLine = markOwnArguments(program, commandLine);
     await runProgram(program, commandLine);
     return Number(process.exitCode ?? ExitCode.success);
   } catch (error) {
@@ -83,7 +85,9 @@ export async function run(args: readonly string[], options: RunOptions = {}): Pr
     }
 
     const message = formatError(error);
-    const ownArgs = args.includes("--") ? args.slice(0, args.indexOf("--")) : args;
+    const ownArgs = commandLine.includes("--")
+      ? commandLine.slice(0, commandLine.indexOf("--"))
+      : commandLine;
     const isJson = ownArgs.includes("--json");
     const line = isJson ? JSON.stringify({ ...error, message }) : `dnd: ${message}`;
     writeError(`${line}\n`);

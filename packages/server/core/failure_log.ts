@@ -1,7 +1,8 @@
 // One fault can fail thousands of operations per second, so all failures are reported here, where
 // each cause is logged at most once a minute. A failed request is logged immediately. Background
 // tasks retry by themselves, so only one that keeps failing deserves a warning.
-import type { DndError } from "@dnd/api";
+import { type DndError, isError } from "@dnd/api";
+import { performance } from "@dnd/async";
 import type { Refusal } from "@dnd/resp";
 import type { Logger } from "../options.ts";
 import { type Limit, LIMITS_BY_CODE, REMEDIES } from "./refusals.ts";
@@ -193,13 +194,13 @@ function streakKey(task: TaskName, peer: TaskPeer | undefined): string {
 
 /** Returns the message of an error, followed by those of its causes that add anything. */
 function messagesOf(error: unknown): string[] {
-  if (!(error instanceof Error)) {
+  if (!isError(error)) {
     return [String(error)];
   }
 
   const messages = [error.message];
   let { cause } = error;
-  for (let depth = 0; cause instanceof Error && depth < MAX_CAUSE_DEPTH; depth++) {
+  for (let depth = 0; isError(cause) && depth < MAX_CAUSE_DEPTH; depth++) {
     if (!messages.join().includes(cause.message)) {
       messages.push(cause.message);
     }

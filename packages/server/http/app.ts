@@ -8,6 +8,7 @@
 // node. A mounted API must leave that program's requests alone, so it runs the first stage per
 // route instead of for the whole app.
 import { DndError, type OperationWith } from "@dnd/api";
+import { performance } from "@dnd/async";
 import Router from "@koa/router";
 import Koa from "koa";
 import { REJECTIONS } from "../limits/admission.ts";

@@ -6,7 +6,7 @@ import type { Duplex } from "node:stream";
 import { setImmediate as nextIteration } from "node:timers/promises";
 import type { SecureContextOptions } from "node:tls";
 import { DndError, invalidArgument } from "@dnd/api";
-import { InFlightMap } from "@dnd/async";
+import { clearTimeout, InFlightMap, performance, setImmediate, setTimeout } from "@dnd/async";
 import {
   CLIENT_DRAIN_TIMEOUT_MS,
   DRAIN_TIMEOUT_MS,
@@ -89,8 +89,8 @@ export class HttpServer {
 
     this.#server.on("clientError", (error: ParserError, socket: Duplex) => {
       if (error.code !== "ECONNRESET" && this.#canRespond(socket)) {
-const refusal = translateClientError(error);
-onRefusal?.(refusal);
+        const refusal = translateClientError(error);
+        onRefusal?.(refusal);
         rejectConnection(socket, rawProblemResponse(refusal, getNodeId()));
       } else if (!socket.writableEnded) {
         socket.destroy();

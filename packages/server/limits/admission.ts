@@ -20,7 +20,7 @@ import {
   type OperationKind,
   OPERATIONS,
 } from "@dnd/api";
-import { InFlightMap } from "@dnd/async";
+import { clearInterval, InFlightMap, performance, setImmediate, setInterval } from "@dnd/async";
 import { needsQuorum, type Operation } from "@dnd/replication";
 
 export const SLOTS_PER_QUEUE = 128;

@@ -2,6 +2,7 @@
 import type { AddressInfo, Server, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { DEFAULT_TIMEOUT_MS, DndError, type DndErrorCode } from "@dnd/api";
+import { setTimeout } from "@dnd/async";
 import { formatHostPort } from "@dnd/gossip";
 
 const MAX_CONNECTIONS = 16_384;

@@ -5,6 +5,7 @@
 // that interval.
 import { createHistogram } from "node:perf_hooks";
 import type { TrafficSample } from "@dnd/api";
+import { performance } from "@dnd/async";
 
 export const TRAFFIC_INTERVAL_MS = 5_000;
 const MAX_SAMPLES = 120;

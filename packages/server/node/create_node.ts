@@ -1,3 +1,4 @@
+import { clearTimeout, setTimeout } from "@dnd/async";
 import { Credentials } from "../access/credentials.ts";
 import { reachableAddress } from "../addresses.ts";
 import type { Core } from "../core/core.ts";

@@ -1,11 +1,11 @@
 import type { RequestListener } from "node:http";
 import type * as client from "@dnd/api";
 import {
-  checkIncrementOptions,
   DEFAULT_TIMEOUT_MS,
   DndError,
   encodePatch,
   encodeValue,
+  guardMethods,
   hasCode,
 } from "@dnd/api";
 import { Semaphore } from "@dnd/async";
@@ -91,6 +91,10 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   #closing: Promise<void> | undefined;
   #resolveClosed: ((reason?: DndError) => void) | undefined;
 
+  static {
+    guardMethods(this.prototype);
+  }
+
   constructor({ core, changes, metrics, http, redis }: NodeComponents) {
     this.#core = core;
     this.#changes = changes;
@@ -172,7 +176,6 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     key: string,
     options: client.IncrementOptions = {},
   ): Promise<client.UpdateResult<number>> {
-    checkIncrementOptions(options);
     const result = await execute(this.#core, { ...options, op: "increment", key }, options);
     return toUpdateResult(result);
   }

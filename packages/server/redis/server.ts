@@ -5,6 +5,7 @@
 // whose peer has gone, and only one that stalls while it holds memory is closed.
 import net, { type Socket } from "node:net";
 import tls, { type SecureContextOptions } from "node:tls";
+import { clearInterval, clearTimeout, setInterval, setTimeout } from "@dnd/async";
 import { Connection, Session } from "@dnd/resp";
 import { type Credentials, EXPIRY_CHECK_INTERVAL_MS } from "../access/credentials.ts";
 import { REJECTIONS } from "../limits/admission.ts";
@@ -171,11 +172,11 @@ export class RedisServer {
       maxValueBytes: keyspace.maxValueBytes,
       budget,
       onDrop(reason) {
- metrics.disconnections.inc({ reason });
- if (reason === "memory") {
-  context.core.failures.recordIfRefusal(REJECTIONS.memory);
- }
-},
+        metrics.disconnections.inc({ reason });
+        if (reason === "memory") {
+          context.core.failures.recordIfRefusal(REJECTIONS.memory);
+        }
+      },
     });
 
     socket.setTimeout(STALL_TIMEOUT_MS).on("timeout", () => {

@@ -14,7 +14,7 @@ import {
   kindOf,
   OPERATIONS,
 } from "@dnd/api";
-import { Deadline, Semaphore } from "@dnd/async";
+import { Deadline, performance, Semaphore } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import { checkOperation, type Operation, valueBytesOf, type WriteAck } from "@dnd/replication";
 import type { Core } from "../core/core.ts";

@@ -17,7 +17,7 @@ import {
   MAX_KEY_BYTES,
   PACED_TIMEOUT_MS,
 } from "@dnd/api";
-import type { Priority } from "@dnd/async";
+import { performance, type Priority } from "@dnd/async";
 import type { ListedEntry, Operation } from "@dnd/replication";
 import type { Core } from "../core/core.ts";
 import { runBulkBatch } from "./bulk_batch.ts";

@@ -19,8 +19,19 @@ export const FORMAT_FILE = "FORMAT";
 const TEMPORARY_FORMAT_FILE = "FORMAT.tmp";
 const FORMAT_PATTERN = /^dnd-store (\d+)\n$/;
 
-/** Left by an interrupted creation, or found at the root of an empty file system. */
-const FILES_OF_NEW_DIRECTORY = [LOCK_FILE, TEMPORARY_FORMAT_FILE, "lost+found"];
+/** Left by an interrupted creation, or put into an empty directory by Git or by the system. */
+const FILES_OF_NEW_DIRECTORY = [
+  LOCK_FILE,
+  TEMPORARY_FORMAT_FILE,
+  ".gitkeep",
+  ".keep",
+  ".gitignore",
+  "lost+found",
+  ".snapshot",
+  ".DS_Store",
+  "Thumbs.db",
+  "desktop.ini",
+];
 
 /**
  * Checks that a directory is either new or in the supported format. Modifies nothing.

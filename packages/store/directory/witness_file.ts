@@ -1,5 +1,6 @@
 import { constants, type FileHandle, open } from "node:fs/promises";
 import { join } from "node:path";
+import { clearTimeout, setTimeout } from "@dnd/async";
 import type { WitnessStorage } from "../model/position.ts";
 import { readIfExists } from "./durable_files.ts";
 

@@ -6,7 +6,7 @@
 // A compaction rewrites the whole database, so it is due only when the debt is a fixed fraction
 // of it. Its cost per deleted byte is then constant, however large the database is. On a full disk
 // any garbage is worth freeing, and a cheaper compaction rewrites only the tables that it affects.
-import type { WorkContext } from "@dnd/async";
+import { performance, type WorkContext } from "@dnd/async";
 import {
   counterRowWrite,
   type Database,

@@ -4,7 +4,7 @@
 // A call of `compactRange` cannot be interrupted, delays `close()`, and temporarily needs as much
 // space as the live data that it rewrites. The key space is therefore compacted in chunks.
 // Their boundaries come from LevelDB's list of tables, because a scan cannot see deleted rows.
-import type { TaskList } from "@dnd/async";
+import { performance, type TaskList } from "@dnd/async";
 import type { ClassicLevel } from "classic-level";
 import { AFTER_ALL_ROWS, BEFORE_ALL_ROWS } from "./level.ts";
 import type { Sizes } from "./sizes.ts";

@@ -13,6 +13,7 @@
 import { randomBytes } from "node:crypto";
 import { readdir, rm, stat, statfs, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { performance } from "@dnd/async";
 import { diskFullError } from "../store_error.ts";
 import { listByNumber, readManifest } from "./format/manifest.ts";
 import { MIB, type Sizes } from "./sizes.ts";

@@ -1,7 +1,7 @@
 // Row-level access to LevelDB. Every failure passes through `#fail`, which records corruption for
 // `recovery/database_recovery.ts` and converts the error into a DndError.
 import { DndError } from "@dnd/api";
-import { sleepInBackground, type TaskList, type WorkContext } from "@dnd/async";
+import { performance, sleepInBackground, type TaskList, type WorkContext } from "@dnd/async";
 import { ClassicLevel } from "classic-level";
 import type {
   AreNeighbors,

@@ -1,6 +1,7 @@
 import { statfs } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { DndError } from "@dnd/api";
+import { inspect } from "node:util";
+import { DndError, invalidArgument } from "@dnd/api";
 import type { Database } from "../database.ts";
 import { StoreDirectory } from "../directory/store_directory.ts";
 import {
@@ -30,6 +31,13 @@ export async function openDatabase(
     const { level, sizes } = await createLevel(directory.path);
     // Temporary data does not outlive the process, so fsync would gain nothing.
     return openOrCleanUp(level, { location: { type: "temporary", directory }, sync: false, sizes });
+  }
+
+  const isUsable =
+    typeof location === "string" ? location !== "" : typeof location?.open === "function";
+  if (!isUsable) {
+    const expected = "the path of a directory, or an abstract-level database";
+    throw invalidArgument(`Cannot open ${inspect(location, { depth: 0 })}: expected ${expected}`);
   }
 
   if (typeof location !== "string") {

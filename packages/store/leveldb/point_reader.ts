@@ -8,6 +8,7 @@
 // An iterator is slow in a *gap*, a long run of deleted rows, because it steps over all of them to
 // find the next row. Reads in a known gap use `getMany` too. Using it for all reads after a slow
 // one would be simpler, but on a busy machine or a cold disk that would be most of the time.
+import { performance } from "@dnd/async";
 import { type AreNeighbors, type Row, sortsBefore } from "../database.ts";
 import { AFTER_ALL_ROWS, BEFORE_ALL_ROWS, type Level, ROW_ENCODING } from "./level.ts";
 import { openIterator } from "./open_iterator.ts";

@@ -15,6 +15,7 @@
 // A peer's time is kept as an offset from the monotonic clock. A step of the local wall clock
 // therefore changes only one vote, and is outvoted from the very first reading.
 import { EventEmitter } from "node:events";
+import { performance } from "@dnd/async";
 
 /** A smaller clock difference is corrected, but is not reported as a step or as skew. */
 export const RESOLUTION_MS = 1_000;

@@ -62,6 +62,10 @@ export function checkContent(
 
 /** Checks an untrusted entry: its content, its version and its times. */
 export function checkEntry(entry: Entry): void {
+  if (typeof entry !== "object" || entry === null) {
+    throw new DndError("invalid-entry", `Cannot merge ${String(entry)}: expected an entry`);
+  }
+
   const { key, version, expiresAt, receivedAt } = entry;
   if (typeof key === "string" && isInternalKey(key)) {
     checkContent({ ...entry, key: ownerOf(key) }, MAX_INTERNAL_VALUE_BYTES);

@@ -9,7 +9,7 @@
 // Writes continue during a rebuild. The scan reads a snapshot that is taken between two commits,
 // and each later commit applies its own difference. Because XOR is commutative, it does not matter
 // whether a commit removes an entry before or after the scan adds it.
-import type { Task } from "@dnd/async";
+import { performance, type Task } from "@dnd/async";
 import type { EntryHeader } from "@dnd/protocol";
 import type { RecordCounts } from "../model/header.ts";
 import { Digests } from "./digests.ts";

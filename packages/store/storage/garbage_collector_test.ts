@@ -1,5 +1,5 @@
 import { mock } from "node:test";
-import { Pacer, sleep, TaskList } from "@dnd/async";
+import { Pacer, setTimerSource, sleep, TaskList } from "@dnd/async";
 import { PARTITION_COUNT } from "@dnd/protocol";
 import FakeTimers from "@sinonjs/fake-timers";
 import { expect } from "chai";
@@ -135,6 +135,7 @@ describe("Garbage collection", () => {
     let map: VersionedMap;
 
     beforeEach(async () => {
+      setTimerSource(globalThis);
       timers = FakeTimers.install({
         toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "performance"],
       });

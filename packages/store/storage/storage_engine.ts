@@ -7,7 +7,15 @@
 //     Scrubber             the background search for corruption
 import type { EventEmitter } from "node:events";
 import process from "node:process";
-import { sleepInBackground, SLICE_MS, type WorkContext } from "@dnd/async";
+import {
+  clearInterval,
+  performance,
+  setImmediate,
+  setInterval,
+  sleepInBackground,
+  SLICE_MS,
+  type WorkContext,
+} from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
 import type { Database } from "../database.ts";
 import type { Clock } from "../model/clock.ts";

@@ -8,9 +8,11 @@
 //     npx nx run bench:scale -- --only quarantine --keys 200000          a smaller store
 //     npx nx run bench:scale -- --only tombstones --tombstones 200000    fewer tombstones
 //     npx nx run bench:scale -- --only purge                             a restart during a purge
+//     npx nx run bench:scale -- --only collections                       edits of Redis sets
 import { parseArgs } from "node:util";
 import { Cluster, parsePositive, runProgram, select } from "@dnd/harness";
 import { describeEnvironment } from "../comparison/environment.ts";
+import { measureCollections } from "./collections.ts";
 import { measureQuarantine } from "./quarantine.ts";
 import { measureScaling } from "./scaling/measure.ts";
 import { publish, renderReport } from "./scaling/report.ts";
@@ -50,16 +52,23 @@ await runProgram(async () => {
     }
   }
 
-  async function onNewCluster(measure: typeof measureQuarantine, count: number): Promise<void> {
+  async function onNewCluster(measure: (cluster: Cluster) => Promise<void>): Promise<void> {
     await using cluster = new Cluster(options);
-    await measure(cluster, count);
+    await measure(cluster);
   }
 
   const benchmarks = [
     { name: "size", run: reportScaling },
-    { name: "quarantine", run: () => onNewCluster(measureQuarantine, keyCount) },
-    { name: "tombstones", run: () => onNewCluster(measureTombstones, tombstoneCount) },
-    { name: "purge", run: () => onNewCluster(measurePurge, tombstoneCount) },
+    {
+      name: "quarantine",
+      run: () => onNewCluster((cluster) => measureQuarantine(cluster, keyCount)),
+    },
+    {
+      name: "tombstones",
+      run: () => onNewCluster((cluster) => measureTombstones(cluster, tombstoneCount)),
+    },
+    { name: "purge", run: () => onNewCluster((cluster) => measurePurge(cluster, tombstoneCount)) },
+    { name: "collections", run: () => onNewCluster(measureCollections) },
   ];
   for (const { run } of select(benchmarks, flags.only)) {
     await run();

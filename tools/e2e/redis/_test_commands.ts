@@ -124,14 +124,26 @@ const hashCommand = (key: fc.Arbitrary<string>) =>
   );
 
 /** None is an integer, for which Redis has another encoding. The last ones sort unlike escapes. */
-const member = mostly(oneOf("a", "b", "c", "d"), oneOf("", "__proto__", '"', "\x80", "\xc3\xa9", "\xff"));
+const member = mostly(
+  oneOf("a", "b", "c", "d"),
+  oneOf("", "__proto__", '"', "\x80", "\xc3\xa9", "\xff"),
+);
 const smallInteger = fc.integer({ min: -3, max: 4 }).map(String);
 const count = mostly(smallInteger, notInteger);
-const score = mostly(smallInteger, fc.oneof(float, integer, notInteger, oneOf("1700000000.00390625")));
+const score = mostly(
+  smallInteger,
+  fc.oneof(float, integer, notInteger, oneOf("1700000000.00390625")),
+);
 const scoreBound = fc
-  .tuple(oneOf("", "("), mostly(fc.oneof(smallInteger, oneOf("-inf", "+inf")), oneOf("", " 1", "x", "1e400", "nan")))
+  .tuple(
+    oneOf("", "("),
+    mostly(fc.oneof(smallInteger, oneOf("-inf", "+inf")), oneOf("", " 1", "x", "1e400", "nan")),
+  )
   .map((parts) => parts.join(""));
-const lexBound = fc.oneof(oneOf("-", "+"), words(mostly(oneOf("[", "("), oneOf("")), member).map((parts) => parts.join("")));
+const lexBound = fc.oneof(
+  oneOf("-", "+"),
+  words(mostly(oneOf("[", "("), oneOf("")), member).map((parts) => parts.join("")),
+);
 const rangeOptions = upTo(2, fc.oneof(flag("WITHSCORES", "REV"), words("LIMIT", count, count)));
 const collectionScan = words(
   mostly(oneOf("0"), oneOf("x")),
@@ -152,7 +164,14 @@ const setCommand = (key: fc.Arbitrary<string>) =>
 const sortedSetCommand = (key: fc.Arbitrary<string>) =>
   fc.oneof(
     words("ZADD", key, score, member, upTo(4, words(smallInteger, member))),
-    words("ZADD", key, upTo(3, flag("NX", "XX", "GT", "LT", "CH", "INCR")), score, member, upTo(1, words(score, member))),
+    words(
+      "ZADD",
+      key,
+      upTo(3, flag("NX", "XX", "GT", "LT", "CH", "INCR")),
+      score,
+      member,
+      upTo(1, words(score, member)),
+    ),
     words("ZINCRBY", key, score, member),
     words(flag("ZREM", "ZMSCORE"), key, member, upTo(2, member)),
     words(flag("ZSCORE", "ZRANK", "ZREVRANK"), key, member),
@@ -298,8 +317,17 @@ const lexCommand = fc.oneof(
 
 /** With at most one member, a random choice has only one outcome. */
 const randomCommand = fc.oneof(
-  fc.constantFrom<Command>(["DEL", "a"], ["SADD", "a", "m"], ["ZADD", "a", "1.5", "m"], ["HSET", "a", "m", "v"]),
-  words(flag("SPOP", "SRANDMEMBER", "ZRANDMEMBER", "HRANDFIELD"), onlyKey, upTo(1, words(count, upTo(1, flag("WITHSCORES", "WITHVALUES"))))),
+  fc.constantFrom<Command>(
+    ["DEL", "a"],
+    ["SADD", "a", "m"],
+    ["ZADD", "a", "1.5", "m"],
+    ["HSET", "a", "m", "v"],
+  ),
+  words(
+    flag("SPOP", "SRANDMEMBER", "ZRANDMEMBER", "HRANDFIELD"),
+    onlyKey,
+    upTo(1, words(count, upTo(1, flag("WITHSCORES", "WITHVALUES")))),
+  ),
   words("HSCAN", onlyKey, collectionScan),
 );
 

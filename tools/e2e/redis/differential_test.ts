@@ -10,7 +10,15 @@ import { expect } from "chai";
 import fc from "fast-check";
 import { temporaryPath, useNodeProcesses } from "../support/fixtures.ts";
 import { requirePrograms, skip } from "../support/prerequisites.ts";
-import { collectionHistory, FIXED_TIME_MS, glob, globKey, nameOf, script, transitions } from "./_test_commands.ts";
+import {
+  collectionHistory,
+  FIXED_TIME_MS,
+  glob,
+  globKey,
+  nameOf,
+  script,
+  transitions,
+} from "./_test_commands.ts";
 import {
   type Command,
   elementsOf,
@@ -36,8 +44,8 @@ const INSPECTION: Command[] = [
     ["MGET", "a", "b", "c"],
     ...["a", "b", "c"].flatMap((key) => [
       ["HGETALL", key],
-["SMEMBERS", key],
-["ZRANGE", key, "0", "-1", "WITHSCORES"],
+      ["SMEMBERS", key],
+      ["ZRANGE", key, "0", "-1", "WITHSCORES"],
       ["PEXPIRETIME", key],
     ]),
   ]),
@@ -240,7 +248,9 @@ function expectSameReply(exchange: Exchange, context: { queued: Command[]; elaps
 
     case "ZSCAN":
       // Redis prints a huge integer in full here, and with an exponent everywhere else.
-      expectEqual((reply) => elementsOf(elementsOf(reply)[1]).map((each) => Number(each.value) || each));
+      expectEqual((reply) =>
+        elementsOf(elementsOf(reply)[1]).map((each) => Number(each.value) || each),
+      );
       break;
 
     case "SSCAN":

@@ -158,7 +158,7 @@ describe("The guide to moving from Redis and back", function () {
   });
 });
 
-/** Reads the strings and hashes of a server, by database and key. */
+/** Reads the strings and collections of a server, by database and key. */
 async function contentsOf(connection: RawConnection) {
   const values = new Map<string, unknown>();
   const expiries = new Map<string, number>();
@@ -171,12 +171,19 @@ async function contentsOf(connection: RawConnection) {
     return [fields, await send(["HMGET", key, ...fields])];
   };
 
+  const readers = {
+    string: (key: string) => send(["GET", key]),
+    hash: readHash,
+    set: (key: string) => send(["SMEMBERS", key]),
+    zset: (key: string) => send(["ZRANGE", key, "0", "-1", "WITHSCORES"]),
+  };
+
   for (const database of DATABASES) {
     await send(["SELECT", database]);
-    for (const type of ["string", "hash"]) {
+    for (const [type, read] of Object.entries(readers)) {
       for (const key of await scanAll(send, ["TYPE", type, "COUNT", "1000"])) {
         const id = `${database}/${key}`;
-        values.set(id, type === "hash" ? await readHash(key) : await send(["GET", key]));
+        values.set(id, await read(key));
         expiries.set(id, Number(textOf(await send(["PEXPIRETIME", key]))));
       }
     }

@@ -44,7 +44,7 @@ interface LockFlags extends ClientFlags {
 export function register(program: Command): void {
   addClientCommand(program, "lock <key> <command...>")
     .description("run a command while holding a lock")
-    .usage("[options] <key> -- <command...>")
+    .usage("[options] <key> [--] <command...>")
     .option(
       "--ttl <duration>",
       "how long the lock outlives a crash (default: 15s)",
@@ -56,7 +56,7 @@ export function register(program: Command): void {
       [
         "\nThe command gets the fencing token in DND_LOCK_TOKEN, and its exit code is",
         "returned. The exit code is 1 if the lock cannot be acquired, or if it is lost,",
-        "which stops the command.",
+        "which stops the command. Everything after its name belongs to the command.",
         "\nExample: dnd lock locks/backup --wait 0 -- ./backup.sh",
       ].join("\n"),
     )

@@ -2,6 +2,7 @@
 // that it is leaving, which reassigns its partitions. It hands them off to their new replicas, and
 // only then leaves the membership. Nodes are decommissioned one at a time.
 import { DndError } from "@dnd/api";
+import { clearInterval, setInterval } from "@dnd/async";
 import type { GossipMember, GossipNode } from "@dnd/gossip";
 import { PARTITION_COUNT } from "@dnd/protocol";
 import type { Replicator } from "@dnd/replication";

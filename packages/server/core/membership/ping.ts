@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { isIPv6 } from "node:net";
+import { clearInterval, performance, setInterval } from "@dnd/async";
 import type { HostPort } from "@dnd/gossip";
 import {
   decodeDatagram,

@@ -6,7 +6,7 @@
 import { ADDRCONFIG } from "node:dns";
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
-import { withTimeout } from "@dnd/async";
+import { performance, withTimeout } from "@dnd/async";
 import { formatHostPort, type GossipNode, type HostPort, parseHostPort } from "@dnd/gossip";
 import { decode, encode, type RpcRequest, type RpcResponse } from "@dnd/protocol";
 import { PeerClient } from "@dnd/replication";

@@ -1,3 +1,4 @@
+import { clearInterval, setInterval } from "@dnd/async";
 import type { Logger } from "../../options.ts";
 import type { FailureLog, TaskName } from "../failure_log.ts";
 

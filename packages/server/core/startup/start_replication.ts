@@ -201,8 +201,8 @@ function replacementOptions(
  * Creates the store's clock, and logs its steps. The time is unconfirmed until the replicator has
  * told the clock which peers to compare it with.
  */
-function createClock(logger: Logger): Clock {
-  return new Clock().on("step", (stepMs) => {
+function createClock(logger: Logger, now: (() => number) | undefined): Clock {
+  return new Clock({ wallClock: now, isTrusted: now !== undefined }).on("step", (stepMs) => {
     const step = `${Math.round(Math.abs(stepMs) / 1000)} s ${stepMs > 0 ? "forwards" : "backwards"}`;
     logger.warn({ stepMs }, `the system clock has stepped ${step}`);
   });
@@ -214,7 +214,7 @@ async function openStore(context: StartupContext): Promise<VersionedMap> {
   const map = await VersionedMap.open(dataDir && storePath(dataDir), {
     ...work,
     sync: durability === "sync",
-    clock: createClock(logger),
+    clock: createClock(logger, settings.now),
   });
   lifecycle.onClose(() => map.close());
   if (map.dataLoss?.lacksCommits === true) {

@@ -2,6 +2,7 @@
 // body that the node does not want.
 import type { Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
+import { clearTimeout, performance, setTimeout } from "@dnd/async";
 import { isStillSending, STALL_TIMEOUT_MS } from "../../limits/client_port.ts";
 import type { LimitMetrics } from "../../metrics/limit_metrics.ts";
 import type { RequestContext } from "../request_context.ts";

@@ -20,6 +20,7 @@ import {
   type OperationKind,
   OPERATIONS,
 } from "@dnd/api";
+import { performance } from "@dnd/async";
 import type { Operation } from "@dnd/replication";
 import {
   type Admission,

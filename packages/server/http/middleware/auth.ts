@@ -5,7 +5,7 @@
 // changed: after a reload, and as certificates expire.
 import type { Socket } from "node:net";
 import { DndError, kindOf } from "@dnd/api";
-import { InFlightMap } from "@dnd/async";
+import { clearInterval, InFlightMap, setInterval } from "@dnd/async";
 import type { Operation } from "@dnd/replication";
 import { type Credentials, EXPIRY_CHECK_INTERVAL_MS } from "../../access/credentials.ts";
 import {

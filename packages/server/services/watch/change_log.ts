@@ -9,6 +9,7 @@
 // numbers the changes in the order in which it happens to receive them.
 import { randomBytes } from "node:crypto";
 import { DndError, type Item } from "@dnd/api";
+import { clearInterval, setInterval } from "@dnd/async";
 import { type ChangeMessage, ChangeType } from "@dnd/protocol";
 import type { ChangeFeed } from "@dnd/replication";
 import { versionTime } from "@dnd/store/replica";

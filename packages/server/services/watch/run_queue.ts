@@ -1,3 +1,5 @@
+import { setImmediate } from "@dnd/async";
+
 /** How many tasks continue in one iteration of the event loop. */
 const TASKS_PER_TURN = 64;
 

@@ -12,6 +12,7 @@
 //   last replica of the keys that are still readable.
 // - Reset, on request from the replication layer, which knows whether other replicas have the data.
 //   The files are set aside and the database starts empty.
+import { performance } from "@dnd/async";
 import { ClassicLevel } from "classic-level";
 import type { Recovery } from "../../database.ts";
 import type { DataLoss } from "../../model/position.ts";

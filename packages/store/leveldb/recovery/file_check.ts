@@ -6,7 +6,7 @@
 // Damaged files are kept in the subdirectory `lost`, where LevelDB's own repair puts them too.
 import { mkdir, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import type { TaskList } from "@dnd/async";
+import { performance, type TaskList } from "@dnd/async";
 import { linkOrCopy, readIfExists } from "../../directory/durable_files.ts";
 import { WITNESS_FILE } from "../../directory/witness_file.ts";
 import { listByNumber, readManifest } from "../format/manifest.ts";

@@ -9,6 +9,7 @@
 // shutdown, and a lower bound after a crash or a power failure. A torn write was never acknowledged
 // and is beyond the witness, so it raises no alarm.
 import { randomBytes } from "node:crypto";
+import { clearTimeout, setTimeout } from "@dnd/async";
 import { prependChecksum, verifyChecksum } from "../../checksum.ts";
 import type { Row, RowWrite } from "../../database.ts";
 import {

@@ -1,0 +1,147 @@
+// The arguments of every method of a client or an embedded node. Both are guarded by this table, so
+// they refuse the same calls, and a new method or option does not compile without its entry.
+import type { AdminApi } from "./admin.ts";
+import type { BatchOperation, KeyValue } from "./key_value.ts";
+import { checkArgument, checkOptions, type OptionTypes, type TypeName } from "./option_types.ts";
+import type { BatchOptions } from "./options.ts";
+
+type Methods = Omit<KeyValue & AdminApi, "close" | typeof Symbol.asyncDispose>;
+
+type OptionsOf<Name extends keyof Methods> =
+  Required<Parameters<Methods[Name]>> extends [...unknown[], infer Options] ? Options : never;
+
+interface Signature<Options = Record<string, unknown>> {
+  /** The arguments before the options. Keys and values have their own checks and error codes. */
+  required: readonly TypeName[];
+  options: OptionTypes<Options>;
+  /** Set if the method returns an asynchronous iterator instead of a promise. */
+  isStream?: boolean;
+}
+
+const KEY = ["anything"] as const;
+const KEY_AND_VALUE = ["anything", "anything"] as const;
+
+const CALL = { timeoutMs: "a number", signal: "an AbortSignal" } as const;
+const TTL = { ttlMs: "a number" } as const;
+const CONDITIONS = { ifMatch: "a string", ifNoneMatch: "a string" } as const;
+const LEVELS = { r: "anything", w: "anything" } as const;
+const READ = { r: "anything", raw: "a boolean", ...CALL } as const;
+const WRITE = { w: "anything", ...CONDITIONS, ...CALL } as const;
+const SCAN = { prefix: "a string", r: "anything", ...CALL } as const;
+
+const SIGNATURES: { [Name in keyof Methods]: Signature<OptionsOf<Name>> } = {
+  get: { required: KEY, options: READ },
+  entry: { required: KEY, options: READ },
+  put: { required: KEY_AND_VALUE, options: { ...TTL, contentType: "a string", ...WRITE } },
+  delete: { required: KEY, options: WRITE },
+  touch: { required: KEY, options: { ...TTL, ...WRITE } },
+  increment: { required: KEY, options: { by: "a number", ...TTL, ...WRITE } },
+  patch: { required: KEY_AND_VALUE, options: { ...TTL, raw: "a boolean", ...WRITE } },
+  update: {
+    required: [...KEY, "a function"],
+    options: { ...TTL, contentType: "a string", ...LEVELS, ...READ },
+  },
+  lock: { required: KEY, options: { ...TTL, waitMs: "a number", signal: "an AbortSignal" } },
+  deletePrefix: {
+    required: ["a string"],
+    options: { w: "anything", onProgress: "a function", ...CALL },
+  },
+  list: {
+    required: [],
+    options: {
+      ...SCAN,
+      values: "a boolean",
+      limit: "a number",
+      cursor: "a string",
+      delimiter: "a string",
+      watch: "a boolean",
+    },
+  },
+  entries: { required: [], options: { ...SCAN, values: "a boolean" }, isStream: true },
+  batch: { required: ["an array"], options: { ...LEVELS, ...CALL } },
+  watch: {
+    required: [],
+    options: {
+      prefix: "a string",
+      key: "a string",
+      values: "a boolean",
+      after: "a string",
+      signal: "an AbortSignal",
+    },
+    isStream: true,
+  },
+  ready: { required: [], options: CALL },
+  cluster: { required: [], options: CALL },
+  history: { required: [], options: CALL },
+  readiness: { required: [], options: CALL },
+  explain: { required: ["a string"], options: CALL },
+  ring: { required: [], options: CALL },
+  setRing: { required: ["an object"], options: CALL },
+  export: { required: [], options: SCAN, isStream: true },
+  import: { required: ["a sequence of lines"], options: { w: "anything", ...CALL } },
+  init: { required: [], options: { expect: "a number", ...CALL } },
+  join: { required: ["an array"], options: CALL },
+  leave: { required: [], options: CALL },
+  forget: { required: ["a string"], options: { force: "a boolean", ...CALL } },
+  metrics: { required: [], options: CALL },
+};
+
+const TARGET = { op: "a string", key: "anything" } as const;
+
+const OPERATION_FIELDS: { [Each in BatchOperation as Each["op"]]: OptionTypes<Each> } = {
+  get: TARGET,
+  put: { ...TARGET, value: "anything", contentType: "a string", ...TTL, ...CONDITIONS },
+  delete: { ...TARGET, ...CONDITIONS },
+  touch: { ...TARGET, ...TTL, ...CONDITIONS },
+  increment: { ...TARGET, by: "a number", ...TTL, ...CONDITIONS },
+  patch: { ...TARGET, value: "anything", ...TTL, ...CONDITIONS },
+};
+
+/**
+ * Makes each method of an object or a prototype check its arguments first. A call with an unknown
+ * option, or with an argument of the wrong type, then rejects with `invalid-argument`.
+ */
+export function guardMethods(target: Methods): void {
+  for (const [name, signature] of Object.entries<Signature>(SIGNATURES)) {
+    const method = target[name as keyof Methods] as (...args: unknown[]) => unknown;
+
+    function guarded(this: unknown, ...args: unknown[]): unknown {
+      try {
+        checkCall(name, signature, args);
+      } catch (error) {
+        return signature.isStream === true ? failingStream(error) : fail(error);
+      }
+      return method.apply(this, args);
+    }
+    Object.assign(target, { [name]: guarded });
+  }
+}
+
+function checkCall(name: string, { required, options }: Signature, args: unknown[]): void {
+  const owner = `${name}()`;
+  required.forEach((type, index) => checkArgument(`argument of ${owner}`, args[index], type));
+
+  // One object with both levels may serve reads and writes. The wrong level alone is a slip.
+  const given = args[required.length] as BatchOptions | null | undefined;
+  const hasBothLevels = given?.r !== undefined && given.w !== undefined;
+  checkOptions(owner, given, hasBothLevels ? { ...options, ...LEVELS } : options);
+
+  if (name === "batch") {
+    (args[0] as BatchOperation[]).forEach(checkOperation);
+  }
+}
+
+function checkOperation(operation: BatchOperation): void {
+  checkArgument("operation of batch()", operation, "an object");
+  if (Object.hasOwn(OPERATION_FIELDS, operation.op)) {
+    checkOptions(`the operation ${operation.op}`, operation, OPERATION_FIELDS[operation.op]);
+  }
+}
+
+async function fail(error: unknown): Promise<never> {
+  throw error;
+}
+
+async function* failingStream(error: unknown): AsyncGenerator<never> {
+  yield await fail(error);
+}

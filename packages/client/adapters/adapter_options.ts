@@ -1,0 +1,24 @@
+import {
+  checkArgument,
+  checkLevel,
+  checkOptions,
+  type ConsistencyLevel,
+  type OptionTypes,
+} from "@dnd/api";
+
+/**
+ * Checks the options of an adapter when it is created. Some hosts hide the errors of their store,
+ * so a slip would otherwise look like a cache that never has a hit.
+ *
+ * @param types those of the options other than `client` and `prefix`
+ * @throws {DndError} `invalid-argument`
+ */
+export function checkAdapterOptions(
+  owner: string,
+  options: { client: unknown; consistency?: ConsistencyLevel } | undefined,
+  types: OptionTypes,
+): void {
+  checkArgument(`option "client" of ${owner}`, options?.client, "a client or a node");
+  checkOptions(owner, options, { client: "anything", prefix: "a string", ...types });
+  checkLevel(options?.consistency);
+}

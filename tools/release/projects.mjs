@@ -1,0 +1,79 @@
+// Installs a copy of the packages as the documentation says, and runs the application in testdata/
+// with each common compiler setting, test runner and bundle format.
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import process from "node:process";
+import { ROOT } from "../workspace.mjs";
+import { readDocumentedBlock } from "./documented_block.mjs";
+import { report, run } from "./run.mjs";
+
+/** The two projects have different versions, to cover more of them. */
+const TOOLS = {
+  npm: ["typescript@5", "jest@30", "vitest@4"],
+  pnpm: ["typescript@5.4", "jest@29", "vitest@3"],
+};
+const LIBRARIES = ["@types/node@20", "esbuild", "express-session", "keyv@5"];
+
+/** The `type` of package.json, and the compiler's flags. Jest runs the output of the last. */
+const COMPILER_SETTINGS = [
+  ["module", "--module nodenext"],
+  ["module", "--module esnext --moduleResolution bundler"],
+  ["commonjs", "--module node16"],
+  ["commonjs", "--module commonjs"],
+];
+
+const RUNNER_FLAGS = "--testTimeout 60000";
+
+function toJestTest(vitestTest) {
+  return vitestTest
+    .replace(/^import .* from "vitest";$/m, "")
+    .replace(/^import (.*) from (".*");$/gm, "const $1 = require($2);")
+    .replace(/\bvi\b/g, "jest");
+}
+
+/** @param toolsDir a project in which the package manager is installed, unless that is npm */
+export function checkProjects(manager, { projectDir: toolsDir }) {
+  const cwd = join(toolsDir, "..", manager);
+  const bins = [cwd, toolsDir].map((directory) => join(directory, "node_modules/.bin"));
+  const env = { PATH: [...bins, process.env.PATH].join(delimiter) };
+  const shell = (command) => void run("sh", ["-ec", command], { cwd, env });
+  const write = (name, contents) => writeFileSync(join(cwd, name), contents);
+  const check = (title, command) => report(`${manager}, ${title}`, () => shell(command));
+
+  mkdirSync(cwd);
+  write("package.json", '{ "private": true }');
+  cpSync(join(import.meta.dirname, "testdata"), join(cwd, "src"), { recursive: true });
+  write("src/ttl.test.js", readDocumentedBlock("embedding.md", "useFakeTimers"));
+
+  const installation = readDocumentedBlock("getting_started.md", "run pack")
+    .replace("~/dnd", `'${ROOT}'`)
+    .replace("client", "server");
+  shell(manager === "npm" ? installation : installation.replace(/^npm .*# or: /m, ""));
+  shell(`${manager} add ${[...TOOLS[manager], ...LIBRARIES].join(" ")}`);
+  check("package.json", `node -e 'require("@dnd/client/package.json")'`);
+
+  for (const [type, flags] of COMPILER_SETTINGS) {
+    write("src/package.json", JSON.stringify({ type }));
+    check(
+      `tsc ${flags}`,
+      `tsc ${flags} --target es2021 --strict --skipLibCheck --outDir out src/main.ts
+      cp src/package.json out && node out/main.js`,
+    );
+  }
+
+  for (const name of ["app.test.js", "ttl.test.js"]) {
+    write(`out/${name}`, toJestTest(readFileSync(join(cwd, "src", name), "utf8")));
+  }
+  check("Jest", `jest --rootDir out ${RUNNER_FLAGS}`);
+  check("Vitest", `vitest run --dir src ${RUNNER_FLAGS}`);
+
+  write("setup.mjs", 'import { vi } from "vitest"; vi.useFakeTimers();');
+  write("early.config.mjs", 'export default { test: { setupFiles: ["setup.mjs"] } };');
+  check("Vitest with fake timers before the import", `vitest run --dir src --config early.config.mjs ${RUNNER_FLAGS}`);
+
+  const build = readDocumentedBlock("integrations.md", '"esbuild"').replace("app.ts", "src/main.ts");
+  write("build.mjs", build);
+  check("esbuild to an ES module", "node build.mjs && node dist/app.mjs");
+  write("build.mjs", build.replace(/format: .*?\},\n/s, "").replace("app.mjs", "app.cjs"));
+  check("esbuild to CommonJS", "node build.mjs && node dist/app.cjs");
+}

@@ -1,0 +1,3 @@
+import { useCluster, useStore } from "./app.js";
+
+void useCluster().then(useStore);
