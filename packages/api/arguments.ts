@@ -83,5 +83,6 @@ function exceedsKeySize(text: string): boolean {
 }
 
 function quote(text: unknown): string {
-  return JSON.stringify(String(text).slice(0, MAX_QUOTED_LENGTH));
+  const start = String(text).slice(0, MAX_QUOTED_LENGTH);
+  return typeof text === "string" ? JSON.stringify(start) : `${start} (${typeof text})`;
 }

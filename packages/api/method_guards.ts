@@ -1,6 +1,7 @@
 // The arguments of every method of a client or an embedded node. Both are guarded by this table, so
 // they refuse the same calls, and a new method or option does not compile without its entry.
 import type { AdminApi } from "./admin.ts";
+import { invalidArgument } from "./errors.ts";
 import type { BatchOperation, KeyValue } from "./key_value.ts";
 import { checkArgument, checkOptions, type OptionTypes, type TypeName } from "./option_types.ts";
 import type { BatchOptions } from "./options.ts";
@@ -117,14 +118,23 @@ export function guardMethods(target: Methods): void {
   }
 }
 
+/** Also removes a consistency level that the method does not need from `args`. */
 function checkCall(name: string, { required, options }: Signature, args: unknown[]): void {
   const owner = `${name}()`;
   required.forEach((type, index) => checkArgument(`argument of ${owner}`, args[index], type));
 
+  if (args.length > required.length + 1 && args.at(-1) !== undefined) {
+    throw invalidArgument(
+      `${owner} takes at most ${required.length + 1} arguments, but got ${args.length}`,
+    );
+  }
+
   // One object with both levels may serve reads and writes. The wrong level alone is a slip.
   const given = args[required.length] as BatchOptions | null | undefined;
-  const hasBothLevels = given?.r !== undefined && given.w !== undefined;
-  checkOptions(owner, given, hasBothLevels ? { ...options, ...LEVELS } : options);
+  if (given?.r !== undefined && given.w !== undefined && !("r" in options && "w" in options)) {
+    args[required.length] = { ...given, ["r" in options ? "w" : "r"]: undefined };
+  }
+  checkOptions(owner, args[required.length], options);
 
   if (name === "batch") {
     (args[0] as BatchOperation[]).forEach(checkOperation);
@@ -133,6 +143,7 @@ function checkCall(name: string, { required, options }: Signature, args: unknown
 
 function checkOperation(operation: BatchOperation): void {
   checkArgument("operation of batch()", operation, "an object");
+  // An unknown operation is left to the node.
   if (Object.hasOwn(OPERATION_FIELDS, operation.op)) {
     checkOptions(`the operation ${operation.op}`, operation, OPERATION_FIELDS[operation.op]);
   }

@@ -3,7 +3,7 @@
 // An application's tests may replace the globals with fake timers. Disks and sockets keep running
 // in real time, so a write would wait forever for its batch to start, and a loop that was sleeping
 // when the real timers returned would never wake up. `Date` is left alone, so that such a test can
-// make a key expire.
+// make a key expire. The named imports of `node:timers/promises` are not replaced either.
 
 /** Where timers and the monotonic time come from. `globalThis` is one such source. */
 export interface TimerSource {

@@ -40,7 +40,8 @@ describe("Permissions", () => {
 
         for (const key of keys === undefined ? [name === "keys" ? "*" : "0"] : KEYS) {
           const words = name.split("|");
-          const args = [key, name === "rename" ? key : "7", "7"].slice(
+          const operand = name.includes("lex") ? "[7" : "7";
+          const args = [key, name === "rename" ? key : operand, operand].slice(
             0,
             Math.abs(arity) - words.length,
           );
@@ -48,7 +49,7 @@ describe("Permissions", () => {
           const label = `${command} as ${password}`;
 
           const send = await signIn(password);
-          if (group === "hash") {
+          if (["hash", "set", "sorted-set"].includes(group)) {
             host.keyspace.values.clear();
           }
           const [alone] = await send(command);

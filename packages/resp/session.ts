@@ -189,7 +189,8 @@ export class Session {
   }
 
   #reportRefusals(replies: readonly Reply[]): void {
-    for (const reply of replies) {
+    // All commands of a transaction that is out of time share one error.
+    for (const reply of replies.length > 1 ? new Set(replies) : replies) {
       if (reply instanceof RefusalError) {
         this.#host.onRefusal?.(reply);
       }

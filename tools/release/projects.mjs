@@ -9,10 +9,10 @@ import { report, run } from "./run.mjs";
 
 /** The two projects have different versions, to cover more of them. */
 const TOOLS = {
-  npm: ["typescript@5", "jest@30", "vitest@4"],
-  pnpm: ["typescript@5.4", "jest@29", "vitest@3"],
+  npm: ["typescript@5", "jest@30", "jest-environment-jsdom@30", "vitest@4"],
+  pnpm: ["typescript@5.4", "jest@29", "jest-environment-jsdom@29", "vitest@3"],
 };
-const LIBRARIES = ["@types/node@20", "esbuild", "express-session", "keyv@5"];
+const LIBRARIES = ["@types/node@20", "esbuild", "express-session", "ioredis@5", "keyv@5"];
 
 /** The `type` of package.json, and the compiler's flags. Jest runs the output of the last. */
 const COMPILER_SETTINGS = [
@@ -61,17 +61,29 @@ export function checkProjects(manager, { projectDir: toolsDir }) {
     );
   }
 
-  for (const name of ["app.test.js", "ttl.test.js"]) {
+  for (const name of ["app.test.js", "ttl.test.js", "redis.test.js"]) {
     write(`out/${name}`, toJestTest(readFileSync(join(cwd, "src", name), "utf8")));
   }
-  check("Jest", `jest --rootDir out ${RUNNER_FLAGS}`);
+  check("Jest", `jest --rootDir out ${RUNNER_FLAGS} app.test ttl.test`);
+  const jestWithFlag = readDocumentedBlock("integrations.md", "npx jest").trim();
+  check("Jest with Lua", `${jestWithFlag} --rootDir out ${RUNNER_FLAGS} redis.test`);
+  const docblock = readDocumentedBlock("integrations.md", "@jest-environment");
+  write("out/dom.test.js", `${docblock}test("loads", () => void require("@dnd/client"));`);
+  check("Jest with jsdom", "jest --rootDir out --env jsdom dom.test");
+
   check("Vitest", `vitest run --dir src ${RUNNER_FLAGS}`);
 
   write("setup.mjs", 'import { vi } from "vitest"; vi.useFakeTimers();');
   write("early.config.mjs", 'export default { test: { setupFiles: ["setup.mjs"] } };');
-  check("Vitest with fake timers before the import", `vitest run --dir src --config early.config.mjs ${RUNNER_FLAGS}`);
+  check(
+    "Vitest with fake timers before the import",
+    `vitest run --dir src --config early.config.mjs ${RUNNER_FLAGS} ttl.test`,
+  );
 
-  const build = readDocumentedBlock("integrations.md", '"esbuild"').replace("app.ts", "src/main.ts");
+  const build = readDocumentedBlock("integrations.md", '"esbuild"').replace(
+    "app.ts",
+    "src/main.ts",
+  );
   write("build.mjs", build);
   check("esbuild to an ES module", "node build.mjs && node dist/app.mjs");
   write("build.mjs", build.replace(/format: .*?\},\n/s, "").replace("app.mjs", "app.cjs"));

@@ -169,16 +169,19 @@ export const HASH_COMMANDS: Command[] = [
     name: "hrandfield",
     summary: "Returns random fields. Option: WITHVALUES.",
     arity: -2,
-    plan([key, ...args], client) {
-      const sampleOf = toSampler(args, "withvalues");
-      return hashes.read(key, client, (fields) => sampleOf(pairsOf(fields)));
-    },
+    plan: ([key, ...args], client) =>
+      hashes.read(key, client, toSampler(args, { option: "withvalues", toReply: fromStored })),
   },
   {
     ...READS_HASH,
     name: "hscan",
     summary: "Returns all matching fields and their values, as one page.",
     arity: -3,
-    plan: (args, client) => hashes.scan(args, client, pairsOf),
+    plan: (args, client) =>
+      hashes.scan(args, client, (fields, matches) =>
+        pairsOf(fields)
+          .filter(([name]) => matches(name))
+          .flat(),
+      ),
   },
 ];

@@ -9,6 +9,9 @@ import { type Reply, RefusalError } from "../reply.ts";
 import { EditedCollection } from "./edited_collection.ts";
 import { type CollectionType, fromStored, type Members, toStored } from "./encoding.ts";
 
+/** Matching takes time for each byte of the pattern and of the members, and cannot yield. */
+const MAX_PATTERN_BYTES = 512;
+
 /** Collects the changes of one command, which take effect only if the command succeeds. */
 export class Editor<Value> {
   /** The members before the command. */
@@ -87,20 +90,18 @@ export class Planner<Value> {
    * HSCAN, SSCAN and ZSCAN. Each page would read the whole value, so the first has all members, as
    * in Redis for a small collection.
    *
-   * @param rowsOf returns each member, followed by its value if it has one
+   * @param pageOf returns each matching member, followed by its value if it has one
    */
   scan(
     [key, cursor, ...options]: Args,
     client: ClientState,
-    rowsOf: (members: Members<Value>) => [string, ...string[]][],
+    pageOf: (members: Members<Value>, matches: (member: string) => boolean) => string[],
   ): Plan {
     toPosition(cursor);
     return this.read(key, client, (members) => {
       // Redis ignores the options if the key is absent.
       const { pattern } = parseScanOptions(members.size > 0 ? options : [], { hasTypes: false });
-      const matches = toMatcher(pattern, client);
-      const rows = rowsOf(members).filter(([member]) => matches(member));
-      return ["0", rows.flat()];
+      return ["0", pageOf(members, toMatcher(pattern))];
     });
   }
 
@@ -120,17 +121,15 @@ export function namesOf(members: Members<unknown>): string[] {
   return Array.from(members.keys(), fromStored);
 }
 
-function toMatcher(pattern: string, { host }: ClientState): (member: string) => boolean {
+function toMatcher(pattern: string): (member: string) => boolean {
   if (pattern === "*") {
     return () => true;
   }
 
-  // Matching takes the product of the two lengths, and cannot yield in the middle of a step.
-  const { maxKeyBytes } = host.keyspace;
-  if (pattern.length > maxKeyBytes) {
-    const reason = `pattern of ${pattern.length} bytes is too long: the limit is ${maxKeyBytes}`;
+  if (pattern.length > MAX_PATTERN_BYTES) {
+    const reason = `pattern of ${pattern.length} bytes is too long: the limit is ${MAX_PATTERN_BYTES}`;
     throw new RefusalError("argument", `ERR ${reason}`);
   }
-  const glob = compileGlob(pattern, maxKeyBytes);
+  const glob = compileGlob(pattern, MAX_PATTERN_BYTES);
   return (member) => glob.matches(Buffer.from(member, "latin1"));
 }

@@ -2,6 +2,7 @@
 import { randomInt } from "node:crypto";
 import { syntaxError, toInteger, toKeyword } from "../commands/arguments.ts";
 import { RefusalError, type Reply, ReplyError } from "../reply.ts";
+import { fromStored, type Members } from "./encoding.ts";
 
 /** A reply is built before its memory is reserved, so a short request must not ask for billions. */
 const MAX_REPEATED_MEMBERS = 100_000;
@@ -20,26 +21,27 @@ export function toPopCount([argument, ...excess]: readonly Buffer[]): number | u
   return count;
 }
 
-/**
- * Parses the arguments after the key of HRANDFIELD, SRANDMEMBER or ZRANDMEMBER. Returns a function
- * that makes the reply from all members, each with its value.
- *
- * @param valuesOption the option that adds the values to the reply, if the command has one
- */
-export function toSampler(
+/** The option that adds the values to a reply, and how a value appears there. */
+interface WithValues<Value> {
+  option: string;
+  toReply(value: Value): Reply;
+}
+
+/** Parses the arguments after the key of HRANDFIELD, SRANDMEMBER or ZRANDMEMBER. */
+export function toSampler<Value>(
   [argument, ...options]: readonly Buffer[],
-  valuesOption?: string,
-): (pairs: [Reply, Reply][]) => Reply {
+  withValues?: WithValues<Value>,
+): (members: Members<Value>) => Reply {
   if (argument === undefined) {
-    return (pairs) => sample(pairs, 1)[0]?.[0] ?? null;
+    return (members) => sample([...members.keys()], 1).map(fromStored)[0] ?? null;
   }
   // Redis checks the syntax before the count in SRANDMEMBER, and after it in the other two.
-  if (valuesOption === undefined && options.length > 0) {
+  if (withValues === undefined && options.length > 0) {
     throw syntaxError();
   }
 
   const count = Number(toInteger(argument));
-  if (options.length > 1 || options.some((option) => toKeyword(option) !== valuesOption)) {
+  if (options.length > 1 || options.some((option) => toKeyword(option) !== withValues?.option)) {
     throw syntaxError();
   }
   if (count < -MAX_REPEATED_MEMBERS) {
@@ -47,9 +49,16 @@ export function toSampler(
     throw new RefusalError("argument", `ERR value is out of range: ${reason}`);
   }
 
-  return (pairs) => {
-    const chosen = sample(pairs, count);
-    return options.length > 0 ? { pairs: chosen } : chosen.map(([member]) => member);
+  const values = options.length > 0 ? withValues : undefined;
+  return (members) => {
+    const names = sample([...members.keys()], count);
+    // A large member may be chosen many times, and is decoded only once.
+    const decoded = new Map<string, [Reply, Reply]>();
+    for (const name of new Set(names)) {
+      decoded.set(name, [fromStored(name), values?.toReply(members.get(name) as Value) ?? null]);
+    }
+    const pairs = names.map((name) => decoded.get(name) as [Reply, Reply]);
+    return values === undefined ? pairs.map(([member]) => member) : { pairs };
   };
 }
 

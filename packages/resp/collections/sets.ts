@@ -78,12 +78,7 @@ export const SET_COMMANDS: Command[] = [
     name: "srandmember",
     summary: "Returns random members.",
     arity: -2,
-    plan([key, ...args], client) {
-      const sampleOf = toSampler(args);
-      return sets.read(key, client, (members) =>
-        sampleOf(namesOf(members).map((name) => [name, null])),
-      );
-    },
+    plan: ([key, ...args], client) => sets.read(key, client, toSampler(args)),
   },
   {
     ...READS_SET,
@@ -91,6 +86,6 @@ export const SET_COMMANDS: Command[] = [
     summary: "Returns all matching members, as one page.",
     arity: -3,
     plan: (args, client) =>
-      sets.scan(args, client, (members) => namesOf(members).map((name) => [name])),
+      sets.scan(args, client, (members, matches) => namesOf(members).filter(matches)),
   },
 ];

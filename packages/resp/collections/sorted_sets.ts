@@ -257,10 +257,8 @@ export const SORTED_SET_COMMANDS: Command[] = [
     name: "zrandmember",
     summary: "Returns random members. Option: WITHSCORES.",
     arity: -2,
-    plan([key, ...args], client) {
-      const sampleOf = toSampler(args, "withscores");
-      return sortedSets.read(key, client, (scores) => sampleOf(rankingOf(scores).map(toPair)));
-    },
+    plan: ([key, ...args], client) =>
+      sortedSets.read(key, client, toSampler(args, { option: "withscores", toReply: scoreReply })),
   },
   {
     ...READS_SORTED_SET,
@@ -268,8 +266,10 @@ export const SORTED_SET_COMMANDS: Command[] = [
     summary: "Returns all matching members and their scores, as one page.",
     arity: -3,
     plan: (args, client) =>
-      sortedSets.scan(args, client, (scores) =>
-        rankingOf(scores).map(({ member, score }) => [member, formatScore(score)]),
+      sortedSets.scan(args, client, (scores, matches) =>
+        rankingOf(scores)
+          .filter(({ member }) => matches(member))
+          .flatMap(({ member, score }) => [member, formatScore(score)]),
       ),
   },
 ];

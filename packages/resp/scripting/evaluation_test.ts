@@ -45,7 +45,7 @@ describe("A script", () => {
       const source = `redis.call('set', KEYS[1], 1) redis.pcall(${call}) return 1`;
 
       const replies = await send(["eval", source, "1", "key"], "dbsize");
-      expect(replies[0], call).to.include("can only use the one key that it declares");
+      expect(replies[0], call).to.include("can only use the first key that it declares");
       expect(replies[1]).to.equal(":0");
     }
   });

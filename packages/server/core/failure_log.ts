@@ -1,7 +1,7 @@
 // One fault can fail thousands of operations per second, so all failures are reported here, where
 // each cause is logged at most once a minute. A failed request is logged immediately. Background
 // tasks retry by themselves, so only one that keeps failing deserves a warning.
-import { type DndError, isError } from "@dnd/api";
+import { DndError, isError } from "@dnd/api";
 import { performance } from "@dnd/async";
 import type { Refusal } from "@dnd/resp";
 import type { Logger } from "../options.ts";
@@ -102,8 +102,9 @@ export class FailureLog {
   }
 
   /** Records a refusal if a limit has caused the error. */
-  recordIfRefusal({ code, message }: Pick<DndError, "code" | "message">): void {
-    const limit = LIMITS_BY_CODE[code];
+  recordIfRefusal({ code, message, cause }: Pick<DndError, "code" | "message" | "cause">): void {
+    const limit =
+      LIMITS_BY_CODE[cause instanceof DndError && code === "invalid-argument" ? cause.code : code];
     if (limit !== undefined) {
       this.recordRefusal({ limit, message });
     }

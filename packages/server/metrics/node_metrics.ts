@@ -31,7 +31,7 @@ export function registerNodeMetrics(
 
   new Counter({
     name: "dnd_limit_refusals_total",
-    help: "Number of requests, operations and connections of HTTP and Redis clients that a limit has refused",
+    help: "Number of requests, operations and connections of clients that a limit has refused",
     labelNames: ["limit"],
     registers: [registry],
     collect() {

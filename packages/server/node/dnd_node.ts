@@ -10,7 +10,7 @@ import {
 } from "@dnd/api";
 import { Semaphore } from "@dnd/async";
 import { acquireLock, runUpdate } from "@dnd/concurrency";
-import type { WriteAck } from "@dnd/replication";
+import type { Operation, ResultOf, WriteAck } from "@dnd/replication";
 import type { Core } from "../core/core.ts";
 import { waitUntilReady } from "../core/readiness.ts";
 import type { HttpApi, KoaMiddleware } from "../http/http_api.ts";
@@ -148,12 +148,12 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     key: string,
     options: client.ReadOptions = {},
   ): Promise<client.Item<T> | undefined> {
-    const entry = await execute(this.#core, { op: "get", key }, options);
+    const entry = await this.#execute({ op: "get", key }, options);
     return entry && toDecodedItem<T>(entry, { raw: options.raw });
   }
 
   async delete(key: string, options: client.WriteOptions = {}): Promise<client.DeleteResult> {
-    const result = await execute(this.#core, { ...options, op: "delete", key }, options);
+    const result = await this.#execute({ ...options, op: "delete", key }, options);
     return { ...toWriteResult(result), existed: result.existed };
   }
 
@@ -162,7 +162,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     options: client.TouchOptions = {},
   ): Promise<client.WriteResult | undefined> {
     try {
-      const result = await execute(this.#core, { ...options, op: "touch", key }, options);
+      const result = await this.#execute({ ...options, op: "touch", key }, options);
       return toWriteResult(result);
     } catch (error) {
       if (hasCode(error, "not-found")) {
@@ -176,7 +176,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     key: string,
     options: client.IncrementOptions = {},
   ): Promise<client.UpdateResult<number>> {
-    const result = await execute(this.#core, { ...options, op: "increment", key }, options);
+    const result = await this.#execute({ ...options, op: "increment", key }, options);
     return toUpdateResult(result);
   }
 
@@ -186,7 +186,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     options: client.PatchOptions = {},
   ): Promise<client.UpdateResult<T>> {
     const value = encodePatch(patch);
-    const result = await execute(this.#core, { ...options, op: "patch", key, value }, options);
+    const result = await this.#execute({ ...options, op: "patch", key, value }, options);
     return toUpdateResult(result, options);
   }
 
@@ -241,6 +241,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
       ...options,
       sharedLoading: this.#sharedLoading,
     });
+    results.forEach(({ error }) => error && this.#core.failures.recordIfRefusal(error));
     return results.map(toBatchResult<T>);
   }
 
@@ -367,13 +368,28 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     return this.close();
   }
 
+  /** The host of an adapter may hide a refusal, as a Redis library does. */
+  async #execute<T extends Operation>(
+    operation: T,
+    options: client.BatchOptions,
+  ): Promise<ResultOf<T>> {
+    try {
+      return await execute(this.#core, operation, options);
+    } catch (error) {
+      if (error instanceof DndError) {
+        this.#core.failures.recordIfRefusal(error);
+      }
+      throw error;
+    }
+  }
+
   #write(
     key: string,
     value: unknown,
     options: client.PutOptions & { keepTtl?: boolean },
   ): Promise<WriteAck> {
     const content = encodeValue(value, options.contentType);
-    return execute(this.#core, { ...options, op: "put", key, ...content }, options);
+    return this.#execute({ ...options, op: "put", key, ...content }, options);
   }
 
   async #close(reason?: DndError): Promise<void> {

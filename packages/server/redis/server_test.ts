@@ -162,17 +162,26 @@ describe("The Redis port", function () {
     await client.call("SADD", "a", large);
     await post("kv/a", large);
     await post("batch", { ops: [{ op: "put", key: "a", value: large }] });
+    await node.put("a", large).catch(ignore);
+    await post("batch", { ops: Array(1001).fill({ op: "get", key: "a" }) });
     await client.call("GET", large);
     await post(`kv/${large.repeat(10)}`, 1);
     await client.call("EXPIRE", "a", "99999999999");
     await client.call("EVAL", "return string.rep('x', 2^25)", "0");
 
-    const expected = { "value-size": 5, "key-size": 2, argument: 1, execution: 1, capacity: 0 };
+    const expected = {
+      "value-size": 6,
+      "request-size": 1,
+      "key-size": 2,
+      argument: 1,
+      execution: 1,
+      capacity: 0,
+    };
     for (const [limit, count] of Object.entries(expected)) {
       expect(await metric(`dnd_limit_refusals_total{limit="${limit}"}`), limit).to.equal(count);
     }
     const logged = warnings.filter((line) => String(line).startsWith("refused"));
-    expect(logged).to.have.length(4);
+    expect(logged).to.have.length(5);
     expect(logged[0]).to.include("--max-value-bytes");
   });
 });

@@ -25,7 +25,11 @@ export function validate<T>(schema: z.ZodType<T>, input: unknown): T {
 
   const [issue] = result.error.issues;
   const message = issue === undefined ? result.error.message : describeIssue(issue, input);
-  throw invalidArgument(message);
+  const hasTooManyItems = issue?.code === "too_big" && issue.origin === "array";
+  throw invalidArgument(
+    message,
+    hasTooManyItems ? new DndError("body-too-large", message) : undefined,
+  );
 }
 
 /** The limit on the cost of parsing a JSON text. */

@@ -1,5 +1,6 @@
 // The limits on keys, values and entries. Everything is checked before it is written, because a
 // stored entry is replicated to every replica and must remain readable there.
+import { inspect } from "node:util";
 import { isUint8Array } from "node:util/types";
 import { checkKeyText, DndError, encodeValue, isWellFormed, type StoredValue } from "@dnd/api";
 import { type Entry, isInternalKey, ownerOf } from "@dnd/protocol";
@@ -34,7 +35,7 @@ export function checkTtl(ttlMs: number): void {
   if (!Number.isFinite(ttlMs) || ttlMs <= 0 || ttlMs > MAX_TTL_MS) {
     throw new DndError(
       "invalid-value",
-      `Invalid TTL of ${ttlMs} ms: expected a positive number up to ${MAX_TTL_MS} (317 years)`,
+      `Invalid TTL of ${inspect(ttlMs)} ms: expected a positive number up to ${MAX_TTL_MS} (317 years)`,
     );
   }
 }

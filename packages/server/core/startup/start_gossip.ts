@@ -32,7 +32,15 @@ export async function startGossip(
   const initialMetadata = { zone: settings.zone, weight: settings.weight };
 
   const gossip = await bindPeerPort(peerServer, {
-    ...settings,
+    port: settings.port,
+    address: settings.address,
+    advertise: settings.advertise,
+    seeds: settings.seeds,
+    cluster: settings.cluster,
+    name: settings.name,
+    profile: settings.profile,
+    insecure: settings.insecure,
+    ephemeral: settings.ephemeral,
     id: state.id,
     clusterId: null,
     keys: credentials.keyring?.keys ?? [],
