@@ -4,7 +4,14 @@ import tseslint from "typescript-eslint";
 
 const PRINT_WIDTH = 100;
 
-const TIMER_GLOBALS = ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "setImmediate", "performance"];
+const TIMER_GLOBALS = [
+  "setTimeout",
+  "clearTimeout",
+  "setInterval",
+  "clearInterval",
+  "setImmediate",
+  "performance",
+];
 
 export default tseslint.config(
   { ignores: ["**/dist/**", "**/testdata/**", "**/*.d.ts", "packages/protocol/generated/**"] },
@@ -45,7 +52,7 @@ export default tseslint.config(
   },
   {
     // This code runs inside applications, whose tests may replace the global timers.
-    files: ["packages/{async,client,concurrency,replication,resp,server,store}/**/*.ts"],
+    files: ["packages/{async,client,locking,replication,resp,server,store}/**/*.ts"],
     ignores: ["**/*_test*", "packages/server/cli/**"],
     rules: {
       "no-restricted-globals": [

@@ -8,31 +8,35 @@ jobs:
   all-tests:
     runs-on: ubuntu-latest
     timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        node: ["20.20.2", "24"]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: "20.20.2"
+          node-version: ${{ matrix.node }}
       # As root, the script installs the optional tools, and can inject disk and network faults.
       - run: sudo env "PATH=$PATH" .ci/run --all
   check:
-    name: ${{ matrix.target }}
+    name: ${{ matrix.target }} on Node.js ${{ matrix.node }}
     runs-on: ubuntu-latest
     timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - target: simulation:run
-            args: random 1000
-          - target: simulation:mutants
-          - target: chaos:linearizability
-            args: --rounds 5
-          - target: chaos:availability
-          - target: chaos:links
-          - target: chaos:upgrade
-          - target: bench:soak
-          - target: e2e:openapi-check
+        node: ["20.20.2", "24"]
+        target:
+          - simulation:run -- random 1000
+          - simulation:mutants
+          - chaos:linearizability -- --rounds 5
+          - chaos:availability
+          - chaos:links
+          - chaos:upgrade
+          - bench:soak
+          - e2e:openapi-check
+          - e2e:release-rehearsal
     steps:
       - uses: actions/checkout@v4
         with:
@@ -40,7 +44,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v4
         with:
-          node-version: "20.20.2"
+          node-version: ${{ matrix.node }}
       - uses: actions/setup-go@v5
         with:
           go-version: stable
@@ -48,7 +52,7 @@ jobs:
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq iproute2 nftables protobuf-compiler
       - run: npm ci
       # Network faults need root, to create network namespaces.
-      - run: sudo env "PATH=$PATH" FORBID_SKIPS=1 npx nx run ${{ matrix.target }} -- ${{ matrix.args }}
+      - run: sudo env "PATH=$PATH" FORBID_SKIPS=1 npx nx run ${{ matrix.target }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
@@ -58,20 +62,28 @@ jobs:
   compat-check:
     runs-on: ubuntu-latest
     timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        node: ["20.20.2", "24"]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: "20.20.2"
+          node-version: ${{ matrix.node }}
       - run: npm ci && npm run compat-check
   chart-check:
     runs-on: ubuntu-latest
     timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        node: ["20.20.2", "24"]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: "20.20.2"
+          node-version: ${{ matrix.node }}
       - run: >-
           conda create -y -q -p "$RUNNER_TEMP/kubernetes" --override-channels -c conda-forge
           etcd kubernetes-client kubernetes-helm kubernetes-server

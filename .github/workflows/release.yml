@@ -1,27 +1,26 @@
+# Publishes the packages, the image and the chart. After a failure, start a new run: it skips what
+# has been tagged or published, and completes the rest.
 name: release
-on:
-  workflow_dispatch:
-    inputs:
-      first-release:
-        description: No package has a release tag yet
-        type: boolean
-        default: false
+on: workflow_dispatch
 concurrency: release
 permissions:
-  contents: write
+  contents: read
 jobs:
-  release:
+  check:
     if: github.ref_name == github.event.repository.default_branch
     runs-on: ubuntu-latest
+    timeout-minutes: 150
+    strategy:
+      fail-fast: false
+      matrix:
+        node: ["20.20.2", "24"]
     steps:
       - uses: actions/checkout@v4
         with:
-          # Versions and changelogs come from the tags, and the commits since them.
           fetch-depth: 0
       - uses: actions/setup-node@v4
         with:
-          node-version: "20.20.2"
-          registry-url: https://registry.npmjs.org
+          node-version: ${{ matrix.node }}
       # No package manager has this tool of the migration guide.
       - name: Install RedisShake
         run: |
@@ -36,13 +35,56 @@ jobs:
           sudo env "PATH=$PATH" FORBID_SKIPS=1 .ci/run --all
           sudo chown -R "$USER" .
       - run: npm run compat-check
+      - run: FORBID_SKIPS=1 npx nx run chaos:upgrade
+      - run: FORBID_SKIPS=1 npx nx run e2e:release-rehearsal
+  release:
+    needs: check
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    permissions:
+      contents: write
+      packages: write
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # Versions and changelogs come from the tags, and the commits since them.
+          fetch-depth: 0
+      - uses: actions/setup-node@v4
+        with:
+          node-version: "24"
+          registry-url: https://registry.npmjs.org
+      - run: npm ci
       - name: Commit and tag the versions and changelogs
         run: |
           git config user.name "github-actions[bot]"
           git config user.email "41898282+github-actions[bot]@users.noreply.github.com"
-          npx nx release --skip-publish ${{ inputs.first-release && '--first-release' || '' }}
+          node tools/release/tag.mjs
           git push --atomic --follow-tags
-      - name: Publish
+          echo "VERSION=$(jq -r .version packages/server/package.json)" >> "$GITHUB_ENV"
+          echo "IMAGE=ghcr.io/${GITHUB_REPOSITORY,,}" >> "$GITHUB_ENV"
+      - name: Publish the packages
         run: npx nx release publish
         env:
           NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
+      - name: Log in to the container registry
+        run: |
+          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
+          helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
+        env:
+          TOKEN: ${{ github.token }}
+      - name: Publish the image
+        run: |
+          if ! docker pull "$IMAGE:$VERSION"; then
+            docker build -f tools/deploy/Dockerfile -t "$IMAGE:$VERSION" \
+              --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" .
+            docker push "$IMAGE:$VERSION"
+          fi
+          docker tag "$IMAGE:$VERSION" "$IMAGE:latest"
+          docker push "$IMAGE:latest"
+      - name: Publish the chart
+        run: |
+          if ! helm show chart "oci://$IMAGE/charts/dnd" --version "$VERSION"; then
+            sed -i "s|^  repository: dnd$|  repository: $IMAGE|" tools/deploy/helm/dnd/values.yaml
+            helm package tools/deploy/helm/dnd
+            helm push "dnd-$VERSION.tgz" "oci://$IMAGE/charts"
+          fi

@@ -210,24 +210,22 @@ function checkNetworkExposure(settings: NodeSettings, displayName: DisplayName):
   const override = `or accept the risk with ${displayName("insecure")}`;
 
   if (!isLoopback(address) && keyFile === undefined) {
-    throw invalidOption(displayName("address"), {
-      value: address,
-      reason:
-        "anyone on the network could join the cluster. " +
-        `Set ${displayName("keyFile")}, ${override}`,
-    });
+    // The container image sets the address, so the error must not present that as the mistake.
+    throw invalidArgument(
+      `Cannot listen on ${JSON.stringify(address)} without a key: anyone on the network could ` +
+        `join the cluster. Set ${displayName("keyFile")}, ${override}`,
+    );
   }
 
   const clientPorts = [settings.serverPort, settings.webPort, settings.redisPort];
   const servesClients = clientPorts.some((port) => port !== "off");
   const authenticatesClients = tokenFile !== undefined || tlsClientCa !== undefined;
   if (servesClients && !isLoopback(serverAddress) && !authenticatesClients) {
-    throw invalidOption(displayName("serverAddress"), {
-      value: serverAddress,
-      reason:
+    throw invalidArgument(
+      `Cannot serve clients on ${JSON.stringify(serverAddress)} without authentication: ` +
         "anyone on the network could read and write data. " +
         `Set ${displayName("tokenFile")} or ${displayName("tlsClientCa")}, ${override}`,
-    });
+    );
   }
 }
 

@@ -12,7 +12,7 @@
 name: dnd
 
 x-image: &image
-  image: dnd
+  image: ${IMAGE:-dnd}
   build:
     context: ../..
     dockerfile: tools/deploy/Dockerfile

@@ -27,7 +27,7 @@ const BUNDLEABLE = new Set([
   "@dnd/api",
   "@dnd/async",
   "@dnd/client",
-  "@dnd/concurrency",
+  "@dnd/locking",
   "@dnd/protocol",
   "@dnd/resp",
 ]);

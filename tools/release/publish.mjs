@@ -1,9 +1,14 @@
 // Publishes the package in the working directory, unless the registry has its version already.
 // `nx release publish` runs this for each public package, and passes its own options on.
 import { spawnSync } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import process from "node:process";
 import { parseArgs } from "node:util";
-import { readManifest } from "../workspace.mjs";
+import { ROOT, readManifest } from "../workspace.mjs";
+import { buildOrExit } from "./build.mjs";
+import { pack } from "./tarballs.mjs";
 
 const { values } = parseArgs({ strict: false });
 const flags = ["registry", "tag", "otp", "access"]
@@ -19,5 +24,16 @@ const { stdout } = spawnSync("npm", ["view", `${name}@${version}`, "version", ..
 if (String(stdout).trim() === version) {
   console.log(`Skipped ${name}@${version}, which is already published`);
 } else {
-  process.exitCode = spawnSync("npm", ["publish", ...flags], { stdio: "inherit" }).status ?? 1;
+  buildOrExit([name]);
+  const directory = mkdtempSync(join(tmpdir(), "dnd-publish-"));
+  try {
+    const { path } = pack([name], directory).get(name);
+    const { status } = spawnSync("npm", ["publish", path, ...flags], {
+      cwd: ROOT,
+      stdio: "inherit",
+    });
+    process.exitCode = status ?? 1;
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
 }

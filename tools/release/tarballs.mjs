@@ -1,8 +1,9 @@
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { ROOT, readPackages } from "../workspace.mjs";
 import { run } from "./run.mjs";
+import { toStandaloneManifest, toStandalonePage } from "./standalone.mjs";
 
 /** The packages that are published, by name. */
 export const publicPackages = new Map(
@@ -21,32 +22,51 @@ export function withDependencies(name) {
 
 /**
  * Packs built packages and returns each tarball's path and file list, by package name. The files
- * are copied first, so that the manifests can differ from those in the repository.
+ * are copied first, so that manifests and pages can differ from those in the repository.
  */
 export function pack(names, destination, editManifest = (manifest) => manifest) {
   const stage = mkdtempSync(join(tmpdir(), "dnd-stage-"));
   try {
     const workspaceArgs = names.flatMap((name) => ["--workspace", name]);
     for (const { name, files } of npmPack(["--dry-run", ...workspaceArgs], ROOT)) {
-      const { directory, manifest } = publicPackages.get(name);
-      for (const { path } of files) {
-        cpSync(join(directory, path), join(stage, name, path));
-      }
-      writeFileSync(join(stage, name, "package.json"), JSON.stringify(editManifest(manifest), null, 2));
+      copyPackage(name, {
+        files: files.map(({ path }) => path),
+        target: join(stage, name),
+        editManifest,
+      });
     }
 
     const directories = names.map((name) => join(stage, name));
     return new Map(
-      npmPack(["--pack-destination", destination, ...directories], stage).map(({ name, filename, files }) => [
-        name,
-        { path: join(destination, filename), files: files.map((file) => file.path) },
-      ]),
+      npmPack(["--pack-destination", destination, ...directories], stage).map(
+        ({ name, filename, files }) => [
+          name,
+          { path: join(destination, filename), files: files.map((file) => file.path) },
+        ],
+      ),
     );
   } finally {
     rmSync(stage, { recursive: true, force: true });
   }
 }
 
+function copyPackage(name, { files, target, editManifest }) {
+  const { directory: source, manifest } = publicPackages.get(name);
+  const directory = `packages/${basename(source)}`;
+  for (const path of files) {
+    cpSync(join(source, path), join(target, path));
+  }
+
+  for (const page of files.filter((path) => /^\w+\.md$/.test(path))) {
+    const markdown = readFileSync(join(source, page), "utf8");
+    writeFileSync(join(target, page), toStandalonePage(markdown, { directory, files }));
+  }
+  const published = editManifest(toStandaloneManifest(manifest, directory));
+  writeFileSync(join(target, "package.json"), JSON.stringify(published, null, 2));
+}
+
 function npmPack(args, cwd) {
-  return Object.values(JSON.parse(run("npm", ["pack", "--json", "--ignore-scripts", ...args], { cwd })));
+  return Object.values(
+    JSON.parse(run("npm", ["pack", "--json", "--ignore-scripts", ...args], { cwd })),
+  );
 }

@@ -11,7 +11,7 @@ import {
   type UpdateOptions,
   type Updater,
 } from "@dnd/api";
-import { acquireLock, runUpdate } from "@dnd/concurrency";
+import { acquireLock, runUpdate } from "@dnd/locking";
 import { AutoBatcher } from "./auto_batcher.ts";
 import { encodeOperation, sendBatch } from "./batch.ts";
 import { decodeBatchResult, decodeExpiry, decodeWriteResult } from "./decode.ts";

@@ -9,7 +9,7 @@ import {
   hasCode,
 } from "@dnd/api";
 import { Semaphore } from "@dnd/async";
-import { acquireLock, runUpdate } from "@dnd/concurrency";
+import { acquireLock, runUpdate } from "@dnd/locking";
 import type { Operation, ResultOf, WriteAck } from "@dnd/replication";
 import type { Core } from "../core/core.ts";
 import { waitUntilReady } from "../core/readiness.ts";

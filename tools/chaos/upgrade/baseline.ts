@@ -1,10 +1,17 @@
+import { spawnSync } from "node:child_process";
 import process from "node:process";
 import { binOf, buildCommit } from "@dnd/harness";
 
-/** A commit with the frozen schema. Every later one must share a cluster with it. */
-const BASELINE_COMMIT = "df06c22525a4588b3e070b560c5b56a9b3f35c19";
+/** Stands in for the latest release until there is one. Never move it to make the check pass. */
+const COMMIT_BEFORE_FIRST_RELEASE = "8634ef666dac971e8a60e983e63c6c6111a88af5";
 
 /** Returns the baseline's `dnd.js`, from the checkout in `UPGRADE_BASELINE_DIR` or a new build. */
 export function prepareBaseline(): string {
-  return binOf(process.env["UPGRADE_BASELINE_DIR"] ?? buildCommit(BASELINE_COMMIT));
+  return binOf(process.env["UPGRADE_BASELINE_DIR"] ?? buildCommit(findBaseline()));
+}
+
+function findBaseline(): string {
+  const args = ["describe", "--tags", "--abbrev=0", "--match", "server@*"];
+  const { status, stdout } = spawnSync("git", args, { cwd: import.meta.dirname, encoding: "utf8" });
+  return status === 0 ? stdout.trim() : COMMIT_BEFORE_FIRST_RELEASE;
 }

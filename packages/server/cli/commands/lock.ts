@@ -1,7 +1,7 @@
 import process from "node:process";
 import { DndError, type Lock, parseDuration } from "@dnd/api";
 import { withTimeout } from "@dnd/async";
-import { DEFAULT_LOCK_TTL_MS } from "@dnd/concurrency";
+import { DEFAULT_LOCK_TTL_MS } from "@dnd/locking";
 import { type Command, InvalidArgumentError } from "commander";
 import {
   addClientCommand,

@@ -1,9 +1,10 @@
 # packages/docs/kubernetes.md explains how to install and operate this chart.
 
-# No image is published. Build tools/deploy/Dockerfile, and push it to your registry.
+# A published chart names its image. In a clone, build tools/deploy/Dockerfile, and push it.
 image:
   repository: dnd
-  tag: latest
+  # Default: the version of the chart.
+  tag: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 

@@ -24,7 +24,7 @@
 {{- end }}
 
 {{- define "dnd.image" -}}
-image: {{ printf "%s:%v" .Values.image.repository .Values.image.tag | quote }}
+image: {{ printf "%s:%v" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 {{- end }}
 

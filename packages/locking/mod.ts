@@ -5,7 +5,7 @@
  * @example
  * ```ts
  * import type { KeyValue, Lock } from "@dnd/api";
- * import { acquireLock } from "@dnd/concurrency";
+ * import { acquireLock } from "@dnd/locking";
  *
  * function lockReport(store: KeyValue, closing: AbortSignal): Promise<Lock> {
  *   return acquireLock({ key: "lock/report", store, closing }, { ttlMs: 30_000 });

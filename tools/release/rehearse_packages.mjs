@@ -1,0 +1,118 @@
+// Releases a clone to a registry on loopback with the commands of the release workflow, uses each
+// package from there, and then releases a fix.
+import assert from "node:assert/strict";
+import { fork } from "node:child_process";
+import { once } from "node:events";
+import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import process from "node:process";
+import { DEADLINE_MS } from "@dnd/harness";
+import { ROOT, readManifest } from "../workspace.mjs";
+import { createProject, readReadmeExample, runPrograms, startNode } from "./examples.mjs";
+import { run } from "./run.mjs";
+import { publicPackages } from "./tarballs.mjs";
+
+const PROJECT_NAMES = [...publicPackages.values()].map(({ manifest }) => manifest.nx.name);
+const FIX = "rehearse a fix";
+
+export async function rehearsePackages({ clone, tempDir }) {
+  run(process.execPath, ["tools/on_demand/install.mjs", "registry"], { cwd: ROOT });
+  const node = await startNode();
+  const server = fork(join(ROOT, "tools/on_demand/registry/serve.mjs"), [
+    join(tempDir, "registry"),
+  ]);
+
+  try {
+    const [registry] = await once(server, "message", { signal: AbortSignal.timeout(DEADLINE_MS) });
+    rehearse({ clone, tempDir, registry, nodeUrl: node.url });
+  } finally {
+    node.stop();
+    server.kill();
+  }
+}
+
+function rehearse({ clone, tempDir, registry, nodeUrl }) {
+  // The variables of the nx that runs this script would direct the clone's nx to the repository.
+  const inherited = Object.keys(process.env).filter((name) =>
+    /^NX_|^npm_config_local_prefix$/.test(name),
+  );
+  const env = Object.fromEntries(inherited.map((name) => [name, undefined]));
+  const inClone = (program, ...args) => run(program, args, { cwd: clone, env });
+  const listTags = () => inClone("git", "tag").split("\n").filter(Boolean);
+  const versionOf = (name) => readManifest(join(clone, "packages", name)).version;
+
+  /** Returns the new tags. */
+  function release() {
+    const before = listTags();
+    inClone(process.execPath, "tools/release/tag.mjs");
+    inClone("npx", "nx", "release", "publish", `--registry=${registry}`);
+    const tags = listTags().filter((tag) => !before.includes(tag));
+    console.log(`Released ${tags.join(", ") || "nothing"}`);
+    assert.deepEqual(
+      tags.filter((tag) => !PROJECT_NAMES.includes(tag.split("@")[0])),
+      [],
+    );
+    return tags;
+  }
+
+  /** Installs a package alone, runs its example, and returns the directory of the scope. */
+  function use(name) {
+    const projectDir = join(tempDir, `${name}-${versionOf(name)}`);
+    createProject(projectDir, [
+      `--@dnd:registry=${registry}`,
+      "--no-prefer-offline",
+      `@dnd/${name}`,
+    ]);
+    const scope = join(projectDir, "node_modules/@dnd");
+    assert.equal(readManifest(join(scope, name)).version, versionOf(name));
+    checkReadme(join(scope, name));
+    runPrograms([readReadmeExample(join(scope, name))], { projectDir, nodeUrl });
+    return scope;
+  }
+
+  // A registry for the scope in the user's own settings would take precedence over --registry.
+  const settings = [
+    `@dnd:registry=${registry}`,
+    `${registry.replace("http:", "")}:_authToken=none`,
+  ];
+  writeFileSync(join(clone, ".npmrc"), settings.join("\n"));
+  inClone("git", "config", "user.name", "Rehearsal");
+  inClone("git", "config", "user.email", "rehearsal@example.com");
+  inClone("npm", "ci", "--no-audit", "--no-fund", "--prefer-offline");
+
+  const isFirstRelease = !listTags().some((tag) => tag.startsWith("server@"));
+  const tags = release();
+  if (isFirstRelease) {
+    assert.deepEqual(tags, PROJECT_NAMES.map((name) => `${name}@0.1.0`).sort());
+  }
+  PROJECT_NAMES.forEach(use);
+  assert.deepEqual(release(), [], "A repeated release must change nothing");
+
+  const fixedVersion = versionOf("locking").replace(/\d+$/, (patch) => Number(patch) + 1);
+  appendFileSync(join(clone, "packages/locking/mod.ts"), "export const IS_FIXED = true;\n");
+  inClone("git", "commit", "--all", "--message", `fix(locking): ${FIX}`);
+  assert.ok(!release().some((tag) => tag.startsWith("store@")), "The store needs no release");
+
+  const fixed = join(use("server"), "locking");
+  assert.equal(readManifest(fixed).version, fixedVersion);
+  assertContains(join(fixed, "dist/mod.js"), "IS_FIXED");
+  assertContains(join(fixed, "CHANGELOG.md"), FIX);
+  assertContains(
+    join(clone, "tools/deploy/helm/dnd/Chart.yaml"),
+    `appVersion: ${versionOf("server")}`,
+  );
+  // The next release starts with this, and so fails if the lockfile is out of date.
+  inClone("npm", "ci", "--dry-run");
+}
+
+function checkReadme(directory) {
+  const readme = readFileSync(join(directory, "README.md"), "utf8");
+  assert.doesNotMatch(readme, /\bclone\b|~\/dnd/);
+  for (const [, target] of readme.matchAll(/\]\((?!\w+:)([^)#]+)/g)) {
+    assert.ok(existsSync(join(directory, target)), `${directory} has a dead link to ${target}`);
+  }
+}
+
+function assertContains(path, text) {
+  assert.ok(readFileSync(path, "utf8").includes(text), `${path} lacks "${text}"`);
+}

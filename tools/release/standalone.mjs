@@ -1,0 +1,40 @@
+// In the repository, a package links to its neighbours and is installed from the clone. These
+// edits make its published files true without the repository.
+import { posix } from "node:path";
+import process from "node:process";
+
+const RELATIVE_LINK = /(!?)\[([^\]]*)\]\((?!\w+:|#)([^)]+)\)/g;
+
+/** GitHub Actions sets these. Elsewhere the repository has no known address, and gets no links. */
+const { GITHUB_SERVER_URL, GITHUB_REPOSITORY, GITHUB_SHA = "HEAD" } = process.env;
+const repositoryUrl =
+  GITHUB_SERVER_URL && GITHUB_REPOSITORY && `${GITHUB_SERVER_URL}/${GITHUB_REPOSITORY}`;
+
+/** @param directory the package's path in the repository */
+export function toStandaloneManifest(original, directory) {
+  const manifest = structuredClone(original);
+  for (const field of ["scripts", "nx", "devDependencies"]) {
+    delete manifest[field];
+  }
+  if (repositoryUrl) {
+    manifest.repository = { type: "git", url: `git+${repositoryUrl}.git`, directory };
+  }
+  return manifest;
+}
+
+/** Rewrites a page at the top of a package, which has the given published files. */
+export function toStandalonePage(markdown, { directory, files }) {
+  return markdown
+    .replace(/from a\s\[built clone\]\(.*?\)/g, "from npm")
+    .replace(/^npm install .*/gm, (line) => line.replaceAll("~/dnd/packages/", "@dnd/"))
+    .replace(RELATIVE_LINK, (link, imageMark, text, target) => {
+      if (repositoryUrl) {
+        const view = imageMark === "" ? "blob" : "raw";
+        return `${imageMark}[${text}](${repositoryUrl}/${view}/${GITHUB_SHA}/${posix.join(directory, target)})`;
+      }
+      if (files.includes(target.split("#")[0])) {
+        return link;
+      }
+      return imageMark === "" ? text : "";
+    });
+}

@@ -1,0 +1,44 @@
+// Commits and tags the next release. It pushes and publishes nothing, and without new changes it
+// does nothing, so a release that has failed later on can be repeated.
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { ROOT, readManifest } from "../workspace.mjs";
+import { run } from "./run.mjs";
+import { publicPackages } from "./tarballs.mjs";
+
+const CHART = join(ROOT, "tools/deploy/helm/dnd/Chart.yaml");
+
+const git = (...args) => run("git", args, { cwd: ROOT }).trim();
+const nx = (...args) => console.log(run("npx", ["nx", ...args], { cwd: ROOT }));
+const hasChanges = () => git("status", "--porcelain") !== "";
+
+function commitIfChanged(message) {
+  if (hasChanges()) {
+    git("commit", "--all", "--message", `chore(release): ${message}`);
+  }
+}
+
+if (hasChanges()) {
+  throw new Error("Cannot release: commit or discard the changes that `git status` shows");
+}
+
+// This fails if the schema is incompatible with that of the previous release.
+nx("run", "protocol:freeze");
+commitIfChanged("freeze the schema");
+
+// The first version of a package is the one in its manifest, and its notes are written by hand.
+// nx would derive both from the whole history of its development.
+for (const { manifest } of publicPackages.values()) {
+  if (git("tag", "--list", `${manifest.nx.name}@*`) === "") {
+    const tag = `${manifest.nx.name}@${manifest.version}`;
+    git("tag", "--annotate", tag, "--message", tag);
+  }
+}
+nx("release", "--skip-publish");
+
+const { version } = readManifest(join(ROOT, "packages/server"));
+writeFileSync(
+  CHART,
+  readFileSync(CHART, "utf8").replace(/^(version|appVersion): .*/gm, `$1: ${version}`),
+);
+commitIfChanged(`set the chart's version to ${version}`);
