@@ -21,3 +21,12 @@ jobs:
           sudo systemctl stop redis-server
       - run: npm ci
       - run: npm run ok
+  # The scenarios take too long for a contributor's machine, unless replication has changed.
+  simulation:
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: "24"
+      - run: npm ci && npx nx run simulation:test

@@ -69,7 +69,7 @@ describe("A node that is waiting for a cluster", function () {
 
   it("refuses every data call of the embedded API", () => expectRefusals(api.node));
 
-  it("refuses every data request over HTTP", async () => {
+  it("refuses every data request over HTTP @slow", async () => {
     const urls = [`http://${api.node.httpAddress}`];
     await using client = createClient({ urls, ...GENEROUS_TIMEOUT });
 

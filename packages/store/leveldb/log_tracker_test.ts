@@ -92,7 +92,7 @@ describe("A commit", () => {
 describe("A store whose write buffer fills up", () => {
   // Tombstones have the smallest rows, which take the most space in the buffer relative to the log.
   for (const valueBytes of [undefined, 800]) {
-    it(`tests the disk before LevelDB creates a log, and rarely otherwise (${valueBytes ?? "no"} bytes)`, async () => {
+    it(`tests the disk before LevelDB creates a log, and rarely otherwise (${valueBytes ?? "no"} bytes) @slow`, async () => {
       const directory = createDirectory();
       await using map = await VersionedMap.open(directory);
       const newestLog = () => readdirSync(directory).findLast((name) => name.endsWith(".log"));

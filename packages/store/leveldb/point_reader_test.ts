@@ -26,7 +26,7 @@ function hasOverfullLevel(tableList: string): boolean {
 describe("A large store", () => {
   afterEach(() => mock.reset());
 
-  it("writes nothing because of reads", async () => {
+  it("writes nothing because of reads @slow", async () => {
     const directory = createDirectory();
     const filling = await VersionedMap.open(directory, { sync: false });
     const keys = Array.from({ length: 9_000 }, () => randomUUID()).sort();

@@ -1,0 +1,18 @@
+// The tests in tools/ that run for every commit. They cover what would lose data or stop a new
+// user. The nightly workflow runs all the others.
+const FILES = [
+  "e2e/dist/docs/{examples,clone}",
+  "simulation/dist/{random,mutation}/*",
+  "e2e/dist/membership/{joining,leave,replacement}",
+  "e2e/dist/consensus/cut_link",
+  "e2e/dist/faults/{fenced_counter,paused_replicas,clock_step}",
+  "e2e/dist/redis/differential",
+  "e2e/dist/adapters/replicated_sessions",
+  "e2e/dist/compatibility/*",
+  "reference/dist/*",
+];
+
+module.exports = {
+  ...require("../.mocharc.cjs"),
+  spec: FILES.map((file) => `tools/${file}_test.js`),
+};
