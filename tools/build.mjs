@@ -21,7 +21,7 @@ import process from "node:process";
 import { pathToFileURL } from "node:url";
 import { convertToCommonJs } from "./commonjs.mjs";
 import { withLock } from "./lock.mjs";
-import { ROOT, readManifest, readPackages } from "./workspace.mjs";
+import { ROOT, readPackages } from "./workspace.mjs";
 
 const TSC = join(ROOT, "node_modules/@typescript/native/bin/tsc");
 const COMMENT_LINE = /^\s*\/\/.*$/gm;
@@ -109,7 +109,7 @@ await withLock("build", async () => {
       const { bundle } = await import(pathToFileURL(join(project, "bundle.mjs")).href);
       updateDirectory(join(project, "dist/bundle"), await bundle());
     }
-    if (readManifest(project).private !== true) {
+    if (dirname(project) === join(ROOT, "packages")) {
       updateDirectory(join(project, "dist/cjs"), await convertToCommonJs(project));
     }
   }

@@ -123,7 +123,7 @@ function checkCall(name: string, { required, options }: Signature, args: unknown
   const owner = `${name}()`;
   required.forEach((type, index) => checkArgument(`argument of ${owner}`, args[index], type));
 
-  if (args.length > required.length + 1 && args.at(-1) !== undefined) {
+  if (args.findLastIndex((argument) => argument !== undefined) > required.length) {
     throw invalidArgument(
       `${owner} takes at most ${required.length + 1} arguments, but got ${args.length}`,
     );

@@ -84,7 +84,7 @@ export function resolveNodeOptions(nodeOptions: NodeOptions): NodeSettings {
     webPort: options.webPort ?? http?.webPort ?? "off",
     serverAddress: options.serverAddress ?? http?.address,
   });
-  return { ...settings, now };
+  return now === undefined ? settings : { ...settings, now };
 }
 
 /**

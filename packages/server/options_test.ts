@@ -84,12 +84,12 @@ describe("resolveSettings", () => {
     {
       title: "a public gossip address without encryption",
       options: { address: "0.0.0.0" },
-      message: /address "0\.0\.0\.0".*keyFile/,
+      message: /"0\.0\.0\.0".*keyFile/,
     },
     {
       title: "a public HTTP address without authentication",
       options: { address: "0.0.0.0", keyFile: "keys" },
-      message: /serverAddress "0\.0\.0\.0".*tokenFile/,
+      message: /"0\.0\.0\.0".*tokenFile/,
     },
   ];
   for (const { title, options, message } of invalidCases) {

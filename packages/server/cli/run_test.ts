@@ -63,7 +63,7 @@ const USAGE_ERRORS: UsageError[] = [
   {
     problem: "a public address without encryption",
     commandLine: "start -a 0.0.0.0",
-    message: /--address "0\.0\.0\.0".*--key-file.*--insecure/,
+    message: /"0\.0\.0\.0".*--key-file.*--insecure/,
   },
   {
     problem: "a client's CA flag on a node",

@@ -164,6 +164,7 @@ describe("The Redis port", function () {
     await post("batch", { ops: [{ op: "put", key: "a", value: large }] });
     await node.put("a", large).catch(ignore);
     await post("batch", { ops: Array(1001).fill({ op: "get", key: "a" }) });
+    await node.batch(Array(1001).fill({ op: "get", key: "a" })).catch(ignore);
     await client.call("GET", large);
     await post(`kv/${large.repeat(10)}`, 1);
     await client.call("EXPIRE", "a", "99999999999");
@@ -171,7 +172,7 @@ describe("The Redis port", function () {
 
     const expected = {
       "value-size": 6,
-      "request-size": 1,
+      "request-size": 2,
       "key-size": 2,
       argument: 1,
       execution: 1,

@@ -119,9 +119,9 @@ export async function runBatch<Input extends Pick<Operation, "op">>(
   options: Options = {},
 ): Promise<OperationResult[]> {
   if (inputs.length > MAX_OPERATIONS) {
-    throw invalidArgument(
-      `Cannot run a batch of ${inputs.length} operations: the limit is ${MAX_OPERATIONS}`,
-    );
+    const message = `Cannot run a batch of ${inputs.length} operations: the limit is ${MAX_OPERATIONS}`;
+    core.failures.recordRefusal({ limit: "request-size", message });
+    throw invalidArgument(message);
   }
   checkLevel(options.r);
   checkLevel(options.w);
