@@ -1,7 +1,13 @@
 # Publishes the packages, the image and the chart. After a failure, start a new run: it skips what
 # has been tagged or published, and completes the rest.
 name: release
-on: workflow_dispatch
+on:
+  workflow_dispatch:
+    inputs:
+      new-protocol-revision:
+        description: This breaking release cannot share a cluster with the previous one
+        type: boolean
+        default: false
 concurrency: release
 permissions:
   contents: read
@@ -36,6 +42,7 @@ jobs:
           sudo chown -R "$USER" .
       - run: npm run compat-check
       - run: FORBID_SKIPS=1 npx nx run chaos:upgrade
+        if: ${{ !inputs.new-protocol-revision }}
       - run: FORBID_SKIPS=1 npx nx run e2e:release-rehearsal
   release:
     needs: check
@@ -54,6 +61,10 @@ jobs:
           node-version: "24"
           registry-url: https://registry.npmjs.org
       - run: npm ci
+      - name: Check the token before anything is tagged
+        run: npm whoami
+        env:
+          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
       - name: Commit and tag the versions and changelogs
         run: |
           git config user.name "github-actions[bot]"
@@ -85,6 +96,7 @@ jobs:
         run: |
           if ! helm show chart "oci://$IMAGE/charts/dnd" --version "$VERSION"; then
             sed -i "s|^  repository: dnd$|  repository: $IMAGE|" tools/deploy/helm/dnd/values.yaml
+            helm template tools/deploy/helm/dnd | grep -F "$IMAGE:$VERSION"
             helm package tools/deploy/helm/dnd
             helm push "dnd-$VERSION.tgz" "oci://$IMAGE/charts"
           fi

@@ -2,9 +2,7 @@
 #
 #     docker build -f tools/deploy/Dockerfile -t dnd .
 #
-# To try one node, without encryption or authentication, and published only on this machine:
-#
-#     docker run --rm -e DND_INSECURE=1 -p 127.0.0.1:6080:6080 -v dnd:/data dnd
+# packages/docs/deployment.md shows how to run it.
 #
 # On a host without IPv4, add --network host. Docker's default network has no IPv6, so npm could not
 # reach its registry.

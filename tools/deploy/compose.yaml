@@ -12,7 +12,7 @@
 name: dnd
 
 x-image: &image
-  image: ${IMAGE:-dnd}
+  image: ${NODE_IMAGE:-dnd}
   build:
     context: ../..
     dockerfile: tools/deploy/Dockerfile

@@ -15,7 +15,7 @@ export async function rehearseImage({ clone }) {
     return;
   }
 
-  const env = { IMAGE: NAME, LOOPBACK: randomLoopbackAddress() };
+  const env = { NODE_IMAGE: NAME, LOOPBACK: randomLoopbackAddress() };
   const docker = (...args) => run("docker", args, { cwd: clone, env }).trim();
   const compose = (...args) =>
     docker("compose", "-p", NAME, "-f", "tools/deploy/compose.yaml", ...args);
@@ -53,6 +53,8 @@ async function runCluster(clients, { docker, compose }) {
         const { health, members } = await client.ring();
         assert.deepEqual([health, members.length], ["healthy", 3]);
         assert.deepEqual(await Promise.all(keys.map((key) => client.get(key))), keys);
+        // A read may be served by a peer, so this counts the keys on the node itself.
+        assert.match(await client.metrics(), new RegExp(`^dnd_keys ${keys.length}$`, "m"));
         compose("exec", "-T", `node${index + 1}`, "dnd-health");
       });
     }

@@ -86,7 +86,6 @@ function rehearse({ clone, tempDir, registry, nodeUrl }) {
     assert.deepEqual(tags, PROJECT_NAMES.map((name) => `${name}@0.1.0`).sort());
   }
   PROJECT_NAMES.forEach(use);
-  assert.deepEqual(release(), [], "A repeated release must change nothing");
 
   const fixedVersion = versionOf("locking").replace(/\d+$/, (patch) => Number(patch) + 1);
   appendFileSync(join(clone, "packages/locking/mod.ts"), "export const IS_FIXED = true;\n");
@@ -101,6 +100,7 @@ function rehearse({ clone, tempDir, registry, nodeUrl }) {
     join(clone, "tools/deploy/helm/dnd/Chart.yaml"),
     `appVersion: ${versionOf("server")}`,
   );
+  assert.deepEqual(release(), [], "A repeated release must change nothing");
   // The next release starts with this, and so fails if the lockfile is out of date.
   inClone("npm", "ci", "--dry-run");
 }

@@ -36,6 +36,17 @@ for (const { manifest } of publicPackages.values()) {
 }
 nx("release", "--skip-publish");
 
+// Otherwise a released package could depend on a change that has been published under no version.
+for (const { directory } of publicPackages.values()) {
+  const manifest = readManifest(directory);
+  const tag = `${manifest.nx.name}@${manifest.version}`;
+  if (git("diff", "--name-only", tag, "--", directory) !== "") {
+    throw new Error(
+      `Cannot release: ${tag} has changes but no new version. Commit a \`fix:\` to it`,
+    );
+  }
+}
+
 const { version } = readManifest(join(ROOT, "packages/server"));
 writeFileSync(
   CHART,
