@@ -5,11 +5,14 @@ import { useCluster, useStore } from "./app.js";
 
 afterEach(() => void vi.useRealTimers());
 
-test.each(["useFakeTimers", "useRealTimers"])("the application works after %s()", async (method) => {
-  vi[method]();
-  await useCluster();
-  await useStore();
-});
+test.each(["useFakeTimers", "useRealTimers"])(
+  "the application works after %s()",
+  async (method) => {
+    vi[method]();
+    await useCluster();
+    await useStore();
+  },
+);
 
 test("a cluster keeps its data while the date jumps", async () => {
   const cluster = await createTestCluster();
