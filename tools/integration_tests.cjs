@@ -1,11 +1,17 @@
 // The tests in tools/ that run for every commit. They cover what would lose data or stop a new
 // user. The nightly workflow runs all the others.
 const FILES = [
-  "e2e/dist/docs/{examples,clone}",
-  "simulation/dist/{random,mutation}/*",
-  "e2e/dist/membership/{joining,leave,replacement}",
+  "e2e/dist/docs/examples",
+  "e2e/dist/docs/clone",
+  "simulation/dist/random/*",
+  "simulation/dist/mutation/*",
+  "e2e/dist/membership/joining",
+  "e2e/dist/membership/leave",
+  "e2e/dist/membership/replacement",
   "e2e/dist/consensus/cut_link",
-  "e2e/dist/faults/{fenced_counter,paused_replicas,clock_step}",
+  "e2e/dist/faults/fenced_counter",
+  "e2e/dist/faults/paused_replicas",
+  "e2e/dist/faults/clock_step",
   "e2e/dist/redis/differential",
   "e2e/dist/adapters/replicated_sessions",
   "e2e/dist/compatibility/*",
