@@ -81,6 +81,10 @@ function rehearse({ clone, tempDir, registry, nodeUrl }) {
   inClone("npm", "ci", "--no-audit", "--no-fund", "--prefer-offline");
 
   const isFirstRelease = !listTags().some((tag) => tag.startsWith("server@"));
+  assert.throws(() => inClone("npm", "publish", "--workspace=@dnd/store"), /nx release publish/);
+  if (isFirstRelease) {
+    assert.throws(() => inClone("npx", "nx", "release", "version", "--first-release"), /tag\.mjs/);
+  }
   const tags = release();
   if (isFirstRelease) {
     assert.deepEqual(tags, PROJECT_NAMES.map((name) => `${name}@0.1.0`).sort());
@@ -107,7 +111,7 @@ function rehearse({ clone, tempDir, registry, nodeUrl }) {
 
 function checkReadme(directory) {
   const readme = readFileSync(join(directory, "README.md"), "utf8");
-  assert.doesNotMatch(readme, /\bclone\b|~\/dnd/);
+  assert.doesNotMatch(readme, /\bclone\b|~\/dnd|npx nx/);
   for (const [, target] of readme.matchAll(/\]\((?!\w+:)([^)#]+)/g)) {
     assert.ok(existsSync(join(directory, target)), `${directory} has a dead link to ${target}`);
   }

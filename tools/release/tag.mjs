@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { ROOT, readManifest } from "../workspace.mjs";
 import { run } from "./run.mjs";
 import { publicPackages } from "./tarballs.mjs";
+import { findUntaggedManifests } from "./untagged.mjs";
 
 const CHART = join(ROOT, "tools/deploy/helm/dnd/Chart.yaml");
 
@@ -27,12 +28,9 @@ nx("run", "protocol:freeze");
 commitIfChanged("freeze the schema");
 
 // The first version of a package is the one in its manifest, and its notes are written by hand.
-// nx would derive both from the whole history of its development.
-for (const { manifest } of publicPackages.values()) {
-  if (git("tag", "--list", `${manifest.nx.name}@*`) === "") {
-    const tag = `${manifest.nx.name}@${manifest.version}`;
-    git("tag", "--annotate", tag, "--message", tag);
-  }
+for (const manifest of findUntaggedManifests()) {
+  const tag = `${manifest.nx.name}@${manifest.version}`;
+  git("tag", "--annotate", tag, "--message", tag);
 }
 nx("release", "--skip-publish");
 
