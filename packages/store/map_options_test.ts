@@ -12,6 +12,7 @@ describe("VersionedMap in an application", () => {
     await using map = await VersionedMap.open();
     const slips = [
       () => map.set("a", 1, 5000 as never),
+      () => Reflect.apply(map.set.bind(map), undefined, ["a", 1, {}, 5000]) as Promise<unknown>,
       () => map.set("a", 1, { ttl: 5000 } as never),
       () => map.set("a", 1, { if: (async () => false) as never }),
       () => map.delete("a", { ifMatch: "1" } as never),
