@@ -8,8 +8,8 @@ case "$host" in
 esac
 address="$host:${DND_SERVER_PORT:-6000}"
 
-for url in ${DND_URL:-http://$address https://$address}; do
+for url in ${1:-http://$address https://$address}; do
   curl --fail --silent --insecure --noproxy '*' --max-time 5 "${url%/}/health/ready" && exit
 done
-echo "The node at ${DND_URL:-$address} is not ready. If it has another address, set DND_URL"
+echo "The node at ${1:-$address} is not ready. For another address, check with: dnd-health <url>"
 exit 1
