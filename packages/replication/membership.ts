@@ -63,6 +63,7 @@ export class Membership {
    * Makes this node the first member of a new cluster, unless it has joined one, and saves its
    * placement. The caller must know that the cluster does not exist: silence does not show that.
    *
+   * @param options how this node came to be alone
    * @param options.isSurvivor whether this node is the last member of a larger cluster, so that its
    *   partitions may be incomplete. `onInitialize` then reports them. Default: false.
    * @throws {DndError} `storage-failed`
@@ -87,6 +88,8 @@ export class Membership {
    * Replaces this node's placement with the {@linkcode routingTable} of a member, and saves it.
    * Call this before the node announces itself. Its entries stay, and are merged into the cluster.
    *
+   * @param table the routing table of a member
+   * @param options where this node comes from
    * @param options.isMoving whether the entries come from another cluster, and so cannot be
    *   outdated in this one. Default: false.
    * @throws {DndError} `invalid-request` if the table exceeds a limit; `storage-failed`
