@@ -43,6 +43,11 @@ jobs:
       - run: npm run compat-check
       - run: FORBID_SKIPS=1 npx nx run chaos:upgrade
         if: ${{ !inputs.new-protocol-revision }}
+      - name: Check that a breaking commit has raised the revision
+        if: ${{ inputs.new-protocol-revision }}
+        run: |
+          git log --format=%s -G 'PROTOCOL_REVISION =' \
+            "$(git describe --tags --abbrev=0 --match 'server@*')..HEAD" | grep -E '^[^ ]+!: '
       - run: FORBID_SKIPS=1 npx nx run e2e:release-rehearsal
   release:
     needs: check

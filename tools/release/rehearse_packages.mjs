@@ -93,6 +93,9 @@ function rehearse({ clone, tempDir, registry, nodeUrl }) {
 
   const fixedVersion = versionOf("locking").replace(/\d+$/, (patch) => Number(patch) + 1);
   appendFileSync(join(clone, "packages/locking/mod.ts"), "export const IS_FIXED = true;\n");
+  // Neither of these is part of the store.
+  appendFileSync(join(clone, "package-lock.json"), "\n");
+  appendFileSync(join(clone, "tools/eslint.config.mjs"), "\n");
   inClone("git", "commit", "--all", "--message", `fix(locking): ${FIX}`);
   assert.ok(!release().some((tag) => tag.startsWith("store@")), "The store needs no release");
 

@@ -8,14 +8,16 @@ import { publicPackages } from "./tarballs.mjs";
 import { findUntaggedManifests } from "./untagged.mjs";
 
 const CHART = join(ROOT, "tools/deploy/helm/dnd/Chart.yaml");
+const IMAGE_AND_CHART = ["tools/deploy", `:!${CHART}`];
 
 const git = (...args) => run("git", args, { cwd: ROOT }).trim();
 const nx = (...args) => console.log(run("npx", ["nx", ...args], { cwd: ROOT }));
 const hasChanges = () => git("status", "--porcelain") !== "";
 
+/** The type `ci` causes no version, so these commits do not call for another release. */
 function commitIfChanged(message) {
   if (hasChanges()) {
-    git("commit", "--all", "--message", `chore(release): ${message}`);
+    git("commit", "--all", "--message", `ci(release): ${message}`);
   }
 }
 
@@ -38,9 +40,12 @@ nx("release", "--skip-publish");
 for (const { directory } of publicPackages.values()) {
   const manifest = readManifest(directory);
   const tag = `${manifest.nx.name}@${manifest.version}`;
-  if (git("diff", "--name-only", tag, "--", directory) !== "") {
+  const paths = manifest.nx.name === "server" ? [directory, ...IMAGE_AND_CHART] : [directory];
+  const [changed] = git("diff", "--name-only", tag, "--", ...paths).split("\n");
+  if (changed !== "") {
     throw new Error(
-      `Cannot release: ${tag} has changes but no new version. Commit a \`fix:\` to it`,
+      `Cannot release: ${changed} has changed since ${tag}, in a commit that causes no version. ` +
+        "Describe the change in the package's CHANGELOG.md, and commit that with the type `fix`",
     );
   }
 }
