@@ -3,11 +3,6 @@
 name: release
 on:
   workflow_dispatch:
-    inputs:
-      new-protocol-revision:
-        description: This breaking release cannot share a cluster with the previous one
-        type: boolean
-        default: false
 concurrency: release
 permissions:
   contents: read
@@ -41,13 +36,15 @@ jobs:
           sudo env "PATH=$PATH" FORBID_SKIPS=1 .ci/run --all
           sudo chown -R "$USER" .
       - run: npm run compat-check
-      - run: FORBID_SKIPS=1 npx nx run chaos:upgrade
-        if: ${{ !inputs.new-protocol-revision }}
-      - name: Check that a breaking commit has raised the revision
-        if: ${{ inputs.new-protocol-revision }}
+      - name: Check a rolling upgrade, unless a breaking release raises the protocol revision
         run: |
-          git log --format=%s -G 'PROTOCOL_REVISION =' \
-            "$(git describe --tags --abbrev=0 --match 'server@*')..HEAD" | grep -E '^[^ ]+!: '
+          latest="$(git describe --tags --abbrev=0 --match 'server@*' || echo HEAD)"
+          if [ -z "$(git diff -G 'PROTOCOL_REVISION =' "$latest" HEAD -- packages/protocol)" ]; then
+            FORBID_SKIPS=1 npx nx run chaos:upgrade
+          elif ! git log --format=%s "$latest..HEAD" -- packages/protocol | grep -E '^[^ ]+!: '; then
+            echo "::error::A new revision needs a commit to packages/protocol with the type feat!"
+            exit 1
+          fi
       - run: FORBID_SKIPS=1 npx nx run e2e:release-rehearsal
   release:
     needs: check

@@ -93,9 +93,6 @@ function rehearse({ clone, tempDir, registry, nodeUrl }) {
 
   const fixedVersion = versionOf("locking").replace(/\d+$/, (patch) => Number(patch) + 1);
   appendFileSync(join(clone, "packages/locking/mod.ts"), "export const IS_FIXED = true;\n");
-  // Neither of these is part of the store.
-  appendFileSync(join(clone, "package-lock.json"), "\n");
-  appendFileSync(join(clone, "tools/eslint.config.mjs"), "\n");
   inClone("git", "commit", "--all", "--message", `fix(locking): ${FIX}`);
   assert.ok(!release().some((tag) => tag.startsWith("store@")), "The store needs no release");
 
@@ -107,6 +104,10 @@ function rehearse({ clone, tempDir, registry, nodeUrl }) {
     join(clone, "tools/deploy/helm/dnd/Chart.yaml"),
     `appVersion: ${versionOf("server")}`,
   );
+
+  appendFileSync(join(clone, "package-lock.json"), "\n");
+  appendFileSync(join(clone, "tools/eslint.config.mjs"), "\n");
+  inClone("git", "commit", "--all", "--message", "fix: change no package");
   assert.deepEqual(release(), [], "A repeated release must change nothing");
   // The next release starts with this, and so fails if the lockfile is out of date.
   inClone("npm", "ci", "--dry-run");

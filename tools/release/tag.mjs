@@ -8,7 +8,7 @@ import { publicPackages } from "./tarballs.mjs";
 import { findUntaggedManifests } from "./untagged.mjs";
 
 const CHART = join(ROOT, "tools/deploy/helm/dnd/Chart.yaml");
-const IMAGE_AND_CHART = ["tools/deploy", `:!${CHART}`];
+const IMAGE_AND_CHART = ["tools/deploy", `:(exclude)${CHART}`];
 
 const git = (...args) => run("git", args, { cwd: ROOT }).trim();
 const nx = (...args) => console.log(run("npx", ["nx", ...args], { cwd: ROOT }));
