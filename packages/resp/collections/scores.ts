@@ -6,6 +6,7 @@ const INFINITY = /^[+-]?inf(inity)?$/i;
 
 const SIGNIFICANT_DIGITS = 17;
 const MIN_PLAIN_EXPONENT = -4;
+const MAX_STORED_INTEGER = 2 ** 62;
 
 /** Matches the exact digits of a number that C rounds down to even, and JavaScript rounds up. */
 const TIE_AFTER_EVEN_DIGIT = /^(\d\.\d{15}[02468])50*(e.*)/;
@@ -33,7 +34,13 @@ export function scoreReply(score: number | undefined): Reply {
   return score === undefined ? null : { double: formatScore(score) };
 }
 
-export function formatScore(score: number): string {
+/** ZSCAN returns a score as Redis stores it in a small sorted set: as an integer, if it fits. */
+export function formatStoredScore(score: number): string {
+  const isStoredAsInteger = Number.isInteger(score) && Math.abs(score) <= MAX_STORED_INTEGER;
+  return isStoredAsInteger ? String(BigInt(score)) : formatScore(score);
+}
+
+function formatScore(score: number): string {
   if (score < 0 || Object.is(score, -0)) {
     return `-${formatScore(-score)}`;
   }

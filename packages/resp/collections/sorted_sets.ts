@@ -12,7 +12,7 @@ import { Planner } from "./plans.ts";
 import { type RangeForm, type RangeKind, toRange, toRangeQuery } from "./ranges.ts";
 import { type Ranked, rankingOf, rankOf } from "./ranking.ts";
 import { toPopCount, toSampler } from "./sampling.ts";
-import { formatScore, scoreReply, toScore } from "./scores.ts";
+import { formatStoredScore, scoreReply, toScore } from "./scores.ts";
 
 const READS_SORTED_SET = { group: "sorted-set", access: "read", keys: FIRST_KEY } as const;
 const WRITES_SORTED_SET = { group: "sorted-set", access: "write", keys: FIRST_KEY } as const;
@@ -269,7 +269,7 @@ export const SORTED_SET_COMMANDS: Command[] = [
       sortedSets.scan(args, client, (scores, matches) =>
         rankingOf(scores)
           .filter(({ member }) => matches(member))
-          .flatMap(({ member, score }) => [member, formatScore(score)]),
+          .flatMap(({ member, score }) => [member, formatStoredScore(score)]),
       ),
   },
 ];

@@ -156,6 +156,22 @@ describe("The Redis port of a node, compared with redis-server", function () {
     });
   }
 
+  it("prints scores alike on both sides of each change of notation", async () => {
+    const boundaries = [0, 1e-4, 2 ** 53, 1e17, 2 ** 62, 2 ** 63, 1e21, Infinity];
+    const scores = boundaries
+      .flatMap((score) => [score * (1 - Number.EPSILON), score, score * (1 + Number.EPSILON)])
+      .flatMap((score) => [`${score}`, `-${score}`]);
+
+    await expectSameReplies(
+      scores.map((score) => [
+        ["ZADD", score, "INCR", score, "member"],
+        ["ZSCORE", score, "member"],
+        ["ZSCAN", score, "0"],
+        ["EVAL", "return redis.call('ZSCAN', KEYS[1], 0)", "1", score],
+      ]),
+    );
+  });
+
   it("leaves a key in the same state after each command", async () => {
     const property = fc.asyncProperty(transitions, expectSameReplies);
 
@@ -244,13 +260,6 @@ function expectSameReply(exchange: Exchange, context: { queued: Command[]; elaps
     case "KEYS":
     case "SMEMBERS":
       expectEqual(sorted);
-      break;
-
-    case "ZSCAN":
-      // Redis prints a huge integer in full here, and with an exponent everywhere else.
-      expectEqual((reply) =>
-        elementsOf(elementsOf(reply)[1]).map((each) => Number(each.value) || each),
-      );
       break;
 
     case "SSCAN":
