@@ -39,10 +39,14 @@ jobs:
       - name: Check a rolling upgrade, unless a breaking release raises the protocol revision
         run: |
           latest="$(git describe --tags --abbrev=0 --match 'server@*' || echo HEAD)"
-          if [ -z "$(git diff -G 'PROTOCOL_REVISION =' "$latest" HEAD -- packages/protocol)" ]; then
+          revision() {
+            git show "$1:packages/protocol/protocol_version.ts" |
+              grep -oP 'const PROTOCOL_REVISION\b.*= \K\d+'
+          }
+          if [ "$(revision "$latest")" = "$(revision HEAD)" ]; then
             FORBID_SKIPS=1 npx nx run chaos:upgrade
-          elif ! git log --format=%s "$latest..HEAD" -- packages/protocol | grep -E '^[^ ]+!: '; then
-            echo "::error::A new revision needs a commit to packages/protocol with the type feat!"
+          elif ! git log --format=%s "$latest..HEAD" -- packages/server | grep -E '^[^ ]+!: '; then
+            echo "::error::Announce the new revision in a commit to packages/server with the type feat!"
             exit 1
           fi
       - run: FORBID_SKIPS=1 npx nx run e2e:release-rehearsal

@@ -11,7 +11,7 @@ import { buildOrExit } from "./build.mjs";
 import { pack } from "./tarballs.mjs";
 
 const { values } = parseArgs({ strict: false });
-const flags = ["registry", "tag", "otp", "access"]
+const flags = ["registry", "tag", "otp"]
   .filter((name) => values[name] !== undefined)
   .map((name) => `--${name}=${values[name]}`);
 if (process.env.NX_DRY_RUN === "true") {

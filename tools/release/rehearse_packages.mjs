@@ -111,6 +111,10 @@ function rehearse({ clone, tempDir, registry, nodeUrl }) {
   assert.deepEqual(release(), [], "A repeated release must change nothing");
   // The next release starts with this, and so fails if the lockfile is out of date.
   inClone("npm", "ci", "--dry-run");
+
+  appendFileSync(join(clone, "package-lock.json"), "\n");
+  inClone("git", "commit", "--all", "--message", "Update a dependency");
+  assert.throws(release, /"Update a dependency" changes the lockfile/);
 }
 
 function checkReadme(directory) {

@@ -51,6 +51,18 @@ for (const { directory } of publicPackages.values()) {
 }
 
 const { version } = readManifest(join(ROOT, "packages/server"));
+
+// The image is built from the lockfile, and nx ignores a commit whose subject has no type.
+const untyped = git("log", "--no-merges", "--format=%s", `server@${version}..`, "package-lock.json")
+  .split("\n")
+  .find((subject) => !/^\w+(\(.+\))?!?: /.test(subject));
+if (untyped) {
+  throw new Error(
+    `Cannot release: "${untyped}" changes the lockfile, but causes no version of the image. ` +
+      "Describe the change in the server's CHANGELOG.md, and commit that with the type `fix`",
+  );
+}
+
 writeFileSync(
   CHART,
   readFileSync(CHART, "utf8").replace(/^(version|appVersion): .*/gm, `$1: ${version}`),
