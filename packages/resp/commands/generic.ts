@@ -91,12 +91,13 @@ function reserveKeys({ reserve }: Databases, keys: string[]): void {
   }
 }
 
+/** Redis reads a cursor with `strtoul`: an empty one is 0, and a negative one wraps around. */
 export function toPosition(cursor: Buffer): number {
   const text = toText(cursor);
-  if (!/^\d{1,20}$/.test(text) || BigInt(text) >= 2n ** 64n) {
+  if (!/^([+-]?\d{1,20})?$/.test(text) || BigInt(text.replace("-", "")) >= 2n ** 64n) {
     throw new ReplyError("ERR invalid cursor");
   }
-  return Math.min(Number(text), Number.MAX_SAFE_INTEGER);
+  return Math.min(Number(BigInt.asUintN(64, BigInt(text))), Number.MAX_SAFE_INTEGER);
 }
 
 interface ScanOptions {

@@ -172,6 +172,18 @@ describe("The Redis port of a node, compared with redis-server", function () {
     );
   });
 
+  it("accepts the same cursors", async () => {
+    const magnitudes = ["", "0", "00", "1", `${2n ** 64n - 1n}`, `${2n ** 64n}`, "0x0", "0 "];
+    const cursors = magnitudes.flatMap((text) => ["", "+", "-", " "].map((sign) => sign + text));
+
+    await expectSameReplies(
+      cursors.map((cursor) => [
+        ["SCAN", cursor, "COUNT", "1000"],
+        ...["HSCAN", "SSCAN", "ZSCAN"].map((name) => [name, "a", cursor]),
+      ]),
+    );
+  });
+
   it("leaves a key in the same state after each command", async () => {
     const property = fc.asyncProperty(transitions, expectSameReplies);
 
