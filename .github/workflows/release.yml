@@ -43,10 +43,12 @@ jobs:
             git show "$1:packages/protocol/protocol_version.ts" |
               grep -oP 'const PROTOCOL_REVISION\b.*= \K\d+'
           }
-          if [ "$(revision "$latest")" = "$(revision HEAD)" ]; then
+          old="$(revision "$latest")"
+          new="$(revision HEAD)"
+          if [ "$old" = "$new" ]; then
             FORBID_SKIPS=1 npx nx run chaos:upgrade
-          elif ! git log --format=%s "$latest..HEAD" -- packages/server | grep -E '^[^ ]+!: '; then
-            echo "::error::Announce the new revision in a commit to packages/server with the type feat!"
+          elif ! git log --format=%s "$latest..HEAD" -- packages/server | grep -E '^[^ ]+!: .*revision'; then
+            echo "::error::Announce the new revision in packages/server, as 'feat!: raise the protocol revision'"
             exit 1
           fi
       - run: FORBID_SKIPS=1 npx nx run e2e:release-rehearsal

@@ -113,8 +113,8 @@ function rehearse({ clone, tempDir, registry, nodeUrl }) {
   inClone("npm", "ci", "--dry-run");
 
   appendFileSync(join(clone, "package-lock.json"), "\n");
-  inClone("git", "commit", "--all", "--message", "Update a dependency");
-  assert.throws(release, /"Update a dependency" changes the lockfile/);
+  inClone("git", "commit", "--all", "--message", "deps: update");
+  assert.throws(release, /"deps: update" changes the lockfile/);
 }
 
 function checkReadme(directory) {

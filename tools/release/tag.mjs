@@ -52,13 +52,15 @@ for (const { directory } of publicPackages.values()) {
 
 const { version } = readManifest(join(ROOT, "packages/server"));
 
-// The image is built from the lockfile, and nx ignores a commit whose subject has no type.
-const untyped = git("log", "--no-merges", "--format=%s", `server@${version}..`, "package-lock.json")
+// The image is built from the lockfile, and nx ignores a commit of an unknown type.
+const { types } = JSON.parse(readFileSync(join(ROOT, "nx.json"))).release.conventionalCommits;
+const versionedTypes = ["feat", "fix", ...Object.keys(types)];
+const ignored = git("log", "--no-merges", "--format=%s", `server@${version}..`, "package-lock.json")
   .split("\n")
-  .find((subject) => !/^\w+(\(.+\))?!?: /.test(subject));
-if (untyped) {
+  .find((subject) => !versionedTypes.includes(/^(\w+)(\(.+\))?!?: /.exec(subject)?.[1]));
+if (ignored) {
   throw new Error(
-    `Cannot release: "${untyped}" changes the lockfile, but causes no version of the image. ` +
+    `Cannot release: "${ignored}" changes the lockfile, but causes no version of the image. ` +
       "Describe the change in the server's CHANGELOG.md, and commit that with the type `fix`",
   );
 }
