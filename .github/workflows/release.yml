@@ -47,7 +47,7 @@ jobs:
           new="$(revision HEAD)"
           if [ "$old" = "$new" ]; then
             FORBID_SKIPS=1 npx nx run chaos:upgrade
-          elif ! git log --format=%s "$latest..HEAD" -- packages/server | grep -E '^[^ ]+!: .*revision'; then
+          elif ! git log --format=%s "$latest..HEAD" -- packages/server | grep -P '^(feat|fix)(\(.+\))?!: .*(?i:revision)'; then
             echo "::error::Announce the new revision in packages/server, as 'feat!: raise the protocol revision'"
             exit 1
           fi
