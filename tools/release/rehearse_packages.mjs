@@ -3,7 +3,14 @@
 import assert from "node:assert/strict";
 import { fork } from "node:child_process";
 import { once } from "node:events";
-import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { DEADLINE_MS } from "@dnd/harness";
@@ -56,15 +63,14 @@ function rehearse({ clone, tempDir, registry, nodeUrl }) {
   }
 
   /** Installs a package alone, runs its example, and returns the directory of the scope. */
-  function use(name) {
-    const projectDir = join(tempDir, `${name}-${versionOf(name)}`);
+  function use(name, version = versionOf(name)) {
+    const projectDir = join(mkdtempSync(join(tempDir, `${name}-`)), "project");
     createProject(projectDir, [
       `--@dnd:registry=${registry}`,
       "--no-prefer-offline",
-      `@dnd/${name}`,
+      `@dnd/${name}@${version}`,
     ]);
     const scope = join(projectDir, "node_modules/@dnd");
-    assert.equal(readManifest(join(scope, name)).version, versionOf(name));
     checkReadme(join(scope, name));
     runPrograms([readReadmeExample(join(scope, name))], { projectDir, nodeUrl });
     return scope;
@@ -89,7 +95,8 @@ function rehearse({ clone, tempDir, registry, nodeUrl }) {
   if (isFirstRelease) {
     assert.deepEqual(tags, PROJECT_NAMES.map((name) => `${name}@0.1.0`).sort());
   }
-  PROJECT_NAMES.forEach(use);
+  PROJECT_NAMES.forEach((name) => use(name));
+  const released = Object.fromEntries(PROJECT_NAMES.map((name) => [name, versionOf(name)]));
 
   const fixedVersion = versionOf("locking").replace(/\d+$/, (patch) => Number(patch) + 1);
   appendFileSync(join(clone, "packages/locking/mod.ts"), "export const IS_FIXED = true;\n");
@@ -104,6 +111,13 @@ function rehearse({ clone, tempDir, registry, nodeUrl }) {
     join(clone, "tools/deploy/helm/dnd/Chart.yaml"),
     `appVersion: ${versionOf("server")}`,
   );
+
+  // Otherwise a downgrade would keep the newer code, and a new node could differ from its peers.
+  const earlier = use("server", released.server);
+  for (const name of readdirSync(earlier)) {
+    const { version } = readManifest(join(earlier, name));
+    assert.equal(version, released[name], `The fix changed ${name} in the earlier server`);
+  }
 
   appendFileSync(join(clone, "package-lock.json"), "\n");
   appendFileSync(join(clone, "tools/eslint.config.mjs"), "\n");
