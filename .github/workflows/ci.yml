@@ -1,8 +1,9 @@
+# All workflows name a release of Ubuntu, because the tests need its Redis 7.0 and its package names.
 name: ci
 on: [push, pull_request]
 jobs:
   ok:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     strategy:
       fail-fast: false
       matrix:
@@ -23,7 +24,7 @@ jobs:
       - run: npm run ok
   # The scenarios take too long for a contributor's machine, unless replication has changed.
   simulation:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4

@@ -6,7 +6,7 @@ on:
   workflow_dispatch:
 jobs:
   all-tests:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 90
     strategy:
       fail-fast: false
@@ -21,7 +21,7 @@ jobs:
       - run: sudo env "PATH=$PATH" .ci/run --all
   check:
     name: ${{ matrix.target }} on Node.js ${{ matrix.node }}
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 90
     strategy:
       fail-fast: false
@@ -60,7 +60,7 @@ jobs:
           path: .reports
           include-hidden-files: true
   compat-check:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 30
     strategy:
       fail-fast: false
@@ -73,7 +73,7 @@ jobs:
           node-version: ${{ matrix.node }}
       - run: npm ci && npm run compat-check
   chart-check:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 45
     strategy:
       fail-fast: false

@@ -9,7 +9,7 @@ permissions:
 jobs:
   check:
     if: github.ref_name == github.event.repository.default_branch
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 150
     strategy:
       fail-fast: false
@@ -54,7 +54,7 @@ jobs:
       - run: FORBID_SKIPS=1 npx nx run e2e:release-rehearsal
   release:
     needs: check
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 45
     permissions:
       contents: write
