@@ -3,14 +3,7 @@
 import assert from "node:assert/strict";
 import { fork } from "node:child_process";
 import { once } from "node:events";
-import {
-  appendFileSync,
-  existsSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  writeFileSync,
-} from "node:fs";
+import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { DEADLINE_MS } from "@dnd/harness";
@@ -63,14 +56,16 @@ function rehearse({ clone, tempDir, registry, nodeUrl }) {
   }
 
   /** Installs a package alone, runs its example, and returns the directory of the scope. */
-  function use(name, version = versionOf(name)) {
-    const projectDir = join(mkdtempSync(join(tempDir, `${name}-`)), "project");
+  function use(name) {
+    const projectDir = join(tempDir, `${name}-${versionOf(name)}`);
     createProject(projectDir, [
       `--@dnd:registry=${registry}`,
       "--no-prefer-offline",
-      `@dnd/${name}@${version}`,
+      `@dnd/${name}`,
     ]);
     const scope = join(projectDir, "node_modules/@dnd");
+    assert.equal(readManifest(join(scope, name)).version, versionOf(name));
+    checkExactVersions(readManifest(join(scope, name)));
     checkReadme(join(scope, name));
     runPrograms([readReadmeExample(join(scope, name))], { projectDir, nodeUrl });
     return scope;
@@ -95,8 +90,7 @@ function rehearse({ clone, tempDir, registry, nodeUrl }) {
   if (isFirstRelease) {
     assert.deepEqual(tags, PROJECT_NAMES.map((name) => `${name}@0.1.0`).sort());
   }
-  PROJECT_NAMES.forEach((name) => use(name));
-  const released = Object.fromEntries(PROJECT_NAMES.map((name) => [name, versionOf(name)]));
+  PROJECT_NAMES.forEach(use);
 
   const fixedVersion = versionOf("locking").replace(/\d+$/, (patch) => Number(patch) + 1);
   appendFileSync(join(clone, "packages/locking/mod.ts"), "export const IS_FIXED = true;\n");
@@ -112,13 +106,6 @@ function rehearse({ clone, tempDir, registry, nodeUrl }) {
     `appVersion: ${versionOf("server")}`,
   );
 
-  // Otherwise a downgrade would keep the newer code, and a new node could differ from its peers.
-  const earlier = use("server", released.server);
-  for (const name of readdirSync(earlier)) {
-    const { version } = readManifest(join(earlier, name));
-    assert.equal(version, released[name], `The fix changed ${name} in the earlier server`);
-  }
-
   appendFileSync(join(clone, "package-lock.json"), "\n");
   appendFileSync(join(clone, "tools/eslint.config.mjs"), "\n");
   inClone("git", "commit", "--all", "--message", "fix: change no package");
@@ -129,6 +116,15 @@ function rehearse({ clone, tempDir, registry, nodeUrl }) {
   appendFileSync(join(clone, "package-lock.json"), "\n");
   inClone("git", "commit", "--all", "--message", "deps: update");
   assert.throws(release, /"deps: update" changes the lockfile/);
+}
+
+/** With a range, a downgrade would keep newer code, and a new node could differ from its peers. */
+function checkExactVersions({ name, dependencies = {} }) {
+  for (const [dependency, version] of Object.entries(dependencies)) {
+    if (publicPackages.has(dependency)) {
+      assert.match(version, /^\d+\.\d+\.\d+$/, `${name} must pin ${dependency}, not "${version}"`);
+    }
+  }
 }
 
 function checkReadme(directory) {
