@@ -52,6 +52,7 @@ export {
   derivedVersion,
   isFromConsensus,
   nextVersion,
+  resetWriterId,
   secondStamp,
   sloppyBallot,
   versionTime,

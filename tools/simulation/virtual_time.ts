@@ -4,11 +4,12 @@
 // sources of nondeterminism in a run. Both are replaced here. The clock jumps from one timer to the
 // next, so minutes pass in a moment and the same seed always produces the same run.
 //
-// One detail does vary: the last eight digits of a version come from a counter in @dnd/store that
-// starts at a random value. Only the order of versions affects a run, and that stays the same.
+// The store's writer id was drawn when the process started, so each run resets it. Even a value
+// that no node acts on must follow from the seed if it is sent: its encoding can be a byte shorter,
+// and the message then crosses a narrow link sooner.
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { setTimerSource } from "@dnd/async";
-import { INVARIANT_CHANNEL } from "@dnd/store/replica";
+import { INVARIANT_CHANNEL, resetWriterId } from "@dnd/store/replica";
 import { type Clock, install } from "@sinonjs/fake-timers";
 import { InvariantViolation } from "./invariant_violation.ts";
 import { seededRandom } from "./prng.ts";
@@ -36,6 +37,7 @@ let fatalErrors: unknown[] = [];
 export async function inVirtualTime<T>(seed: number, program: () => Promise<T>): Promise<T> {
   const realRandom = Math.random;
   Math.random = seededRandom(seed);
+  resetWriterId(seededRandom(seed));
   setTimerSource(globalThis);
   const clock = install({
     now: START_TIME_MS,

@@ -1,3 +1,4 @@
+import { nextVersion } from "@dnd/store/replica";
 import { expect } from "chai";
 import { rejects } from "node:assert/strict";
 import { HOUR_MS, inVirtualTime, sleep } from "./virtual_time.ts";
@@ -19,6 +20,13 @@ describe("inVirtualTime", () => {
 
     expect(await draw(1)).to.equal(await draw(1));
     expect(await draw(1)).not.to.equal(await draw(2));
+  });
+
+  it("derives versions from the seed, whatever the process has written before", async () => {
+    const write = (seed: number) => inVirtualTime(seed, async () => nextVersion(Date.now()));
+
+    expect(await write(1)).to.equal(await write(1));
+    expect(await write(1)).not.to.equal(await write(2));
   });
 
   it("reports a deadlock instead of hanging", async () => {

@@ -32,6 +32,16 @@ const MAX_TIME = toSortableDigits(Date.UTC(2200, 0) * TICKS_PER_MS, TIME_DIGITS)
 let writerId = Math.random() * WRITER_ID_COUNT;
 
 /**
+ * Draws a new writer id, as a new process would. This is for a simulation, between two runs: the id
+ * is part of every version and of the digests of versions, so a seed must determine it.
+ *
+ * @param random returns a number from 0 to less than 1, like `Math.random`
+ */
+export function resetWriterId(random: () => number): void {
+  writerId = random() * WRITER_ID_COUNT;
+}
+
+/**
  * Returns the version for a plain write. It is greater than the replaced version and than every
  * version derived from it, even if the local clock is behind.
  *

@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { SimulatedCluster } from "../cluster/cluster.ts";
 import { chance, pick, randomInt } from "../prng.ts";
 import { inVirtualTime, MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
@@ -22,6 +23,11 @@ export interface RunSummary {
   replacedMembers: number;
   /** The length of the run in virtual time. */
   durationMs: number;
+  /**
+   * A hash of all responses and their requests. Randomness that the seed does not control changes
+   * the other figures only now and then, but changes this one as soon as it reaches a message.
+   */
+  trafficDigest: string;
 }
 
 /**
@@ -46,6 +52,9 @@ export function randomRun(seed: number): Promise<RunSummary> {
     const checker = new Checker(cluster);
     const workload = new Workload(cluster, checker);
     const nemesis = new Nemesis(cluster, { onDiskLoss: (disk) => checker.recordDiskLoss(disk) });
+
+    const traffic = createHash("sha1");
+    cluster.network.onResponse = ({ body }, response) => void traffic.update(body).update(response);
 
     if (chance(1 / 2)) {
       // The faults begin while the cluster is forming. Nodes that start before the founder have
@@ -73,6 +82,8 @@ export function randomRun(seed: number): Promise<RunSummary> {
       linearizedOperations: checker.race.count("ok") + checker.race.count("refused"),
       replacedMembers: cluster.replacedIds.size,
       durationMs: Date.now() - startedAt,
+      // A late response may still be added, which a finalized hash would refuse.
+      trafficDigest: traffic.copy().digest("hex"),
     };
   });
 }
