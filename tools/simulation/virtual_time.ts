@@ -1,12 +1,13 @@
 // Deterministic execution, in the style of FoundationDB's simulator.
 //
-// The simulated network and disks are built on timers, so timers and `Math.random` are the only
-// sources of nondeterminism in a run. Both are replaced here. The clock jumps from one timer to the
-// next, so minutes pass in a moment and the same seed always produces the same run.
+// The simulated network and disks are built on timers, so timers and `Math.random` decide the
+// course of a run. Both are replaced here. The clock jumps from one timer to the next, so minutes
+// pass in a moment and the same seed always produces the same run.
 //
-// The store's writer id was drawn when the process started, so each run resets it. Even a value
-// that no node acts on must follow from the seed if it is sent: its encoding can be a byte shorter,
-// and the message then crosses a narrow link sooner.
+// The store draws its writer id when the process starts, so each run resets it. The id reaches the
+// routing digest, whose varint varies in length, and a shorter message crosses a narrow link
+// sooner. The ids of stores and the epochs of change feeds may stay random, because they have a
+// fixed length, and their random parts are only compared for equality.
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { setTimerSource } from "@dnd/async";
 import { INVARIANT_CHANNEL, resetWriterId } from "@dnd/store/replica";
@@ -37,6 +38,7 @@ let fatalErrors: unknown[] = [];
 export async function inVirtualTime<T>(seed: number, program: () => Promise<T>): Promise<T> {
   const realRandom = Math.random;
   Math.random = seededRandom(seed);
+  // A generator of its own leaves the sequence that the program sees unchanged.
   resetWriterId(seededRandom(seed));
   setTimerSource(globalThis);
   const clock = install({

@@ -32,8 +32,8 @@ const MAX_TIME = toSortableDigits(Date.UTC(2200, 0) * TICKS_PER_MS, TIME_DIGITS)
 let writerId = Math.random() * WRITER_ID_COUNT;
 
 /**
- * Draws a new writer id, as a new process would. This is for a simulation, between two runs: the id
- * is part of every version and of the digests of versions, so a seed must determine it.
+ * Draws a new writer id, as a new process would, so that the seed of a simulation determines its
+ * versions. Never call this while a store is open: stamps could repeat, or sort out of order.
  *
  * @param random returns a number from 0 to less than 1, like `Math.random`
  */

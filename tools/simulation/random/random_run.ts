@@ -24,8 +24,8 @@ export interface RunSummary {
   /** The length of the run in virtual time. */
   durationMs: number;
   /**
-   * A hash of all responses and their requests. Randomness that the seed does not control changes
-   * the other figures only now and then, but changes this one as soon as it reaches a message.
+   * A hash of the answered requests and their responses. It reveals unseeded randomness that
+   * changes the other figures only now and then.
    */
   trafficDigest: string;
 }
