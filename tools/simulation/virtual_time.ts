@@ -4,10 +4,10 @@
 // course of a run. Both are replaced here. The clock jumps from one timer to the next, so minutes
 // pass in a moment and the same seed always produces the same run.
 //
-// The store draws its writer id when the process starts, so each run resets it. The id reaches the
-// routing digest, whose varint varies in length, and a shorter message crosses a narrow link
-// sooner. The ids of stores and the epochs of change feeds may stay random, because they have a
-// fixed length, and their random parts are only compared for equality.
+// The store draws its writer id when the process starts, so each run resets it. The id affects the
+// routing digest, which is sent as a varint, and a message that is a byte shorter crosses a narrow
+// link sooner. Store ids and change feed epochs may stay random, because their random parts have a
+// fixed length and are only compared for equality.
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { setTimerSource } from "@dnd/async";
 import { INVARIANT_CHANNEL, resetWriterId } from "@dnd/store/replica";
@@ -38,7 +38,6 @@ let fatalErrors: unknown[] = [];
 export async function inVirtualTime<T>(seed: number, program: () => Promise<T>): Promise<T> {
   const realRandom = Math.random;
   Math.random = seededRandom(seed);
-  // A generator of its own leaves the sequence that the program sees unchanged.
   resetWriterId(seededRandom(seed));
   setTimerSource(globalThis);
   const clock = install({
