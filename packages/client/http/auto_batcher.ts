@@ -284,6 +284,11 @@ export class AutoBatcher {
       const { call, window, unsent } = queued;
       const isWrite = call.request.isWrite;
       const isReady = unsent !== undefined && isWorthSending(unsent, now);
+      if (isWrite && unsent !== undefined && !isReady) {
+        // This write will never be sent. If it held up the next one until its own timeout, that one
+        // would be too late as well, and so on for as long as the key is written.
+        continue;
+      }
       if (isWrite && (followsRead || !isReady)) {
         return;
       }
@@ -302,13 +307,14 @@ export class AutoBatcher {
       }
 
       const destination = nodes.nextUrl(attempt.failedUrls);
-      const candidates = batchOfWrite === undefined ? batches : [batchOfWrite];
-      let batch = queued.isAlone
-        ? undefined
-        : candidates.findLast((each) => each.url === destination && mayJoin(each, unsent, now));
+      const followsWrite: boolean = batchOfWrite !== undefined;
+      const candidates: Batch[] = batchOfWrite === undefined ? batches : [batchOfWrite];
+      const accepts = (each: Batch) =>
+        each.url === destination && mayJoin(each, unsent, { now, followsWrite });
+      let batch = queued.isAlone ? undefined : candidates.findLast(accepts);
       if (batch !== undefined) {
         batch.members.push(unsent);
-      } else if (batchOfWrite === undefined) {
+      } else if (!followsWrite) {
         batch = { url: destination, members: [unsent], bytes: 0 };
         batches.push(batch);
         addWeight(window, url, REQUEST_WEIGHT);
@@ -459,11 +465,22 @@ function isWorthSending(pending: PendingAttempt, now: number): boolean {
   return signal?.aborted !== true && !attempt.deadline.hasExpired && !isTooLate;
 }
 
-function mayJoin({ members, bytes }: Batch, next: PendingAttempt, now: number): boolean {
+function mayJoin(
+  { members, bytes }: Batch,
+  next: PendingAttempt,
+  { now, followsWrite }: { now: number; followsWrite: boolean },
+): boolean {
   const [first] = members;
   const hasRoom = members.length < MAX_BATCH_CALLS && bytes < MAX_BATCH_BYTES;
-  const ratio = (first.attempt.endsAt - now) / (next.attempt.endsAt - now);
-  const hasSimilarTimeout = ratio < MAX_TIMEOUT_RATIO && ratio > 1 / MAX_TIMEOUT_RATIO;
+  // The batches of one key are sent one at a time. If its backlog were split by age, they would
+  // shrink as the calls get older, and the key might never catch up.
+  const hasSimilarTimeout =
+    areSimilar(first.attempt.endsAt - now, next.attempt.endsAt - now) ||
+    (followsWrite && areSimilar(first.attempt.timeoutMs, next.attempt.timeoutMs));
   const { isAlone, window } = first.queued;
   return !isAlone && window.group === next.queued.window.group && hasSimilarTimeout && hasRoom;
+}
+
+function areSimilar(aMs: number, bMs: number): boolean {
+  return Math.max(aMs, bMs) < Math.min(aMs, bMs) * MAX_TIMEOUT_RATIO;
 }

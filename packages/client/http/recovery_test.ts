@@ -1,0 +1,159 @@
+// The table of failover, continued: faults under a load that arrives at a fixed rate. A client that
+// waits for each reply sends less while it is slow, which hides a backlog that feeds itself
+// (Bronson et al., "Metastable Failures in Distributed Systems", HotOS 2021).
+import { type CallOptions, DEFAULT_TIMEOUT_MS, type WireOperation } from "@dnd/api";
+import { setTimerSource, sleep } from "@dnd/async";
+import { type Clock, install } from "@sinonjs/fake-timers";
+import { expect } from "chai";
+import { type Client, createClient } from "../create_client.ts";
+import type { FetchResponse } from "./http_client.ts";
+
+const FAULT_STARTS_AT = 5_000;
+const FAULT_ENDS_AT = FAULT_STARTS_AT + DEFAULT_TIMEOUT_MS + 1_000;
+const RECOVERED_AT = FAULT_ENDS_AT + DEFAULT_TIMEOUT_MS;
+const LOAD_ENDS_AT = RECOVERED_AT + 20_000;
+
+const FAULTS = ["a hang", "a crash", "an overload", "a lost quorum", "a tenfold load"] as const;
+type Fault = (typeof FAULTS)[number];
+
+interface Load {
+  intervalMs: number;
+  /** How long a healthy node takes for a request. */
+  responseMs: number;
+  call: (client: Client, count: number, options: CallOptions) => Promise<unknown>;
+}
+
+const LOADS: Record<string, Load> = {
+  "a heartbeat": {
+    intervalMs: 1_000,
+    responseMs: 5,
+    call: (client, count, options) => client.put("hot", count, options),
+  },
+  "writes of one key that keep up only in batches": {
+    intervalMs: 200,
+    responseMs: 900,
+    call: (client, count, options) => client.put("hot", count, options),
+  },
+  "large writes of one key": {
+    intervalMs: 500,
+    responseMs: 100,
+    call: (client, count, options) => client.put("hot", String(count).padEnd(20_000), options),
+  },
+  "reads and writes of hot and new keys": {
+    intervalMs: 200,
+    responseMs: 100,
+    call(client, count, options) {
+      const key = count % 3 === 0 ? `new/${count}` : "hot";
+      return count % 2 === 0 ? client.get(key, options) : client.put(key, count, options);
+    },
+  },
+};
+
+const TIMEOUTS: Record<string, () => CallOptions> = {
+  "the default timeout": () => ({}),
+  "a signal"() {
+    const controller = new AbortController();
+    setTimeout(() => controller.abort(), 3_000);
+    return { signal: controller.signal };
+  },
+};
+
+function isDuringFault(): boolean {
+  return performance.now() >= FAULT_STARTS_AT && performance.now() < FAULT_ENDS_AT;
+}
+
+function respond(status: number, body: object): FetchResponse {
+  const headers = new Headers({ "content-type": "application/json", etag: '"1"' });
+  const { buffer } = new TextEncoder().encode(JSON.stringify(body));
+  return { status, headers, body: null, arrayBuffer: () => Promise.resolve(buffer) };
+}
+
+/** Nodes that store nothing. The fault strikes the one named `home`. */
+function createNodes(fault: Fault, { responseMs }: Load) {
+  const requests: { host: string; at: number }[] = [];
+  /** The values that were sent for the hot key and not refused, in the order of their arrival. */
+  const written: number[] = [];
+  const missing = { status: 404, code: "not-found" };
+
+  async function fetch(url: string, { method = "", body }: RequestInit): Promise<FetchResponse> {
+    const { host, pathname } = new URL(url);
+    const active = host === "home" && isDuringFault() ? fault : undefined;
+    requests.push({ host, at: performance.now() });
+    if (active === "a crash") {
+      throw Object.assign(new Error("refused"), { code: "ECONNREFUSED" });
+    }
+    if (active === "an overload") {
+      return respond(429, { code: "too-many-requests" });
+    }
+    if (active === "a lost quorum") {
+      return respond(503, { code: "quorum-unavailable", outcome: "not-applied" });
+    }
+
+    const text = Buffer.from((body ?? "") as string).toString();
+    const { ops } =
+      pathname === "/batch"
+        ? (JSON.parse(text) as { ops: WireOperation[] })
+        : { ops: [{ op: method.toLowerCase(), key: pathname.slice("/kv/".length), value: text }] };
+    const writes = ops.filter(({ op, key }) => op === "put" && key === "hot");
+    written.push(...writes.map(({ value }) => Number(value)));
+
+    await sleep(responseMs + (active === "a hang" ? FAULT_ENDS_AT - performance.now() : 0));
+    const results = ops.map(({ op }) => (op === "get" ? missing : { status: 200, etag: '"1"' }));
+    const isGet = method === "GET" && pathname.startsWith("/kv/");
+    return isGet ? respond(404, missing) : respond(200, { results });
+  }
+  return { fetch, requests, written };
+}
+
+async function expectRecovery(
+  clock: Clock,
+  { fault, load, urls }: { fault: Fault; load: Load; urls: string[] },
+  optionsOfCall: () => CallOptions,
+): Promise<void> {
+  const { fetch, requests, written } = createNodes(fault, load);
+  await using client = createClient({ urls, fetch, inOrder: true });
+  const latenciesMs: Promise<number>[] = [];
+
+  for (let count = 0; performance.now() < LOAD_ENDS_AT; count++) {
+    const startedAt = performance.now();
+    const latencyMs = load.call(client, count, optionsOfCall()).then(
+      () => performance.now() - startedAt,
+      () => Infinity,
+    );
+    if (startedAt >= RECOVERED_AT) {
+      latenciesMs.push(latencyMs);
+    }
+    const isSurge = fault === "a tenfold load" && isDuringFault();
+    await clock.tickAsync(load.intervalMs / (isSurge ? 10 : 1));
+  }
+  await clock.tickAsync(2 * DEFAULT_TIMEOUT_MS);
+
+  const slowestMs = Math.max(...(await Promise.all(latenciesMs)));
+  expect(slowestMs, "the slowest call, or a failed one").to.be.below(3 * load.responseMs);
+  expect(written).to.deep.equal([...new Set(written)].sort((a, b) => a - b));
+  expect(requests.filter(({ host, at }) => at >= RECOVERED_AT && host !== "home")).to.deep.equal(
+    [],
+  );
+  expect(clock.countTimers(), "the timers that are left").to.equal(0);
+}
+
+for (const urls of [["http://home"], ["http://home", "http://b", "http://c"]]) {
+  describe(`A client with ${urls.length} URLs, under a load at a fixed rate`, () => {
+    let clock: Clock;
+
+    beforeEach(() => {
+      setTimerSource(globalThis);
+      clock = install({ toFake: ["setTimeout", "clearTimeout", "setImmediate", "performance"] });
+    });
+    afterEach(() => clock.uninstall());
+
+    for (const fault of FAULTS) {
+      for (const [loadName, load] of Object.entries(LOADS)) {
+        for (const [timeoutName, optionsOfCall] of Object.entries(TIMEOUTS)) {
+          it(`recovers from ${fault}, with ${loadName} and ${timeoutName}`, () =>
+            expectRecovery(clock, { fault, load, urls }, optionsOfCall));
+        }
+      }
+    }
+  });
+}
