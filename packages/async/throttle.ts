@@ -13,7 +13,7 @@ const MAX_LAG_MS = 5_000;
 
 /** The options of a {@linkcode Throttle}. */
 export interface ThrottleOptions {
-  /** About how many items there are. */
+  /** About how many items there are. If there are more, none is held back beyond `withinMs`. */
   total: number;
   /** The rate is 500 items a second, or more to finish within this many milliseconds. */
   withinMs: number;
@@ -38,11 +38,13 @@ export class Throttle {
   readonly #pacer: Pacer;
   readonly #msPerItem: number;
   readonly #isUrgent: () => boolean | Promise<boolean>;
+  readonly #endsAt: number;
   #dueAt = performance.now();
 
   constructor(pacer: Pacer, { total, withinMs, isUrgent = () => false }: ThrottleOptions) {
     this.#pacer = pacer;
     this.#msPerItem = Math.min(MAX_MS_PER_ITEM, withinMs / Math.max(total, 1));
+    this.#endsAt = this.#dueAt + withinMs;
     this.#isUrgent = isUrgent;
   }
 
@@ -50,7 +52,7 @@ export class Throttle {
   async *slicesOf<T>(page: readonly T[]): AsyncGenerator<{ slice: T[]; overdueMs: number }> {
     const remaining = [...page];
     while (remaining.length > 0) {
-      const overdueMs = performance.now() - this.#dueAt;
+      const overdueMs = performance.now() - Math.min(this.#dueAt, this.#endsAt);
       const isLimited = overdueMs < MAX_LAG_MS && !this.#pacer.isIdle && !(await this.#isUrgent());
       if (isLimited && overdueMs < 0) {
         await sleep(-overdueMs);

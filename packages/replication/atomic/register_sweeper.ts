@@ -56,18 +56,24 @@ export class RegisterSweeper {
       isUrgent: () => quarantine.isOutdated || map.disk.isFull(),
     });
 
-    let oldestLeft = map.clock.confirmed();
+    const startedAt = map.clock.confirmed();
+    let oldestLeft = startedAt;
     const recordLeft = ({ version }: Entry) => {
       oldestLeft = Math.min(oldestLeft, versionTime(version));
     };
 
     try {
       for await (const page of map.reader.scanInternalEntries()) {
-        for await (const { slice, overdueMs } of throttle.slicesOf(page)) {
+        // The rate allows only for the registers that existed at the start. If later ones were
+        // throttled too, ascending keys could be created faster than the scan passes them.
+        const counted = page.filter(({ version }) => versionTime(version) < startedAt);
+        for await (const { slice, overdueMs } of throttle.slicesOf(counted)) {
+          signal.throwIfAborted();
           const expired = slice.filter(({ version }) => hasExpired(map, version));
           slice.filter((register) => !expired.includes(register)).forEach(recordLeft);
           const purge = () => this.#purgeObsolete(expired);
-          const unfinished = await pacer.run(purge, { signal, overdueMs });
+          const unfinished =
+            expired.length > 0 ? await pacer.run(purge, { signal, overdueMs }) : [];
           unfinished.forEach(recordLeft);
           await Promise.all(
             unfinished.map((register) => slots.run(() => this.#finish(register, signal))),

@@ -8,6 +8,18 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
     replacement: "withinMs: 0",
     caughtBy: "sweep-under-load",
   },
+  "a sweep throttles the registers that were created after its start": {
+    file: "replication/atomic/register_sweeper.ts",
+    original: "throttle.slicesOf(counted)",
+    replacement: "throttle.slicesOf(page)",
+    caughtBy: "sweep-under-ascending-keys",
+  },
+  "routine repair leaves out tombstones although a replica is down": {
+    file: "replication/anti_entropy/scheduler.ts",
+    original: "&& this.#areAllReplicasLive(partition)",
+    replacement: "&& (!isAwaited || this.#areAllReplicasLive(partition))",
+    caughtBy: "sweep-with-replica-down",
+  },
   "a catch-up scans for the tombstones of a purge": {
     file: "replication/anti_entropy/scheduler.ts",
     original: "=== otherReplicaCount",

@@ -1,12 +1,19 @@
 // Long work yields to requests, but it ends, and what requests depend on does not wait for it.
 import { growTo, seedKeys } from "../cluster/growth.ts";
-import { expireRegisters, registersOf } from "../cluster/registers.ts";
-import { REGISTER_EXPIRY_MS } from "../cluster/registers.ts";
+import { approachHour } from "../cluster/hours.ts";
+import { expireRegisters, REGISTER_EXPIRY_MS, registersOf } from "../cluster/registers.ts";
 import { invariant } from "../invariant_violation.ts";
 import { MINUTE_MS, SECOND_MS, skipTime, sleep } from "../virtual_time.ts";
 import { assertStored } from "./assertions.ts";
 import { assertCounts, awaitState, KEY, rankNodes, VALUE } from "./fixtures.ts";
-import { assertDeliversHint, assertSettles, awaitThat, Gate, storeOnlyOn } from "./long_work.ts";
+import {
+  assertDeliversHint,
+  assertSettles,
+  awaitThat,
+  Gate,
+  isRunning,
+  storeOnlyOn,
+} from "./long_work.ts";
 import type { Scenario } from "./scenario.ts";
 
 export const PACING_SCENARIOS: readonly Scenario[] = [
@@ -102,6 +109,42 @@ export const PACING_SCENARIOS: readonly Scenario[] = [
       invariant(countRegisters() > keys.length, `Only ${countRegisters()} registers are left`);
       await awaitThat("the sweep ends", () => countRegisters() === 0, 5 * SECOND_MS);
       clearInterval(requests);
+    },
+  },
+  {
+    id: "sweep-under-ascending-keys",
+    title: "ends a sweep although new registers keep appearing ahead of it",
+    size: 1,
+    async run(_cluster, [node]) {
+      let count = 0;
+      const incrementNewKey = () => {
+        const key = `counter/${String(count++).padStart(8, "0")}`;
+        void node.replicator.coordinator.execute({ op: "increment", key });
+      };
+
+      approachHour(3 * SECOND_MS);
+      const load = setInterval(() => Array.from({ length: 70 }, incrementNewKey), 100);
+      await sleep(5 * SECOND_MS);
+      invariant(isRunning(node, "sweep"), "No sweep has begun");
+      await awaitThat("the sweep ends", () => !isRunning(node, "sweep"), 15 * SECOND_MS);
+      clearInterval(load);
+      await sleep(SECOND_MS);
+    },
+  },
+  {
+    id: "sweep-with-replica-down",
+    title: "repairs tombstones during a sweep as soon as a replica is down",
+    size: 4,
+    replicationFactor: 3,
+    async run(cluster) {
+      const [sweeping, other, down] = rankNodes(cluster, KEY);
+      const sweep = sweeping.tasks.start("sweep", 0);
+      await sweeping.map.delete(KEY);
+      await sleep(10 * SECOND_MS);
+
+      down.crash();
+      await awaitThat("the tombstone arrives", () => other.disk.has(KEY));
+      sweep.end();
     },
   },
   {
