@@ -5,7 +5,7 @@
 // A sloppy update does not build on an undecided proposal either, not even on its own node's. The
 // proposal may include updates of other nodes, whose retries would then apply them a second time.
 import { DndError } from "@dnd/api";
-import { sloppyBallot } from "@dnd/store/replica";
+import { nextVersion, secondStamp } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import { readStored } from "../coordinator/read.ts";
 import { sloppyWrite } from "../coordinator/sloppy_write.ts";
@@ -35,7 +35,7 @@ export async function sloppyUpdate(
   // Use a fresh ballot. A failed proposer may have left a proposal with a higher ballot than that
   // of `current` on an unreachable replica. If sloppy updates inherited the old ballot, all of them
   // would lose to that proposal when the replica returns.
-  const ballot = sloppyBallot(clock.earliest(), current?.version);
+  const ballot = nextVersion(clock.earliest(), secondStamp(current?.version ?? ""));
   const { entry, results } = evaluateAll(key, current, commands, ballot, clock);
   if (!results.some(isApplied)) {
     return { entry, results, acked: 0 };

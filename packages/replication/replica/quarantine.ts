@@ -24,24 +24,19 @@ import {
 import {
   BUCKET_COUNT,
   type Entry,
-  type KeyVersion,
+  type EntryHeader,
+  isInternalKey,
   partitionOf,
   type RpcName,
 } from "@dnd/protocol";
 import { type Level, VersionedMap } from "@dnd/store";
-import {
-  baseTime,
-  hasValue,
-  isFromConsensus,
-  TOMBSTONE_GRACE_MS,
-  tombstoneOf,
-  versionTime,
-} from "@dnd/store/replica";
+import { hasValue, TOMBSTONE_GRACE_MS, tombstoneOf } from "@dnd/store/replica";
 import type { ReplicationEmitter } from "../events.ts";
 import type { Peer } from "../peer.ts";
 import { requiredCleanAt } from "../placement/horizon_state.ts";
 import type { PartitionSet } from "../placement/partition_set.ts";
 import { carriesEntries, RPCS } from "../rpc/catalog.ts";
+import { originTime } from "./registers.ts";
 import { purgeHorizonOf, type ReplicaContext } from "./replica.ts";
 
 export const OUTDATED_MESSAGE: string =
@@ -300,8 +295,8 @@ export class Quarantine {
     { partitions, signal }: { partitions?: PartitionSet; signal?: AbortSignal } = {},
   ): Promise<void> {
     const task = this.#options.tasks.start("quarantine", this.#map.recordCount);
-    const isOld = ({ key, version }: KeyVersion) =>
-      precedesCutoff(version, cutoff) && partitions?.has(partitionOf(key)) !== false;
+    const isOld = (entry: Entry | EntryHeader) =>
+      originTime(entry) < cutoff && partitions?.has(partitionOf(entry.key)) !== false;
     const batches = scanOutdated(this.#map, isOld, task);
     let quarantineStore: VersionedMap | undefined;
     let movedCount = 0;
@@ -337,24 +332,13 @@ export class Quarantine {
 }
 
 /**
- * Whether an entry could undo a delete from before the cutoff. A recent sloppy update of an old
- * value could, because its coordinator may have missed the delete. An update that a quorum has
- * decided since then stays: if most replicas were restored from older snapshots than the rest, and
- * have served clients before the rest started, they have the only copies of it.
- */
-function precedesCutoff(version: string, cutoff: number): boolean {
-  const isDecidedSince = isFromConsensus(version) && versionTime(version) >= cutoff;
-  return baseTime(version) < cutoff && !isDecidedSince;
-}
-
-/**
  * Yields the outdated entries in batches, each of which the caller must purge. Tombstones
  * come last, so that a value which expires in the meantime is not missed. Each record advances
  * the task once: when its value is moved, or else in the scan of the index.
  */
 async function* scanOutdated(
   { reader }: VersionedMap,
-  isOutdated: (entry: KeyVersion) => boolean,
+  isOutdated: (entry: Entry | EntryHeader) => boolean,
   task: Task,
 ): AsyncGenerator<Entry[]> {
   for await (const page of reader.scanValues()) {
@@ -368,10 +352,11 @@ async function* scanOutdated(
   for await (const page of reader.scanHeaderPages(0, BUCKET_COUNT)) {
     while (page.length > 0) {
       const headers = page.splice(0, SLICE_ENTRIES);
-      // A value is left only if its row is damaged, or was written behind the first scan.
+      // A value is left only if its row is damaged, or was written behind the first scan. The
+      // header of a register does not show the age of the entry inside it.
       const entries = await Promise.all(
         headers
-          .filter(isOutdated)
+          .filter((header) => isOutdated(header) || isInternalKey(header.key))
           .map(async (header) =>
             hasValue(header) ? reader.read(header.key, "entry") : tombstoneOf(header),
           ),

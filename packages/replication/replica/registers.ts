@@ -12,9 +12,9 @@
 // record of a decision, and goes only once the replica's entry covers it.
 import type { TaskList } from "@dnd/async";
 import { decode, encode, type Entry, internalKey, isInternalKey, ownerOf } from "@dnd/protocol";
-import type { KeyVersion, PaxosMessage, Proposal } from "@dnd/protocol";
+import type { EntryHeader, KeyVersion, PaxosMessage, Proposal } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import { ballotOf, versionTime } from "@dnd/store/replica";
+import { ballotOf, baseTime, versionTime } from "@dnd/store/replica";
 
 /** Far longer than any request. Safety assumes that confirmed clocks agree to within half of it. */
 export const BALLOT_LIFETIME_MS = 300_000;
@@ -43,6 +43,17 @@ export function toRegister(message: PaxosMessage): Entry {
 
 export function proposalIn({ value = EMPTY }: Entry): Proposal {
   return decode("Proposal", value);
+}
+
+/**
+ * When the value that a record derives from was written. Any later delete overrules the record,
+ * however recently a quorum that had missed the delete has updated it. A proposal also counts by
+ * the entry inside it, which the next round would commit.
+ */
+export function originTime(record: Entry | EntryHeader): number {
+  const proposed =
+    isInternalKey(record.key) && "value" in record ? proposalIn(record).entry : undefined;
+  return Math.min(baseTime(record.version), baseTime((proposed ?? record).version));
 }
 
 /**

@@ -10,10 +10,11 @@
 // Without an in-sync replica, old data is better than none. A sole replica suspects nothing, and
 // the replica that merges the survivors asks for their suspect values too.
 import { type Entry, type EntryHeader, partitionOf } from "@dnd/protocol";
-import { baseTime, hasValue, versionTime } from "@dnd/store/replica";
+import { hasValue, versionTime } from "@dnd/store/replica";
 import { HORIZON_MARGIN_MS } from "../placement/horizon_state.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { mayHaveData } from "./digests.ts";
+import { originTime } from "./registers.ts";
 import { purgeHorizonOf, type ReplicaContext } from "./replica.ts";
 
 type Context = Pick<ReplicaContext, "map" | "placement">;
@@ -54,8 +55,8 @@ export function mayHaveOutlivedTombstone(context: Context, record: Entry | Entry
   );
 
   // A delete also overrules later updates by replicas that had missed it, until their next pass.
-  const { version } = record;
-  const isOld = baseTime(version) <= horizon && versionTime(version) <= horizon + HORIZON_MARGIN_MS;
+  const isOld =
+    originTime(record) <= horizon && versionTime(record.version) <= horizon + HORIZON_MARGIN_MS;
   return hasValue(record) && isOld;
 }
 

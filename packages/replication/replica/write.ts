@@ -6,10 +6,10 @@ import {
   partitionOf,
   type RpcResponse,
 } from "@dnd/protocol";
-import { baseTime, diskFullError } from "@dnd/store/replica";
+import { diskFullError } from "@dnd/store/replica";
 import { HORIZON_MARGIN_MS } from "../placement/horizon_state.ts";
 import { unreadableError } from "./read.ts";
-import { withoutObsoleteRegisters } from "./registers.ts";
+import { originTime, withoutObsoleteRegisters } from "./registers.ts";
 import { isWritable, type ReplicaContext, replicaStatus } from "./replica.ts";
 
 interface MergeResult {
@@ -74,10 +74,10 @@ export async function mergeWhatFits(
  * tombstones. The node's last pass would not cover an old value that it stored now, so the replicas
  * could purge that value's tombstone before the handoff.
  */
-function isOldAndForeign({ map, placement }: ReplicaContext, { key, version }: Entry): boolean {
+function isOldAndForeign({ map, placement }: ReplicaContext, entry: Entry): boolean {
   return (
-    placement.states.stateOf(partitionOf(key)) === "absent" &&
-    baseTime(version) <= map.clock.now() - HORIZON_MARGIN_MS
+    placement.states.stateOf(partitionOf(entry.key)) === "absent" &&
+    originTime(entry) <= map.clock.now() - HORIZON_MARGIN_MS
   );
 }
 

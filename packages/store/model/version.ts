@@ -8,8 +8,7 @@
 //
 // The result of a consensus round has three stamps, with the round's ballot in the middle, so that
 // it supersedes whatever earlier rounds have proposed on top of the same value. A state may be
-// proposed again under a higher ballot without having changed, so clients never see the ballot. A
-// sloppy update, which no quorum has decided, has a ballot with a reserved writer id.
+// proposed again under a higher ballot without having changed, so clients never see the ballot.
 //
 // These are the carstamps of Burke, Cheng and Lloyd, "Gryff: Unifying Consensus and Shared
 // Registers", NSDI 2020, section 3. They replace Dynamo's vector clocks: of two concurrent writes
@@ -21,7 +20,6 @@ const WRITER_DIGITS = 8;
 const STAMP_LENGTH = TIME_DIGITS + WRITER_DIGITS;
 const TICKS_PER_MS = 1024;
 const WRITER_ID_COUNT = 36 ** WRITER_DIGITS;
-const SLOPPY_WRITER = "0".repeat(WRITER_DIGITS);
 const VERSION_PATTERN = /^(?:[0-9a-z]{19}){1,3}$/;
 const MAX_TIME = toSortableDigits(Date.UTC(2200, 0) * TICKS_PER_MS, TIME_DIGITS);
 
@@ -73,21 +71,6 @@ export function ballotOf(version: string): string {
   return hasBallot(version) ? version.slice(STAMP_LENGTH, -STAMP_LENGTH) : "";
 }
 
-/**
- * Returns the ballot for an update that bypasses consensus. It is greater than that of `base`.
- *
- * @param now milliseconds since the Unix epoch
- * @param base the version of the value that was read, if any
- */
-export function sloppyBallot(now: number, base = ""): string {
-  return nextVersion(now, secondStamp(base)).slice(0, TIME_DIGITS) + SLOPPY_WRITER;
-}
-
-/** Whether a version is the result of a consensus round. */
-export function isFromConsensus(version: string): boolean {
-  return hasBallot(version) && !ballotOf(version).endsWith(SLOPPY_WRITER);
-}
-
 /** Returns the version of the same state when it is proposed under a ballot, which is a stamp. */
 export function withBallot(version: string, ballot: string): string {
   return firstStamp(version) + ballot + lastStamp(version);
@@ -132,8 +115,7 @@ function stampAfter(previousStamp: string | undefined, now: number): string {
   const earliestTicks = previousStamp === undefined ? 0 : ticksOf(previousStamp) + 1;
   const ticks = Math.max(now * TICKS_PER_MS, earliestTicks);
 
-  // The id wraps around to 1, because 0 is `SLOPPY_WRITER`.
-  writerId = (writerId % (WRITER_ID_COUNT - 1)) + 1;
+  writerId = (writerId + 1) % WRITER_ID_COUNT;
   return toSortableDigits(ticks, TIME_DIGITS) + toSortableDigits(writerId, WRITER_DIGITS);
 }
 

@@ -1,14 +1,5 @@
 import { expect } from "chai";
-import {
-  ballotOf,
-  derivedVersion,
-  isFromConsensus,
-  isVersion,
-  nextVersion,
-  sloppyBallot,
-  versionTime,
-  withBallot,
-} from "./version.ts";
+import { derivedVersion, isVersion, nextVersion, versionTime } from "./version.ts";
 
 describe("derivedVersion", () => {
   const base = nextVersion(5_000);
@@ -25,20 +16,6 @@ describe("derivedVersion", () => {
     const plain = nextVersion(1_000, base);
 
     expect([plain, derived].sort()).to.deep.equal([derived, plain]);
-  });
-});
-
-describe("isFromConsensus", () => {
-  const plain = nextVersion(5_000);
-  const decided = derivedVersion(6_000, withBallot(plain, nextVersion(6_000)));
-  const sloppy = derivedVersion(1_000, withBallot(decided, sloppyBallot(1_000, decided)));
-
-  it("tells the result of a round from a plain write and from a sloppy update", () => {
-    expect([plain, decided, sloppy].map(isFromConsensus)).to.deep.equal([false, true, false]);
-  });
-
-  it("does not keep a sloppy update with a slow clock from superseding its base", () => {
-    expect(ballotOf(sloppy) > ballotOf(decided)).to.equal(true);
   });
 });
 

@@ -16,7 +16,6 @@ import { Outages } from "./outages.ts";
 
 const EPISODES = 3;
 const FAULTS_PER_EPISODE = 6;
-const ROUNDS_PER_RESTORE = 4;
 
 /** A summary of a successful run. */
 export interface ChurnSummary {
@@ -70,7 +69,8 @@ export function churnRun(seed: number): Promise<ChurnSummary> {
       assertNoQuarantine(cluster.nodes.filter((node) => !outages.victims.has(node)));
       await clients.verify();
     }
-    await restoreStaggered(cluster, clients);
+    await restoreStaggered(cluster);
+    await clients.sendRequests();
     await clients.verify();
     await cluster.close();
 
@@ -83,10 +83,10 @@ export function churnRun(seed: number): Promise<ChurnSummary> {
 }
 
 /**
- * Copies most nodes before a pass, and the rest after it. The older copies then serve clients on
- * their own, until the newer ones start and make them outdated. Nothing is written in between.
+ * Copies most nodes before a pass, and the rest after it. The older copies then run on their own,
+ * until the newer ones start and make them outdated. As documented, clients wait until the end.
  */
-async function restoreStaggered(cluster: SimulatedCluster, clients: Clients): Promise<void> {
+async function restoreStaggered(cluster: SimulatedCluster): Promise<void> {
   const late = new Set([pick(cluster.nodes), pick(cluster.nodes)]);
   await sleep(10 * SECOND_MS);
   const restoreEarly = cluster.nodes.filter((node) => !late.has(node)).map((node) => node.backUp());
@@ -96,10 +96,7 @@ async function restoreStaggered(cluster: SimulatedCluster, clients: Clients): Pr
 
   for (const restores of [restoreEarly, ...restoreLate.map((restore) => [restore])]) {
     await Promise.all(restores.map((restore) => restore()));
-    for (let round = 0; round < ROUNDS_PER_RESTORE; round++) {
-      await sleep(randomInt(5 * SECOND_MS));
-      await clients.sendRequests();
-    }
+    await sleep(randomInt(20 * SECOND_MS));
   }
   await assertBecomesHealthy(cluster.nodes, { timeoutMs: 5 * MINUTE_MS });
 }

@@ -46,7 +46,9 @@ export class Clients {
 
     const some = <T>(items: T[]) => items.filter(() => chance(1 / 4));
     const live = [...this.#acknowledged].filter(({ entry }) => entry.value !== undefined);
+    const deleted = [...this.#acknowledged].filter(({ entry }) => entry.value === undefined);
     await Promise.all([
+      ...some(deleted).map(({ entry }) => this.#touch(pick(nodes), entry).catch(tolerateFault)),
       ...some([...this.#races, ...this.#races]).map((race) => race.call(pick(nodes), TIMEOUT_MS)),
       ...some(this.#locks).map((lock) => this.#useLock(pick(nodes), lock)),
       ...some(live).map((written) => this.#delete(pick(nodes), written).catch(tolerateFault)),
@@ -119,6 +121,12 @@ export class Clients {
     if (entry.version > written.entry.version || (w === "quorum" && written.w === "quorum")) {
       this.#acknowledged.add({ entry, w });
     }
+  }
+
+  /** Replicas that have missed the delete of a key give its old value a recent version. */
+  async #touch({ replicator }: SimulatedNode, { key }: Entry): Promise<void> {
+    const options = { w: pick(LEVELS), signal: abortAfter(TIMEOUT_MS) };
+    await replicator.coordinator.execute({ op: "touch", key }, options);
   }
 
   /** Acquires a lock, and either releases it or lets it expire. */

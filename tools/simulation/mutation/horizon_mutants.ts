@@ -330,7 +330,7 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
   },
   "horizon: a quarantine takes new writes": {
     file: "replication/replica/quarantine.ts",
-    original: "baseTime(version) < cutoff",
+    original: "originTime(entry) < cutoff",
     replacement: "true",
     caughtBy: "forgotten-behind-horizon",
   },
@@ -340,23 +340,17 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     replacement: "versionTime(version)",
     caughtBy: "forgotten-behind-horizon",
   },
-  "horizon: a quarantine takes what a quorum has decided since": {
-    file: "replication/replica/quarantine.ts",
-    original: "&& !isDecidedSince",
-    replacement: "",
-    caughtBy: "staggered-restore-of-3",
+  "horizon: a quarantine judges a proposal by its ballot": {
+    file: "replication/replica/registers.ts",
+    original: "proposed ?? record",
+    replacement: "record",
+    caughtBy: "forgotten-quorum",
   },
-  "horizon: a quarantine leaves whatever a quorum has ever decided": {
-    file: "replication/replica/quarantine.ts",
-    original: "&& versionTime(version) >= cutoff",
-    replacement: "",
-    caughtBy: "decided-before-horizon",
-  },
-  "horizon: a sloppy update looks decided": {
-    file: "store/model/version.ts",
-    original: "&& !ballotOf(version).endsWith(SLOPPY_WRITER)",
-    replacement: "",
-    caughtBy: "forgotten-behind-horizon",
+  "horizon: a revealed proposal is judged by its ballot": {
+    file: "replication/replica/suspect_values.ts",
+    original: "originTime(record)",
+    replacement: "originTime({ ...record, value: undefined })",
+    caughtBy: "revealed-overruled-proposal",
   },
   "horizon: a quarantine is not reported": {
     file: "replication/replica/quarantine.ts",

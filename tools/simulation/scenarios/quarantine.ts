@@ -1,32 +1,28 @@
 // The return of a forgotten member, or of a restored copy of a data directory. These scenarios test
 // replica/quarantine.ts of @dnd/replication.
 import { encode } from "@dnd/protocol";
-import type { WriteOperation } from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
 import { nextVersion } from "@dnd/store/replica";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { SimulatedDisk } from "../cluster/disk.ts";
 import { tolerateFault } from "../cluster/errors.ts";
 import { assertBecomesHealthy } from "../cluster/health.ts";
-import { passHours, skipHours } from "../cluster/hours.ts";
+import { approachHour, passHours, skipHours } from "../cluster/hours.ts";
 import { MemberTable } from "../cluster/member_table.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
-import { abortAfter, MINUTE_MS, SECOND_MS, skipTime, sleep, YEAR_MS } from "../virtual_time.ts";
+import { abortAfter, SECOND_MS, sleep, YEAR_MS } from "../virtual_time.ts";
 import {
   assertFails,
   assertNoQuarantine,
   assertNoStaleQuorumRead,
   assertPurged,
-  assertQuorumReads,
   assertStored,
 } from "./assertions.ts";
 import {
-  assertCounts,
   deleteKey,
   KEY,
   keyRankedFirstOn,
-  keysStoredOnlyOn,
   put,
   rankNodes,
   rebalanceTo,
@@ -84,15 +80,27 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
       assertStored(cluster.nodes, { key: "new", value: VALUE });
     },
   },
+  missedDelete("restored"),
+  missedDelete("forgotten"),
   {
-    id: "decided-before-horizon",
-    title: "quarantines what a quorum decided before the horizon, like any other old value",
-    size: 3,
-    async run(cluster, [restored]) {
-      await assertCounts(restored, 1);
-      const restore = await backUpAndPurge(restored);
-      await restore();
-      await assertQuarantines(cluster, restored);
+    id: "forgotten-quorum",
+    title: "quarantines what two forgotten replicas have decided and proposed about a deleted key",
+    size: 5,
+    replicationFactor: 3,
+    async run(cluster) {
+      const [absent, alsoAbsent, ...others] = rankNodes(cluster, KEY);
+      const [node] = others;
+      await put(node, { key: KEY, w: "all" });
+      cluster.network.isolate([absent, alsoAbsent]);
+      [absent, alsoAbsent].forEach(({ id }) => node.members.remove(id));
+      await assertBecomesHealthy(others);
+      await deleteKey(node);
+      await skipHours(3);
+      assertPurged([node]);
+
+      await touch(absent);
+      await assertQuarantines(cluster, absent);
+      await assertNoRoundRevives(cluster);
     },
   },
   {
@@ -290,52 +298,56 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
       assertStored(cluster.nodes, { key: "new", value: VALUE });
     },
   },
-  staggeredRestore(3),
-  staggeredRestore(5),
   moveScenario("move-while-horizon-advances", "the horizon advances before its node is known", 0),
   moveScenario("move-with-slow-clock", "the clock of its node is a year behind", -YEAR_MS),
 ];
 
-/** Only the last node's snapshot is from after a pass, and it starts long after the others. */
-function staggeredRestore(size: number): Scenario {
+/** A quorum updates a key in a later hour than that of a plain delete which it has missed. */
+function missedDelete(fate: "restored" | "forgotten"): Scenario {
   return {
-    id: `staggered-restore-of-${size}`,
-    title: `of ${size} keeps what its quorums decide while it is restored from unequal snapshots`,
-    size,
+    id: `missed-delete-${fate}`,
+    title: `quarantines a ${fate} member's update of a value whose delete its quorum had missed`,
+    size: 4,
     replicationFactor: 3,
     async run(cluster) {
-      const [node, , late] = rankNodes(cluster, KEY);
-      const early = cluster.nodes.filter((other) => other !== late);
-      const update = (operation: WriteOperation) =>
-        node.replicator.coordinator.execute(operation, { w: "quorum" });
-      const [lock, released] = keysStoredOnlyOn(cluster, rankNodes(cluster, KEY).slice(0, 3));
-      invariant(lock !== undefined && released !== undefined, "Too few keys share the replicas");
-
-      await assertCounts(node, 1);
-      const oldLock = await put(node, { key: lock, w: "all" });
-      const held = await put(node, { key: released, w: "all" });
-      await skipHours(3);
-      const restoreEarly = early.map((each) => each.backUp());
-      await passHours(1);
-      const restoreLate = late.backUp();
-
-      cluster.nodes.forEach((each) => each.crash());
-      await Promise.all(restoreEarly.map((restore) => restore()));
-      await sleep(15 * SECOND_MS);
-      await assertCounts(node, 2);
-      const newLock = await put(node, { key: lock, w: "quorum", ifMatch: oldLock.version });
-      await update({ op: "delete", key: released, ifMatch: held.version });
-      skipTime(20 * MINUTE_MS);
-      await sleep(15 * SECOND_MS);
-
-      await restoreLate();
+      const [outdated, node, cutOff] = rankNodes(cluster, KEY);
+      await put(node, { key: KEY, w: "all" });
+      approachHour(10 * SECOND_MS);
       await sleep(5 * SECOND_MS);
-      await assertBecomesHealthy(cluster.nodes);
-      await assertCounts(late, 3);
-      await assertQuorumReads(late, newLock);
-      assertStored(cluster.nodes, { key: released, value: undefined });
+      cluster.network.isolate([cutOff]);
+      await cutOff.replicator.coordinator.execute({ op: "delete", key: KEY }, { w: "one" });
+      await sleep(15 * SECOND_MS);
+      await touch(node);
+
+      const restore = outdated.backUp();
+      if (fate === "forgotten") {
+        outdated.crash();
+        node.members.remove(outdated.id);
+      }
+      cluster.network.heal();
+      await sleep(30 * SECOND_MS);
+      await passHours(1);
+      await sleep(30 * SECOND_MS);
+      assertPurged([node, cutOff]);
+
+      await restore({ keepsPlacement: fate === "forgotten" });
+      await assertQuarantines(cluster, outdated);
+      await assertNoRoundRevives(cluster);
     },
   };
+}
+
+function touch({ replicator }: SimulatedNode): Promise<unknown> {
+  return replicator.coordinator.execute({ op: "touch", key: KEY }, { w: "quorum" });
+}
+
+/** A client's round, or that of a sweep, would finish a proposal that the quarantine has left. */
+async function assertNoRoundRevives({ nodes }: SimulatedCluster): Promise<void> {
+  for (const node of nodes) {
+    await assertFails(touch(node), "not-found");
+  }
+  await passHours(1);
+  assertStored(nodes, { key: KEY, value: undefined });
 }
 
 function moveScenario(id: string, condition: string, clockOffsetMs: number): Scenario {

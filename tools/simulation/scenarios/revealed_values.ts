@@ -1,10 +1,11 @@
 // Damage that reveals a value after its tombstone was purged. These scenarios test
 // replica/suspect_values.ts of @dnd/replication.
 import { decode, encode, internalKey, partitionOf } from "@dnd/protocol";
-import { derivedVersion, nextVersion } from "@dnd/store/replica";
+import { derivedVersion, nextVersion, withBallot } from "@dnd/store/replica";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { assertBecomesHealthy } from "../cluster/health.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
+import { expireRegisters } from "../cluster/registers.ts";
 import { invariant } from "../invariant_violation.ts";
 import { HOUR_MS, MINUTE_MS, SECOND_MS, sleep, waitUntil } from "../virtual_time.ts";
 import { assertStored } from "./assertions.ts";
@@ -263,6 +264,24 @@ export const REVEALED_VALUE_SCENARIOS: readonly Scenario[] = [
       release();
       await assertBecomesHealthy(cluster.nodes);
       assertStored(cluster.nodes, { key: LIVE_KEY, value: VALUE });
+    },
+  },
+  {
+    id: "revealed-overruled-proposal",
+    title: "does not finish a revealed proposal whose quorum had missed the delete of its value",
+    size: 3,
+    async run(cluster, [damaged]) {
+      await deleteAndPurge(cluster, damaged);
+      const entry = oldEntry(KEY);
+      const ballot = nextVersion((damaged.replicator.status.purgeHorizon ?? 0) + 30 * MINUTE_MS);
+      const proposal = { entry: { ...entry, version: withBallot(entry.version, ballot) } };
+      const value = encode("Proposal", proposal);
+      await damaged.map.merge([{ key: internalKey("a", KEY), version: ballot, value }]);
+      await loseTable(damaged);
+
+      await assertStaysDeleted(cluster);
+      await expireRegisters(cluster);
+      await assertStaysDeleted(cluster);
     },
   },
   {
