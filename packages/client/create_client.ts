@@ -17,7 +17,7 @@ import {
   isNodeJs,
   type TlsOptions,
 } from "./http/node_http_client.ts";
-import { spreadOrder } from "./http/node_selector.ts";
+import { spreadOrder } from "./http/failover/node_selector.ts";
 import { Transport } from "./http/transport.ts";
 
 /** The default port of a node's HTTP API. The Fetch standard blocks it because X11 uses it. */

@@ -9,7 +9,7 @@ import {
   type Readiness,
   type RemovalResult,
 } from "@dnd/api";
-import { MAX_TIMEOUT_MS, performance } from "@dnd/async";
+import { MAX_TIMEOUT_MS, performance, withTimeout } from "@dnd/async";
 import { exportEntries, importEntries } from "./backup.ts";
 import { decodeObject } from "./decode.ts";
 import { isUnsafeInPath, keyPath, withQuery } from "./paths.ts";
@@ -105,9 +105,9 @@ export async function waitUntilReady(
     if (ready) {
       return;
     }
-    // After a failover, the response may be from the previous node, and the current one healthy.
-    const isCurrent = polledUrl === nodes.currentUrl;
-    if (isCurrent && (await nodes.moveToReadyNode(deadline - performance.now(), signal))) {
+    const checkTimeoutMs = (deadline - performance.now()) / 2;
+    const move = nodes.leaveForHealthier(polledUrl, "unready", checkTimeoutMs);
+    if ((await withTimeout(move, { signal })) === nodes.currentUrl) {
       return;
     }
 

@@ -19,10 +19,11 @@ import {
 import { Deadline, InFlightMap, performance, setImmediate } from "@dnd/async";
 import { batchRequest } from "./batch.ts";
 import { decodeResults } from "./decode.ts";
+import type { RequestAttempt } from "./failover/attempt.ts";
 import type { HttpResponse } from "./http_client.ts";
 import { type KeyCall, sendAlone } from "./key_call.ts";
 import { errorFor, resultError } from "./request_errors.ts";
-import type { RequestAttempt, Transport } from "./transport.ts";
+import type { Transport } from "./transport.ts";
 
 /** A larger call would delay the others while it is uploaded, and gains little from a batch. */
 const MAX_CALL_BYTES = 16 * 1024;
@@ -202,8 +203,7 @@ export class AutoBatcher {
 
   #enqueue(pending: PendingAttempt): void {
     pending.queued.leaveBatch?.();
-    pending.attempt.url = undefined;
-    pending.attempt.hasResponse = false;
+    pending.attempt.markUnsent();
     pending.queued.unsent = pending;
     this.#schedule(pending.queued.queue);
   }
@@ -339,8 +339,7 @@ export class AutoBatcher {
     // The request is aborted once every call has given up.
     let awaitedCount = members.length;
     for (const { queued, attempt } of members) {
-      attempt.url = url;
-      attempt.sentAt = performance.now();
+      attempt.markSent(url);
       queued.mayStillRun = queued.call.request.isWrite;
       queued.leaveBatch = () => {
         queued.leaveBatch = undefined;

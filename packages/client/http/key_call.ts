@@ -39,10 +39,11 @@ import {
   parseWriteHeaders,
   type WireWriteResult,
 } from "./decode.ts";
+import type { RequestAttempt } from "./failover/attempt.ts";
 import { isUnsafeInPath, keyPath, type Query, withQuery } from "./paths.ts";
 import type { ApiRequest, ApiResponse } from "./request.ts";
 import { resultError } from "./request_errors.ts";
-import type { RequestAttempt, Transport } from "./transport.ts";
+import type { Transport } from "./transport.ts";
 
 /**
  * A precondition that means the same in a batch as in a header: `*` or a single version. A call

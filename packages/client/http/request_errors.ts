@@ -115,44 +115,6 @@ export function errorFor({ isWrite }: ApiRequest, error: DndError): DndError {
 }
 
 /**
- * What is at fault for a failed attempt:
- *
- * - `request`: nothing that another attempt would change.
- * - `node`: the node is down, or is not a dnd node.
- * - `key-or-node`: the node was slow or busy, or has answered that it cannot serve the request.
- *   Every node may do the same for this key, as when the key lacks a quorum or its value is large.
- */
-type Blame = "request" | "node" | "key-or-node";
-
-export function blameOf({ code, status }: DndError): Blame {
-  if (code === "closed" || (status > 0 && status < 500 && status !== 429)) {
-    return "request";
-  }
-  if (status === 429 || code === "timeout") {
-    return "key-or-node";
-  }
-  return status === 0 || code === "invalid-response" ? "node" : "key-or-node";
-}
-
-/**
- * Chooses which of two errors of a call to report. A node's own answer describes the cluster, while
- * a connection that failed says only that one node is down.
- */
-export function moreInformative(earlier: DndError | undefined, later: DndError): DndError {
-  const rankOf = ({ code, status }: DndError) => {
-    if (code === "unreachable") {
-      return 0;
-    }
-    if (status === 0 || code === "invalid-response") {
-      return 1;
-    }
-    // A node that is starting or stopping knows less than one that has tried the key's replicas.
-    return code === "not-ready" ? 2 : 3;
-  };
-  return earlier !== undefined && rankOf(earlier) > rankOf(later) ? earlier : later;
-}
-
-/**
  * Checks whether an error proves that the request was never sent. `EHOSTUNREACH` alone does not,
  * since it also ends established connections. Browsers give no details, so they never prove it.
  */

@@ -5,8 +5,8 @@ import { type CallOptions, DEFAULT_TIMEOUT_MS, type WireOperation } from "@dnd/a
 import { setTimerSource, sleep } from "@dnd/async";
 import { type Clock, install } from "@sinonjs/fake-timers";
 import { expect } from "chai";
-import { type Client, createClient } from "../create_client.ts";
-import type { FetchResponse } from "./http_client.ts";
+import { type Client, createClient } from "../../create_client.ts";
+import type { FetchResponse } from "../http_client.ts";
 
 const FAULT_STARTS_AT = 5_000;
 const FAULT_ENDS_AT = FAULT_STARTS_AT + DEFAULT_TIMEOUT_MS + 1_000;

@@ -8,8 +8,8 @@ import { text } from "node:stream/consumers";
 import type { CallOptions, DndErrorCode } from "@dnd/api";
 import { sleep } from "@dnd/async";
 import { expect } from "chai";
-import { rejectionOf, ScriptedNode, sendJson, sendProblem } from "../_test_utils.ts";
-import { type Client, createClient } from "../create_client.ts";
+import { rejectionOf, ScriptedNode, sendJson, sendProblem } from "../../_test_utils.ts";
+import { type Client, createClient } from "../../create_client.ts";
 
 type Call = (client: Client, options: CallOptions) => Promise<unknown>;
 

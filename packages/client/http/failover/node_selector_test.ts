@@ -6,8 +6,8 @@ import { promisify } from "node:util";
 import { setTimerSource } from "@dnd/async";
 import { type Clock, install } from "@sinonjs/fake-timers";
 import { expect } from "chai";
-import { ScriptedNode } from "../_test_utils.ts";
-import { type Client, type ClientOptions, createClient } from "../create_client.ts";
+import { ScriptedNode } from "../../_test_utils.ts";
+import { type Client, type ClientOptions, createClient } from "../../create_client.ts";
 
 const urls = ["http://a", "http://b", "http://c"];
 
@@ -268,7 +268,7 @@ describe("Clients whose home is silent", () => {
     const [home, standIn] = [await ScriptedNode.start(), await ScriptedNode.start()];
     home.respond(() => {});
     const script = `
-      import { createClient } from "${import.meta.resolve("../mod.js")}";
+      import { createClient } from "${import.meta.resolve("../../mod.js")}";
       const urls = ["${home.url}", "${standIn.url}"];
       for (let count = 0; count < 3; count++) {
         await createClient({ urls, inOrder: true, timeoutMs: 3000 }).get("k");
