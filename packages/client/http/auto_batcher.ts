@@ -99,6 +99,8 @@ interface QueuedCall {
   /** Whether the call needs a request of its own. */
   isAlone: boolean;
   isSettled: boolean;
+  /** Whether the call is a write that has waited directly behind reads. */
+  hasAwaitedReads: boolean;
   /** Whether the call is a write that a batch may still run, even if its caller has given up. */
   mayStillRun: boolean;
   /** The current attempt, if it has not been sent yet. */
@@ -153,6 +155,7 @@ export class AutoBatcher {
       weight: weightOf(call, sizeBytes),
       isAlone: !this.#autoBatch || toOperation === undefined || sizeBytes > MAX_CALL_BYTES,
       isSettled: false,
+      hasAwaitedReads: false,
       mayStillRun: false,
     };
     queue.add(queued);
@@ -290,6 +293,7 @@ export class AutoBatcher {
         continue;
       }
       if (isWrite && (followsRead || !isReady)) {
+        queued.hasAwaitedReads ||= followsRead;
         return;
       }
       followsRead = !isWrite;
@@ -460,7 +464,10 @@ function addWeight({ weights }: Window, url: string, weight: number): void {
 function isWorthSending(pending: PendingAttempt, now: number): boolean {
   const { queued, attempt } = pending;
   const { signal, isWrite } = queued.call.request;
-  const isTooLate = isWrite && attempt.endsAt - now < attempt.timeoutMs * MIN_REMAINING_SHARE;
+  // On an overloaded key, the next write is always close to the limit. With the same limit after
+  // the reads before it have run, no write would ever be sent.
+  const minShare = queued.hasAwaitedReads ? MIN_REMAINING_SHARE / 2 : MIN_REMAINING_SHARE;
+  const isTooLate = isWrite && attempt.endsAt - now < attempt.timeoutMs * minShare;
   return signal?.aborted !== true && !attempt.deadline.hasExpired && !isTooLate;
 }
 

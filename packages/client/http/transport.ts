@@ -30,7 +30,6 @@ export interface TransportOptions {
 export class Transport {
   readonly #options: TransportOptions;
   readonly #closing = new AbortController();
-  readonly #prober: HealthProber;
   readonly nodes: NodeSelector;
 
   constructor(options: TransportOptions) {
@@ -42,8 +41,7 @@ export class Transport {
         body: undefined,
         signal,
       });
-    this.#prober = new HealthProber(get, this.closing);
-    this.nodes = new NodeSelector(options.urls, this.#prober, this.closing);
+    this.nodes = new NodeSelector(options.urls, new HealthProber(get, this.closing), this.closing);
   }
 
   get urls(): readonly string[] {
@@ -173,7 +171,7 @@ export class Transport {
     let decision = decideRetry(state, outcome);
     while (decision.action === "probe") {
       const urls = this.nodes.urlsExcept(decision.exceptUrls);
-      const search = this.#prober.findSilent(urls, (endsAt - performance.now()) / 2);
+      const search = this.nodes.prober.findSilent(urls, (endsAt - performance.now()) / 2);
       const silentUrls = await withTimeout(search, { signal });
       decision = decideRetry(state, { ...outcome, silentUrls });
     }

@@ -1,5 +1,5 @@
 import { DndError, TIMEOUT_ADVICE } from "@dnd/api";
-import { clearTimeout, Deadline, performance, setTimeout } from "@dnd/async";
+import { clearTimeout, Deadline, MAX_TIMEOUT_MS, performance, setTimeout } from "@dnd/async";
 import type { ApiRequest } from "../request.ts";
 import { requestError, unreachableError } from "../request_errors.ts";
 import { judgeNode, type Verdict } from "./decide.ts";
@@ -11,7 +11,7 @@ const NODE_SILENT = new Error("it has stopped responding");
 
 /**
  * One try of a request. While it waits, it has its node checked. A read ends early if the node is
- * silent and another is not. A write cannot be repeated once it was sent, so it gets all its time.
+ * silent. A write cannot be repeated once it was sent, so it gets all its time.
  */
 export class RequestAttempt {
   readonly deadline: Deadline;
@@ -29,6 +29,7 @@ export class RequestAttempt {
   readonly #nodes: NodeSelector;
   #sentAt = 0;
   #checkTimer: ReturnType<typeof setTimeout> | undefined;
+  #halfTimer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(
     request: ApiRequest,
@@ -47,8 +48,14 @@ export class RequestAttempt {
   markSent(url: string): void {
     this.url = url;
     this.#sentAt = performance.now();
-    if (this.#nodes.urls.length > 1 && this.#checkTimer === undefined) {
+    this.#stopChecks();
+
+    const otherCount = this.#nodes.urls.length - 1;
+    if (otherCount > 0) {
       this.#scheduleCheck(url);
+    }
+    if (otherCount > this.failedUrls.length && !this.#request.isWrite) {
+      this.#scheduleHalfTimeCheck(url);
     }
   }
 
@@ -103,30 +110,40 @@ export class RequestAttempt {
     return unreachableError(request, { url, cause });
   }
 
+  /** Checks the node until the client leaves it for a healthier one. A read then moves along. */
   #scheduleCheck(url: string): void {
-    const delayMs = Math.min(SILENCE_MS, this.timeoutMs / 2);
-    this.#checkTimer = setTimeout(() => void this.#checkNode(url, delayMs), delayMs);
+    const check = async () => {
+      const standIn = await this.#nodes.leaveIfUnhealthy(url, { mustBeReady: false });
+      if (this.#checkTimer !== timer) {
+        return;
+      }
+      if (standIn === undefined) {
+        this.#scheduleCheck(url);
+      } else if (!this.#request.isWrite) {
+        this.deadline.abort(NODE_SILENT);
+      }
+    };
+    const timer = setTimeout(() => void check(), SILENCE_MS);
+    this.#checkTimer = timer;
   }
 
-  async #checkNode(url: string, delayMs: number): Promise<void> {
-    const timer = this.#checkTimer;
-    const { isWrite } = this.#request;
-    // A read with a short timeout cannot wait for a whole check, or no time would be left to move.
-    const timeoutMs = isWrite || this.hasResponse ? undefined : (this.timeoutMs - delayMs) / 2;
-    const standIn = await this.#nodes.leaveIfUnhealthy(url, { mustBeReady: false, timeoutMs });
-    if (this.#checkTimer !== timer) {
-      return;
-    }
-
-    if (standIn === undefined) {
-      this.#scheduleCheck(url);
-    } else if (!isWrite) {
-      this.deadline.abort(NODE_SILENT);
-    }
+  /** After half of its time, a read cannot wait for a whole check, or for a healthier node. */
+  #scheduleHalfTimeCheck(url: string): void {
+    const halfMs = Math.min((this.endsAt - this.#sentAt) / 2, MAX_TIMEOUT_MS);
+    const check = async () => {
+      const health = await this.#nodes.prober.check(url, this.timeoutMs / 4);
+      if (health === "silent" && !this.hasResponse && this.#halfTimer === timer) {
+        this.deadline.abort(NODE_SILENT);
+      }
+    };
+    const timer = setTimeout(() => void check(), halfMs);
+    this.#halfTimer = timer;
   }
 
   #stopChecks(): void {
     clearTimeout(this.#checkTimer);
+    clearTimeout(this.#halfTimer);
     this.#checkTimer = undefined;
+    this.#halfTimer = undefined;
   }
 }

@@ -16,7 +16,8 @@ type Get = (url: string, signal: AbortSignal) => Promise<HttpResponse>;
 
 interface Check {
   result: Promise<Health>;
-  expiresAt: number;
+  /** By the monotonic clock. Infinity while the check is running. */
+  endedAt: number;
   /** Whether the node has served a call since the check began. */
   hasServed: boolean;
 }
@@ -34,8 +35,10 @@ export class HealthProber {
 
   /** Never rejects. A node that has not answered within `timeoutMs` counts as silent. */
   async check(url: string, timeoutMs: number = CHECK_TIMEOUT_MS): Promise<Health> {
+    // A caller with little time gets no second check, so it needs a more recent result.
+    const maxAgeMs = Math.min(timeoutMs, SILENCE_MS);
     let check = this.#checks.get(url);
-    if (check === undefined || check.expiresAt <= performance.now()) {
+    if (check === undefined || performance.now() - check.endedAt >= maxAgeMs) {
       check = this.#startCheck(url);
     }
 
@@ -84,8 +87,8 @@ export class HealthProber {
     const result = withTimeout((signal) => this.#ask(url, signal), limits)
       // The calls to the node report the reason.
       .catch((): Health => "silent")
-      .finally(() => (check.expiresAt = performance.now() + SILENCE_MS));
-    const check: Check = { result, expiresAt: Infinity, hasServed: false };
+      .finally(() => (check.endedAt = performance.now()));
+    const check: Check = { result, endedAt: Infinity, hasServed: false };
     this.#checks.set(url, check);
     return check;
   }

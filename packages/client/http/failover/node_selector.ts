@@ -74,7 +74,7 @@ export class NodeSelector {
   readonly urls: readonly string[];
   /** Aborts when the client closes. */
   readonly closing: AbortSignal;
-  readonly #prober: HealthProber;
+  readonly prober: HealthProber;
   readonly #homeUrl: string;
   readonly #listeners: (() => void)[] = [];
   /** What the current node has failed since it last served a call. */
@@ -85,7 +85,7 @@ export class NodeSelector {
   constructor(urls: readonly string[], prober: HealthProber, closing: AbortSignal) {
     this.urls = urls;
     this.closing = closing;
-    this.#prober = prober;
+    this.prober = prober;
     this.#homeUrl = String(urls[0]);
     this.#state = { name: "home", url: this.#homeUrl, returnedAt: -Infinity };
   }
@@ -132,7 +132,7 @@ export class NodeSelector {
   ): void {
     this.#keepCheckingHome();
     if (verdict === "served") {
-      this.#prober.recordServed(url);
+      this.prober.recordServed(url);
       if (url === this.currentUrl) {
         this.#failedActions.clear();
       } else if (call.failedUrls.includes(this.currentUrl)) {
@@ -159,11 +159,11 @@ export class NodeSelector {
   /** Checks a node. If that fails, continues as {@linkcode leaveForHealthier}. */
   async leaveIfUnhealthy(
     url: string,
-    { mustBeReady, timeoutMs }: { mustBeReady: boolean; timeoutMs?: number | undefined },
+    { mustBeReady }: { mustBeReady: boolean },
   ): Promise<string | undefined> {
-    const health = await this.#prober.check(url, timeoutMs);
+    const health = await this.prober.check(url);
     const hasFailed = health === "silent" || (health === "unready" && mustBeReady);
-    return hasFailed ? this.leaveForHealthier(url, health, timeoutMs) : undefined;
+    return hasFailed ? this.leaveForHealthier(url, health) : undefined;
   }
 
   /**
@@ -176,7 +176,7 @@ export class NodeSelector {
     timeoutMs?: number,
   ): Promise<string | undefined> {
     const otherUrls = this.urls.filter((other) => other !== url);
-    const best = await this.#prober.findHealthiest(otherUrls, timeoutMs);
+    const best = await this.prober.findHealthiest(otherUrls, timeoutMs);
     if (best === undefined || best.health === health) {
       return undefined;
     }
@@ -258,7 +258,7 @@ export class NodeSelector {
         away.isCheckingHome = false;
         return;
       }
-      const isReady = (await this.#prober.check(this.#homeUrl)) === "ready";
+      const isReady = (await this.prober.check(this.#homeUrl)) === "ready";
       passedCount = isReady ? passedCount + 1 : 0;
     }
 

@@ -234,6 +234,35 @@ describe("NodeSelector", () => {
     expect(hosts.filter((host) => host === "a")).to.have.length(4);
   });
 
+  for (const timeoutMs of [300, 1_000, 3_000, 10_000]) {
+    it(`moves a read past two silent nodes within ${timeoutMs} ms`, async () => {
+      faults.set("a", "silent").set("b", "silent");
+      const read = connect({ inOrder: true }).list({ timeoutMs });
+
+      await Promise.all([read, clock.tickAsync(timeoutMs)]);
+    });
+  }
+
+  it("moves a short read from a node that hangs just after passing a check", async () => {
+    const client = connect({ inOrder: true });
+    faults.set("a", "not-ready");
+    await client.ready();
+    faults.set("b", "silent");
+
+    await Promise.all([client.list({ timeoutMs: 500 }), clock.tickAsync(500)]);
+  });
+
+  it("moves a read from a silent node, although a proxy forwards no checks", async () => {
+    faults.set("a", "silent");
+    const client = connect({
+      inOrder: true,
+      fetch: async (url, init) =>
+        url.includes("/health/") ? new Response("Not found", { status: 404 }) : fetch(url, init),
+    });
+
+    await Promise.all([client.list(), clock.tickAsync(10_000)]);
+  });
+
   it("stops checking while it is unused, and resumes with the next call", async () => {
     const client = await failOver();
     faults.set("a", "refusing");

@@ -69,7 +69,7 @@ function respond(status: number, body: object): FetchResponse {
 }
 
 /** Nodes that store nothing. The fault strikes the one named `home`. */
-function createNodes(fault: Fault, { responseMs }: Load) {
+function createNodes(fault: Fault, { responseMs }: Pick<Load, "responseMs">) {
   const requests: { host: string; at: number }[] = [];
   /** The values that were sent for the hot key and not refused, in the order of their arrival. */
   const written: number[] = [];
@@ -146,6 +146,20 @@ for (const urls of [["http://home"], ["http://home", "http://b", "http://c"]]) {
       clock = install({ toFake: ["setTimeout", "clearTimeout", "setImmediate", "performance"] });
     });
     afterEach(() => clock.uninstall());
+
+    it("sheds only the excess writes of a key that is read and written too often", async () => {
+      const { fetch, written } = createNodes("a tenfold load", { responseMs: 250 });
+      await using client = createClient({ urls, fetch, inOrder: true });
+
+      // A write waits for the read before it, so four of every five have time to run.
+      for (let count = 0; count < 400; count++) {
+        void Promise.allSettled([client.get("hot"), client.put("hot", count)]);
+        await clock.tickAsync(200);
+      }
+      await clock.tickAsync(DEFAULT_TIMEOUT_MS);
+
+      expect(written.filter((count) => count >= 300).length).to.be.above(70);
+    });
 
     for (const fault of FAULTS) {
       for (const [loadName, load] of Object.entries(LOADS)) {
