@@ -64,6 +64,7 @@ export class RegisterSweeper {
 
     try {
       for await (const page of map.reader.scanInternalEntries()) {
+        signal.throwIfAborted();
         // The rate allows only for the registers that existed at the start. If later ones were
         // throttled too, ascending keys could be created faster than the scan passes them.
         const counted = page.filter(({ version }) => versionTime(version) < startedAt);
