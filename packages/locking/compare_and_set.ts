@@ -1,4 +1,9 @@
 // The compare-and-set loop behind `update()`, shared by the HTTP client and the embedded node.
+//
+// Of all attempts that overlap, only one succeeds, and the others slow it down. If updates arrive
+// at a fixed rate, a brief pause therefore leaves a crowd that grows faster than it is served, and
+// a backoff within the timeout cannot thin it out. So after a conflict, one store's updates of that
+// key take turns, until none is left. The backoff only has to separate different stores.
 import {
   DndError,
   isBytes,
@@ -11,7 +16,7 @@ import {
   type Updater,
   type UpdateResult,
 } from "@dnd/api";
-import { Deadline, performance, sleep } from "@dnd/async";
+import { Deadline, performance, Semaphore, sleep } from "@dnd/async";
 
 // The bounds of the backoff window. A conflicting write is over within a round trip, so the first
 // window is far shorter than that of `Backoff`, which waits for a failed node.
@@ -39,54 +44,122 @@ export interface UpdateTarget {
   write: (value: unknown, options: PutOptions) => Promise<Omit<UpdateResult, "value">>;
 }
 
+/** For each store, the keys whose updates are taking turns. */
+const turnsByStore = new WeakMap<UpdateTarget["store"], Map<string, Semaphore>>();
+
 /**
  * Repeats a read and a conditional write, with exponential backoff and jitter. Only a failed
  * precondition is retried: after any other error the write may have been applied.
  */
 export async function runUpdate<T>(
-  { key, store, write }: UpdateTarget,
+  target: UpdateTarget,
   fn: Updater<T>,
   options: UpdateOptions & { timeoutMs: number },
 ): Promise<UpdateResult<T>> {
-  const { w, r = w, raw, ttlMs, contentType, signal, timeoutMs } = options;
+  const { key, store } = target;
+  const { signal, timeoutMs } = options;
   const deadline = performance.now() + timeoutMs;
+  const retryCutoff = deadline - timeoutMs * RESERVED_SHARE;
+  let conflict: DndError | undefined;
+  let endTurn: (() => void) | undefined;
 
+  try {
+    for (let windowMs = INITIAL_WINDOW_MS; ; windowMs = Math.min(2 * windowMs, MAX_WINDOW_MS)) {
+      if (conflict !== undefined || turnsByStore.get(store)?.has(key) === true) {
+        endTurn ??= await takeTurn(target, { timeoutMs: retryCutoff - performance.now(), signal });
+        if (endTurn === undefined) {
+          throw conflict ?? timeoutError(key, timeoutMs);
+        }
+      }
+
+      const result = await attemptUpdate(target, fn, { ...options, deadline });
+      if (!(result instanceof DndError)) {
+        return result;
+      }
+
+      conflict = result;
+      const remainingShare = (deadline - performance.now()) / timeoutMs;
+      const delayMs = Math.random() * windowMs * remainingShare ** URGENCY_EXPONENT;
+      if (performance.now() + delayMs > retryCutoff) {
+        throw conflict;
+      }
+      // If the signal aborts the wait, the next step throws its reason.
+      await sleep(delayMs, signal);
+    }
+  } finally {
+    endTurn?.();
+  }
+}
+
+/** Returns a function that ends the turn, or undefined if the turn has not come in time. */
+async function takeTurn(
+  { key, store }: UpdateTarget,
+  { timeoutMs, signal }: { timeoutMs: number; signal: AbortSignal | undefined },
+): Promise<(() => void) | undefined> {
+  signal?.throwIfAborted();
+  const turnsByKey = turnsByStore.get(store) ?? new Map<string, Semaphore>();
+  const turns = turnsByKey.get(key) ?? new Semaphore(1);
+  turnsByStore.set(store, turnsByKey.set(key, turns));
+
+  const deadline = new Deadline({ timeoutMs: Math.max(timeoutMs, 0), signal });
+  try {
+    await turns.acquire({ signal: deadline.signal });
+  } catch {
+    signal?.throwIfAborted();
+    return undefined;
+  } finally {
+    deadline.release();
+  }
+
+  return () => {
+    turns.release();
+    if (turns.isIdle) {
+      turnsByKey.delete(key);
+    }
+  };
+}
+
+/** Reads and writes once. Returns the error of a conflict, and throws any other. */
+async function attemptUpdate<T>(
+  { key, store, write }: UpdateTarget,
+  fn: Updater<T>,
+  options: UpdateOptions & { timeoutMs: number; deadline: number },
+): Promise<UpdateResult<T> | DndError> {
+  const { w, r = w, raw, ttlMs, contentType, signal, timeoutMs, deadline } = options;
   const callOptions = () => {
     const remainingMs = Math.ceil(deadline - performance.now());
     if (remainingMs <= 0) {
-      const reason = `timed out after ${timeoutMs} ms`;
-      const message = `Cannot update ${JSON.stringify(key)}: ${reason}. ${TIMEOUT_ADVICE}`;
-      throw new DndError("timeout", message, { outcome: "not-applied" });
+      throw timeoutError(key, timeoutMs);
     }
     return { signal, timeoutMs: remainingMs };
   };
 
-  for (let windowMs = INITIAL_WINDOW_MS; ; windowMs = Math.min(2 * windowMs, MAX_WINDOW_MS)) {
-    const current = await store.entry<T>(key, { r, raw, ...callOptions() }).catch(rethrowUnapplied);
-    const value = await runUpdater(() => fn(current?.value), { key, ...callOptions() });
-    const typed = withContentType(value, { current, contentType });
-    const condition = current === undefined ? { ifNoneMatch: "*" } : { ifMatch: current.version };
+  const current = await store.entry<T>(key, { r, raw, ...callOptions() }).catch(rethrowUnapplied);
+  const value = await runUpdater(() => fn(current?.value), { key, ...callOptions() });
+  const typed = withContentType(value, { current, contentType });
+  const condition = current === undefined ? { ifNoneMatch: "*" } : { ifMatch: current.version };
 
-    try {
-      const result = await write(typed.value, {
-        w,
-        ttlMs,
-        contentType: typed.contentType,
-        ...condition,
-        ...callOptions(),
-      });
-      return { ...result, value };
-    } catch (error) {
-      const isConflict = error instanceof DndError && error.code === "precondition-failed";
-      const remainingShare = (deadline - performance.now()) / timeoutMs;
-      const delayMs = Math.random() * windowMs * remainingShare ** URGENCY_EXPONENT;
-      if (!isConflict || performance.now() + delayMs > deadline - timeoutMs * RESERVED_SHARE) {
-        throw error;
-      }
-      // If the signal aborts the wait, the next read throws its reason.
-      await sleep(delayMs, signal);
+  try {
+    const result = await write(typed.value, {
+      w,
+      ttlMs,
+      contentType: typed.contentType,
+      ...condition,
+      ...callOptions(),
+    });
+    return { ...result, value };
+  } catch (error) {
+    if (error instanceof DndError && error.code === "precondition-failed") {
+      return error;
     }
+    throw error;
   }
+}
+
+function timeoutError(key: string, timeoutMs: number): DndError {
+  const reason = `timed out after ${timeoutMs} ms`;
+  const message = `Cannot update ${JSON.stringify(key)}: ${reason}. ${TIMEOUT_ADVICE}`;
+  return new DndError("timeout", message, { outcome: "not-applied" });
 }
 
 /** Waits for the caller's function, but not beyond the timeout or the signal. */

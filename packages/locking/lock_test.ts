@@ -3,10 +3,10 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { DndError, type Item, type LockOptions, type PutOptions } from "@dnd/api";
-import { type Clock, install } from "@sinonjs/fake-timers";
+import type { Clock } from "@sinonjs/fake-timers";
 import { expect } from "chai";
-import { setTimerSource, withTimeout } from "@dnd/async";
-import { sleep } from "@dnd/async";
+import { sleep, withTimeout } from "@dnd/async";
+import { inVirtualTime } from "./_test_utils.ts";
 import { acquireLock } from "./lock.ts";
 import type { LockTarget } from "./lock_record.ts";
 
@@ -90,23 +90,14 @@ describe("acquireLock", () => {
   let rival: ModelClient;
 
   function test(title: string, body: () => Promise<void>): void {
-    it(title, async () => {
-      setTimerSource(globalThis);
-      clock = install({ toFake: ["setTimeout", "clearTimeout", "Date", "performance"] });
-      key = new ModelKey();
-      [client, rival] = [new ModelClient(key), new ModelClient(key)];
-
-      let isRunning = true;
-      const result = body().finally(() => (isRunning = false));
-      // The result is awaited below, once time has stopped.
-      result.catch(() => {});
-      while (isRunning) {
-        await new Promise(setImmediate);
-        clock.next();
-      }
-      clock.uninstall();
-      await result;
-    });
+    it(title, () =>
+      inVirtualTime((virtualClock) => {
+        clock = virtualClock;
+        key = new ModelKey();
+        [client, rival] = [new ModelClient(key), new ModelClient(key)];
+        return body();
+      }),
+    );
   }
 
   test("polls with reads only, and acquires soon after a release", async () => {

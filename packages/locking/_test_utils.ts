@@ -1,0 +1,20 @@
+import { setTimerSource } from "@dnd/async";
+import { type Clock, install } from "@sinonjs/fake-timers";
+
+/** Runs a test in virtual time, which advances whenever the test waits. */
+export async function inVirtualTime(body: (clock: Clock) => Promise<void>): Promise<void> {
+  const previousSource = setTimerSource(globalThis);
+  const clock = install({ toFake: ["setTimeout", "clearTimeout", "Date", "performance"] });
+
+  let isRunning = true;
+  const result = body(clock).finally(() => (isRunning = false));
+  // The result is awaited below, once time has stopped.
+  result.catch(() => {});
+  while (isRunning) {
+    await new Promise(setImmediate);
+    clock.next();
+  }
+  clock.uninstall();
+  setTimerSource(previousSource);
+  await result;
+}

@@ -1,0 +1,116 @@
+// The contract suite covers updates on real nodes. These tests need a load at a fixed rate, so they
+// run in virtual time against a model of a node.
+import assert from "node:assert/strict";
+import { DndError, type Item, type UpdateOptions, type Updater } from "@dnd/api";
+import { Semaphore, sleep } from "@dnd/async";
+import { expect } from "chai";
+import { inVirtualTime } from "./_test_utils.ts";
+import { runUpdate, type UpdateTarget } from "./compare_and_set.ts";
+
+const REQUEST_MS = 5;
+const TIMEOUT_MS = 10_000;
+
+const increment = (count = 0) => count + 1;
+
+/** Holds one counter, whose value is also its version, and serves one request at a time. */
+class ModelNode {
+  count = 0;
+  readonly #cpu = new Semaphore(1);
+
+  work(durationMs: number): Promise<unknown> {
+    return this.#cpu.run(() => sleep(durationMs));
+  }
+
+  async entry<T>(): Promise<Item<T>> {
+    await this.work(REQUEST_MS);
+    const { count } = this;
+    return { value: count, version: String(count), contentType: "application/json" } as Item<T>;
+  }
+
+  update(fn: Updater<number>, options: UpdateOptions = {}) {
+    const write: UpdateTarget["write"] = async (value, { ifMatch }) => {
+      await this.work(REQUEST_MS);
+      if (ifMatch !== String(this.count)) {
+        throw new DndError("precondition-failed", "The precondition failed");
+      }
+      this.count = value as number;
+      return { version: String(this.count) } as Awaited<ReturnType<UpdateTarget["write"]>>;
+    };
+    return runUpdate({ key: "k", store: this, write }, fn, { timeoutMs: TIMEOUT_MS, ...options });
+  }
+}
+
+describe("runUpdate()", () => {
+  let node: ModelNode;
+
+  beforeEach(() => {
+    node = new ModelNode();
+  });
+
+  /** Starts updates at a fixed rate for 30 s, and returns how many have failed. */
+  async function countFailures(perSecond: number): Promise<number> {
+    const outcomes = [];
+    while (outcomes.length < 30 * perSecond) {
+      outcomes.push(Promise.allSettled([node.update(increment)]));
+      await sleep(1000 / perSecond);
+    }
+    return (await Promise.all(outcomes)).filter(([{ status }]) => status === "rejected").length;
+  }
+
+  /** Lets an update meet a conflict, and then hang in its function until its timeout. */
+  async function startHangingRetry(): Promise<void> {
+    const hang = new Promise<number>(() => {});
+    void Promise.allSettled([
+      node.update(increment),
+      node.update((count) => (count === 0 ? 1 : hang)),
+    ]);
+    await sleep(100);
+  }
+
+  it("recovers from a pause of the node while updates keep arriving", () =>
+    inVirtualTime(async () => {
+      void node.work(4_000);
+
+      expect(await countFailures(25)).to.equal(0);
+      expect(node.count).to.equal(30 * 25);
+    }));
+
+  it("keeps the node's full rate if updates arrive twice as fast", () =>
+    inVirtualTime(async () => {
+      const capacityPerSecond = 1000 / (2 * REQUEST_MS);
+
+      await countFailures(2 * capacityPerSecond);
+
+      expect(node.count).to.be.at.least(30 * capacityPerSecond);
+    }));
+
+  it("does not wait for another update unless there has been a conflict", () =>
+    inVirtualTime(async () => {
+      await Promise.all([node.update(increment), node.update(increment)]);
+      const slow = node.update((count) => sleep(1_000).then(() => increment(count)));
+
+      expect(await node.update(increment)).to.include({ value: 3 });
+      expect(await slow).to.include({ value: 4 });
+    }));
+
+  it("stops waiting for its turn at its timeout, and leaves the turn to the next", () =>
+    inVirtualTime(async () => {
+      await startHangingRetry();
+
+      const impatient = node.update(increment, { timeoutMs: 2_000 });
+
+      await assert.rejects(impatient, { code: "timeout", outcome: "not-applied" });
+      expect(await node.update(increment)).to.include({ value: 2 });
+    }));
+
+  it("stops waiting for its turn when its signal aborts", () =>
+    inVirtualTime(async () => {
+      await startHangingRetry();
+      const controller = new AbortController();
+      const waiting = node.update(increment, { signal: controller.signal });
+
+      controller.abort();
+
+      await assert.rejects(waiting, { name: "AbortError" });
+    }));
+});
