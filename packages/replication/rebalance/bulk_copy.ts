@@ -25,6 +25,12 @@ import { mergeReplicated } from "../replica/write.ts";
 const MIN_MISSING_KEYS = 1_000;
 const MIN_PART_OF_SOURCE = 0.05;
 
+/**
+ * If clients write ascending keys faster than a pass copies them, it never reaches the end. Once it
+ * has brought this multiple of the expected keys, it therefore leaves the rest to the sessions.
+ */
+const MAX_GROWTH_FACTOR = 2;
+
 /** A crash repeats about this much of a copy. Each save costs a few fsyncs. */
 const SAVE_INTERVAL_MS = 250;
 
@@ -180,8 +186,13 @@ export class BulkCopy {
     }
   }
 
-  async #copy({ source, partitions, after }: Pass, task: Task, signal: AbortSignal): Promise<void> {
+  async #copy(
+    { source, partitions, after, keysPerPartition }: Pass,
+    task: Task,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { pacer, placement, rpc } = this.#context;
+    const maxDone = task.done + MAX_GROWTH_FACTOR * keysPerPartition * partitions.length;
     const fetchPage = () => {
       const request = { partitions: PartitionSet.of(partitions).toBytes(), after };
       const page = rpc.to(source).call("Copy", request, { signal });
@@ -201,7 +212,7 @@ export class BulkCopy {
       partitions = partitions.filter(
         (partition) => covered.has(partition) && this.#isWanted(partition),
       );
-      after = nextCursor;
+      after = task.done < maxDone ? nextCursor : undefined;
       if (after !== undefined) {
         nextPage = fetchPage();
       }

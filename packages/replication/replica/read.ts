@@ -25,6 +25,9 @@ import {
 } from "./replica.ts";
 import { trackSuspects } from "./suspect_values.ts";
 
+/** Below the size of the store's pages, so that a `Copy` normally reads only one of them. */
+const MIN_COPY_PAGE = { entries: 500, bytes: 256 * 1024 };
+
 /** Value sizes are unknown before the first read, so it covers only a few keys. */
 const INITIAL_CONCURRENCY = 4;
 const MAX_CONCURRENCY = 64;
@@ -204,14 +207,25 @@ export async function handleCopy(
   { partitions, after }: Messages["CopyRequest"],
 ): Promise<RpcResponse<"Copy">> {
   const covered = trackCoverage(placement);
+  const scanned: Entry[] = [];
+  let nextCursor: string | undefined;
 
+  // The last values must come without a cursor. If only an empty page ended the copy, one new key
+  // in each round trip would keep it going forever.
   for await (const page of map.reader.scanValues(after)) {
-    // A page is empty if all its rows were corrupted.
-    if (page.length > 0) {
-      const wanted = PartitionSet.fromBytes(partitions).intersection(covered());
-      const entries = page.filter(({ key }) => wanted.has(partitionOf(key)));
-      return { entries, nextCursor: page.at(-1)?.key, status: replicaStatus(placement, covered()) };
+    scanned.push(...page);
+    if (fillsCopyPage(scanned)) {
+      nextCursor = scanned.at(-1)?.key;
+      break;
     }
   }
-  return { entries: [], status: replicaStatus(placement, covered()) };
+
+  const wanted = PartitionSet.fromBytes(partitions).intersection(covered());
+  const entries = scanned.filter(({ key }) => wanted.has(partitionOf(key)));
+  return { entries, nextCursor, status: replicaStatus(placement, covered()) };
+}
+
+function fillsCopyPage(entries: readonly Entry[]): boolean {
+  const bytes = entries.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
+  return entries.length >= MIN_COPY_PAGE.entries || bytes >= MIN_COPY_PAGE.bytes;
 }

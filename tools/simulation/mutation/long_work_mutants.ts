@@ -164,6 +164,18 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
     replacement: "0",
     caughtBy: "no-copy-of-small-part",
   },
+  "only an empty page ends a bulk copy": {
+    file: "replication/replica/read.ts",
+    original: "fillsCopyPage(scanned)",
+    replacement: "scanned.length > 0",
+    caughtBy: "copy-beside-few-ascending-keys",
+  },
+  "a bulk copy follows any number of new keys": {
+    file: "replication/rebalance/bulk_copy.ts",
+    original: "task.done < maxDone",
+    replacement: "true",
+    caughtBy: "copy-beside-many-ascending-keys",
+  },
   "a bulk copy starts without a quorum": {
     file: "replication/rebalance/bulk_copy.ts",
     original: "inSync.length >",

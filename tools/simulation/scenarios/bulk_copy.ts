@@ -51,6 +51,28 @@ export const BULK_COPY_SCENARIOS: readonly Scenario[] = [
       );
     },
   },
+  ...(
+    [
+      ["few", 1],
+      ["many", 250],
+    ] as const
+  ).map(([amount, keysPerStep]): Scenario => ({
+    id: `copy-beside-${amount}-ascending-keys`,
+    title: `ends a bulk copy while ${amount} new keys keep arriving ahead of its cursor`,
+    ...THREE_NODES,
+    async run(cluster, [coordinator]) {
+      const { receiver } = await beginCopy(cluster);
+
+      for (let step = 100; isRunning(receiver, "copy"); step++) {
+        invariant(step < 160, "The copy keeps following the new keys");
+        const writes = Array.from({ length: keysPerStep }, (_, index) =>
+          put(coordinator, { key: `timeline/${step}/${index}`, w: "one" }),
+        );
+        await Promise.all([...writes, sleep(300)]);
+      }
+      await assertSettles(cluster, KEY_COUNT);
+    },
+  })),
   {
     id: "copy-to-replaced-disk",
     title: "refills a replaced disk by a bulk copy",
