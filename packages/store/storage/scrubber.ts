@@ -42,6 +42,12 @@ const PROGRESS_FILE = "scrub";
 /** A smaller store is scrubbed within seconds, so it starts over whenever it is opened. */
 const MIN_LARGE_KEYS = 10_000;
 
+/**
+ * Ascending keys can arrive faster than housekeeping reads them, and the scrub would never get past
+ * them. It stops pausing once it has read this multiple of the rows that it expected.
+ */
+const MAX_GROWTH_FACTOR = 2;
+
 /** A step checks a part of a file or one page of rows, and leaves no iterator open. */
 type Steps = AsyncGenerator<void>;
 
@@ -69,7 +75,7 @@ export interface ScrubberOptions extends WorkContext {
 
 /** Verifies every key, either at once or in short slices. */
 export class Scrubber {
-  /** Raised to `paced` if reads may be wrong until the current check has ended. */
+  /** Raised to `paced` if reads may be wrong until the check has ended, or if it falls behind. */
   priority: Priority = "housekeeping";
   readonly #database: Database;
   readonly #options: ScrubberOptions;
@@ -215,7 +221,8 @@ export class Scrubber {
 
     // A value has two rows, and a tombstone has one.
     const { values, internal, tombstones } = this.#options.keyCounter.counts;
-    const remainingRows = 2 * (values + internal) + tombstones - comparison.rowCount;
+    const expectedRows = 2 * (values + internal) + tombstones;
+    const remainingRows = expectedRows - comparison.rowCount;
     const task = this.#options.tasks.start("scrub", Math.max(remainingRows, 0));
     try {
       for await (const rows of this.#database.scan({ gte: comparison.cursor, lt })) {
@@ -223,6 +230,9 @@ export class Scrubber {
         await addPage(await this.#verifyPage(rows), successorOf(lastName));
         task.advance(rows.length);
         task.total = Math.max(task.total, task.done);
+        if (task.done > MAX_GROWTH_FACTOR * expectedRows) {
+          this.priority = "paced";
+        }
         yield;
       }
     } finally {

@@ -68,6 +68,26 @@ describe("Scrubber", () => {
   });
 });
 
+describe("The scrub of a growing store", () => {
+  it("ends although more than a page of ascending keys arrives in each of its pauses", async () => {
+    const maxPauses = 20;
+    const pacer = new Pacer();
+    const map = await openWithoutMaintenance(new ClassicLevel(createDirectory()), { pacer });
+    let pauses = 0;
+    pacer.run = async (slice, { priority } = {}) => {
+      if (priority === "housekeeping" && ++pauses < maxPauses) {
+        const prefix = String(pauses).padStart(2, "0");
+        await Promise.all(numberedKeys(5).map((key) => map.set(prefix + key, randomBytes(65_536))));
+      }
+      return slice();
+    };
+
+    await map.collectGarbage().finally(() => map.close());
+
+    expect(pauses).to.be.within(1, maxPauses - 1);
+  });
+});
+
 describe("The scrub of a large store", () => {
   const keys = numberedKeys(12_000);
   let now: number;
