@@ -1,18 +1,17 @@
 import { createClient } from "@dnd/client";
-import { DEADLINE_MS, shuffle, startCluster, waitUntilReady } from "@dnd/harness";
+import { DEADLINE_MS, shuffle, startCluster, waitUntil, waitUntilReady } from "@dnd/harness";
 import { expect } from "chai";
 import { useNodeProcesses } from "../support/fixtures.ts";
 
 const CLIENTS_PER_NODE = 10;
-const INCREMENTS = 5000;
 
 describe("A counter that 50 clients increment at quorum through five nodes", function () {
   const { define } = useNodeProcesses(this);
   const nodes = ["a", "b", "c", "d", "e"].map((name) => define(name));
+  const values: number[] = [];
 
   /** Increments for as long as the condition holds, and expects each number once and no errors. */
-  async function expectExactCount(key: string, shouldSend: (sent: number) => boolean) {
-    const values: number[] = [];
+  async function expectExactCount(key: string, shouldSend: () => boolean) {
     const errors: string[] = [];
     let sent = 0;
 
@@ -24,7 +23,7 @@ describe("A counter that 50 clients increment at quorum through five nodes", fun
         timeoutMs: DEADLINE_MS,
       });
 
-      while (errors.length === 0 && shouldSend(sent)) {
+      while (errors.length === 0 && shouldSend()) {
         sent++;
         await client.increment(key, { w: "quorum" }).then(
           ({ value }) => values.push(value),
@@ -45,21 +44,28 @@ describe("A counter that 50 clients increment at quorum through five nodes", fun
     }
   }
 
+  /** The rounds of one key are serial, so a large fixed count would time out on a busy machine. */
+  function awaitProgress(): Promise<void> {
+    const target = values.length + nodes.length * CLIENTS_PER_NODE;
+    return waitUntil(`the counter reaches ${target}`, () => values.length >= target);
+  }
+
   before(() => startCluster(nodes));
 
   it("returns each number once during a rolling restart, without errors", async () => {
     let isRestarting = true;
     const restartAll = async () => {
+      await awaitProgress();
       for (const node of nodes) {
         expect(await node.stop()).to.equal(0);
         await node.start();
-        await waitUntilReady(nodes);
+        await Promise.all([waitUntilReady(nodes), awaitProgress()]);
       }
     };
 
     await Promise.all([
       restartAll().finally(() => (isRestarting = false)),
-      expectExactCount("restarted", (sent) => isRestarting || sent < INCREMENTS),
+      expectExactCount("restarted", () => isRestarting),
     ]);
   });
 });

@@ -40,7 +40,8 @@ describe("Quorum updates with the longest key and the largest value", function (
     const statuses = [a, b, c].map(({ client }) =>
       client.put(key, value, { w, ifMatch: version }).then(
         () => 200,
-        ({ status }: { status: number }) => status,
+        ({ status, message }: { status: number; message: string }) =>
+          status === 412 ? status : message.replace(key, "<key>"),
       ),
     );
 
