@@ -1,5 +1,6 @@
 import { randomInt } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
+import { DEFAULT_TIMEOUT_MS } from "@dnd/api";
 import type { LinkConditions } from "./bridge_port.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Link, NamespaceNetwork } from "./network.ts";
@@ -10,6 +11,7 @@ import { waitUntil } from "./wait.ts";
 const MIN_CLUSTER_SIZE = 3;
 /** Without a verdict from gossip, a node gives up on a peer only when an RPC times out. */
 const RPC_TIMEOUT_MS = 5000;
+const HANG_MS = DEFAULT_TIMEOUT_MS + 1000;
 
 /** A disturbance of a cluster with at least three nodes. */
 export interface Fault {
@@ -23,6 +25,7 @@ export interface Fault {
 export const FAULTS: readonly Fault[] = [
   { name: "kill", needsNetwork: false, inject: kill },
   { name: "pause", needsNetwork: false, inject: pause },
+  { name: "hang", needsNetwork: false, inject: hang },
   { name: "long-pause", needsNetwork: false, inject: pauseUntilDead },
   { name: "stutter", needsNetwork: false, inject: stutter },
   { name: "join", needsNetwork: false, inject: join },
@@ -60,6 +63,11 @@ async function pause(cluster: Cluster, durationMs: number): Promise<string> {
   victims.forEach((node) => node.resume());
 
   return `paused ${names(victims)}`;
+}
+
+/** Freezes nodes for just longer than a client waits, so that calls of every age are queued. */
+async function hang(cluster: Cluster): Promise<string> {
+  return `${await pause(cluster, HANG_MS)} for ${HANG_MS / 1000} s`;
 }
 
 /** Freezes a node until all others have declared it dead, and have carried on without it. */
