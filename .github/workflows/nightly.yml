@@ -32,6 +32,7 @@ jobs:
           - simulation:mutants
           - chaos:linearizability -- --rounds 5
           - chaos:availability
+          - chaos:recovery
           - chaos:links
           - chaos:upgrade
           - bench:soak

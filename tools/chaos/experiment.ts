@@ -13,17 +13,17 @@ export function createReportDirectory(program: string): string {
 }
 
 /** Runs an experiment on a new cluster, whose network can be cut if this process is isolated. */
-export async function withCluster(
-  options: ClusterOptions,
-  experiment: (cluster: Cluster) => Promise<void>,
-): Promise<void> {
+export async function withCluster<T>(
+  { nodeCount = NODE_COUNT, ...options }: ClusterOptions & { nodeCount?: number },
+  experiment: (cluster: Cluster) => Promise<T>,
+): Promise<T> {
   const network = isIsolated() ? await NamespaceNetwork.create() : undefined;
 
   try {
-    console.log(`Starting ${NODE_COUNT} nodes`);
+    console.log(`Starting ${nodeCount} nodes`);
     await using cluster = new Cluster({ ...options, network });
-    await cluster.start(NODE_COUNT);
-    await experiment(cluster);
+    await cluster.start(nodeCount);
+    return await experiment(cluster);
   } finally {
     await network?.close();
   }
