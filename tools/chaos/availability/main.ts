@@ -12,56 +12,58 @@ import {
   reportSkip,
   runProgram,
   select,
-  waitUntilReady,
   waitUntilSettled,
 } from "@dnd/harness";
 import { createReportDirectory, withCluster } from "../experiment.ts";
-import { findUnreadable, type Put, sendPuts } from "./load.ts";
+import { prepareRecoveryCheck, type Recovery, type RecoveryCheck } from "../recovery/check.ts";
+import { type Call, Load } from "../recovery/load.ts";
+import { HOT_KEY_STREAMS, NEW_KEY_UPDATES } from "../recovery/streams.ts";
 import { createOutages, type Outage } from "./outages.ts";
+import { DIRECT_PUTS, findUnreadable } from "./puts.ts";
 import { fetchPeerReport, type PeerReport, staysReady } from "./reports.ts";
 
-const WARM_UP_MS = 3_000;
-/** Long enough to cover the time before and after gossip declares a member dead. */
+/** Longer than the client's timeout, and than gossip takes to declare a member dead. */
 const OUTAGE_MS = 12_000;
 const TARGET_P99_MS = 500;
 
 const EXIT_TARGET_MISSED = 1;
 
 interface Measurement {
-  puts: Put[];
+  puts: Call[];
   stayedReady: boolean;
   /** What each running node reported at the end of the outage. */
   reports: PeerReport[];
   /** The acknowledged keys that some node could not read after the outage. */
   unreadableKeys: string[];
+  recovery: Recovery;
 }
 
-async function measure(cluster: Cluster, outage: Outage): Promise<Measurement> {
+async function measure(
+  outage: Outage,
+  { cluster, load, checkRecovery }: { cluster: Cluster; load: Load; checkRecovery: RecoveryCheck },
+): Promise<Measurement> {
   const { nodes } = cluster;
-  const { name, runningNodes } = outage;
+  const { runningNodes } = outage;
 
   await outage.begin();
-  const [putsByNode, readiness] = await Promise.all([
-    Promise.all(
-      runningNodes.map((node) => sendPuts(node, { prefix: name, durationMs: OUTAGE_MS })),
-    ),
+  const [puts, readiness] = await Promise.all([
+    load.record(OUTAGE_MS, (stream, home) => stream === DIRECT_PUTS && runningNodes.includes(home)),
     Promise.all(runningNodes.map((node) => staysReady(node, OUTAGE_MS))),
   ]);
   const reports = await Promise.all(
     runningNodes.map((node) => fetchPeerReport(node, { outage, nodes })),
   );
   await outage.end();
-  await waitUntilReady(cluster.nodes);
+  const recovery = await checkRecovery();
 
-  const puts = putsByNode.flat();
   const keys = puts.filter(({ error }) => error === undefined).map(({ key }) => key);
   const unreadable = await Promise.all(nodes.map((node) => findUnreadable(node, keys)));
   const unreadableKeys = [...new Set(unreadable.flat())];
-  return { puts, stayedReady: readiness.every(Boolean), reports, unreadableKeys };
+  return { puts, stayedReady: readiness.every(Boolean), reports, unreadableKeys, recovery };
 }
 
 /** Returns one row of the result table. */
-function summarize({ puts, stayedReady, reports, unreadableKeys }: Measurement) {
+function summarize({ puts, stayedReady, reports, unreadableKeys, recovery }: Measurement) {
   const latenciesMs = puts.map(({ latencyMs }) => Math.round(latencyMs));
 
   const failed = puts.filter(({ error }) => error !== undefined).length;
@@ -80,7 +82,9 @@ function summarize({ puts, stayedReady, reports, unreadableKeys }: Measurement) 
     "in /health/ready": inReadiness,
     health: [...new Set(reports.map(({ health }) => health))].sort().join(", "),
     unreadable: unreadableKeys.length,
-    passed: isAvailable && inRing && inReadiness && unreadableKeys.length === 0,
+    recovered: recovery.hasRecovered,
+    passed:
+      isAvailable && inRing && inReadiness && unreadableKeys.length === 0 && recovery.hasRecovered,
   };
 }
 
@@ -100,13 +104,14 @@ async function main(): Promise<number> {
 
   await withCluster({ logDirectory }, async (cluster) => {
     const outages = select(createOutages(cluster), faults);
-    const warmUp = { prefix: "warm-up", durationMs: WARM_UP_MS };
-    await Promise.all(cluster.nodes.map((node) => sendPuts(node, warmUp)));
+    await using load = new Load(cluster, [DIRECT_PUTS, NEW_KEY_UPDATES, ...HOT_KEY_STREAMS]);
+    const checkRecovery = await prepareRecoveryCheck(cluster, load);
 
     for (const outage of outages) {
       await waitUntilSettled(cluster.nodes);
       console.log(`Measuring ${outage.name}`);
-      const measurement = await measure(cluster, outage);
+      const measurement = await measure(outage, { cluster, load, checkRecovery });
+      console.log(`The cluster is ${measurement.recovery.description}`);
       writeFileSync(join(logDirectory, `${outage.name}.json`), JSON.stringify(measurement));
       rows[outage.name] = summarize(measurement);
     }

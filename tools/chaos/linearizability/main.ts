@@ -7,8 +7,6 @@ import { parseArgs } from "node:util";
 import {
   canDegradeLinks,
   type Cluster,
-  type Fault,
-  FAULTS,
   isIsolated,
   parsePositive,
   rerunIsolated,
@@ -20,6 +18,9 @@ import {
 } from "@dnd/harness";
 import { createReportDirectory, withCluster } from "../experiment.ts";
 import { mutantExecArgv } from "../mutant.ts";
+import { prepareRecoveryCheck, type Recovery } from "../recovery/check.ts";
+import { FAULTS_UNDER_LOAD, type FaultUnderLoad } from "../recovery/faults.ts";
+import { Load } from "../recovery/load.ts";
 import { History } from "./history.ts";
 import { checkHistory, isGoInstalled, prepareChecker } from "./porcupine.ts";
 import { report } from "./report.ts";
@@ -33,7 +34,7 @@ const FAULT_INTERVAL_MS = 500;
 
 interface Options {
   rounds: number;
-  faults: readonly Fault[];
+  faults: readonly FaultUnderLoad[];
   execArgv: string[];
 }
 
@@ -48,7 +49,7 @@ function parseOptions(): Options {
 
   return {
     rounds: parsePositive("--rounds", values.rounds),
-    faults: select(FAULTS, values.faults),
+    faults: select(FAULTS_UNDER_LOAD, values.faults),
     execArgv: values.mutant === undefined ? [] : mutantExecArgv(values.mutant),
   };
 }
@@ -61,7 +62,7 @@ function faultDurationMs({ averageLatencyMs }: Workload): number {
 /** Injects each fault once per round, in random order. Logs times on the history's clock. */
 async function injectFaults(
   cluster: Cluster,
-  { rounds, faults, workload }: Options & { workload: Workload },
+  { rounds, faults, workload, load }: Options & { workload: Workload; load: Load },
 ): Promise<void> {
   const seconds = () => (performance.now() / 1000).toFixed(1);
 
@@ -75,7 +76,7 @@ async function injectFaults(
       await setTimeout(FAULT_INTERVAL_MS);
       const start = seconds();
       await skewClocks(cluster);
-      const description = await fault.inject(cluster, faultDurationMs(workload));
+      const description = await fault.inject(cluster, faultDurationMs(workload), load);
       console.log(`${start}-${seconds()} s: ${description}`);
     }
   }
@@ -86,12 +87,22 @@ async function skewClocks({ nodes }: Cluster): Promise<void> {
   await Promise.all(nodes.map((node) => node.stepClock(Math.floor(Math.random() * 1_000))));
 }
 
-async function record(cluster: Cluster, options: Options & { history: History }) {
+/** The faults overlap with the repair of their predecessors, so recovery is checked at the end. */
+async function record(
+  cluster: Cluster,
+  options: Options & { history: History },
+): Promise<Recovery> {
+  await using load = new Load(cluster);
+  const checkRecovery = await prepareRecoveryCheck(cluster, load);
+
   const workload = new Workload(cluster, options.history);
   await workload.runDuring(async () => {
-    await injectFaults(cluster, { ...options, workload });
+    await injectFaults(cluster, { ...options, workload, load });
     await waitUntilReady(cluster.nodes);
   });
+
+  await Promise.all(cluster.nodes.map((node) => node.stepClock(0)));
+  return await checkRecovery();
 }
 
 async function main(): Promise<number> {
@@ -114,14 +125,17 @@ async function main(): Promise<number> {
   const historyFile = join(logDirectory, "history.ndjson");
   const history = new History();
 
+  let recovery: Recovery;
   try {
     const clusterOptions = { logDirectory, flags: ["--profile=local"], execArgv: options.execArgv };
-    await withCluster(clusterOptions, (cluster) => record(cluster, { ...options, history }));
+    recovery = await withCluster(clusterOptions, (cluster) =>
+      record(cluster, { ...options, history }),
+    );
   } finally {
     writeFileSync(historyFile, history.toNdjson());
   }
 
-  return report(history.operations, checkHistory(historyFile));
+  return report(history.operations, checkHistory(historyFile), recovery);
 }
 
 await runProgram(main);

@@ -1,4 +1,5 @@
 import { EXIT_NO_VERDICT } from "@dnd/harness";
+import type { Recovery } from "../recovery/check.ts";
 import type { Operation } from "./history.ts";
 import type { Verdict } from "./porcupine.ts";
 import { OPERATION_TYPES, OUTCOMES } from "./requests.ts";
@@ -9,7 +10,17 @@ const MIN_SUCCESSES_PER_TYPE = 10;
 const EXIT_VIOLATION = 1;
 
 /** Prints the result and returns the exit code. */
-export function report(operations: readonly Operation[], verdict: Verdict): number {
+export function report(
+  operations: readonly Operation[],
+  verdict: Verdict,
+  recovery: Recovery,
+): number {
+  const exitCode = reportHistory(operations, verdict);
+  console.log(`The cluster was ${recovery.description}`);
+  return recovery.hasRecovered ? exitCode : EXIT_VIOLATION;
+}
+
+function reportHistory(operations: readonly Operation[], verdict: Verdict): number {
   const count = (type: string, outcome: string) =>
     operations.filter((other) => other.type === type && other.outcome === outcome).length;
   const row = (type: string) =>

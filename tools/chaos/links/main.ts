@@ -16,6 +16,9 @@ import {
   select,
 } from "@dnd/harness";
 import { createReportDirectory } from "../experiment.ts";
+import { prepareRecoveryCheck } from "../recovery/check.ts";
+import { Load } from "../recovery/load.ts";
+import { HOT_KEY_STREAMS } from "../recovery/streams.ts";
 import { deadConnections, wrongMtu } from "./broken.ts";
 import { concurrentCommands, latencyTable } from "./distant.ts";
 import { catchUp, largeReads, longWork, restartedJoin } from "./narrow.ts";
@@ -28,16 +31,32 @@ interface Case {
 }
 
 const CASES: readonly Case[] = [
-  { name: "mtu", run: wrongMtu },
-  { name: "catch-up", run: catchUp },
-  { name: "large-reads", run: largeReads },
-  { name: "long-work", run: longWork },
-  { name: "dead-connections", run: deadConnections },
-  { name: "distant", run: concurrentCommands },
-  { name: "restarted-join", run: restartedJoin },
-  { name: "old-cluster", run: oldCluster },
+  { name: "mtu", run: underLoad(wrongMtu) },
+  { name: "catch-up", run: underLoad(catchUp) },
+  { name: "large-reads", run: underLoad(largeReads) },
+  { name: "long-work", run: underLoad(longWork) },
+  { name: "dead-connections", run: underLoad(deadConnections) },
+  { name: "distant", run: underLoad(concurrentCommands) },
+  { name: "restarted-join", run: underLoad(restartedJoin) },
+  { name: "old-cluster", run: underLoad(oldCluster) },
   { name: "latency-table", run: latencyTable },
 ];
+
+/** Adds a load to a case, and expects a recovery once the links are sound again. */
+function underLoad(run: Case["run"]): Case["run"] {
+  return async (testbed) => {
+    const { cluster, network, check } = testbed;
+    // The cases measure progress by counting keys, so the load must not keep adding any.
+    await using load = new Load(cluster, HOT_KEY_STREAMS);
+    const checkRecovery = await prepareRecoveryCheck(cluster, load);
+
+    await run(testbed);
+
+    await Promise.all(cluster.nodes.map(({ host }) => network.restore(host)));
+    const { hasRecovered, description } = await checkRecovery();
+    check(hasRecovered, description);
+  };
+}
 
 /** Returns whether the case has met all its expectations. */
 async function runCase({ run }: Case, options: ClusterOptions): Promise<boolean> {
@@ -51,7 +70,7 @@ async function runCase({ run }: Case, options: ClusterOptions): Promise<boolean>
   try {
     await using cluster = new Cluster({ ...options, network, redis: true });
     await cluster.start(3);
-    await run({ cluster, network, nodes: cluster.nodes as Testbed["nodes"], check });
+    await run({ cluster, network, nodes: [...cluster.nodes] as Testbed["nodes"], check });
   } catch (error) {
     check(false, "the case runs to its end");
     console.error(error);

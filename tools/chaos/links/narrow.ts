@@ -25,6 +25,9 @@ export async function catchUp({ network, nodes, check }: Testbed): Promise<void>
   const missingBytes = count * value.length;
   const limitSeconds = Math.round((MAX_OVERHEAD * missingBytes * 8) / bitsPerSecond);
 
+  const initialKeys = await keyCount(victim);
+  const countReceived = async () => (await keyCount(victim)) - initialKeys;
+
   await victim.stop();
   await fill(first, { count, value, w: "quorum" });
   await network.degrade(victim.host, { bitsPerSecond });
@@ -32,7 +35,7 @@ export async function catchUp({ network, nodes, check }: Testbed): Promise<void>
   await victim.start();
 
   const start = performance.now();
-  await becomesTrue(async () => (await keyCount(victim)) === count, {
+  await becomesTrue(async () => (await countReceived()) === count, {
     timeoutMs: 2 * limitSeconds * 1000,
   });
   const seconds = secondsSince(start);
@@ -40,7 +43,7 @@ export async function catchUp({ network, nodes, check }: Testbed): Promise<void>
 
   check(
     seconds <= limitSeconds,
-    `${count} values within ${limitSeconds} s: ${await keyCount(victim)} after ${seconds} s`,
+    `${count} values within ${limitSeconds} s: ${await countReceived()} after ${seconds} s`,
   );
   checkOverhead(check, { receivedBytes: after.received - before.received, missingBytes });
 }
@@ -72,7 +75,8 @@ export async function largeReads(testbed: Testbed): Promise<void> {
 /** Uses the default timeouts, on a node whose clients and peers share a link of 5 Mbit/s. */
 export async function longWork({ network, nodes, check }: Testbed): Promise<void> {
   const [{ client, host }] = nodes;
-  const keys = Array.from({ length: 8 }, (_, index) => `large/${index}`);
+  const prefix = "large/";
+  const keys = Array.from({ length: 8 }, (_, index) => `${prefix}${index}`);
   for (const key of keys) {
     await client.put(key, randomBytes(1024 * 1024), { w: "all" });
   }
@@ -85,14 +89,14 @@ export async function longWork({ network, nodes, check }: Testbed): Promise<void
 
   const lines: ExportLine[] = [];
   await time("an export of 8 MiB finishes", async () => {
-    for await (const line of client.export()) {
+    for await (const line of client.export({ prefix })) {
       lines.push(line);
     }
     return lines.filter((line) => "key" in line).length === keys.length;
   });
   await time("so does a list of the values", async () => {
     let count = 0;
-    for await (const item of client.entries({ values: true })) {
+    for await (const item of client.entries({ prefix, values: true })) {
       count += Number(item.value !== undefined);
     }
     return count === keys.length;
@@ -110,6 +114,7 @@ export async function restartedJoin({ cluster, network, nodes, check }: Testbed)
   await network.degrade(host, { bitsPerSecond: 20_000_000 });
   const joiner = cluster.define("joiner", { host, flags: ["--insecure"] });
   await joiner.start(nodes);
+  cluster.nodes.push(joiner);
 
   // Each of four nodes holds about three quarters of the keys.
   let keptKeys = 0;

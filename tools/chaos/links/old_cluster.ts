@@ -20,6 +20,7 @@ const VALUES = [
 /** A fourth node joins, misses a whole generation of keys, catches up, and leaves. */
 export async function oldCluster({ cluster, network, nodes, check }: Testbed): Promise<void> {
   const [first] = nodes;
+  const liveCount = VALUES.reduce((sum, { count }) => sum + count, await keyCount(first));
   const host = await network.addHost();
   await network.degrade(host, LINK);
   const remote = cluster.define("remote", { host, flags: ["--insecure"] });
@@ -28,7 +29,7 @@ export async function oldCluster({ cluster, network, nodes, check }: Testbed): P
     const before = await network.byteCounts(host);
     const start = performance.now();
     await begin();
-    const hasEnded = await becomesTrue(() => hasConverged(first, members), {
+    const hasEnded = await becomesTrue(() => hasConverged(first, members, liveCount), {
       timeoutMs: STEP_TIMEOUT_MS,
     });
 
@@ -58,10 +59,13 @@ async function replaceAllKeys(node: NodeProcess): Promise<void> {
   }
 }
 
-async function hasConverged(observer: NodeProcess, members: NodeProcess[]): Promise<boolean> {
+async function hasConverged(
+  observer: NodeProcess,
+  members: NodeProcess[],
+  liveCount: number,
+): Promise<boolean> {
   const ring = await observer.client.ring();
   const storedCounts = await Promise.all(members.map(keyCount));
-  const liveCount = VALUES.reduce((sum, { count }) => sum + count, 0);
 
   return (
     ring.members.length === members.length &&

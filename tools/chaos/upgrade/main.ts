@@ -20,6 +20,8 @@ import { checkHistory, isGoInstalled, prepareChecker } from "../linearizability/
 import { report } from "../linearizability/report.ts";
 import { Workload } from "../linearizability/workload.ts";
 import { mutantExecArgv } from "../mutant.ts";
+import { prepareRecoveryCheck, type Recovery } from "../recovery/check.ts";
+import { Load } from "../recovery/load.ts";
 import { prepareBaseline } from "./baseline.ts";
 import { CHECKS, writeFixture } from "./checks.ts";
 
@@ -80,6 +82,7 @@ async function main(): Promise<number> {
   const keyFile = join(logDirectory, "cluster.key");
   writeFileSync(keyFile, randomBytes(32).toString("base64"), { mode: 0o600 });
 
+  let recovery: Recovery;
   try {
     const flags = ["--profile=local", `--key-file=${keyFile}`];
     await using cluster = new Cluster({
@@ -92,17 +95,21 @@ async function main(): Promise<number> {
     await cluster.start(NODE_COUNT);
     await writeFixture(cluster);
 
-    await new Workload(cluster, history).runDuring(async () => {
-      await replaceNodes(cluster, DND_BIN, history);
-      await replaceNodes(cluster, baseline, history);
-    });
+    await using load = new Load(cluster);
+    const checkRecovery = await prepareRecoveryCheck(cluster, load);
+    const workload = new Workload(cluster, history);
+
+    await workload.runDuring(() => replaceNodes(cluster, DND_BIN, history));
+    // After the downgrade, the check would judge a release that can no longer be changed.
+    recovery = await checkRecovery();
+    await workload.runDuring(() => replaceNodes(cluster, baseline, history));
   } finally {
     writeFileSync(historyFile, history.toNdjson());
     // A report may be collected by another user, who could not read this file.
     rmSync(keyFile);
   }
 
-  return report(history.operations, checkHistory(historyFile));
+  return report(history.operations, checkHistory(historyFile), recovery);
 }
 
 await runProgram(main);
