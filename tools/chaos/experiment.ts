@@ -2,7 +2,8 @@ import { mkdirSync } from "node:fs";
 import { resolve } from "node:path";
 import { Cluster, type ClusterOptions, isIsolated, NamespaceNetwork } from "@dnd/harness";
 
-const NODE_COUNT = 5;
+/** The definition of `--nodes` for `parseArgs`. */
+export const NODES_OPTION = { type: "string", default: "5" } as const;
 
 /** Creates a directory below `.reports` for the logs and the results of one run of a program. */
 export function createReportDirectory(program: string): string {
@@ -14,7 +15,7 @@ export function createReportDirectory(program: string): string {
 
 /** Runs an experiment on a new cluster, whose network can be cut if this process is isolated. */
 export async function withCluster<T>(
-  { nodeCount = NODE_COUNT, ...options }: ClusterOptions & { nodeCount?: number },
+  { nodeCount, ...options }: ClusterOptions & { nodeCount: number },
   experiment: (cluster: Cluster) => Promise<T>,
 ): Promise<T> {
   const network = isIsolated() ? await NamespaceNetwork.create() : undefined;

@@ -7,6 +7,7 @@ import {
   canFilterPackets,
   type Cluster,
   isIsolated,
+  parsePositive,
   percentile,
   rerunIsolated,
   reportSkip,
@@ -14,7 +15,7 @@ import {
   select,
   waitUntilSettled,
 } from "@dnd/harness";
-import { createReportDirectory, withCluster } from "../experiment.ts";
+import { createReportDirectory, NODES_OPTION, withCluster } from "../experiment.ts";
 import { prepareRecoveryCheck, type Recovery, type RecoveryCheck } from "../recovery/check.ts";
 import { type Call, Load } from "../recovery/load.ts";
 import { HOT_KEY_STREAMS, NEW_KEY_UPDATES } from "../recovery/streams.ts";
@@ -89,7 +90,10 @@ function summarize({ puts, stayedReady, reports, unreadableKeys, recovery }: Mea
 }
 
 async function main(): Promise<number> {
-  const { faults } = parseArgs({ options: { faults: { type: "string" } } }).values;
+  const { faults, nodes } = parseArgs({
+    options: { faults: { type: "string" }, nodes: NODES_OPTION },
+  }).values;
+  const nodeCount = parsePositive("--nodes", nodes);
 
   if (!isIsolated()) {
     if (canCreateNamespaces() && canFilterPackets()) {
@@ -102,7 +106,7 @@ async function main(): Promise<number> {
   const logDirectory = createReportDirectory("availability");
   const rows: Record<string, ReturnType<typeof summarize>> = {};
 
-  await withCluster({ logDirectory }, async (cluster) => {
+  await withCluster({ nodeCount, logDirectory }, async (cluster) => {
     const outages = select(createOutages(cluster), faults);
     await using load = new Load(cluster, [DIRECT_PUTS, NEW_KEY_UPDATES, ...HOT_KEY_STREAMS]);
     const checkRecovery = await prepareRecoveryCheck(cluster, load);

@@ -11,7 +11,7 @@ export interface Outage {
   end: () => Promise<void> | void;
 }
 
-/** Returns the outages of a cluster with five nodes, beginning with a baseline without a fault. */
+/** Returns the outages of a cluster, beginning with a baseline without a fault. */
 export function createOutages({ network, nodes }: Cluster): Outage[] {
   if (network === undefined) {
     throw new Error("Cannot create outages on loopback: give the cluster a NamespaceNetwork");

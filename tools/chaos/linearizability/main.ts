@@ -1,5 +1,5 @@
 // Records quorum operations on real processes under faults, and checks that they are linearizable.
-// It takes --rounds <count>, --faults <names> and --mutant <part of a name>.
+// It takes --nodes <count>, --rounds <count>, --faults <names> and --mutant <part of a name>.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
@@ -16,7 +16,7 @@ import {
   shuffle,
   waitUntilReady,
 } from "@dnd/harness";
-import { createReportDirectory, withCluster } from "../experiment.ts";
+import { createReportDirectory, NODES_OPTION, withCluster } from "../experiment.ts";
 import { mutantExecArgv } from "../mutant.ts";
 import { prepareRecoveryCheck, type Recovery } from "../recovery/check.ts";
 import { FAULTS_UNDER_LOAD, type FaultUnderLoad } from "../recovery/faults.ts";
@@ -33,6 +33,7 @@ const MAX_FAULT_DURATION_MS = 8000;
 const FAULT_INTERVAL_MS = 500;
 
 interface Options {
+  nodeCount: number;
   rounds: number;
   faults: readonly FaultUnderLoad[];
   execArgv: string[];
@@ -41,6 +42,7 @@ interface Options {
 function parseOptions(): Options {
   const { values } = parseArgs({
     options: {
+      nodes: NODES_OPTION,
       rounds: { type: "string", default: "2" },
       faults: { type: "string" },
       mutant: { type: "string" },
@@ -48,6 +50,7 @@ function parseOptions(): Options {
   });
 
   return {
+    nodeCount: parsePositive("--nodes", values.nodes),
     rounds: parsePositive("--rounds", values.rounds),
     faults: select(FAULTS_UNDER_LOAD, values.faults),
     execArgv: values.mutant === undefined ? [] : mutantExecArgv(values.mutant),
@@ -127,7 +130,8 @@ async function main(): Promise<number> {
 
   let recovery: Recovery;
   try {
-    const clusterOptions = { logDirectory, flags: ["--profile=local"], execArgv: options.execArgv };
+    const { nodeCount, execArgv } = options;
+    const clusterOptions = { nodeCount, logDirectory, flags: ["--profile=local"], execArgv };
     recovery = await withCluster(clusterOptions, (cluster) =>
       record(cluster, { ...options, history }),
     );

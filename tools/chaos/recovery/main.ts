@@ -12,7 +12,7 @@ import {
   runProgram,
   select,
 } from "@dnd/harness";
-import { createReportDirectory, withCluster } from "../experiment.ts";
+import { createReportDirectory, NODES_OPTION, withCluster } from "../experiment.ts";
 import { prepareRecoveryCheck } from "./check.ts";
 import { FAULTS_UNDER_LOAD, type FaultUnderLoad } from "./faults.ts";
 import { Load } from "./load.ts";
@@ -45,7 +45,7 @@ async function recoversFromAll(
 
 async function main(): Promise<number> {
   const { values } = parseArgs({
-    options: { faults: { type: "string" }, nodes: { type: "string", default: "5" } },
+    options: { faults: { type: "string" }, nodes: NODES_OPTION },
   });
   const faults = select(FAULTS_UNDER_LOAD, values.faults);
   const nodeCount = parsePositive("--nodes", values.nodes);
