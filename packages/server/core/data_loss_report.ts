@@ -3,7 +3,8 @@
 // lists an issue until the operator deletes that file.
 //
 // An ephemeral node has no such file. It cannot tell a member that has crashed from one that is cut
-// off either, so it withdraws its report if the members that it took for dead all return.
+// off either, so it withdraws its report if the members that it took for dead all return. A member
+// that had crashed earlier, and whose replicas had been restored, is not among those.
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { resolve } from "node:path";
@@ -30,6 +31,8 @@ export class DataLossReport {
   #state: "none" | "provisional" | "unsaved" | "saved";
   /** While the report is provisional: the members whose return would bring the keys back. */
   readonly #missingIds = new Set<string>();
+  /** The members that were dead while every partition had all its replicas. */
+  #replacedIds = new Set<string>();
 
   constructor(dataDir: string | undefined, logger: Logger, members: () => readonly GossipMember[]) {
     this.#members = members;
@@ -63,13 +66,23 @@ export class DataLossReport {
     return [{ code: "data-loss", message }];
   }
 
+  /** Call this periodically on an ephemeral node. `isHealthy` is asked only after a death. */
+  observeHealth(isHealthy: () => boolean): void {
+    const deadIds = this.#deadIds();
+    const hasNewDeath = deadIds.some((id) => !this.#replacedIds.has(id));
+    // A member that has returned has replicas again.
+    const replacedIds =
+      hasNewDeath && isHealthy() ? deadIds : deadIds.filter((id) => this.#replacedIds.has(id));
+    this.#replacedIds = new Set(replacedIds);
+  }
+
   /** Reports a loss in some partitions. Never rejects. */
   async record(partitions: number): Promise<void> {
     this.#logger.error({ partitions }, this.#message);
     if (this.#file === undefined) {
-      const dead = this.#members().filter(({ state }) => state === "dead");
-      dead.forEach(({ id }) => this.#missingIds.add(id));
-      this.#state = dead.length === 0 || this.#state === "unsaved" ? "unsaved" : "provisional";
+      const recentIds = this.#deadIds().filter((id) => !this.#replacedIds.has(id));
+      recentIds.forEach((id) => this.#missingIds.add(id));
+      this.#state = recentIds.length === 0 || this.#state === "unsaved" ? "unsaved" : "provisional";
       return;
     }
 
@@ -82,5 +95,11 @@ export class DataLossReport {
     } catch (error) {
       this.#logger.warn({ err: error }, `cannot write ${this.#file}`);
     }
+  }
+
+  #deadIds(): string[] {
+    return this.#members()
+      .filter(({ state }) => state === "dead")
+      .map(({ id }) => id);
   }
 }

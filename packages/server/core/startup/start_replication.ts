@@ -102,6 +102,10 @@ export async function startReplication(context: StartupContext): Promise<Replica
   lifecycle.onClose(() =>
     replicator.close(membership.founding?.refusal.reason as Error | undefined),
   );
+  if (settings.ephemeral) {
+    const isHealthy = () => replicator.status.reportedHealth().health === "healthy";
+    replicator.events.on("sync", () => dataLossReport.observeHealth(isHealthy));
+  }
   if (logSnapshotProblem({ map, replicator }, logger)) {
     corruptionCount++;
   }
