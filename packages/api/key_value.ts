@@ -73,6 +73,7 @@ export interface KeyValue {
    * Reads a value, passes it to `fn`, and stores the result unless the key has changed meanwhile.
    * In that case it starts again after a random delay, so `fn` should have no side effects. After
    * a conflict, this client's updates of the key take turns, so a slow `fn` delays the others.
+   * A key sustains one update in the time of a read, `fn` and a write.
    *
    * The key keeps its media type. JSON is read with `JSON.parse`, which rounds very large numbers;
    * to keep them, use `patch`, or work on the bytes with the `raw` option.

@@ -2,7 +2,7 @@
 //
 // Of all attempts that overlap, only one succeeds, and the others slow it down. If updates arrive
 // at a fixed rate, a brief pause therefore leaves a crowd that grows faster than it is served, and
-// a backoff within the timeout cannot thin it out. So after a conflict, one store's updates of that
+// a backoff within the timeout cannot thin it out. So after a conflict, one store's attempts on that
 // key take turns, until none is left. The backoff only has to separate different stores.
 import {
   DndError,
@@ -44,8 +44,14 @@ export interface UpdateTarget {
   write: (value: unknown, options: PutOptions) => Promise<Omit<UpdateResult, "value">>;
 }
 
+interface Turns {
+  queue: Semaphore;
+  /** How long the last two turns have taken. A single long one may have met a pause of the node. */
+  durationsMs: [number, number];
+}
+
 /** For each store, the keys whose updates are taking turns. */
-const turnsByStore = new WeakMap<UpdateTarget["store"], Map<string, Semaphore>>();
+const turnsByStore = new WeakMap<UpdateTarget["store"], Map<string, Turns>>();
 
 /**
  * Repeats a read and a conditional write, with exponential backoff and jitter. Only a failed
@@ -61,49 +67,49 @@ export async function runUpdate<T>(
   const deadline = performance.now() + timeoutMs;
   const retryCutoff = deadline - timeoutMs * RESERVED_SHARE;
   let conflict: DndError | undefined;
-  let endTurn: (() => void) | undefined;
 
-  try {
-    for (let windowMs = INITIAL_WINDOW_MS; ; windowMs = Math.min(2 * windowMs, MAX_WINDOW_MS)) {
-      if (conflict !== undefined || turnsByStore.get(store)?.has(key) === true) {
-        endTurn ??= await takeTurn(target, { timeoutMs: retryCutoff - performance.now(), signal });
-        if (endTurn === undefined) {
-          throw conflict ?? timeoutError(key, timeoutMs);
-        }
-      }
-
-      const result = await attemptUpdate(target, fn, { ...options, deadline });
-      if (!(result instanceof DndError)) {
-        return result;
-      }
-
-      conflict = result;
-      const remainingShare = (deadline - performance.now()) / timeoutMs;
-      const delayMs = Math.random() * windowMs * remainingShare ** URGENCY_EXPONENT;
-      if (performance.now() + delayMs > retryCutoff) {
-        throw conflict;
-      }
-      // If the signal aborts the wait, the next step throws its reason.
-      await sleep(delayMs, signal);
+  for (let windowMs = INITIAL_WINDOW_MS; ; windowMs = Math.min(2 * windowMs, MAX_WINDOW_MS)) {
+    const attempt = () => attemptUpdate(target, fn, { ...options, deadline });
+    const isContended: boolean =
+      conflict !== undefined || turnsByStore.get(store)?.has(key) === true;
+    const result = await (isContended
+      ? inTurn(target, attempt, { retryCutoff, signal })
+      : attempt());
+    if (result === undefined) {
+      throw conflict ?? timeoutError(key, timeoutMs);
     }
-  } finally {
-    endTurn?.();
+    if (!(result instanceof DndError)) {
+      return result;
+    }
+
+    conflict = result;
+    const remainingShare = (deadline - performance.now()) / timeoutMs;
+    const delayMs = Math.random() * windowMs * remainingShare ** URGENCY_EXPONENT;
+    if (performance.now() + delayMs > retryCutoff) {
+      throw conflict;
+    }
+    // If the signal aborts the wait, the next step throws its reason.
+    await sleep(delayMs, signal);
   }
 }
 
-/** Returns a function that ends the turn, or undefined if the turn has not come in time. */
-async function takeTurn(
+/** Runs an attempt in its turn. Returns undefined if the turn has not come in time. */
+async function inTurn<T>(
   { key, store }: UpdateTarget,
-  { timeoutMs, signal }: { timeoutMs: number; signal: AbortSignal | undefined },
-): Promise<(() => void) | undefined> {
+  attempt: () => Promise<T>,
+  { retryCutoff, signal }: { retryCutoff: number; signal: AbortSignal | undefined },
+): Promise<T | undefined> {
   signal?.throwIfAborted();
-  const turnsByKey = turnsByStore.get(store) ?? new Map<string, Semaphore>();
-  const turns = turnsByKey.get(key) ?? new Semaphore(1);
+  const turnsByKey = turnsByStore.get(store) ?? new Map<string, Turns>();
+  const turns = turnsByKey.get(key) ?? { queue: new Semaphore(1), durationsMs: [0, 0] };
   turnsByStore.set(store, turnsByKey.set(key, turns));
 
-  const deadline = new Deadline({ timeoutMs: Math.max(timeoutMs, 0), signal });
+  const deadline = new Deadline({
+    timeoutMs: Math.max(retryCutoff - performance.now(), 0),
+    signal,
+  });
   try {
-    await turns.acquire({ signal: deadline.signal });
+    await turns.queue.acquire({ signal: deadline.signal });
   } catch {
     signal?.throwIfAborted();
     return undefined;
@@ -111,12 +117,21 @@ async function takeTurn(
     deadline.release();
   }
 
-  return () => {
-    turns.release();
-    if (turns.isIdle) {
+  const startedAt = performance.now();
+  try {
+    // In a long queue, every turn would otherwise go to a call that has too little time to use it.
+    if (startedAt + Math.min(...turns.durationsMs) > retryCutoff) {
+      return undefined;
+    }
+    return await attempt().finally(() => {
+      turns.durationsMs = [turns.durationsMs[1], performance.now() - startedAt];
+    });
+  } finally {
+    turns.queue.release();
+    if (turns.queue.isIdle) {
       turnsByKey.delete(key);
     }
-  };
+  }
 }
 
 /** Reads and writes once. Returns the error of a conflict, and throws any other. */

@@ -48,10 +48,13 @@ describe("runUpdate()", () => {
   });
 
   /** Starts updates at a fixed rate for 30 s, and returns how many have failed. */
-  async function countFailures(perSecond: number): Promise<number> {
+  async function countFailures(
+    perSecond: number,
+    fn: Updater<number> = increment,
+  ): Promise<number> {
     const outcomes = [];
     while (outcomes.length < 30 * perSecond) {
-      outcomes.push(Promise.allSettled([node.update(increment)]));
+      outcomes.push(Promise.allSettled([node.update(fn)]));
       await sleep(1000 / perSecond);
     }
     return (await Promise.all(outcomes)).filter(([{ status }]) => status === "rejected").length;
@@ -82,6 +85,13 @@ describe("runUpdate()", () => {
       await countFailures(2 * capacityPerSecond);
 
       expect(node.count).to.be.at.least(30 * capacityPerSecond);
+    }));
+
+  it("keeps its full rate under an overload of updates that need much of their timeout", () =>
+    inVirtualTime(async () => {
+      await countFailures(10, (count) => sleep(2_000).then(() => increment(count)));
+
+      expect(node.count).to.be.at.least(15);
     }));
 
   it("does not wait for another update unless there has been a conflict", () =>
