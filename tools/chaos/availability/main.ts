@@ -55,11 +55,11 @@ async function measure(
     runningNodes.map((node) => fetchPeerReport(node, { outage, nodes })),
   );
   await outage.end();
-  const recovery = await checkRecovery();
 
   const keys = puts.filter(({ error }) => error === undefined).map(({ key }) => key);
   const unreadable = await Promise.all(nodes.map((node) => findUnreadable(node, keys)));
   const unreadableKeys = [...new Set(unreadable.flat())];
+  const recovery = await checkRecovery();
   return { puts, stayedReady: readiness.every(Boolean), reports, unreadableKeys, recovery };
 }
 

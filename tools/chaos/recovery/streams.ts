@@ -33,6 +33,12 @@ export const HOT_KEY_STREAMS: readonly Stream[] = [
     send: (key, { client }) => client.get(key, { r: "quorum" }),
   },
   {
+    name: "update() of a hot key",
+    perSecond: 1 / 3,
+    keyOf: (clientName) => `load/cart/${clientName}`,
+    send: (key, { client }) => client.update<number>(key, (count = 0) => count + 1),
+  },
+  {
     name: "increment of a shared key",
     perSecond: 1 / 3,
     keyOf: () => "load/counter",

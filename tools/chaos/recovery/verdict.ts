@@ -13,19 +13,19 @@ const PERCENTILES = [
 const FLOW_MARGIN_MS = 100;
 
 /**
- * Each gauge must have its resting value in some sample. Under load a queue fills now and then,
+ * Each gauge must be zero in some sample. Under load a queue fills now and then,
  * but only a standing queue never empties (Nichols and Jacobson, "Controlling Queue Delay", 2012).
  */
-export const RESTING_GAUGES: Readonly<Record<string, number>> = {
-  dnd_http_queued_requests: 0,
-  dnd_http_buffered_bytes: 0,
-  dnd_hints_pending: 0,
-  dnd_anti_entropy_backlog_partitions: 0,
-  dnd_rebalance_pending_partitions: 0,
-  dnd_partitions_under_replicated: 0,
-  dnd_partitions_without_quorum: 0,
-  dnd_peers_unreachable: 0,
-};
+export const RESTING_GAUGES: readonly string[] = [
+  "dnd_http_queued_requests",
+  "dnd_http_buffered_bytes",
+  "dnd_hints_pending",
+  "dnd_anti_entropy_backlog_partitions",
+  "dnd_rebalance_pending_partitions",
+  "dnd_partitions_under_replicated",
+  "dnd_partitions_without_quorum",
+  "dnd_peers_unreachable",
+];
 
 export const PACER_SHARE = "dnd_pacer_share_ratio";
 
@@ -137,9 +137,9 @@ function* judgeNode(node: string, samples: readonly Sample[]): Generator<Symptom
     yield { kind: "task", description: `${node} still runs ${kind}: ${done} of ${total}` };
   }
 
-  for (const [name, resting] of Object.entries(RESTING_GAUGES)) {
+  for (const name of RESTING_GAUGES) {
     const values = statuses.map(({ gauges }) => gauges[name] ?? "absent");
-    if (!values.includes(resting)) {
+    if (!values.includes(0)) {
       yield { kind: "gauge", description: `${node} has ${name} at ${values.join(", ")}` };
     }
   }

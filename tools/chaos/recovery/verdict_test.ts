@@ -10,7 +10,7 @@ import {
   type Symptom,
 } from "./verdict.ts";
 
-const GAUGES = { ...RESTING_GAUGES, [PACER_SHARE]: 1 };
+const GAUGES = { ...Object.fromEntries(RESTING_GAUGES.map((name) => [name, 0])), [PACER_SHARE]: 1 };
 
 function call(latencyMs: number, changes: Partial<Call> = {}): Call {
   return { stream: "put", client: "pinned", key: "hot", latencyMs, ...changes };
