@@ -5,7 +5,7 @@ import type { Agent, ClientRequest, IncomingMessage } from "node:http";
 import type { AgentOptions } from "node:https";
 import type { Duplex, Readable } from "node:stream";
 import { DndError, hasCode, invalidArgument } from "@dnd/api";
-import { clearTimeout, setImmediate, setTimeout } from "@dnd/async";
+import { clearTimeout, performance, setImmediate, setTimeout } from "@dnd/async";
 import type { HttpClient, HttpRequest, HttpResponse } from "./http_client.ts";
 
 /** Shorter than the keep-alive timeout of common proxies, which close without a response. */
@@ -64,6 +64,7 @@ export function createNodeHttpClient(options: TlsOptions & { inOrder?: boolean }
 
   function send(url: string, httpRequest: HttpRequest): Promise<HttpResponse> {
     const { method, headers, body, signal } = httpRequest;
+    const startedAt = performance.now();
     const moduleName = url.startsWith("https:") ? "node:https" : "node:http";
     const http = process.getBuiltinModule(moduleName as "node:https");
     // Each node has its own agent, so that failed checks of one close no connections to another.
@@ -92,7 +93,7 @@ export function createNodeHttpClient(options: TlsOptions & { inOrder?: boolean }
       let isConnected = request.reusedSocket;
       if (!isConnected) {
         const timeoutMs = Math.min(httpRequest.connectTimeoutMs ?? Infinity, MAX_CONNECT_MS);
-        limitConnectTime(request, { timeoutMs, onConnect: () => (isConnected = true) });
+        limitConnectTime(request, { startedAt, timeoutMs, onConnect: () => (isConnected = true) });
       }
       request.on("response", (response) => resolve(toHttpResponse(response)));
       request.on("error", (error) => {
@@ -176,10 +177,16 @@ function checkClientCertificate({ cert, key }: TlsOptions): void {
 
 function limitConnectTime(
   request: ClientRequest,
-  { timeoutMs, onConnect }: { timeoutMs: number; onConnect: () => void },
+  {
+    startedAt,
+    timeoutMs,
+    onConnect,
+  }: { startedAt: number; timeoutMs: number; onConnect: () => void },
 ): void {
   const expire = () => request.destroy(new Error(`no connection after ${timeoutMs.toFixed()} ms`));
-  const timer = setTimeout(expire, timeoutMs);
+  // Loading the certificate authorities may have taken long. If that moved this limit beyond the
+  // call's own, a write that was never sent would have an unknown outcome.
+  const timer = setTimeout(expire, Math.max(startedAt + timeoutMs - performance.now(), 0));
   const stop = () => {
     clearTimeout(timer);
     onConnect();

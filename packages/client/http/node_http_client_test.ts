@@ -50,7 +50,19 @@ describe("The HTTP client on Node.js", () => {
       http: createNodeHttpClient({}),
     });
 
-    const write = transport.send({ action: "write", method: "PUT", path: "/kv/k", isWrite: true });
+    // This imitates a busy machine, on which the setup of TLS blocks the process for a while.
+    const headers = {
+      get slow() {
+        return Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
+      },
+    };
+    const write = transport.send({
+      action: "write",
+      method: "PUT",
+      path: "/kv/k",
+      isWrite: true,
+      headers,
+    });
     const error = await rejectionOf(write).finally(() => silent.close());
 
     expect(error).to.include({ code: "unreachable", outcome: "not-applied" });
