@@ -3,7 +3,7 @@
 // Of all attempts that overlap, only one succeeds, and the others slow it down. If updates arrive
 // at a fixed rate, a brief pause therefore leaves a crowd that grows faster than it is served, and
 // a backoff within the timeout cannot thin it out. So after a conflict, one store's attempts on that
-// key take turns, until none is left. The backoff only has to separate different stores.
+// key take turns, until none is waiting.
 import {
   DndError,
   isBytes,
@@ -46,6 +46,7 @@ export interface UpdateTarget {
 
 interface Turns {
   queue: Semaphore;
+  waitingCount: number;
   /** How long the last two turns have taken. A single long one may have met a pause of the node. */
   durationsMs: [number, number];
 }
@@ -76,7 +77,10 @@ export async function runUpdate<T>(
       ? inTurn(target, attempt, { retryCutoff, signal })
       : attempt());
     if (result === undefined) {
-      throw conflict ?? timeoutError(key, timeoutMs);
+      const reason =
+        `other updates of the key left too little of its ${timeoutMs} ms. ` +
+        "Update it less often, or use increment() or patch()";
+      throw conflict ?? timeoutError(key, reason);
     }
     if (!(result instanceof DndError)) {
       return result;
@@ -101,26 +105,32 @@ async function inTurn<T>(
 ): Promise<T | undefined> {
   signal?.throwIfAborted();
   const turnsByKey = turnsByStore.get(store) ?? new Map<string, Turns>();
-  const turns = turnsByKey.get(key) ?? { queue: new Semaphore(1), durationsMs: [0, 0] };
+  const turns = turnsByKey.get(key) ?? {
+    queue: new Semaphore(1),
+    waitingCount: 0,
+    durationsMs: [0, 0],
+  };
   turnsByStore.set(store, turnsByKey.set(key, turns));
 
   const deadline = new Deadline({
     timeoutMs: Math.max(retryCutoff - performance.now(), 0),
     signal,
   });
+  turns.waitingCount++;
   try {
     await turns.queue.acquire({ signal: deadline.signal });
   } catch {
     signal?.throwIfAborted();
     return undefined;
   } finally {
+    turns.waitingCount--;
     deadline.release();
   }
 
   const startedAt = performance.now();
   try {
     // In a long queue, every turn would otherwise go to a call that has too little time to use it.
-    if (startedAt + Math.min(...turns.durationsMs) > retryCutoff) {
+    if (turns.waitingCount > 0 && startedAt + Math.min(...turns.durationsMs) > retryCutoff) {
       return undefined;
     }
     return await attempt().finally(() => {
@@ -144,7 +154,7 @@ async function attemptUpdate<T>(
   const callOptions = () => {
     const remainingMs = Math.ceil(deadline - performance.now());
     if (remainingMs <= 0) {
-      throw timeoutError(key, timeoutMs);
+      throw timeoutError(key, `timed out after ${timeoutMs} ms. ${TIMEOUT_ADVICE}`);
     }
     return { signal, timeoutMs: remainingMs };
   };
@@ -171,9 +181,8 @@ async function attemptUpdate<T>(
   }
 }
 
-function timeoutError(key: string, timeoutMs: number): DndError {
-  const reason = `timed out after ${timeoutMs} ms`;
-  const message = `Cannot update ${JSON.stringify(key)}: ${reason}. ${TIMEOUT_ADVICE}`;
+function timeoutError(key: string, reason: string): DndError {
+  const message = `Cannot update ${JSON.stringify(key)}: ${reason}`;
   return new DndError("timeout", message, { outcome: "not-applied" });
 }
 

@@ -94,6 +94,15 @@ describe("runUpdate()", () => {
       expect(node.count).to.be.at.least(15);
     }));
 
+  it("runs a quick update behind slow ones, if no other could use its turn", () =>
+    inVirtualTime(async () => {
+      const slow = () => node.update((count) => sleep(2_000).then(() => increment(count)));
+      void Promise.allSettled([slow(), slow(), slow()]);
+      await sleep(5_950);
+
+      expect(await node.update(increment, { timeoutMs: 2_000 })).to.include({ value: 4 });
+    }));
+
   it("does not wait for another update unless there has been a conflict", () =>
     inVirtualTime(async () => {
       await Promise.all([node.update(increment), node.update(increment)]);
