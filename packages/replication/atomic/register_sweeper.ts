@@ -56,8 +56,8 @@ export class RegisterSweeper {
       isUrgent: () => quarantine.isOutdated || map.disk.isFull(),
     });
 
-    const startedAt = map.clock.confirmed();
-    let oldestLeft = startedAt;
+    const startedAt = map.clock.latest();
+    let oldestLeft = map.clock.confirmed();
     const recordLeft = ({ version }: Entry) => {
       oldestLeft = Math.min(oldestLeft, versionTime(version));
     };

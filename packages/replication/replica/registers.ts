@@ -51,8 +51,13 @@ export function proposalIn({ value = EMPTY }: Entry): Proposal {
  * the entry inside it, which the next round would commit.
  */
 export function originTime(record: Entry | EntryHeader): number {
-  const proposed =
-    isInternalKey(record.key) && "value" in record ? proposalIn(record).entry : undefined;
+  let proposed: Entry | undefined;
+  try {
+    proposed =
+      isInternalKey(record.key) && "value" in record ? proposalIn(record).entry : undefined;
+  } catch {
+    // No round can commit a malformed proposal, and it must not keep a quarantine from ending.
+  }
   return Math.min(baseTime(record.version), baseTime((proposed ?? record).version));
 }
 
