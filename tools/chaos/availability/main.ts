@@ -57,9 +57,11 @@ async function measure(
   await outage.end();
 
   const keys = puts.filter(({ error }) => error === undefined).map(({ key }) => key);
-  const unreadable = await Promise.all(nodes.map((node) => findUnreadable(node, keys)));
+  const [recovery, unreadable] = await Promise.all([
+    checkRecovery(),
+    Promise.all(nodes.map((node) => findUnreadable(node, keys))),
+  ]);
   const unreadableKeys = [...new Set(unreadable.flat())];
-  const recovery = await checkRecovery();
   return { puts, stayedReady: readiness.every(Boolean), reports, unreadableKeys, recovery };
 }
 
