@@ -46,7 +46,7 @@ export class Load implements AsyncDisposable {
   readonly #applications: Application[];
   readonly #loops: Promise<void>[];
   readonly #recordings = new Set<Recording>();
-  #rateFactor = 1;
+  #isSurging = false;
   #isStopped = false;
 
   constructor(cluster: Cluster, streams: readonly Stream[] = ALL_STREAMS) {
@@ -63,9 +63,9 @@ export class Load implements AsyncDisposable {
 
   /** Multiplies the rate by ten for a while. */
   async surge(durationMs: number): Promise<void> {
-    this.#rateFactor = SURGE_FACTOR;
+    this.#isSurging = true;
     await setTimeout(durationMs);
-    this.#rateFactor = 1;
+    this.#isSurging = false;
   }
 
   /** Returns the calls that begin within the duration, once all of them have ended. */
@@ -86,9 +86,12 @@ export class Load implements AsyncDisposable {
   async #repeat(stream: Stream, application: Application): Promise<void> {
     const intervalMs = 1000 / stream.perSecond;
     // Without a random phase, the calls of all clients would arrive in bursts.
-    let dueAt = performance.now() + Math.random() * intervalMs;
+    const firstAt = performance.now() + Math.random() * intervalMs;
+    // Time advances in slots. A surge uses them all, and the normal load only every tenth.
+    let slot = 0;
 
     for (let index = 0; !this.#isStopped; index++) {
+      const dueAt = firstAt + (slot * intervalMs) / SURGE_FACTOR;
       await setTimeout(Math.max(0, dueAt - performance.now()));
       this.#reconnectIfOrphaned(application);
 
@@ -98,7 +101,9 @@ export class Load implements AsyncDisposable {
           calls.push(call);
         }
       }
-      dueAt += intervalMs / this.#rateFactor;
+      // Unless each stream returned to its own phase, the end of a surge would align them all, and
+      // the load would differ from that of the baseline.
+      slot += this.#isSurging ? 1 : SURGE_FACTOR - (slot % SURGE_FACTOR);
     }
   }
 
