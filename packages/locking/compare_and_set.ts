@@ -2,8 +2,8 @@
 //
 // Of all attempts that overlap, only one succeeds, and the others slow it down. If updates arrive
 // at a fixed rate, a brief pause therefore leaves a crowd that grows faster than it is served, and
-// a backoff within the timeout cannot thin it out. So after a conflict, one store's attempts on that
-// key take turns, until none is waiting.
+// a backoff within the timeout cannot thin it out. So after a conflict, one store's attempts on
+// that key take turns, until none is waiting.
 import {
   DndError,
   isBytes,
