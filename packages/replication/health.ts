@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type { Health, Ring } from "@dnd/api";
 import { majorityOf } from "./coordinator/quorum.ts";
 import type { MemberReplicas } from "./peers/peer_status.ts";
@@ -16,6 +17,28 @@ export type ClusterHealth = Pick<
   | "partitionsWithoutQuorum"
   | "failureTolerance"
 >;
+
+/**
+ * Returns {@linkcode assessHealth} for one node, which repeats its result until an input changes.
+ * An assessment costs as much as several requests, and every client asks for one while its call is
+ * slow. Those health checks alone could keep the node slow.
+ */
+export function memoizeHealth(
+  placement: Placement,
+): (reachable: ReadonlyMap<string, MemberReplicas>) => ClusterHealth {
+  let latest: { inputs: unknown[]; health: ClusterHealth } | undefined;
+
+  return (reachable) => {
+    const members = [...reachable].map(([id, { inSync, isWritable, unreachableIds }]) => {
+      return [id, inSync.toBytes(), isWritable, unreachableIds];
+    });
+    const inputs = [placement.routingTable.digest, placement.preferenceList(0).length, members];
+    if (latest === undefined || !isDeepStrictEqual(inputs, latest.inputs)) {
+      latest = { inputs, health: assessHealth(placement, reachable) };
+    }
+    return latest.health;
+  };
+}
 
 /** @param reachable the members that have responded, by id */
 export function assessHealth(

@@ -2,9 +2,9 @@ import { partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
 import { put, briefly, StaticCluster, type TestNode, textEntry } from "./_test_utils.ts";
 import { collectClusterStatus, localIssues } from "./diagnostics.ts";
-import { assessHealth, type ClusterHealth } from "./health.ts";
+import { assessHealth, type ClusterHealth, memoizeHealth } from "./health.ts";
 import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
-import { ALL_PARTITIONS } from "./placement/partition_set.ts";
+import { ALL_PARTITIONS, PartitionSet } from "./placement/partition_set.ts";
 import type { Transition } from "./placement/partition_state.ts";
 import { Placement } from "./placement/placement.ts";
 
@@ -235,5 +235,31 @@ describe("The issue too-few-members", () => {
     expect(await issueCodesOf(1, 3)).to.deep.equal([]);
     expect(await issueCodesOf(3, 3)).to.deep.equal([]);
     expect(await issueCodesOf(2, "all")).to.deep.equal([]);
+  });
+});
+
+describe("memoizeHealth", () => {
+  it("assesses again only if a report or the routing table has changed", async () => {
+    await using cluster = await StaticCluster.create(3);
+    const { placement } = cluster.node(0);
+    const assess = memoizeHealth(placement);
+    const reports = (change = {}) => {
+      const inSync = PartitionSet.of(ALL_PARTITIONS);
+      const report = { inSync, isWritable: true, unreachableIds: [], ...change };
+      return new Map(cluster.nodes.map(({ id }) => [id, report]));
+    };
+    const changes = [
+      { inSync: PartitionSet.of([7]) },
+      { isWritable: false },
+      { unreachableIds: [placement.self.id] },
+    ];
+
+    for (const change of changes) {
+      expect(assess(reports())).to.equal(assess(reports())).and.include({ health: "healthy" });
+      expect(assess(reports(change)).health).not.to.equal("healthy");
+    }
+    expect(assess(reports()).failureTolerance).to.equal(1);
+    placement.transition("release", [7]);
+    expect(assess(reports()).failureTolerance).to.equal(0);
   });
 });

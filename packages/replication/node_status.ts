@@ -9,7 +9,7 @@ import {
   type ReplicaReport,
 } from "./diagnostics.ts";
 import { DiskSampler } from "./disk_sampler.ts";
-import { assessHealth, type ClusterHealth } from "./health.ts";
+import { type ClusterHealth, memoizeHealth } from "./health.ts";
 import type { RequestCoordinator } from "./request_coordinator.ts";
 
 export interface StatusOptions {
@@ -28,12 +28,14 @@ export class NodeStatus {
   readonly #coordinator: RequestCoordinator;
   readonly #options: StatusOptions;
   readonly #diskSampler: DiskSampler;
+  readonly #assessHealth: ReturnType<typeof memoizeHealth>;
 
   constructor(context: RunningComponents, coordinator: RequestCoordinator, options: StatusOptions) {
     this.#context = context;
     this.#coordinator = coordinator;
     this.#options = options;
     this.#diskSampler = new DiskSampler(context.map.disk);
+    this.#assessHealth = memoizeHealth(context.placement);
   }
 
   /** How many partitions this node still has to bootstrap, catch up on, or hand off. */
@@ -94,7 +96,7 @@ export class NodeStatus {
    * costs no RPC, but may be a few seconds older than that of {@linkcode clusterStatus}.
    */
   reportedHealth(): ClusterHealth {
-    return assessHealth(this.#context.placement, this.#context.heartbeats.reachableMembers());
+    return this.#assessHealth(this.#context.heartbeats.reachableMembers());
   }
 
   /** How far a peer's clock is ahead of this node's, in milliseconds. Undefined if unknown. */
