@@ -191,6 +191,10 @@ export const optionsSchema = z.strictObject({
     description: "Failure domain of the node, such as a rack; replicas are spread across zones",
     placeholder: "name",
   }),
+  group: label.optional().meta({
+    description: "Replica group of the node; the members of a group store the same partitions",
+    placeholder: "name",
+  }),
   weight: weight.default(1).meta({
     description: "Capacity relative to other nodes; a higher weight is assigned more partitions",
     placeholder: "n",

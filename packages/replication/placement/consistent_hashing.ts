@@ -6,20 +6,26 @@
 // gets a pseudo-random score for the partition, and the highest scores win. The assignment depends
 // only on the member list, needs no virtual nodes to be even, and a joining member takes only its
 // own share from each of the others.
+//
+// With independent draws, every node shares a few partitions with every other, so its requests are
+// divided among many peers, and few share an RPC. The members of a *replica group* therefore share
+// their draw, and win or lose a partition together (Cidon et al., "Copysets", USENIX ATC 2013).
+// Nine nodes in three groups then work like three clusters of three.
 import { hash } from "node:crypto";
 import type { PlacementMember } from "../peer.ts";
 
 /** 2^32 divided by the golden ratio, which spreads consecutive partition numbers evenly. */
 const GOLDEN_RATIO_32 = 0x9e3779b1;
 
-const seeds = new WeakMap<PlacementMember, number>();
+const seeds = new WeakMap<PlacementMember, { own: number; group: number }>();
 
 /** The number of replicas of each partition, or `all` for one on every member. */
 export type ReplicationFactor = number | "all";
 
 interface ScoredMember<T extends PlacementMember = PlacementMember> {
   member: T;
-  score: number;
+  groupScore: number;
+  ownScore: number;
 }
 
 export interface PreferenceListOptions<T extends PlacementMember> {
@@ -28,8 +34,9 @@ export interface PreferenceListOptions<T extends PlacementMember> {
 }
 
 /**
- * Returns the members that a partition is assigned to, highest score first and spread over zones.
- * The list is shorter than the replication factor if there are too few members.
+ * Returns the members that a partition is assigned to, in their order of preference. They are
+ * spread over zones first, and taken from as few groups as that allows. The list is shorter
+ * than the replication factor if there are too few members.
  *
  * @param partition 0 to 1,023
  * @example
@@ -46,23 +53,23 @@ export function preferenceList<T extends PlacementMember>(
 ): T[] {
   const replicaCount = replicationFactor === "all" ? members.length : replicationFactor;
   const candidates = scoreMembers(partition, members);
-  const chosen: T[] = [];
-  const usedZones = new Set<string | undefined>();
+  const chosen: ScoredMember<T>[] = [];
+  const replicasByZone = new Map<string | undefined, number>();
+  // A member without a zone counts as a zone of its own.
+  const zoneUse = ({ member: { zone } }: ScoredMember) =>
+    zone === undefined ? 0 : (replicasByZone.get(zone) ?? 0);
+  const byZoneUse = (a: ScoredMember, b: ScoredMember) => zoneUse(a) - zoneUse(b) || byScore(a, b);
 
   // Picking the best few is much cheaper than sorting all members.
   while (chosen.length < replicaCount && candidates.length > 0) {
-    // A member without a zone counts as a zone of its own.
-    const inNewZone = candidates.filter(
-      ({ member: { zone } }) => zone === undefined || !usedZones.has(zone),
-    );
-    const eligible = inNewZone.length > 0 ? inNewZone : candidates;
-    const best = eligible.reduce((a, b) => (byScore(a, b) < 0 ? a : b));
-
+    const best = candidates.reduce((a, b) => (byZoneUse(a, b) < 0 ? a : b));
     candidates.splice(candidates.indexOf(best), 1);
-    usedZones.add(best.member.zone);
-    chosen.push(best.member);
+    replicasByZone.set(best.member.zone, zoneUse(best) + 1);
+    chosen.push(best);
   }
-  return chosen;
+
+  // In the order of their groups, the only member of a group would be first for twice its share.
+  return chosen.sort(byOwnScore).map(({ member }) => member);
 }
 
 /** Sorts members by their score for a partition, highest first, regardless of zones. */
@@ -79,33 +86,41 @@ function scoreMembers<T extends PlacementMember>(
   partition: number,
   members: readonly T[],
 ): ScoredMember<T>[] {
-  return members.map((member) => ({ member, score: scoreOf(partition, member) }));
+  return members.map((member) => {
+    const { own, group } = seedsOf(member);
+    const ownScore = scoreOf(partition, own, member.weight);
+    const groupScore = group === own ? ownScore : scoreOf(partition, group, member.weight);
+    return { member, groupScore, ownScore };
+  });
 }
 
-/** Orders members by descending score, and then by id. */
 function byScore(a: ScoredMember, b: ScoredMember): number {
-  return b.score - a.score || (a.member.id < b.member.id ? -1 : 1);
+  return b.groupScore - a.groupScore || byOwnScore(a, b);
+}
+
+function byOwnScore(a: ScoredMember, b: ScoredMember): number {
+  return b.ownScore - a.ownScore || (a.member.id < b.member.id ? -1 : 1);
 }
 
 /**
  * The logarithm makes a member's share proportional to its weight (Schindelhauer and Schomaker,
  * "Weighted Distributed Hash Tables", 2005).
  */
-function scoreOf(partition: number, member: PlacementMember): number {
-  const { weight = 1 } = member;
-  const hash32 = fmix32(seedOf(member) ^ Math.imul(partition, GOLDEN_RATIO_32));
+function scoreOf(partition: number, seed: number, weight = 1): number {
+  const hash32 = fmix32(seed ^ Math.imul(partition, GOLDEN_RATIO_32));
   const uniform = (hash32 + 0.5) / 2 ** 32;
   return -weight / Math.log(uniform);
 }
 
-/** Hashes a member's id once. A SHA-1 for each member and partition would be too slow. */
-function seedOf(member: PlacementMember): number {
-  let seed = seeds.get(member);
-  if (seed === undefined) {
-    seed = hash("sha1", member.id, "buffer").readInt32BE();
-    seeds.set(member, seed);
+/** Hashes a member's names once. A SHA-1 for each member and partition would be too slow. */
+function seedsOf(member: PlacementMember): { own: number; group: number } {
+  let memberSeeds = seeds.get(member);
+  if (memberSeeds === undefined) {
+    const seedOf = (name: string) => hash("sha1", name, "buffer").readInt32BE();
+    memberSeeds = { own: seedOf(member.id), group: seedOf(member.group ?? member.id) };
+    seeds.set(member, memberSeeds);
   }
-  return seed;
+  return memberSeeds;
 }
 
 /** The finalizer of MurmurHash3: every bit of the input affects every bit of the output. */

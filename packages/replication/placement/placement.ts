@@ -386,7 +386,7 @@ export class Placement {
   #newAssignment(): Assignment {
     const peers = this.peers
       .filter(({ isLeaving }) => isLeaving !== true)
-      .map(({ id, zone, weight }) => ({ id, zone, weight }));
+      .map(({ id, zone, group, weight }) => ({ id, zone, group, weight }));
     const members = this.#isLeaving ? peers : [this.self, ...peers];
     return { members, replicationFactor: this.replicationFactor, preferenceLists: [] };
   }

@@ -207,13 +207,14 @@ function isPeer({ self, state, ephemeral }: GossipMember | DepartedMember): bool
 }
 
 function toPeer(member: GossipMember): Peer {
-  const { zone, weight, leaving } = readMetadata(member);
+  const { zone, group, weight, leaving } = readMetadata(member);
 
   return {
     id: member.id,
     name: member.name,
     address: member.address,
     zone,
+    group,
     weight,
     isAlive: member.state === "alive" || member.state === "suspect",
     isStopped: member.state === "stopped",

@@ -4,6 +4,7 @@ import type { VersionedMap } from "@dnd/store";
 
 export interface NodeMetadata {
   zone?: string;
+  group?: string;
   weight?: number;
   /** The `host:port` of the HTTP API. */
   http?: string;
@@ -15,10 +16,11 @@ export interface NodeMetadata {
 
 /** Reads the metadata of a member. It came over the network, so invalid fields are dropped. */
 export function readMetadata({ metadata }: GossipMember): NodeMetadata {
-  const { zone, weight, http, availableBytes, leaving } = metadata;
+  const { zone, group, weight, http, availableBytes, leaving } = metadata;
 
   return {
     zone: typeof zone === "string" ? zone : undefined,
+    group: typeof group === "string" ? group : undefined,
     weight: typeof weight === "number" && weight > 0 ? weight : undefined,
     http: typeof http === "string" ? http : undefined,
     availableBytes: typeof availableBytes === "number" ? availableBytes : undefined,

@@ -29,7 +29,7 @@ export async function startGossip(
 ): Promise<GossipComponents> {
   const { settings, logger, failures, lifecycle, directory, credentials, state } = context;
   const { map, membership, replicator, peerClient, peerServer, keyCheck, events } = replication;
-  const initialMetadata = { zone: settings.zone, weight: settings.weight };
+  const initialMetadata = { zone: settings.zone, group: settings.group, weight: settings.weight };
 
   const gossip = await bindPeerPort(peerServer, {
     port: settings.port,

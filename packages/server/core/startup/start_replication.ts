@@ -49,7 +49,7 @@ export interface ReplicationComponents {
 export async function startReplication(context: StartupContext): Promise<ReplicationComponents> {
   const { settings, logger, lifecycle, directory, credentials, state } = context;
   const { keyring } = credentials;
-  const { cluster, dataDir, zone, weight } = settings;
+  const { cluster, dataDir, zone, group, weight } = settings;
   const { id, lastInMajorityAt } = state;
   const placement = await directory?.readPlacement();
   const membership = new NodeMembership(state.membership, context);
@@ -72,7 +72,7 @@ export async function startReplication(context: StartupContext): Promise<Replica
   const replicator = new Replicator({
     ...context.work,
     map,
-    self: { id, zone, weight },
+    self: { id, zone, group, weight },
     replicationFactor: settings.replicas,
     isEphemeral: settings.ephemeral,
     peers: () => membership.peers,
