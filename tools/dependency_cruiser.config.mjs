@@ -2,8 +2,8 @@
 
 /** The workspace packages that each package may import. No package imports a tool. */
 const ALLOWED_IMPORTS = {
-  protocol: [],
   api: [],
+  protocol: ["api"],
   async: ["api"],
   store: ["api", "async", "protocol"],
   gossip: ["protocol"],

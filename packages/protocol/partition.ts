@@ -2,16 +2,10 @@
 // paper). Every node and every data directory depends on this mapping, so it cannot change within a
 // protocol version.
 import { hash } from "node:crypto";
-import { crc32 } from "node:zlib";
+import { BUCKETS_PER_PARTITION, hashKey, PARTITION_COUNT } from "@dnd/api";
 import { ownerOf } from "./internal_key.ts";
 
-/** The number of partitions. A partition is the unit of placement and rebalancing. */
-export const PARTITION_COUNT = 1024;
-
-/**
- * The number of buckets in a partition. Anti-entropy compares buckets to narrow down a difference.
- */
-export const BUCKETS_PER_PARTITION = 64;
+export { BUCKETS_PER_PARTITION, PARTITION_COUNT };
 
 /** The number of buckets in all partitions. */
 export const BUCKET_COUNT: number = PARTITION_COUNT * BUCKETS_PER_PARTITION;
@@ -29,7 +23,7 @@ const latest = { key: "", bucket: 0 };
  */
 export function bucketOf(key: string): number {
   if (key !== latest.key) {
-    latest.bucket = crc32(ownerOf(key)) >>> 16;
+    latest.bucket = hashKey(ownerOf(key));
     latest.key = key;
   }
   return latest.bucket;
@@ -42,7 +36,7 @@ export function bucketOf(key: string): number {
  * ```ts
  * import { partitionOf } from "@dnd/protocol";
  *
- * console.log(partitionOf("123456789")); // 815
+ * console.log(partitionOf("123456789")); // 796
  * ```
  */
 export function partitionOf(key: string): number {

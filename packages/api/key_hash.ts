@@ -1,0 +1,57 @@
+// The hash by which nodes place a key, and by which clients route it. Redis Cluster clients have it
+// built in: a key's partition is its Redis slot divided by 16. Hash tags are ignored, so that they
+// cannot skew the placement. Every data directory depends on this mapping.
+import { MAX_KEY_BYTES } from "./limits.ts";
+
+/** The number of partitions. A partition is the unit of placement and rebalancing. */
+export const PARTITION_COUNT = 1024;
+
+/**
+ * The number of buckets in a partition. Anti-entropy compares buckets to narrow down a difference.
+ */
+export const BUCKETS_PER_PARTITION = 64;
+
+/** A Redis client hashes its own key, which lacks the prefix under which the key is stored. */
+const REDIS_PREFIX = "redis/0/";
+
+/** A Redis slot is the lower 14 bits of the CRC. */
+const SLOT_BITS = 14;
+const CRC_BITS = 16;
+const POLYNOMIAL = 0x1021;
+
+const CRC_TABLE = /* @__PURE__ */ Uint16Array.from({ length: 256 }, (_, byte) => {
+  let crc = byte << 8;
+  for (let bit = 0; bit < 8; bit++) {
+    crc = (crc & 0x8000) === 0 ? crc << 1 : (crc << 1) ^ POLYNOMIAL;
+  }
+  return crc;
+});
+
+const encoder = /* @__PURE__ */ new TextEncoder();
+
+/** Reused for every key, because an allocation would cost more than the CRC. */
+const keyBytes = /* @__PURE__ */ new Uint8Array(MAX_KEY_BYTES);
+
+/**
+ * Returns the bucket of a client's key, from 0 to 65,535: the CRC-16/XMODEM of its UTF-8 bytes,
+ * without a leading `redis/0/`, rotated so that the slot of the Redis Cluster specification comes
+ * first. Bytes beyond the longest valid key are ignored.
+ *
+ * @example
+ * ```ts
+ * import { BUCKETS_PER_PARTITION, hashKey } from "@dnd/api";
+ *
+ * console.log(Math.floor(hashKey("123456789") / BUCKETS_PER_PARTITION)); // 796
+ * ```
+ */
+export function hashKey(key: string): number {
+  const { written } = encoder.encodeInto(key, keyBytes);
+  const start = key.startsWith(REDIS_PREFIX) ? REDIS_PREFIX.length : 0;
+
+  let crc = 0;
+  for (let index = start; index < written; index++) {
+    crc = ((crc << 8) & 0xffff) ^ (CRC_TABLE[(crc >> 8) ^ (keyBytes[index] ?? 0)] ?? 0);
+  }
+  const slot = crc % 2 ** SLOT_BITS;
+  return (slot << (CRC_BITS - SLOT_BITS)) | (crc >> SLOT_BITS);
+}
