@@ -144,6 +144,7 @@ export {
   type WireEncoding,
   type WireItem,
   type WireOperation,
+  type WirePartitions,
   type WireResult,
   writeEtag,
 } from "./wire/messages.ts";

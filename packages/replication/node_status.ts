@@ -43,6 +43,11 @@ export class NodeStatus {
     return this.#context.maintenance.pendingPartitions;
   }
 
+  /** The partitions for which this node counts in quorums, in ascending order. */
+  get inSyncPartitions(): number[] {
+    return this.#context.placement.states.inSync.toArray();
+  }
+
   /** How many keys this node has yet to send to replicas that have missed a write of them. */
   get pendingHints(): number {
     return this.#context.hints.size;

@@ -61,6 +61,8 @@ type CoordinatorContext = NodeContext & { readonly updates: UpdateQueue };
  * that it needs is full.
  */
 export class RequestCoordinator {
+  /** How many of its clients' operations on single keys this node has run, by its own role. */
+  readonly operationCounts = { replica: 0, "non-replica": 0 };
   readonly #context: CoordinatorContext;
   readonly #startupGate: StartupGate;
   readonly #readRate = new EwmaRate();
@@ -119,6 +121,7 @@ export class RequestCoordinator {
       (kind === "read" ? this.#readRate : this.#writeRate).record();
     }
 
+    this.#countOperations(key, run.length, priority);
     const context = this.#begin(priority);
     if (kind === "read") {
       const entry = await this.#coordinate((signal) => read(context, key, { r, signal }), signal);
@@ -146,6 +149,7 @@ export class RequestCoordinator {
     checkLevel(options.r);
     checkOperation({ op: "get", key });
     this.#readRate.record();
+    this.#countOperations(key, 1);
     const context = this.#begin();
     return this.#coordinate(
       (signal) => readHeader(context, key, { ...options, signal }),
@@ -230,6 +234,13 @@ export class RequestCoordinator {
   /** The requests that this node has coordinated, averaged over the last few seconds. */
   get rates(): { readsPerSecond: number; writesPerSecond: number } {
     return { readsPerSecond: this.#readRate.perSecond, writesPerSecond: this.#writeRate.perSecond };
+  }
+
+  #countOperations(key: string, count: number, priority: Priority = "client"): void {
+    if (priority === "client") {
+      const isReplica = this.#context.placement.states.isInSync(partitionOf(key));
+      this.operationCounts[isReplica ? "replica" : "non-replica"] += count;
+    }
   }
 
   /** Returns the context for an operation, and records it as a request unless it is long work. */

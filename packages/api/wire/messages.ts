@@ -20,6 +20,14 @@ export interface WireItem {
   value?: unknown;
 }
 
+/** The response to `GET /partitions`. */
+export interface WirePartitions {
+  /** Null while the node is waiting for a cluster. */
+  clusterId: string | null;
+  /** The partitions that the responding node has in sync, in ascending order. */
+  inSync: number[];
+}
+
 /** One operation in the body of `POST /batch`. */
 export interface WireOperation {
   op: OperationName;

@@ -115,6 +115,9 @@ function describeScope({ scope = "cluster" }: Route): string {
   if (scope === "cluster") {
     return ", and a token without a prefix";
   }
+  if (scope === "none") {
+    return ", with any prefix";
+  }
   return scope === "operations"
     ? ". Each key outside the token's prefix fails separately, with `forbidden`"
     : " for every key that the request selects";

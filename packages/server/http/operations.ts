@@ -14,6 +14,7 @@ export const OTHER_OPERATIONS = {
   import: { queue: "bulk", isTraffic: false },
   export: { queue: "export", isTraffic: false },
   watch: { queue: undefined, isTraffic: false },
+  routing: { queue: undefined, isTraffic: false },
   administration: { queue: "cluster", isTraffic: false },
 } as const satisfies Record<string, { queue: QueueName | undefined; isTraffic: boolean }>;
 

@@ -54,6 +54,21 @@ function registerRpcMetrics(registry: Registry, { replicator }: Core): void {
 }
 
 function registerQuorumMetrics(registry: Registry, { replicator }: Core): void {
+  new Counter({
+    name: "dnd_coordinated_operations_total",
+    help:
+      "Number of operations on single keys that this node has coordinated, as a replica of the " +
+      "key or as a non-replica, which costs more",
+    labelNames: ["coordinator"],
+    registers: [registry],
+    collect() {
+      this.reset();
+      for (const [coordinator, count] of Object.entries(replicator.coordinator.operationCounts)) {
+        this.inc({ coordinator }, count);
+      }
+    },
+  });
+
   const quorumFailures = registerLabelledCounter(registry, {
     name: "dnd_quorum_failures_total",
     help: "Number of requests coordinated by this node that reached too few replicas",

@@ -25,7 +25,7 @@ import { keyFromPath, parseHead, type Route } from "../route.ts";
 const MAX_QUOTED_PREFIXES = 3;
 
 /** The scope of a route. A function returns the key or the prefix that a request addresses. */
-type RequestScope = "cluster" | "operations" | ((ctx: RequestContext) => string);
+type RequestScope = "none" | "cluster" | "operations" | ((ctx: RequestContext) => string);
 
 /** Decides which requests may run, and ends those whose credentials are revoked. */
 export class AccessControl {
@@ -130,7 +130,7 @@ export class AccessControl {
       const message = `This request requires the ${required} role, but the token grants ${granted}`;
       return new DndError("forbidden", message);
     }
-    if (covers(grants, required, ALL_KEYS) || scope === "operations") {
+    if (covers(grants, required, ALL_KEYS) || scope === "operations" || scope === "none") {
       return grants;
     }
     if (scope === "cluster") {

@@ -1,5 +1,5 @@
-// `/ring` and `/explain`: where partitions and individual keys are placed.
-import { type KeyDiagnostics, MAX_KEY_BYTES, type Ring } from "@dnd/api";
+// `/ring`, `/partitions` and `/explain`: where partitions and individual keys are placed.
+import { type KeyDiagnostics, MAX_KEY_BYTES, type Ring, type WirePartitions } from "@dnd/api";
 import { z } from "zod";
 import { replicationFactorSchema } from "../../options_schema.ts";
 import { withDeadline } from "../../services/execute.ts";
@@ -80,6 +80,13 @@ const ringSchema = z.toZod<Ring>()(
   }),
 );
 
+const partitionsSchema = z.toZod<WirePartitions>()(
+  z.strictObject({
+    clusterId: z.string().nullable().describe("Null while the node is waiting for a cluster"),
+    inSync: z.array(z.int()).describe("The partitions that are in sync on this node, 0 to 1,023"),
+  }),
+);
+
 const replicaVersionSchema = z.strictObject({
   node: memberIdSchema,
   name: z.string(),
@@ -110,6 +117,7 @@ const explainQuerySchema = z.strictObject({
 nameSchemas({
   Ring: ringSchema,
   RingMember: ringMemberSchema,
+  Partitions: partitionsSchema,
   TaskProgress: taskProgressSchema,
   KeyDiagnostics: keyDiagnosticsSchema,
   ReplicaVersion: replicaVersionSchema,
@@ -147,6 +155,25 @@ export function ringRoutes({ core }: ApiContext): Route[] {
       async handle(ctx, { body }) {
         await updateRing(core, body);
         ctx.body = { ok: true };
+      },
+    }),
+
+    defineRoute({
+      operationId: "getPartitions",
+      method: "get",
+      path: "/partitions",
+      summary: "List the partitions of this node",
+      description:
+        "Lets a client send each key to one of its replicas. That is only advice: any node " +
+        "serves any key. A key's partition is `(crc & 16383) >> 4`, where `crc` is the " +
+        "CRC-16/XMODEM of its UTF-8 bytes, without a leading `redis/0/`.",
+      op: "routing",
+      role: "read",
+      scope: "none",
+      responses: { 200: jsonResponse("The partitions of this node", partitionsSchema) },
+      handle(ctx) {
+        const inSync = core.replicator.status.inSyncPartitions;
+        ctx.body = { clusterId: core.gossip.clusterId ?? null, inSync };
       },
     }),
 
