@@ -4,6 +4,7 @@ import type { AddressInfo } from "node:net";
 import type { DndError, DndErrorCode } from "@dnd/api";
 import { expect } from "chai";
 import { type Client, createClient } from "./create_client.ts";
+import type { FetchResponse } from "./http/http_client.ts";
 
 /**
  * An HTTP server that responds as a test tells it to. It stores nothing: by default, every read
@@ -64,6 +65,13 @@ export function sendProblem(
 ): void {
   response.writeHead(problem.status, { "content-type": "application/problem+json" });
   response.end(JSON.stringify({ detail: problem.code, ...problem }));
+}
+
+/** Returns a JSON response for a `fetch` that works in virtual time. */
+export function respond(status: number, body: object): FetchResponse {
+  const headers = new Headers({ "content-type": "application/json", etag: '"1"' });
+  const { buffer } = new TextEncoder().encode(JSON.stringify(body));
+  return { status, headers, body: null, arrayBuffer: () => Promise.resolve(buffer) };
 }
 
 /** Gives each test of the enclosing suite a new node, and a client that is connected to it. */

@@ -35,6 +35,12 @@ export interface ClientOptions extends TlsOptions {
   /** The default total time of a call, including retries, in milliseconds. Default: 10,000. */
   timeoutMs?: number;
   /**
+   * The default `r` and `w` of all calls. Such a client also *routes*: it sends each key to one of
+   * its replicas among `urls`, which lets a cluster of more than three nodes carry more load
+   * (Dynamo, section 6.4). Default: the levels of the node, and no routing.
+   */
+  consistency?: "quorum";
+  /**
    * Whether calls on single keys that are made in the same turn of the event loop share a request.
    * Each keeps its own result, options and retries, and calls on one key run in the order in which
    * they were made. Default: true.
@@ -59,6 +65,7 @@ const OPTION_TYPES: OptionTypes<ClientOptions> = {
   urls: "an array",
   token: "a string",
   timeoutMs: "a number",
+  consistency: "a string",
   autoBatch: "a boolean",
   fetch: "a function",
   ca: "anything",
@@ -76,11 +83,12 @@ export interface Client extends KeyValue, AdminApi {}
  * Each client picks one of the URLs as its home, and sends its reads and writes there, so it reads
  * its own writes. If that node fails or hangs, the client uses another until it has recovered.
  * Reads are retried. A write is retried only if it is known not to have been applied.
+ * With `consistency: "quorum"`, a call on a single key goes to a replica instead of the home.
  * Administrative calls, such as `metrics` and `join`, go to the first URL that works.
  *
  * @throws {DndError} `invalid-argument` if `urls` is empty, or contains a URL that is malformed or
- * that a browser blocks; if `ca`, `cert` or `key` is set in a browser or together with `fetch`; or
- * if `cert` and `key` are not a pair
+ * that a browser blocks; if `ca`, `cert` or `key` is set in a browser or together with `fetch`; if
+ * `cert` and `key` are not a pair; or if `consistency` is not `quorum`
  *
  * @example
  * ```ts
@@ -91,6 +99,15 @@ export interface Client extends KeyValue, AdminApi {}
  * await dnd.put("user/1", { name: "Jill" }, { ifMatch: version });
  * await dnd.close();
  * ```
+ *
+ * @example Routing
+ * ```ts
+ * import { createClient } from "@dnd/client";
+ *
+ * const urls = ["http://127.0.0.1:6080"]; // list all nodes
+ * await using dnd = createClient({ urls, consistency: "quorum" });
+ * await dnd.increment("visits");
+ * ```
  */
 export function createClient(options: ClientOptions): Client {
   checkOptions("createClient()", options, OPTION_TYPES);
@@ -99,13 +116,24 @@ export function createClient(options: ClientOptions): Client {
   if (urls.length === 0) {
     throw invalidArgument("Cannot create a client: urls must contain at least one URL");
   }
+  const { consistency } = options;
+  if (consistency !== undefined && consistency !== "quorum") {
+    throw invalidArgument(
+      `Invalid consistency ${JSON.stringify(consistency)} of createClient(): use "quorum", or ` +
+        "omit it and set r or w in each call",
+    );
+  }
 
   const shared = {
     token: options.token,
     timeoutMs: options.timeoutMs ?? DEFAULT_TIMEOUT_MS,
     http: createHttpClient(urls, options),
   };
-  const transport = new Transport({ ...shared, urls: options.inOrder ? urls : spreadOrder(urls) });
+  const transport = new Transport({
+    ...shared,
+    consistency,
+    urls: options.inOrder ? urls : spreadOrder(urls),
+  });
   // What an administrative call reports or does depends on its node, so that is not left to chance.
   const adminTransport = new Transport({ ...shared, urls });
   const close = async (): Promise<void> => {

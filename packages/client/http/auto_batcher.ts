@@ -87,8 +87,11 @@ interface Window {
   level: ConsistencyLevel | undefined;
   /** The weight of the requests in flight, by URL. After a failover, the old ones do not count. */
   weights: Map<string, number>;
-  /** The queues that wait for room, the oldest first. */
-  blocked: Set<KeyQueue>;
+  /**
+   * The queues that wait for room, the oldest first, each with the attempt that did not fit. They
+   * are kept by the URL that was full, so that a slow node holds up no call for another.
+   */
+  blocked: Map<string, Map<KeyQueue, PendingAttempt>>;
 }
 
 interface QueuedCall {
@@ -119,7 +122,7 @@ interface PendingAttempt extends Pick<QueuedCall, "window" | "weight"> {
 
 /** Attempts that share a request. */
 interface Batch {
-  /** The current node, unless that has just failed these calls. */
+  /** The preferred node of these calls, unless that has just failed them. */
   url: string;
   members: [PendingAttempt, ...PendingAttempt[]];
   bytes: number;
@@ -194,14 +197,14 @@ export class AutoBatcher {
       group,
       level: sentLevel,
       weights: new Map(),
-      blocked: new Set(),
+      blocked: new Map(),
     };
     this.#windows.set(name, window);
     return window;
   }
 
-  #isFull({ weights }: Window): boolean {
-    return (weights.get(this.#transport.nodes.currentUrl) ?? 0) >= this.#maxWindowWeight;
+  #isFull({ weights }: Window, url: string): boolean {
+    return (weights.get(url) ?? 0) >= this.#maxWindowWeight;
   }
 
   #enqueue(pending: PendingAttempt): void {
@@ -218,7 +221,7 @@ export class AutoBatcher {
     }
     if (queue.size === 0) {
       this.#queues.delete(call.key);
-      window.blocked.delete(queue);
+      window.blocked.forEach((queues) => queues.delete(queue));
     } else {
       this.#schedule(queue);
     }
@@ -240,20 +243,11 @@ export class AutoBatcher {
     }
 
     const batches: Batch[] = [];
-    for (const window of this.#windows.values()) {
-      for (const queue of window.blocked) {
-        if (this.#isFull(window)) {
-          break;
-        }
-        window.blocked.delete(queue);
-        this.#take(queue, batches);
-      }
-    }
+    this.#windows.forEach((window) => this.#unblock(window, batches));
     changed.forEach((queue) => this.#take(queue, batches));
 
-    const url = this.#transport.nodes.currentUrl;
     for (const batch of batches) {
-      const { members } = batch;
+      const { url, members } = batch;
       const [{ queued, resolve }] = members;
       const { window, queue } = queued;
       const end = () => {
@@ -271,6 +265,24 @@ export class AutoBatcher {
     }
   }
 
+  /** Takes the queues for which a window has room again, on the node that they would use now. */
+  #unblock(window: Window, batches: Batch[]): void {
+    const { nodes } = this.#transport;
+    for (const [fullUrl, queues] of window.blocked) {
+      for (const [queue, { attempt, queued }] of queues) {
+        const url = nodes.nextUrl(attempt.failedUrls, queued.call.request.partition);
+        if (this.#isFull(window, url)) {
+          break;
+        }
+        queues.delete(queue);
+        this.#take(queue, batches);
+      }
+      if (queues.size === 0) {
+        window.blocked.delete(fullUrl);
+      }
+    }
+  }
+
   /**
    * Moves the attempts that may be sent now from the queue of a key into batches. To keep the key's
    * order, a call after a write is sent only in that write's batch. A write waits until the reads
@@ -279,13 +291,12 @@ export class AutoBatcher {
   #take(queue: KeyQueue, batches: Batch[]): void {
     const now = performance.now();
     const { nodes } = this.#transport;
-    const url = nodes.currentUrl;
     let batchOfWrite: Batch | undefined;
     let followsRead = false;
 
     for (const queued of queue) {
       const { call, window, unsent } = queued;
-      const isWrite = call.request.isWrite;
+      const { isWrite, partition } = call.request;
       const isReady = unsent !== undefined && isWorthSending(unsent, now);
       if (isWrite && unsent !== undefined && !isReady) {
         // This write will never be sent. If it held up the next one until its own timeout, that one
@@ -300,26 +311,27 @@ export class AutoBatcher {
       if (!isReady) {
         continue;
       }
-      if (this.#isFull(window)) {
-        window.blocked.add(queue);
+      const { attempt } = unsent;
+      const url = nodes.nextUrl(attempt.failedUrls, partition);
+      if (this.#isFull(window, url)) {
+        const queues = window.blocked.get(url) ?? new Map<KeyQueue, PendingAttempt>();
+        window.blocked.set(url, queues.set(queue, unsent));
         return;
       }
-      const { attempt } = unsent;
       if (isWrite && nodes.writePause !== undefined && attempt.endsAt - now > MIN_PAUSABLE_MS) {
         void nodes.writePause.then(() => this.#schedule(queue));
         return;
       }
 
-      const destination = nodes.nextUrl(attempt.failedUrls);
       const followsWrite: boolean = batchOfWrite !== undefined;
       const candidates: Batch[] = batchOfWrite === undefined ? batches : [batchOfWrite];
       const accepts = (each: Batch) =>
-        each.url === destination && mayJoin(each, unsent, { now, followsWrite });
+        each.url === url && mayJoin(each, unsent, { now, followsWrite });
       let batch = queued.isAlone ? undefined : candidates.findLast(accepts);
       if (batch !== undefined) {
         batch.members.push(unsent);
       } else if (!followsWrite) {
-        batch = { url: destination, members: [unsent], bytes: 0 };
+        batch = { url, members: [unsent], bytes: 0 };
         batches.push(batch);
         addWeight(window, url, REQUEST_WEIGHT);
       } else {

@@ -60,6 +60,6 @@ function nodeTimeout(timeoutMs: number): string {
   return formatDuration(Math.min(timeoutMs * NODE_SHARE_OF_TIMEOUT, MAX_NODE_TIMEOUT_MS));
 }
 
-function needsSeveralReplicas(level: ConsistencyLevel | undefined): boolean {
+export function needsSeveralReplicas(level: ConsistencyLevel | undefined): boolean {
   return level !== undefined && level !== "one" && level !== 1;
 }

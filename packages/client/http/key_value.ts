@@ -1,7 +1,6 @@
 import {
   type BatchOperation,
   type BatchOptions,
-  type CallOptions,
   type EntriesOptions,
   hasCode,
   type KeyValue,
@@ -14,12 +13,14 @@ import {
 import { acquireLock, runUpdate } from "@dnd/locking";
 import { AutoBatcher } from "./auto_batcher.ts";
 import { encodeOperation, sendBatch } from "./batch.ts";
+import { needsSeveralReplicas } from "./consistency.ts";
 import { decodeBatchResult, decodeExpiry, decodeWriteResult } from "./decode.ts";
 import {
   batchCall,
   deleteCall,
   getCall,
   incrementCall,
+  type KeyCall,
   operationCall,
   patchCall,
   putCall,
@@ -63,12 +64,25 @@ function createMethods(
   batcher: AutoBatcher,
   forBatches: AutoBatcher,
 ): Omit<KeyValueApi, "lock"> {
-  const send = batcher.send.bind(batcher);
+  function send<T>(call: KeyCall<T>): Promise<T> {
+    // Only the coordinator of a plain write is sure to see it, so calls at `one` stay at the home.
+    if (needsSeveralReplicas(call.level)) {
+      call.request.partition = transport.nodes.route(call.key);
+    }
+    return batcher.send(call);
+  }
 
-  function withDefaults<Options extends CallOptions>(options: Options) {
+  /** @param levels those that the call takes. A node refuses the other. */
+  function withDefaults<Options extends BatchOptions>(options: Options, ...levels: ("r" | "w")[]) {
     // A spread with an added property would give each call a hidden class of its own in V8.
     const timeoutMs = options.timeoutMs ?? transport.defaultTimeoutMs;
-    return Object.assign({}, options, { timeoutMs });
+    const complete = Object.assign({}, options, { timeoutMs });
+    for (const level of levels) {
+      if (complete[level] === undefined) {
+        complete[level] = transport.defaultLevel;
+      }
+    }
+    return complete;
   }
 
   const api: Omit<KeyValueApi, "lock"> = {
@@ -77,30 +91,30 @@ function createMethods(
     },
 
     async entry<T>(key: string, options: ReadOptions = {}) {
-      return send(getCall<T>(key, withDefaults(options))).catch(ignoreNotFound);
+      return send(getCall<T>(key, withDefaults(options, "r"))).catch(ignoreNotFound);
     },
 
     async put(key, value, options = {}) {
-      return decodeWriteResult(await send(putCall(key, value, withDefaults(options))));
+      return decodeWriteResult(await send(putCall(key, value, withDefaults(options, "w"))));
     },
 
     async delete(key, options = {}) {
-      const result = await send(deleteCall(key, withDefaults(options)));
+      const result = await send(deleteCall(key, withDefaults(options, "w")));
       return { ...decodeWriteResult(result), existed: result.existed === true };
     },
 
     async touch(key, options = {}) {
       const operation = encodeOperation({ op: "touch", key, ttlMs: options.ttlMs });
-      const call = operationCall(operation, withDefaults(options), decodeWriteResult);
+      const call = operationCall(operation, withDefaults(options, "w"), decodeWriteResult);
       return send(call).catch(ignoreNotFound);
     },
 
     async increment(key, options = {}) {
-      return send(incrementCall(key, withDefaults(options)));
+      return send(incrementCall(key, withDefaults(options, "w")));
     },
 
     async patch<T>(key: string, patch: unknown, options: PatchOptions = {}) {
-      return send(patchCall<T>(key, patch, withDefaults(options)));
+      return send(patchCall<T>(key, patch, withDefaults(options, "w")));
     },
 
     update<T>(key: string, fn: Updater<T>, options: UpdateOptions = {}) {
@@ -113,7 +127,7 @@ function createMethods(
         );
       };
 
-      return runUpdate({ key, store: api, write }, fn, withDefaults(options));
+      return runUpdate({ key, store: api, write }, fn, withDefaults(options, "w"));
     },
 
     deletePrefix: (prefix, options) => deletePrefix(transport, prefix, options),
@@ -131,7 +145,7 @@ function createMethods(
         transport,
         operations.map(encodeOperation),
         options,
-        (pending, limits) => forBatches.send(batchCall(pending, withDefaults(limits))),
+        (pending, limits) => forBatches.send(batchCall(pending, withDefaults(limits, "r", "w"))),
       );
       return results.map((result, index) => {
         return decodeBatchResult<T>(result, operations[index]?.key ?? "");

@@ -26,7 +26,8 @@ export async function listPage<T>(
   transport: Transport,
   options: ListOptions & BulkOptions,
 ): Promise<Page<T>> {
-  const { prefix, limit, cursor, values, delimiter, watch, r, signal, timeoutMs } = options;
+  const { prefix, limit, cursor, values, delimiter, watch, signal, timeoutMs } = options;
+  const { r = transport.defaultLevel } = options;
   checkPrefix(prefix);
   const { timeout } = consistencyQuery({ r, timeoutMs }, transport.defaultTimeoutMs);
 
@@ -67,16 +68,17 @@ export async function deletePrefix(
   if (typeof prefix !== "string" || prefix === "") {
     throw invalidArgument("Cannot delete by prefix: the prefix must be a non-empty string");
   }
-  checkLevel(options.w);
+  const { w = transport.defaultLevel } = options;
+  checkLevel(w);
 
   const bulkWrite = new BulkWrite();
-  const stepOptions = { ...options, ...bulkOptions(options) };
+  const stepOptions = { ...options, ...bulkOptions(options), w };
   const { timeoutMs = Math.max(transport.defaultTimeoutMs, PACED_TIMEOUT_MS) } = options;
   const batchOptions = { ...stepOptions, timeoutMs, headers: { priority: PACED_PRIORITY } };
   let deletedCount = 0;
 
   try {
-    for await (const page of listAllPages(transport, { ...stepOptions, prefix, r: options.w })) {
+    for await (const page of listAllPages(transport, { ...stepOptions, prefix, r: w })) {
       const deletes = page.items.map(({ key }): WireOperation => ({ op: "delete", key }));
       const results = await sendBatch(transport, deletes, batchOptions);
       bulkWrite.record(results);

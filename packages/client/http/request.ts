@@ -11,6 +11,8 @@ export interface ApiRequest extends CallOptions {
   body?: Uint8Array<ArrayBuffer> | string | undefined;
   /** A write is retried only if it is known not to have been applied. */
   isWrite: boolean;
+  /** Routes the request to a replica of this partition. Default: it goes to the current node. */
+  partition?: number | undefined;
   /**
    * Retries 429 for at least this long, in milliseconds. `timeoutMs` then starts again after every
    * wait. By default, all retries share `timeoutMs`.

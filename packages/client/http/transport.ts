@@ -7,6 +7,7 @@ import { RequestAttempt } from "./failover/attempt.ts";
 import { type Decision, decideRetry, FIRST_ATTEMPT, type RetryState } from "./failover/decide.ts";
 import { HealthProber } from "./failover/health_prober.ts";
 import { NodeSelector } from "./failover/node_selector.ts";
+import { PartitionMap } from "./failover/partition_map.ts";
 import type { HttpClient, HttpResponse } from "./http_client.ts";
 import type { ApiRequest, ApiResponse } from "./request.ts";
 import { requestError, responseError } from "./request_errors.ts";
@@ -24,6 +25,8 @@ export interface TransportOptions {
   /** The timeout of a request that does not set its own. */
   timeoutMs: number;
   http: HttpClient;
+  /** The level of a call that does not set its own. It also enables routing. Default: none. */
+  consistency?: "quorum" | undefined;
 }
 
 /** Sends requests to the nodes of a cluster. */
@@ -41,7 +44,13 @@ export class Transport {
         body: undefined,
         signal,
       });
-    this.nodes = new NodeSelector(options.urls, new HealthProber(get, this.closing), this.closing);
+    const { urls, closing } = this;
+    const isRouting = options.consistency !== undefined && urls.length > 1;
+    this.nodes = new NodeSelector(urls, {
+      closing,
+      prober: new HealthProber(get, closing),
+      partitions: isRouting ? new PartitionMap(urls, get, closing) : undefined,
+    });
   }
 
   get urls(): readonly string[] {
@@ -50,6 +59,10 @@ export class Transport {
 
   get defaultTimeoutMs(): number {
     return this.#options.timeoutMs;
+  }
+
+  get defaultLevel(): "quorum" | undefined {
+    return this.#options.consistency;
   }
 
   /** Aborts when the transport closes. */
@@ -162,7 +175,7 @@ export class Transport {
   }
 
   async #decide(
-    { isWrite, signal }: ApiRequest,
+    { isWrite, signal, partition }: ApiRequest,
     state: RetryState,
     { url = this.nodes.currentUrl, deadline: { hasExpired }, endsAt }: RequestAttempt,
     error: DndError,
@@ -170,7 +183,7 @@ export class Transport {
     const outcome = { url, error, isWrite, hasExpired, urlCount: this.urls.length };
     let decision = decideRetry(state, outcome);
     while (decision.action === "probe") {
-      const urls = this.nodes.urlsExcept(decision.exceptUrls);
+      const urls = this.nodes.urlsExcept(decision.exceptUrls, partition);
       const search = this.nodes.prober.findSilent(urls, (endsAt - performance.now()) / 2);
       const silentUrls = await withTimeout(search, { signal });
       decision = decideRetry(state, { ...outcome, silentUrls });
@@ -190,7 +203,7 @@ export class Transport {
     signal: AbortSignal = attempt.deadline.signal,
   ): Promise<HttpResponse> {
     const { method, path, body, acceptedStatus } = request;
-    const url = attempt.url ?? this.nodes.nextUrl(attempt.failedUrls);
+    const url = attempt.url ?? this.nodes.nextUrl(attempt.failedUrls, request.partition);
 
     // An attempt that has ended while it waited for its turn must not start checking its node.
     signal.throwIfAborted();

@@ -6,7 +6,7 @@ import { DEADLINE_MS, generateKeys, GENEROUS_TIMEOUT, TEST_TIMEOUT_MS } from "..
 import { createTestCluster, type TestCluster } from "../testing.ts";
 import type { DndNode } from "./dnd_node.ts";
 
-const IMPLEMENTATIONS: Record<string, (node: DndNode) => KeyValue> = {
+const IMPLEMENTATIONS: Record<string, (node: DndNode, cluster: TestCluster) => KeyValue> = {
   "an embedded node": (node) => node,
   "the HTTP client": (node) => {
     return createClient({ urls: [`http://${node.httpAddress}`], timeoutMs: DEADLINE_MS });
@@ -14,6 +14,10 @@ const IMPLEMENTATIONS: Record<string, (node: DndNode) => KeyValue> = {
   "the HTTP client without automatic batching": (node) => {
     const urls = [`http://${node.httpAddress}`];
     return createClient({ urls, timeoutMs: DEADLINE_MS, autoBatch: false });
+  },
+  "a routing HTTP client": (_, { nodes }) => {
+    const urls = nodes.map(({ httpAddress }) => `http://${httpAddress}`).reverse();
+    return createClient({ urls, timeoutMs: DEADLINE_MS, consistency: "quorum", inOrder: true });
   },
 };
 
@@ -31,7 +35,7 @@ for (const [name, connect] of Object.entries(IMPLEMENTATIONS)) {
       // No node fails here, so use the profile that is least likely to suspect a slow one.
       cluster = await createTestCluster({ nodes: 5, profile: "wan", http: {} });
       otherNode = cluster.nodes[0] as DndNode;
-      dnd = connect(cluster.nodes[4] as DndNode);
+      dnd = connect(cluster.nodes[4] as DndNode, cluster);
     });
 
     after(() => cluster.close());

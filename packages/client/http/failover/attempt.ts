@@ -67,12 +67,13 @@ export class RequestAttempt {
   }
 
   /** Frees the timers, and tells the selector about the node. */
-  end(verdict: Verdict): void {
+  end(verdict: Verdict, error?: DndError): void {
     const { url, failedUrls } = this;
     this.deadline.release();
     this.#stopChecks();
     if (url !== undefined) {
-      this.#nodes.report(url, verdict, { action: this.#request.action, failedUrls });
+      const isOverload = error?.status === 429;
+      this.#nodes.report(url, verdict, { action: this.#request.action, failedUrls, isOverload });
     }
   }
 
@@ -81,7 +82,7 @@ export class RequestAttempt {
     const { signal } = this.#request;
     const error = signal?.aborted === true ? undefined : this.toError(cause);
     const waitedMs = performance.now() - this.#sentAt;
-    this.end(judgeNode(this.#request, { error, waitedMs, hasResponse: this.hasResponse }));
+    this.end(judgeNode(this.#request, { error, waitedMs, hasResponse: this.hasResponse }), error);
     if (error === undefined) {
       throw signal?.reason;
     }

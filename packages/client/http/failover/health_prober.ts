@@ -12,7 +12,7 @@ export const SILENCE_MS = 500;
 /** The result of a check. An unready node may still serve some calls. */
 export type Health = "ready" | "unready" | "silent";
 
-type Get = (url: string, signal: AbortSignal) => Promise<HttpResponse>;
+export type Get = (url: string, signal: AbortSignal) => Promise<HttpResponse>;
 
 interface Check {
   result: Promise<Health>;

@@ -11,22 +11,19 @@
 // key may lack a quorum on every node. So a node that falls silent or refuses a key is *checked*,
 // and is left for a node that is in a better condition. A node that passes its checks is left only
 // if another serves a call that it has failed, or if it fails several keys in a row.
-import { performance, setTimeout, sleep } from "@dnd/async";
+//
+// A quorum sees every quorum write through any node, so a client at that level is not tied to its
+// home. It *routes* each call to the first of its URLs that is a replica of the key, which splits
+// its batches only by replica group. It leaves and returns to each node by the rules for the home.
+import { BUCKETS_PER_PARTITION, hashKey } from "@dnd/api";
+import { sleep } from "@dnd/async";
 import type { Verdict } from "./decide.ts";
+import { Ejections } from "./ejections.ts";
 import type { HealthProber } from "./health_prober.ts";
-
-/** How many checks in a row the home must pass. It doubles with a failure soon after a return. */
-const MIN_PASSED_CHECKS = 2;
-const MAX_PASSED_CHECKS = 64;
-const RELAPSE_MS = 60_000;
-
-const CHECK_INTERVAL_MS = 2_000;
+import type { PartitionMap } from "./partition_map.ts";
 
 /** A node that fails calls on this many keys, and serves none in between, is at fault itself. */
 const MAX_FAILED_KEYS = 3;
-
-/** Failing checks stop this long after the last call, so that an unused client can be collected. */
-const IDLE_MS = 60_000;
 
 /**
  * Without a pause, a home whose clock is slightly behind could give a write an earlier timestamp
@@ -55,39 +52,57 @@ export function spreadOrder(urls: readonly string[]): string[] {
   return order;
 }
 
-interface Away {
-  name: "away";
-  url: string;
-  /** When the latest call ended, by the monotonic clock. */
-  usedAt: number;
-  isCheckingHome: boolean;
-}
+/**
+ * The order in which a routing client tries its nodes. An overloaded replica comes before the other
+ * nodes, because a call through those costs the cluster more. That could sustain the overload.
+ */
+const RANKS = { replica: 0, overloadedReplica: 1, current: 2, other: 3, ejected: 4 };
 
 type State =
-  | { name: "home"; url: string; returnedAt: number }
-  | Away
-  | { name: "returning"; url: string; pause: Promise<void> };
+  { name: "home" | "away"; url: string } | { name: "returning"; url: string; pause: Promise<void> };
 
-/** Fails over from a client's home node, and returns to it once it has recovered. */
+interface SelectorOptions {
+  prober: HealthProber;
+  closing: AbortSignal;
+  /** Without it, the client does not route. */
+  partitions: PartitionMap | undefined;
+}
+
+/** The attempt that a verdict is about. */
+interface ReportedAttempt {
+  /** Identifies its key. */
+  action: string;
+  /** The nodes that have failed its call before. */
+  failedUrls: readonly string[];
+  /** Whether the node has refused it with 429. */
+  isOverload: boolean;
+}
+
+/** Fails over from a client's nodes, and returns to them once they have recovered. */
 export class NodeSelector {
   /** The home, followed by the other nodes in the order of failover. */
   readonly urls: readonly string[];
   /** Aborts when the client closes. */
   readonly closing: AbortSignal;
   readonly prober: HealthProber;
+  readonly #partitions: PartitionMap | undefined;
+  readonly #ejections: Ejections;
   readonly #homeUrl: string;
   readonly #listeners: (() => void)[] = [];
-  /** What the current node has failed since it last served a call. */
-  readonly #failedActions = new Set<string>();
+  /** What each node in use has failed since it last served a call. */
+  readonly #failedActions = new Map<string, Set<string>>();
+  /** The nodes whose latest failure was an overload. */
+  readonly #overloadedUrls = new Set<string>();
   #state: State;
-  #requiredChecks = MIN_PASSED_CHECKS;
 
-  constructor(urls: readonly string[], prober: HealthProber, closing: AbortSignal) {
+  constructor(urls: readonly string[], { prober, closing, partitions }: SelectorOptions) {
     this.urls = urls;
     this.closing = closing;
     this.prober = prober;
+    this.#partitions = partitions;
+    this.#ejections = new Ejections(prober, closing, (url) => this.#returnTo(url));
     this.#homeUrl = String(urls[0]);
-    this.#state = { name: "home", url: this.#homeUrl, returnedAt: -Infinity };
+    this.#state = { name: "home", url: this.#homeUrl };
   }
 
   /** The home, or its stand-in. */
@@ -100,56 +115,64 @@ export class NodeSelector {
     return this.#state.name === "returning" ? this.#state.pause : undefined;
   }
 
-  /** Calls the listener whenever `currentUrl` has changed. */
+  /** Calls the listener whenever the client has left a node, or returned to one. */
   onChange(listener: () => void): void {
     this.#listeners.push(listener);
   }
 
-  /** The node for a call that has just failed on these: the current one, or else the next. */
-  nextUrl(failedUrls: readonly string[]): string {
-    if (!failedUrls.includes(this.currentUrl)) {
-      return this.currentUrl;
-    }
-    return this.urlsExcept(failedUrls)[0] ?? this.currentUrl;
+  /** Returns the partition by which a quorum call is routed, if this client routes. */
+  route(key: string): number | undefined {
+    this.#partitions?.refresh(this.currentUrl);
+    return this.#partitions && Math.floor(hashKey(key) / BUCKETS_PER_PARTITION);
   }
 
-  /** The remaining nodes in the order of failover, from the current one on. */
-  urlsExcept(failedUrls: readonly string[]): string[] {
-    const index = this.urls.indexOf(this.currentUrl);
+  /** The best node for a call that these nodes have just failed. */
+  nextUrl(failedUrls: readonly string[], partition?: number): string {
+    const preferredUrl =
+      partition === undefined
+        ? this.currentUrl
+        : this.urls.find((url) => this.#rankOf(url, partition) === RANKS.replica);
+    if (preferredUrl !== undefined && !failedUrls.includes(preferredUrl)) {
+      return preferredUrl;
+    }
+    return this.urlsExcept(failedUrls, partition)[0] ?? this.currentUrl;
+  }
+
+  /** The remaining nodes in the order of failover: by rank, or else from the current one on. */
+  urlsExcept(failedUrls: readonly string[], partition?: number): string[] {
+    const index = partition === undefined ? this.urls.indexOf(this.currentUrl) : 0;
     const rotation = [...this.urls.slice(index), ...this.urls.slice(0, index)];
+    if (this.#partitions !== undefined) {
+      rotation.sort((a, b) => this.#rankOf(a, partition) - this.#rankOf(b, partition));
+    }
     return rotation.filter((url) => !failedUrls.includes(url));
   }
 
-  /**
-   * Acts on what an attempt has shown about a node.
-   *
-   * @param call its `action` identifies its key, and its `failedUrls` have failed it before
-   */
-  report(
-    url: string,
-    verdict: Verdict,
-    call: { action: string; failedUrls: readonly string[] },
-  ): void {
-    this.#keepCheckingHome();
+  /** Acts on what an attempt has shown about a node. */
+  report(url: string, verdict: Verdict, attempt: ReportedAttempt): void {
+    this.#ejections.keepChecking();
     if (verdict === "served") {
       this.prober.recordServed(url);
-      if (url === this.currentUrl) {
-        this.#failedActions.clear();
-      } else if (call.failedUrls.includes(this.currentUrl)) {
-        this.#failOverTo(url);
-      }
+      this.#failedActions.delete(url);
+      attempt.failedUrls.forEach((failedUrl) => this.#leave(failedUrl, url));
       return;
     }
 
-    // A concurrent call may have moved the client past this node already.
-    if (url !== this.currentUrl || this.urls.length === 1) {
+    if (attempt.isOverload) {
+      this.#overloadedUrls.add(url);
+    } else if (verdict !== "unanswered") {
+      this.#overloadedUrls.delete(url);
+    }
+    if (!this.#mayUse(url) || this.urls.length === 1) {
       return;
     }
+
+    const failedActions = this.#failedActions.get(url) ?? new Set();
     if (verdict === "failed-key") {
-      this.#failedActions.add(call.action);
+      this.#failedActions.set(url, failedActions.add(attempt.action));
     }
-    if (verdict === "failed" || this.#failedActions.size >= MAX_FAILED_KEYS) {
-      this.#failOverTo(this.nextUrl([url]));
+    if (verdict === "failed" || failedActions.size >= MAX_FAILED_KEYS) {
+      this.#leave(url, this.nextUrl([url]));
     } else {
       // A slow call says nothing against an unready node, which `init` or `join` may be using.
       void this.leaveIfUnhealthy(url, { mustBeReady: verdict !== "unanswered" });
@@ -181,38 +204,58 @@ export class NodeSelector {
       return undefined;
     }
 
+    if (health === "silent") {
+      this.#overloadedUrls.delete(url);
+    }
     if (url === this.currentUrl && best.url === this.#homeUrl) {
       // One check is enough even after a relapse, since the alternative is a worse node.
       await this.#returnHome();
-    } else if (url === this.currentUrl) {
-      this.#failOverTo(best.url);
     }
+    this.#leave(url, best.url);
     return best.url;
   }
 
-  #failOverTo(url: string): void {
-    const state = this.#state;
-    const now = performance.now();
+  #rankOf(url: string, partition: number | undefined): number {
+    const isReplica =
+      partition !== undefined && this.#partitions?.isReplica(url, partition, this.currentUrl);
+    if (this.#ejections.has(url)) {
+      return isReplica && this.#overloadedUrls.has(url) ? RANKS.overloadedReplica : RANKS.ejected;
+    }
+    if (isReplica) {
+      return RANKS.replica;
+    }
+    return url === this.currentUrl ? RANKS.current : RANKS.other;
+  }
 
-    if (url === this.#homeUrl) {
-      // This is no return. While all nodes are down, the client passes its home again and again.
-      this.#enter({ name: "home", url, returnedAt: -Infinity });
+  /** Without routing, new calls use one node. A concurrent call may have left this one already. */
+  #mayUse(url: string): boolean {
+    return url === this.currentUrl || this.#partitions !== undefined;
+  }
+
+  /** Stops using a node. If it is the current one, the stand-in takes its place. */
+  #leave(url: string, standIn: string): void {
+    if (!this.#mayUse(url)) {
       return;
     }
-    if (state.name === "home") {
-      // A node can pass its checks and still fail calls. Each return would then cost a timeout.
-      const isRelapse = now - state.returnedAt < RELAPSE_MS;
-      const doubled = Math.min(this.#requiredChecks * 2, MAX_PASSED_CHECKS);
-      this.#requiredChecks = isRelapse ? doubled : MIN_PASSED_CHECKS;
-    }
 
-    // A change of the stand-in does not interrupt the checks of the home, or a return.
-    this.#enter(
-      state.name === "home"
-        ? { name: "away", url, usedAt: now, isCheckingHome: false }
-        : Object.assign(state, { url }),
-    );
-    this.#keepCheckingHome();
+    this.#failedActions.delete(url);
+    // Without routing, the client returns only to its home, so no other node needs checks.
+    if (url === this.#homeUrl || this.#partitions !== undefined) {
+      this.#ejections.eject(url);
+    }
+    if (url === this.currentUrl) {
+      this.#moveTo(standIn, { hasRecovered: false });
+    }
+    this.#notify();
+  }
+
+  #returnTo(url: string): void {
+    if (url === this.#homeUrl) {
+      void this.#returnHome();
+    } else {
+      this.#ejections.readmit(url, { hasRecovered: true });
+      this.#notify();
+    }
   }
 
   /** Pauses the writes, and then uses the home. Concurrent callers share one pause. */
@@ -223,7 +266,8 @@ export class NodeSelector {
 
     const pause = sleep(WRITE_PAUSE_MS, this.closing).then(() => {
       if (this.#state === returning) {
-        this.#enter({ name: "home", url: this.#homeUrl, returnedAt: performance.now() });
+        this.#moveTo(this.#homeUrl, { hasRecovered: true });
+        this.#notify();
       }
     });
     const returning: State = { name: "returning", url: this.currentUrl, pause };
@@ -231,51 +275,20 @@ export class NodeSelector {
     return pause;
   }
 
-  #enter(state: State): void {
-    this.#state = state;
-    this.#failedActions.clear();
+  #moveTo(url: string, { hasRecovered }: { hasRecovered: boolean }): void {
+    this.#ejections.readmit(url, { hasRecovered });
+    this.#failedActions.delete(url);
+    if (url === this.#homeUrl) {
+      this.#state = { name: "home", url };
+    } else if (this.#state.name === "returning") {
+      // A change of the stand-in does not interrupt a return.
+      this.#state.url = url;
+    } else {
+      this.#state = { name: "away", url };
+    }
+  }
+
+  #notify(): void {
     this.#listeners.forEach((listener) => listener());
   }
-
-  #keepCheckingHome(): void {
-    const state = this.#state;
-    if (state.name === "away") {
-      state.usedAt = performance.now();
-      if (!state.isCheckingHome) {
-        void this.#returnWhenReady(state);
-      }
-    }
-  }
-
-  async #returnWhenReady(away: Away): Promise<void> {
-    let passedCount = 0;
-    away.isCheckingHome = true;
-
-    while (passedCount < this.#requiredChecks) {
-      await nextCheckOfHome();
-      const isUnused = passedCount === 0 && performance.now() - away.usedAt > IDLE_MS;
-      if (this.closing.aborted || this.#state !== away || isUnused) {
-        away.isCheckingHome = false;
-        return;
-      }
-      const isReady = (await this.prober.check(this.#homeUrl)) === "ready";
-      passedCount = isReady ? passedCount + 1 : 0;
-    }
-
-    if (this.#state === away) {
-      await this.#returnHome();
-    }
-  }
-}
-
-/**
- * A check in flight keeps the process alive, so all clients check at the same moments. Overlapping
- * checks of a silent node would never let the process exit.
- */
-function nextCheckOfHome(): Promise<void> {
-  const remainingMs = CHECK_INTERVAL_MS - (performance.now() % CHECK_INTERVAL_MS);
-  // A timer can fire early, and the same moment must not count as two checks.
-  const delayMs = Math.ceil(remainingMs < 10 ? remainingMs + CHECK_INTERVAL_MS : remainingMs);
-  // A browser's timer is a number, and has no `unref`.
-  return new Promise((resolve) => setTimeout(resolve, delayMs).unref?.());
 }

@@ -1,11 +1,17 @@
 // The table of failover, continued: faults under a load that arrives at a fixed rate. A client that
 // waits for each reply sends less while it is slow, which hides a backlog that feeds itself
 // (Bronson et al., "Metastable Failures in Distributed Systems", HotOS 2021).
-import { type CallOptions, DEFAULT_TIMEOUT_MS, type WireOperation } from "@dnd/api";
+import {
+  type CallOptions,
+  DEFAULT_TIMEOUT_MS,
+  PARTITION_COUNT,
+  type WireOperation,
+} from "@dnd/api";
 import { setTimerSource, sleep } from "@dnd/async";
 import { type Clock, install } from "@sinonjs/fake-timers";
 import { expect } from "chai";
-import { type Client, createClient } from "../../create_client.ts";
+import { respond } from "../../_test_utils.ts";
+import { type Client, type ClientOptions, createClient } from "../../create_client.ts";
 import type { FetchResponse } from "../http_client.ts";
 
 const FAULT_STARTS_AT = 5_000;
@@ -62,13 +68,7 @@ function isDuringFault(): boolean {
   return performance.now() >= FAULT_STARTS_AT && performance.now() < FAULT_ENDS_AT;
 }
 
-function respond(status: number, body: object): FetchResponse {
-  const headers = new Headers({ "content-type": "application/json", etag: '"1"' });
-  const { buffer } = new TextEncoder().encode(JSON.stringify(body));
-  return { status, headers, body: null, arrayBuffer: () => Promise.resolve(buffer) };
-}
-
-/** Nodes that store nothing. The fault strikes the one named `home`. */
+/** Nodes that store nothing. The fault strikes the one named `a`. */
 function createNodes(fault: Fault, { responseMs }: Pick<Load, "responseMs">) {
   const requests: { host: string; at: number }[] = [];
   /** The values that were sent for the hot key and not refused, in the order of their arrival. */
@@ -77,7 +77,14 @@ function createNodes(fault: Fault, { responseMs }: Pick<Load, "responseMs">) {
 
   async function fetch(url: string, { method = "", body }: RequestInit): Promise<FetchResponse> {
     const { host, pathname } = new URL(url);
-    const active = host === "home" && isDuringFault() ? fault : undefined;
+    const active = host === "a" && isDuringFault() ? fault : undefined;
+    if (pathname === "/partitions") {
+      const length = host === "no-replica" ? 0 : PARTITION_COUNT;
+      return respond(200, {
+        clusterId: "ours",
+        inSync: Array.from({ length }, (_, index) => index),
+      });
+    }
     requests.push({ host, at: performance.now() });
     if (active === "a crash") {
       throw Object.assign(new Error("refused"), { code: "ECONNREFUSED" });
@@ -107,11 +114,11 @@ function createNodes(fault: Fault, { responseMs }: Pick<Load, "responseMs">) {
 
 async function expectRecovery(
   clock: Clock,
-  { fault, load, urls }: { fault: Fault; load: Load; urls: string[] },
+  { fault, load, options }: { fault: Fault; load: Load; options: ClientOptions },
   optionsOfCall: () => CallOptions,
 ): Promise<void> {
   const { fetch, requests, written } = createNodes(fault, load);
-  await using client = createClient({ urls, fetch, inOrder: true });
+  await using client = createClient({ ...options, fetch, inOrder: true });
   const latenciesMs: Promise<number>[] = [];
 
   for (let count = 0; performance.now() < LOAD_ENDS_AT; count++) {
@@ -131,14 +138,19 @@ async function expectRecovery(
   const slowestMs = Math.max(...(await Promise.all(latenciesMs)));
   expect(slowestMs, "the slowest call, or a failed one").to.be.below(3 * load.responseMs);
   expect(written).to.deep.equal([...new Set(written)].sort((a, b) => a - b));
-  expect(requests.filter(({ host, at }) => at >= RECOVERED_AT && host !== "home")).to.deep.equal(
-    [],
-  );
+  expect(requests.filter(({ host, at }) => at >= RECOVERED_AT && host !== "a")).to.deep.equal([]);
   expect(clock.countTimers(), "the timers that are left").to.equal(0);
 }
 
-for (const urls of [["http://home"], ["http://home", "http://b", "http://c"]]) {
-  describe(`A client with ${urls.length} URLs, under a load at a fixed rate`, () => {
+const URLS = ["http://a", "http://b", "http://c"];
+
+for (const [name, options] of Object.entries<ClientOptions>({
+  "with one URL": { urls: URLS.slice(0, 1) },
+  "with three URLs": { urls: URLS },
+  "that routes to its home": { urls: URLS, consistency: "quorum" },
+  "that routes to another node": { urls: ["http://no-replica", ...URLS], consistency: "quorum" },
+})) {
+  describe(`A client ${name}, under a load at a fixed rate`, () => {
     let clock: Clock;
 
     beforeEach(() => {
@@ -149,7 +161,7 @@ for (const urls of [["http://home"], ["http://home", "http://b", "http://c"]]) {
 
     it("sheds only the excess writes of a key that is read and written too often", async () => {
       const { fetch, written } = createNodes("a tenfold load", { responseMs: 250 });
-      await using client = createClient({ urls, fetch, inOrder: true });
+      await using client = createClient({ ...options, fetch, inOrder: true });
 
       // A write waits for the read before it, so four of every five have time to run.
       for (let count = 0; count < 400; count++) {
@@ -165,7 +177,7 @@ for (const urls of [["http://home"], ["http://home", "http://b", "http://c"]]) {
       for (const [loadName, load] of Object.entries(LOADS)) {
         for (const [timeoutName, optionsOfCall] of Object.entries(TIMEOUTS)) {
           it(`recovers from ${fault}, with ${loadName} and ${timeoutName}`, () =>
-            expectRecovery(clock, { fault, load, urls }, optionsOfCall));
+            expectRecovery(clock, { fault, load, options }, optionsOfCall));
         }
       }
     }
