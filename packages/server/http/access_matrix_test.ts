@@ -37,6 +37,8 @@ const KEYS = ["app/a", "app", "app%2Fa", "other/app/a", "é %2F+*/a", "é / x/a"
 
 const PUBLIC_PATHS = /^\/(health|health\/ready|openapi\.json|docs|(docs|dashboard)\/{key})?$/;
 
+const ROUTING = "GET /partitions";
+
 interface Sample {
   role: Role;
   query?: Record<string, string>;
@@ -155,10 +157,17 @@ describe("Access by route and credential", function () {
         }
       });
 
-      it("closes every route without a sample to the tokens with a prefix", async () => {
+      it("reports the node's partitions to any token", async () => {
+        for (const token of Object.keys(CREDENTIALS)) {
+          const { text } = await send(baseUrls[setup], ROUTING, { token });
+          expect(JSON.parse(text), token).to.have.property("inSync").with.length(1024);
+        }
+      });
+
+      it("closes every other route without a sample to the tokens with a prefix", async () => {
         const tokens = Object.keys(CREDENTIALS).filter((token) => !isAllowed(token, "read", ""));
 
-        for (const route of routes.filter((name) => !(name in SAMPLES))) {
+        for (const route of routes.filter((name) => !(name in SAMPLES) && name !== ROUTING)) {
           for (const token of tokens) {
             const { status } = await send(baseUrls[setup], route, { token, key: "app/a" });
             expect(status, `${route} with ${token}`).to.equal(403);

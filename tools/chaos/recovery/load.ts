@@ -39,7 +39,8 @@ interface Application {
 
 /**
  * Runs until it is disposed of. Each node is the home of two clients, so that a fault of any node
- * strikes both: one is pinned to it, and one has all URLs and can fail over.
+ * strikes both: one is pinned to it, and one has all URLs and can fail over. One more client
+ * routes its calls.
  */
 export class Load implements AsyncDisposable {
   readonly #cluster: Cluster;
@@ -56,6 +57,7 @@ export class Load implements AsyncDisposable {
       connect(`${home.name}-pinned`, [home]),
       connect(`${home.name}-failover`, [home, ...nodes.slice(index + 1), ...nodes.slice(0, index)]),
     ]);
+    this.#applications.push(connect("routing", [...nodes] as Application["nodes"], "quorum"));
     this.#loops = this.#applications.flatMap((application) =>
       streams.map((stream) => this.#repeat(stream, application)),
     );
@@ -117,9 +119,9 @@ export class Load implements AsyncDisposable {
   }
 }
 
-/** The client has its default options, except that its home is not left to chance. */
-function connect(name: string, nodes: Application["nodes"]): Application {
-  const client = createClient({ urls: nodes.map(({ url }) => url), inOrder: true });
+/** The home of the client is not left to chance. */
+function connect(name: string, nodes: Application["nodes"], consistency?: "quorum"): Application {
+  const client = createClient({ urls: nodes.map(({ url }) => url), inOrder: true, consistency });
   return { name, nodes, client };
 }
 
