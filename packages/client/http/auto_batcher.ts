@@ -265,13 +265,13 @@ export class AutoBatcher {
     }
   }
 
-  /** Takes the queues for which a window has room again, on the node that they would use now. */
+  /** Takes the queues for which a window has room again, or that would use another node by now. */
   #unblock(window: Window, batches: Batch[]): void {
     const { nodes } = this.#transport;
     for (const [fullUrl, queues] of window.blocked) {
       for (const [queue, { attempt, queued }] of queues) {
         const url = nodes.nextUrl(attempt.failedUrls, queued.call.request.partition);
-        if (this.#isFull(window, url)) {
+        if (url === fullUrl && this.#isFull(window, url)) {
           break;
         }
         queues.delete(queue);

@@ -57,8 +57,8 @@ function registerQuorumMetrics(registry: Registry, { replicator }: Core): void {
   new Counter({
     name: "dnd_coordinated_operations_total",
     help:
-      "Number of operations on single keys that this node has coordinated, as a replica of the " +
-      "key or as a non-replica, which costs more",
+      "Number of operations on single keys that this node has coordinated, with the label " +
+      "coordinator set to replica, or to non-replica if the key is stored elsewhere",
     labelNames: ["coordinator"],
     registers: [registry],
     collect() {

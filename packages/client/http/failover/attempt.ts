@@ -72,8 +72,8 @@ export class RequestAttempt {
     this.deadline.release();
     this.#stopChecks();
     if (url !== undefined) {
-      const isOverload = error?.status === 429;
-      this.#nodes.report(url, verdict, { action: this.#request.action, failedUrls, isOverload });
+      const isRefusal = error !== undefined && error.status > 0 && verdict !== "failed";
+      this.#nodes.report(url, verdict, { action: this.#request.action, failedUrls, isRefusal });
     }
   }
 

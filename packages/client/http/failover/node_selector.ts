@@ -52,11 +52,8 @@ export function spreadOrder(urls: readonly string[]): string[] {
   return order;
 }
 
-/**
- * The order in which a routing client tries its nodes. An overloaded replica comes before the other
- * nodes, because a call through those costs the cluster more. That could sustain the overload.
- */
-const RANKS = { replica: 0, overloadedReplica: 1, current: 2, other: 3, ejected: 4 };
+/** The order in which a routing client tries its nodes. */
+const RANKS = { replica: 0, refusingReplica: 1, current: 2, other: 3, ejected: 4 };
 
 type State =
   { name: "home" | "away"; url: string } | { name: "returning"; url: string; pause: Promise<void> };
@@ -74,8 +71,8 @@ interface ReportedAttempt {
   action: string;
   /** The nodes that have failed its call before. */
   failedUrls: readonly string[];
-  /** Whether the node has refused it with 429. */
-  isOverload: boolean;
+  /** Whether the node has answered it with an error of its own. */
+  isRefusal: boolean;
 }
 
 /** Fails over from a client's nodes, and returns to them once they have recovered. */
@@ -91,8 +88,8 @@ export class NodeSelector {
   readonly #listeners: (() => void)[] = [];
   /** What each node in use has failed since it last served a call. */
   readonly #failedActions = new Map<string, Set<string>>();
-  /** The nodes whose latest failure was an overload. */
-  readonly #overloadedUrls = new Set<string>();
+  /** The nodes whose latest failure was a refusal, and that have not been silent since. */
+  readonly #refusingUrls = new Set<string>();
   #state: State;
 
   constructor(urls: readonly string[], { prober, closing, partitions }: SelectorOptions) {
@@ -158,10 +155,10 @@ export class NodeSelector {
       return;
     }
 
-    if (attempt.isOverload) {
-      this.#overloadedUrls.add(url);
+    if (attempt.isRefusal) {
+      this.#refusingUrls.add(url);
     } else if (verdict !== "unanswered") {
-      this.#overloadedUrls.delete(url);
+      this.#refusingUrls.delete(url);
     }
     if (!this.#mayUse(url) || this.urls.length === 1) {
       return;
@@ -205,7 +202,7 @@ export class NodeSelector {
     }
 
     if (health === "silent") {
-      this.#overloadedUrls.delete(url);
+      this.#refusingUrls.delete(url);
     }
     if (url === this.currentUrl && best.url === this.#homeUrl) {
       // One check is enough even after a relapse, since the alternative is a worse node.
@@ -216,12 +213,15 @@ export class NodeSelector {
   }
 
   #rankOf(url: string, partition: number | undefined): number {
-    const isReplica =
-      partition !== undefined && this.#partitions?.isReplica(url, partition, this.currentUrl);
+    const isReplica = (each: string) =>
+      partition !== undefined && this.#partitions?.isReplica(each, partition, this.currentUrl);
     if (this.#ejections.has(url)) {
-      return isReplica && this.#overloadedUrls.has(url) ? RANKS.overloadedReplica : RANKS.ejected;
+      // If several replicas refuse their keys, another coordinator is unlikely to do better. It
+      // would add to their load, and could sustain an overload after its cause has gone.
+      const refusing = [...this.#refusingUrls].filter(isReplica);
+      return refusing.length > 1 && refusing.includes(url) ? RANKS.refusingReplica : RANKS.ejected;
     }
-    if (isReplica) {
+    if (isReplica(url)) {
       return RANKS.replica;
     }
     return url === this.currentUrl ? RANKS.current : RANKS.other;

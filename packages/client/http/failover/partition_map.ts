@@ -13,7 +13,7 @@ const POLL_TIMEOUT_MS = 3_000;
 
 interface Report {
   clusterId: WirePartitions["clusterId"];
-  inSync: ReadonlySet<number>;
+  inSync: Set<number>;
 }
 
 /** The partitions that each of a client's URLs has in sync. */
@@ -52,25 +52,25 @@ export class PartitionMap {
   }
 
   async #pollAll(currentUrl: string): Promise<void> {
-    const report = await this.#poll(currentUrl);
+    await this.#poll(currentUrl);
+    const otherUrls = this.#urls.filter((url) => url !== currentUrl);
 
     // In a cluster of three, the home has every partition, and the other nodes need not be asked.
-    if (currentUrl !== this.#urls[0] || report?.inSync.size !== PARTITION_COUNT) {
-      const otherUrls = this.#urls.filter((url) => url !== currentUrl);
+    const hasEverything = this.#reports.get(currentUrl)?.inSync.size === PARTITION_COUNT;
+    if (hasEverything && currentUrl === this.#urls[0]) {
+      otherUrls.forEach((url) => this.#reports.delete(url));
+    } else {
       await Promise.all(otherUrls.map((url) => this.#poll(url)));
     }
   }
 
-  async #poll(url: string): Promise<Report | undefined> {
+  async #poll(url: string): Promise<void> {
     const limits = { timeoutMs: POLL_TIMEOUT_MS, signal: this.#closing };
     try {
-      const report = await withTimeout((signal) => this.#fetchReport(url, signal), limits);
-      this.#reports.set(url, report);
-      return report;
+      this.#reports.set(url, await withTimeout((signal) => this.#fetchReport(url, signal), limits));
     } catch {
-      // Keep the previous report. If the node is down, failover skips it. If it is overloaded,
-      // calls that went to other nodes than the replicas would add to the load.
-      return undefined;
+      // A node that is silent, or refuses the token, would fail the calls that were routed to it.
+      this.#reports.get(url)?.inSync.clear();
     }
   }
 

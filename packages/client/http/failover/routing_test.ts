@@ -20,7 +20,7 @@ const POLL_INTERVAL_MS = 10_000;
 const groupOf = (partition: number) => (partition % 2 === 0 ? "a" : "b");
 
 function keysOf(group: string): [string, ...string[]] {
-  const keys = Array.from({ length: 3_000 }, (_, index) => `key${index}`);
+  const keys = Array.from({ length: 5_000 }, (_, index) => `key${index}`);
   const isInGroup = (key: string) =>
     groupOf(Math.floor(hashKey(key) / BUCKETS_PER_PARTITION)) === group;
   return keys.filter(isInGroup) as [string, ...string[]];
@@ -56,7 +56,7 @@ describe("A client with quorum consistency", () => {
     const url = new URL(text);
     const { host, pathname } = url;
     requests.push(url);
-    await sleep(1);
+    await sleep(pathname === "/batch" ? 10 : 1);
 
     const inSync = PARTITIONS.filter((partition) => host.startsWith(groupOf(partition)));
     const response = faults[host]?.(pathname) ?? reporting(inSync)(pathname);
@@ -251,14 +251,45 @@ describe("A client with quorum consistency", () => {
     expect(await hostsOf(client.put(String(MORE_OF_B.at(-1)), 1))).to.equal("b1");
   });
 
-  it("keeps trying the replicas first after all of them were overloaded", async () => {
+  for (const [name, fault] of Object.entries({ overload, noQuorum })) {
+    it(`keeps trying the replicas first after all have refused a call: ${name}`, async () => {
+      await connect();
+      faults = { b1: fault, b2: fault, b3: fault };
+      expect(await hostsOf(client.put(B, 1))).to.equal("b1 b2 b3 a1");
+
+      faults = {};
+
+      expect(await hostsOf(client.put(B, 2))).to.equal("b1");
+    });
+  }
+
+  for (const [name, changes, host] of [
+    ["has fallen silent", { b1: hang }, "b2"],
+    ["refuses the token", { b1: () => respond(401, { code: "unauthorized" }) }, "b2"],
+    ["has handed its keys to the home", { a1: reporting(PARTITIONS), b1: hang }, "a2"],
+  ] as const) {
+    it(`learns from a poll that a replica ${name}`, async () => {
+      await connect();
+      faults = changes;
+      await clock.tickAsync(POLL_INTERVAL_MS);
+      await hostsOf(client.get(A).then(() => sleep(4_000)));
+
+      faults = { ...changes, a1: hang };
+      await hostsOf(client.get(A));
+
+      expect(await hostsOf(client.put(B, 1))).to.equal(host);
+    });
+  }
+
+  it("divides a backlog among the groups once their reports have arrived", async () => {
+    faults = { a1: reporting(PARTITIONS) };
     await connect();
-    faults = { b1: overload, b2: overload, b3: overload };
-    expect(await hostsOf(client.put(B, 1))).to.equal("b1 b2 b3 a1");
+    await clock.tickAsync(POLL_INTERVAL_MS);
+    faults = { b1: only("/batch", hang) };
 
-    faults = {};
+    void Promise.allSettled(MORE_OF_B.map((key) => client.put(key, 1)));
 
-    expect(await hostsOf(client.put(B, 2))).to.equal("b1");
+    await hostsOf(client.put(A, 1, { timeoutMs: 400 }));
   });
 
   it("serves one group's calls while those of another fill the window of a hung node", async () => {
