@@ -72,7 +72,7 @@ export function preferenceList<T extends PlacementMember>(
   return chosen.sort(byOwnScore).map(({ member }) => member);
 }
 
-/** Sorts members by their score for a partition, highest first, regardless of zones. */
+/** Sorts members by their group's score for a partition, highest first, regardless of zones. */
 export function rankMembers<T extends PlacementMember>(
   partition: number,
   members: readonly T[],
