@@ -8,6 +8,7 @@
 // Handoff: a node with data of a partition that is not assigned to it pushes the data to the
 // assigned members, drains the partition, and deletes its copy. This covers both the previous
 // replicas after a membership change and the fallbacks of sloppy writes.
+import { performance } from "@dnd/async";
 import { assertInvariant } from "@dnd/store/replica";
 import type { CyclePlan, TransferSessions } from "../anti_entropy/scheduler.ts";
 import type { SyncResult } from "../anti_entropy/sync.ts";
@@ -24,7 +25,7 @@ import {
 } from "./attempt.ts";
 import { BulkCopy } from "./bulk_copy.ts";
 import { Purger } from "./purger.ts";
-import { count, decideTransfer } from "./transfer.ts";
+import { count, decideTransfer, shouldDeferDrain, type Transfer } from "./transfer.ts";
 import { TransferScheduler } from "./transfer_scheduler.ts";
 
 /**
@@ -54,6 +55,8 @@ export class Rebalancer {
   readonly #purger: Purger;
   /** The partitions for which the last cycle has decided `merge-survivors`. */
   readonly #partitionsToMerge = new Set<number>();
+  /** When each unfinished handoff could first have drained, by partition. */
+  readonly #drainableSince = new Map<number, number>();
 
   constructor(context: NodeContext, reports: ReportTable, options: RebalancerOptions) {
     this.#context = context;
@@ -146,6 +149,11 @@ export class Rebalancer {
     }
 
     const unfinished = attempts.filter(({ partition }) => needsTransfer(this.#context, partition));
+    for (const partition of this.#drainableSince.keys()) {
+      if (!needsTransfer(this.#context, partition)) {
+        this.#drainableSince.delete(partition);
+      }
+    }
     this.blockingPeerIds = this.#scheduler.findBlockingPeers(unfinished, hasHeardFromAllPeers);
     return bootstrapped.length > 0 || handedOff.length > 0;
   }
@@ -185,7 +193,7 @@ export class Rebalancer {
           initialized.push(partition);
           break;
         case "drain":
-          placement.states.startDraining([partition]);
+          this.#drainInTurn(partition, transfer);
           break;
         case "release":
           handedOff.push(partition);
@@ -205,6 +213,18 @@ export class Rebalancer {
       }
     }
     return { bootstrapped, initialized, handedOff };
+  }
+
+  #drainInTurn(partition: number, transfer: Transfer): void {
+    const { states } = this.#context.placement;
+    const since = this.#drainableSince.get(partition) ?? performance.now();
+    this.#drainableSince.set(partition, since);
+
+    // A fallback counts in no quorum, so its drain delays no write.
+    const isFallback = states.stateOf(partition) === "absent";
+    if (isFallback || !shouldDeferDrain(transfer, performance.now() - since)) {
+      states.startDraining([partition]);
+    }
   }
 
   /** Saves the release of partitions, and then starts to delete their data. */

@@ -51,6 +51,9 @@ export type TransferDecision =
 
 const HANDOFF_STEPS = { none: "drain", intact: "release", spoiled: "start-over" } as const;
 
+/** Longer than another replica takes to collect a batch of handoffs, and to drain it. */
+export const MAX_DRAIN_DEFERRAL_MS = 15_000;
+
 export function decideTransfer(transfer: Transfer): TransferDecision {
   const { selfId, assigned, partners, hasHeardFromAllPeers, drain } = transfer;
   if (!assigned.includes(selfId)) {
@@ -64,6 +67,33 @@ export function decideTransfer(transfer: Transfer): TransferDecision {
   // partners has nothing to compare, so it needs neither a session nor digests.
   const hasMergedSurvivors = count(transfer, ["merged"]) === partners.size;
   return hasHeardFromAllPeers && hasMergedSurvivors ? "initialize" : "merge-survivors";
+}
+
+/**
+ * Whether a replica that could drain should let other outgoing replicas finish first. A draining
+ * replica refuses writes, but counts in the size of a quorum. When a partition moves to another
+ * group, a quorum is four of six, so writes would wait if all three drained together. They take
+ * turns in the order of their ids, as many at a time as a quorum can spare.
+ *
+ * Only latency depends on this. A replica therefore waits for no partner that is silent or full,
+ * and for the others only briefly: they may be stuck, or consider themselves assigned.
+ *
+ * @param deferredMs the time since this replica could first have drained
+ */
+export function shouldDeferDrain(transfer: Transfer, deferredMs: number): boolean {
+  const { selfId, assigned, partners } = transfer;
+  // A sole assigned member is no majority beside the last outgoing replica, whatever the order.
+  if (assigned.length === 1 || deferredMs >= MAX_DRAIN_DEFERRAL_MS) {
+    return false;
+  }
+
+  const predecessors = [...partners].filter(
+    ([id, state]) =>
+      state === "draining" || (state === "synced" && id < selfId && !assigned.includes(id)),
+  );
+  const writableCount = count(transfer, ["synced", "draining"]) - predecessors.length;
+  const replicaCount = countPossiblyInSync(transfer) + 1;
+  return predecessors.length > 0 && writableCount <= replicaCount / 2;
 }
 
 /**

@@ -2,7 +2,9 @@ import { expect } from "chai";
 import {
   canUndoBootstrap,
   decideTransfer,
+  MAX_DRAIN_DEFERRAL_MS,
   type PartnerState,
+  shouldDeferDrain,
   type Transfer,
   type TransferDecision,
 } from "./transfer.ts";
@@ -59,6 +61,33 @@ const WITHDRAWALS = [
   ["*dx|+", true],
 ] as const;
 
+/** The ids ascend from left to right. */
+const DEFERRALS = [
+  // A quorum can spare one or two outgoing replicas.
+  ["+++|*", false],
+  ["+++|+*", false],
+  ["+++|*++", false],
+  ["+++|+*+", false],
+  // It cannot spare the third.
+  ["+++|++*", true],
+  ["+++|dd*", true],
+  ["+++|*dd", true],
+  ["++|+*", true],
+  ["+++++|+++*+", false],
+  ["+++++|++++*", true],
+  // A replica that takes no writes leaves less to spare, but is not waited for.
+  ["+++|+*x", true],
+  ["+++|f+*", true],
+  ["+++|x*+", false],
+  ["+++|xx*", false],
+  ["+++|??*", false],
+  ["+++|ff*", false],
+  ["++x|*", false],
+  // A replica that is out of sync does not count.
+  ["+++|-+*", false],
+  ["+|+*", false],
+] as const;
+
 function parse(notation: string): Transfer {
   const members = [...notation.replace("|", "")].map((mark, id) => ({ mark, id: String(id) }));
   const peers = members.filter(({ mark }) => mark !== "*");
@@ -78,6 +107,19 @@ describe("decideTransfer", () => {
       expect(decideTransfer({ ...parse(members), ...other })).to.equal(expected);
     });
   }
+});
+
+describe("shouldDeferDrain", () => {
+  for (const [members, expected] of DEFERRALS) {
+    it(`is ${expected} for ${members}`, () => {
+      expect(shouldDeferDrain(parse(members), 0)).to.equal(expected);
+    });
+  }
+
+  it("stops waiting for replicas that do not finish", () => {
+    expect(shouldDeferDrain(parse("+++|++*"), MAX_DRAIN_DEFERRAL_MS - 1)).to.equal(true);
+    expect(shouldDeferDrain(parse("+++|++*"), MAX_DRAIN_DEFERRAL_MS)).to.equal(false);
+  });
 });
 
 describe("canUndoBootstrap", () => {
