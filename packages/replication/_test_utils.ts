@@ -83,8 +83,8 @@ export class TestNetwork {
   intercept: (rpc: RecordedRpc) => Promise<void> | void = () => {};
   readonly #endpoints = new Map<string, Endpoint>();
 
-  attach(id: string, endpoint: Omit<Endpoint, "member">): void {
-    this.#endpoints.set(id, { ...endpoint, member: { id, address: id, isAlive: true } });
+  attach(id: string, endpoint: Omit<Endpoint, "member">, group?: string): void {
+    this.#endpoints.set(id, { ...endpoint, member: { id, group, address: id, isAlive: true } });
     this.#notifyAll();
   }
 
@@ -241,6 +241,7 @@ export class StaticCluster {
 
 export interface LiveNode extends WorkContext {
   readonly id: string;
+  readonly group: string | undefined;
   readonly map: VersionedMap;
   replicator: Replicator;
   snapshot?: Uint8Array;
@@ -275,11 +276,12 @@ export class LiveCluster {
    * Starts a node. The first one founds the cluster, and is in sync when this resolves. The others
    * know their peers at once, and fetch the routing table from them.
    */
-  async add(): Promise<LiveNode> {
+  async add(group?: string): Promise<LiveNode> {
     const work = { pacer: new Pacer(), tasks: new TaskList() };
     const node = {
       ...work,
       id: `node${this.#addedCount++}`,
+      group,
       map: await VersionedMap.open(new MemoryLevel(), work),
     } as LiveNode;
     this.nodes.push(node);
@@ -292,10 +294,10 @@ export class LiveCluster {
   }
 
   /** Starts nodes, and waits until they have rebalanced. */
-  async addBalanced(count: number): Promise<LiveNode[]> {
+  async addBalanced(count: number, groups: readonly string[] = []): Promise<LiveNode[]> {
     const added: LiveNode[] = [];
     while (added.length < count) {
-      added.push(await this.add());
+      added.push(await this.add(groups[added.length]));
     }
     await this.untilBalanced();
     return added;
@@ -303,10 +305,10 @@ export class LiveCluster {
 
   /** Starts a node's replicator from its last snapshot. */
   start(node: LiveNode): void {
-    const { id } = node;
+    const { id, group } = node;
     const replicator = new Replicator({
       ...node,
-      self: { id },
+      self: { id, group },
       replicationFactor: this.#replicationFactor,
       peers: () => this.network.peersOf(id),
       transport: this.network.transportOf(id),
@@ -316,10 +318,14 @@ export class LiveCluster {
       },
     });
     node.replicator = replicator;
-    this.network.attach(id, {
-      handleRpc: replicator.handleRpc,
-      membersChanged: () => replicator.membership.membersChanged(),
-    });
+    this.network.attach(
+      id,
+      {
+        handleRpc: replicator.handleRpc,
+        membersChanged: () => replicator.membership.membersChanged(),
+      },
+      group,
+    );
   }
 
   async stop({ id, replicator }: LiveNode): Promise<void> {

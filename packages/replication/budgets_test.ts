@@ -1,10 +1,13 @@
 // What each kind of operation costs on three healthy replicas, for all of them together. A loss of
 // a few percent disappears in the noise of a benchmark, but not in a count. A change that raises a
 // figure has to edit this table, and to say why.
+//
+// The same table holds for nine nodes in three groups, if the client routes each key to a replica.
 import { mock } from "node:test";
 import { promiseHooks } from "node:v8";
 import { hasCode } from "@dnd/api";
 import { sleep } from "@dnd/async";
+import { partitionOf } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import { MemoryLevel } from "memory-level";
@@ -60,19 +63,32 @@ const SAMPLE_COUNT = 6;
 const STARTUP_MS = 10_000;
 const SETTLE_MS = 50;
 
-describe("The cost of an operation", () => {
+describe("The cost of an operation on three nodes", () => testBudgets(3));
+
+describe("The cost of a routed operation on nine nodes in groups", () =>
+  testBudgets(9, [..."aaabbbccc"]));
+
+function testBudgets(size: number, groups?: string[]): void {
   let cluster: LiveCluster;
   let commitCount = 0;
 
   before(async () => {
     cluster = new LiveCluster();
-    await cluster.addBalanced(3);
+    await cluster.addBalanced(size, groups);
     await sleep(STARTUP_MS);
     cluster.nodes.forEach(({ map }) => map.on("commit", () => commitCount++));
     // Without a delay, two steps of one operation could share a commit or a read by chance.
     cluster.network.intercept = () => sleep(5);
   });
   after(() => cluster[Symbol.asyncDispose]());
+
+  /** Returns keys that a client would route to the first node. */
+  function routedKeys(prefix: string): string[] {
+    const { id, replicator } = cluster.nodes[0] as LiveNode;
+    return Array.from({ length: 100 }, (_, index) => `${prefix}/${index}`)
+      .filter((key) => replicator.membership.preferenceList(partitionOf(key)).includes(id))
+      .slice(0, SAMPLE_COUNT);
+  }
 
   async function measure(operation: Operation, options: ExecuteOptions): Promise<Cost> {
     const { coordinator } = (cluster.nodes[0] as LiveNode).replicator;
@@ -96,11 +112,12 @@ describe("The cost of an operation", () => {
   for (const [row, [name, level, state, budget]] of BUDGETS.entries()) {
     it(`equals its budget: ${name} at the ${level} level, of a key that is ${state}`, async () => {
       const options = level === "default" ? {} : { r: level, w: level };
-      const keys = Array.from({ length: SAMPLE_COUNT }, (_, index) => `${row}/${index}`);
+      const keys = routedKeys(`${row}`);
+      const replicas = cluster.nodes.slice(0, 3);
       if (state !== "absent") {
         // A commit of this many keys adds none of them to the cache.
         const entries = keys.map((key) => createEntry({ key, value: VALUE }, Date.now()));
-        await Promise.all(cluster.nodes.map(({ map }) => map.merge(entries)));
+        await Promise.all(replicas.map(({ map }) => map.merge(entries)));
       }
 
       const samples: Cost[] = [];
@@ -116,7 +133,7 @@ describe("The cost of an operation", () => {
       expect(cost).to.deep.equal(budget);
     });
   }
-});
+}
 
 function rethrowUnlessRefusal(error: unknown): void {
   if (!hasCode(error, "precondition-failed", "not-found")) {
