@@ -33,10 +33,12 @@ export interface ChurnSummary {
 export function churnRun(seed: number): Promise<ChurnSummary> {
   return inVirtualTime(seed, async () => {
     const startedAt = Date.now();
-    const size = pick([4, 5]);
+    const hasGroups = seed % 4 === 1;
+    const size = pick(hasGroups ? [4, 6] : [4, 5]);
     const cluster = new SimulatedCluster({
       size,
       replicationFactor: 3,
+      groups: hasGroups ? [..."aaabbb"] : undefined,
       clockOffsetsMs: Array.from({ length: size }, randomClockOffsetMs),
       replaceAfterMs: seed % 3 === 0 ? undefined : 3 * SECOND_MS,
     });
@@ -48,7 +50,10 @@ export function churnRun(seed: number): Promise<ChurnSummary> {
     await assertBecomesHealthy(cluster.nodes);
 
     const clients = new Clients(cluster);
-    const outages = new Outages(cluster, (disk) => clients.forgiveLoss(disk));
+    const outages = new Outages(cluster, {
+      hasGroups,
+      beforeLoss: (disk) => clients.forgiveLoss(disk),
+    });
     for (let episode = 0; episode < EPISODES; episode++) {
       for (let count = 0; count < FAULTS_PER_EPISODE; count++) {
         await outages.injectFault();

@@ -1,6 +1,7 @@
 // The faults of a churn run. Each lasts for hours, until a later one or `recover` ends it.
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { SimulatedDisk } from "../cluster/disk.ts";
+import { groupFaults, randomGroup } from "../cluster/groups.ts";
 import { randomLinkShape } from "../cluster/links.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { chance, pick } from "../prng.ts";
@@ -16,10 +17,17 @@ interface Backup {
   restore: ReturnType<SimulatedNode["backUp"]>;
 }
 
+interface OutageOptions {
+  /** Whether nodes get replica groups, change them, and crash with them. */
+  hasGroups: boolean;
+  beforeLoss: (disk: SimulatedDisk) => void;
+}
+
 export class Outages {
   /** The nodes that were forgotten, restored or damaged. No other may quarantine anything. */
   readonly victims: Set<SimulatedNode> = new Set();
   readonly #cluster: SimulatedCluster;
+  readonly #hasGroups: boolean;
   readonly #beforeLoss: (disk: SimulatedDisk) => void;
   readonly #clockVictim: SimulatedNode;
   readonly #backups: Backup[] = [];
@@ -27,8 +35,9 @@ export class Outages {
   readonly #keys = new Set<string>();
   #hasLostStore = false;
 
-  constructor(cluster: SimulatedCluster, beforeLoss: (disk: SimulatedDisk) => void) {
+  constructor(cluster: SimulatedCluster, { hasGroups, beforeLoss }: OutageOptions) {
     this.#cluster = cluster;
+    this.#hasGroups = hasGroups;
     this.#beforeLoss = beforeLoss;
     this.#clockVictim = pick(cluster.nodes);
   }
@@ -52,6 +61,7 @@ export class Outages {
       () => this.#forget(node),
       () => this.#restore(pick(this.#backups)),
       () => this.#damage(node),
+      ...(this.#hasGroups ? groupFaults(node, nodes) : []),
     ];
     // The next fault often strikes just as the previous ones end.
     if (chance(1 / 3)) {
@@ -85,7 +95,7 @@ export class Outages {
 
   async #addNode(): Promise<void> {
     if (this.#cluster.nodes.length < MAX_NODES) {
-      await this.#cluster.addNode().start();
+      await this.#cluster.addNode({ group: this.#hasGroups ? randomGroup() : undefined }).start();
     }
   }
 

@@ -16,6 +16,8 @@ export interface ClusterOptions {
   clockOffsetsMs?: readonly number[] | undefined;
   /** The zone of each initial node. Default: none. */
   zones?: readonly string[] | undefined;
+  /** The replica group of each initial node. Default: none. */
+  groups?: readonly (string | undefined)[] | undefined;
   /** How long a member may be down before it is replaced. Default: it is never replaced. */
   replaceAfterMs?: number | undefined;
   /** Whether the nodes behave as if they had no data directory. Default: false. */
@@ -25,6 +27,7 @@ export interface ClusterOptions {
 interface AddNodeOptions {
   clockOffsetMs?: number | undefined;
   zone?: string | undefined;
+  group?: string | undefined;
 }
 
 /** A cluster in one process. Create it inside `inVirtualTime`, and then start its nodes. */
@@ -38,13 +41,17 @@ export class SimulatedCluster {
   #nextNodeNumber = 0;
 
   constructor(options: ClusterOptions) {
-    const { size, clockOffsetsMs = [], zones = [] } = options;
+    const { size, clockOffsetsMs = [], zones = [], groups = [] } = options;
     this.#options = options;
     this.network = new SimulatedNetwork((id) => this.#nodes.find((node) => node.id === id));
     this.#membership = new SimulatedMembership(this.network, () => this.#nodes);
 
     for (let index = 0; index < size; index++) {
-      this.addNode({ clockOffsetMs: clockOffsetsMs[index], zone: zones[index] });
+      this.addNode({
+        clockOffsetMs: clockOffsetsMs[index],
+        zone: zones[index],
+        group: groups[index],
+      });
     }
   }
 
@@ -57,7 +64,7 @@ export class SimulatedCluster {
   }
 
   /** Adds an empty node. It joins once it is running, and reaches a member among its seeds. */
-  addNode({ clockOffsetMs = 0, zone }: AddNodeOptions = {}): SimulatedNode {
+  addNode({ clockOffsetMs = 0, zone, group }: AddNodeOptions = {}): SimulatedNode {
     const isFounder = this.#nextNodeNumber === 0;
     const node: SimulatedNode = new SimulatedNode(`node${this.#nextNodeNumber++}`, {
       network: this.network,
@@ -66,6 +73,7 @@ export class SimulatedCluster {
       isEphemeral: this.#options.isEphemeral,
       clockOffsetMs,
       zone,
+      group,
       onReplace: (id) => this.replacedIds.add(id),
       onPurge: (header) => assertSafeToPurge(node, header, this.#nodes),
       onStart: async () => {

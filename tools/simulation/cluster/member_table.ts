@@ -11,6 +11,7 @@ export interface MemberRecord {
 /** One node's records of all members that it has heard of, including itself. It is durable. */
 export class MemberTable {
   readonly #records = new Map<string, MemberRecord>();
+  readonly #labels = new Map<string, { group: string | undefined; revision: number }>();
   readonly #onRemoval: (id: string) => void;
 
   constructor(onRemoval: (id: string) => void) {
@@ -34,6 +35,15 @@ export class MemberTable {
     return this.recordOf(id).isRemoved;
   }
 
+  groupOf(id: string): string | undefined {
+    return this.#labels.get(id)?.group;
+  }
+
+  /** A member sets only its own group, which the others learn by merging. */
+  setGroup(id: string, group: string | undefined): void {
+    this.#labels.set(id, { group, revision: this.#labelRevisionOf(id) + 1 });
+  }
+
   remove(id: string): void {
     this.apply(id, { ...this.recordOf(id), isRemoved: true });
   }
@@ -43,6 +53,11 @@ export class MemberTable {
   }
 
   merge(other: MemberTable): void {
+    for (const [id, label] of other.#labels) {
+      if (label.revision > this.#labelRevisionOf(id)) {
+        this.#labels.set(id, label);
+      }
+    }
     for (const [id, record] of other.#records) {
       this.apply(id, record);
     }
@@ -58,6 +73,10 @@ export class MemberTable {
     if (record.isRemoved) {
       this.#onRemoval(id);
     }
+  }
+
+  #labelRevisionOf(id: string): number {
+    return this.#labels.get(id)?.revision ?? 0;
   }
 }
 

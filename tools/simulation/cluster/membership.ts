@@ -122,6 +122,7 @@ export class SimulatedMembership {
       address: id,
       name: this.#nodes().find((peer) => peer.id === id)?.name ?? id,
       zone: this.#zones.get(id),
+      group: node.members.groupOf(id),
       isAlive: this.#appearsAlive(node.id, id),
       isStopped: this.#stoppedLinks.has(linkKey(node.id, id)),
       isLeaving: this.#nodes().some((peer) => peer.id === id && peer.isLeaving),

@@ -17,6 +17,7 @@ interface NodeOptions {
   /** How far the node's clock is ahead of the virtual time. */
   clockOffsetMs: number;
   zone: string | undefined;
+  group: string | undefined;
   /** How long a member may be down before this node replaces it. Undefined for never. */
   replaceAfterMs: number | undefined;
   isEphemeral: boolean | undefined;
@@ -40,6 +41,8 @@ interface Process extends WorkContext {
 export class SimulatedNode {
   readonly id: string;
   readonly zone: string | undefined;
+  /** Its replica group. A change takes effect at the next start. */
+  group: string | undefined;
   /** The name that its peers see. Default: its id. */
   name: string | undefined;
   readonly members: MemberTable = new MemberTable((id) => this.#onRemoval(id));
@@ -76,6 +79,7 @@ export class SimulatedNode {
   constructor(id: string, options: NodeOptions) {
     this.id = id;
     this.zone = options.zone;
+    this.group = options.group;
     this.clockOffsetMs = options.clockOffsetMs;
     this.#options = options;
     this.members.apply(id, { generation: 0, isRemoved: false });
@@ -154,10 +158,11 @@ export class SimulatedNode {
       this.#options.onReplace(id);
     };
 
+    this.members.setGroup(this.id, this.group);
     const replicator = new Replicator({
       ...work,
       map,
-      self: { id: this.id, zone: this.zone },
+      self: { id: this.id, zone: this.zone, group: this.group },
       replicationFactor,
       replacement:
         replaceAfterMs === undefined ? undefined : { afterMs: replaceAfterMs, removeMember },

@@ -7,6 +7,7 @@
 import { CONSENSUS_MUTANTS } from "./consensus_mutants.ts";
 import { DAMAGE_MUTANTS } from "./damage_mutants.ts";
 import { FOUNDING_MUTANTS } from "./founding_mutants.ts";
+import { GROUP_MUTANTS } from "./group_mutants.ts";
 import { HORIZON_MUTANTS } from "./horizon_mutants.ts";
 import { LINK_MUTANTS } from "./link_mutants.ts";
 import { LONG_WORK_MUTANTS } from "./long_work_mutants.ts";
@@ -549,6 +550,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
 
   ...CONSENSUS_MUTANTS,
   ...FOUNDING_MUTANTS,
+  ...GROUP_MUTANTS,
   ...HORIZON_MUTANTS,
   ...STORAGE_MUTANTS,
   ...DAMAGE_MUTANTS,

@@ -7,6 +7,7 @@ import type { ReplicationFactor } from "@dnd/replication";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { SimulatedDisk } from "../cluster/disk.ts";
 import { tolerateFault } from "../cluster/errors.ts";
+import { groupFaults, randomGroup } from "../cluster/groups.ts";
 import { randomLinkShape, randomSupportedShape } from "../cluster/links.ts";
 import type { Rpc } from "../cluster/network.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
@@ -46,17 +47,22 @@ export function randomClockOffsetMs(): number {
   return (randomInt(41) - 20) * pick([20, 45, SECOND_MS]);
 }
 
+interface NemesisOptions {
+  /** Whether nodes get replica groups, change them, and crash with them. */
+  hasGroups: boolean;
+  onDiskLoss: (disk: SimulatedDisk) => void;
+}
+
 export class Nemesis {
   readonly #cluster: SimulatedCluster;
+  readonly #hasGroups: boolean;
   readonly #onDiskLoss: (disk: SimulatedDisk) => void;
   /** The one node whose clock may be wrong in this run. */
   #clockVictim: SimulatedNode | undefined;
 
-  constructor(
-    cluster: SimulatedCluster,
-    { onDiskLoss }: { onDiskLoss: (disk: SimulatedDisk) => void },
-  ) {
+  constructor(cluster: SimulatedCluster, { hasGroups, onDiskLoss }: NemesisOptions) {
     this.#cluster = cluster;
+    this.#hasGroups = hasGroups;
     this.#onDiskLoss = onDiskLoss;
   }
 
@@ -132,6 +138,7 @@ export class Nemesis {
       () => this.#failReads(node),
       () => this.#rotRows(node),
       () => this.#changeReplicationFactor(node),
+      ...(this.#hasGroups ? groupFaults(node, nodes) : []),
     ];
     await pick(faults)();
   }
@@ -188,7 +195,8 @@ export class Nemesis {
   async #addNodes(): Promise<void> {
     if (this.#canAddNodes()) {
       const count = 1 + randomInt(3);
-      await Promise.all(Array.from({ length: count }, () => this.#join()));
+      const group = this.#chooseGroup();
+      await Promise.all(Array.from({ length: count }, () => this.#join({ group })));
     }
   }
 
@@ -201,14 +209,18 @@ export class Nemesis {
     }
   }
 
+  #chooseGroup(): string | undefined {
+    return this.#hasGroups ? randomGroup() : undefined;
+  }
+
   #canAddNodes(): boolean {
     return this.#cluster.nodes.length < JOIN_THRESHOLD;
   }
 
   /** Starts a node on either side of a network partition. Its seeds may be down, or new as well. */
-  async #join(): Promise<SimulatedNode> {
+  async #join({ group } = { group: this.#chooseGroup() }): Promise<SimulatedNode> {
     const { network, nodes } = this.#cluster;
-    const node = this.#cluster.addNode({ clockOffsetMs: randomClockOffsetMs() });
+    const node = this.#cluster.addNode({ clockOffsetMs: randomClockOffsetMs(), group });
     if (chance(1 / 2)) {
       node.seeds = [pick(nodes), pick(nodes)];
     }

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { SimulatedCluster } from "../cluster/cluster.ts";
+import { randomGroup } from "../cluster/groups.ts";
 import { chance, pick, randomInt } from "../prng.ts";
 import { inVirtualTime, MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
 import { Checker } from "./checker.ts";
@@ -40,18 +41,23 @@ export interface RunSummary {
 export function randomRun(seed: number): Promise<RunSummary> {
   return inVirtualTime(seed, async () => {
     const startedAt = Date.now();
+    const hasGroups = seed % 4 === 0;
     const size = pick([3, 4, 5]);
     const clockOffsetsMs = Array.from({ length: size }, randomClockOffsetMs);
 
     const cluster = new SimulatedCluster({
       size,
       clockOffsetsMs,
+      groups: hasGroups ? Array.from({ length: size }, randomGroup) : undefined,
       replicationFactor: 3,
       replaceAfterMs: pick(REPLACEMENT_DELAYS_MS),
     });
     const checker = new Checker(cluster);
     const workload = new Workload(cluster, checker);
-    const nemesis = new Nemesis(cluster, { onDiskLoss: (disk) => checker.recordDiskLoss(disk) });
+    const nemesis = new Nemesis(cluster, {
+      hasGroups,
+      onDiskLoss: (disk) => checker.recordDiskLoss(disk),
+    });
 
     const traffic = createHash("sha1");
     cluster.network.onResponse = ({ body }, response) => void traffic.update(body).update(response);

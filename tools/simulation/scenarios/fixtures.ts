@@ -62,12 +62,12 @@ export async function assertCounts(
   invariant(count === expected, `${id} counted ${count} instead of ${expected}`);
 }
 
-/** Returns all nodes in their order of preference for a key. */
+/** Returns all nodes in the order in which a rising replication factor assigns them a key. */
 export function rankNodes({ nodes }: SimulatedCluster, key: string): Nodes {
-  const ranking: readonly SimulatedNode[] = preferenceList(partitionOf(key), {
-    members: nodes,
-    replicationFactor: nodes.length,
-  });
+  const lists = nodes.map((_, index) =>
+    preferenceList(partitionOf(key), { members: nodes, replicationFactor: index + 1 }),
+  );
+  const ranking: readonly SimulatedNode[] = [...new Set(lists.flat())];
   return ranking as Nodes;
 }
 

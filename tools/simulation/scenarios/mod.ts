@@ -10,6 +10,7 @@ import { FAILING_LINK_SCENARIOS } from "./failing_links.ts";
 import { FAILING_READ_SCENARIOS } from "./failing_reads.ts";
 import { FOUNDING_SCENARIOS } from "./founding.ts";
 import { FULL_DISK_SCENARIOS } from "./full_disks.ts";
+import { GROUP_SCENARIOS } from "./groups.ts";
 import { GROWTH_SCENARIOS } from "./growth.ts";
 import { HEARTBEAT_SCENARIOS } from "./heartbeats.ts";
 import { HINT_SCENARIOS } from "./hints.ts";
@@ -51,6 +52,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...FOUNDING_SCENARIOS,
   ...STARTUP_SCENARIOS,
   ...REBALANCING_SCENARIOS,
+  ...GROUP_SCENARIOS,
   ...BULK_COPY_SCENARIOS,
   ...TOMBSTONE_TRANSFER_SCENARIOS,
   ...PURGE_SCENARIOS,

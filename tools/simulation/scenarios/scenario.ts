@@ -27,6 +27,8 @@ export interface Scenario {
   replicationFactor?: ReplicationFactor;
   /** The zone of each initial node. Default: none. */
   zones?: readonly string[];
+  /** The replica group of each initial node. Default: none. */
+  groups?: readonly string[];
   /** How long a member may be down before it is replaced. Default: it is never replaced. */
   replaceAfterMs?: number;
   /** How far each node's clock is ahead of the virtual time. Default: 0. */

@@ -1,0 +1,36 @@
+import type { Mutant } from "./mutant.ts";
+
+/** Bugs that show when a whole replica group joins, leaves or fails. */
+export const GROUP_MUTANTS: Record<string, Mutant> = {
+  "groups: a node ignores the groups of its peers": {
+    file: "replication/placement/placement.ts",
+    original: "=> ({ id, zone, group, weight })",
+    replacement: "=> ({ id, zone, weight })",
+    caughtBy: "group-crashes",
+  },
+  "groups: a transfer ignores the replicas of other groups that are down": {
+    file: "replication/rebalance/attempt.ts",
+    original: "(id) => id !== placement.self.id",
+    replacement:
+      "(id) => id !== placement.self.id && (placement.findPeer(id)?.isAlive !== false || placement.findPeer(id)?.group === placement.self.group)",
+    caughtBy: "group-joins-minority",
+  },
+  "groups: all outgoing replicas drain together": {
+    file: "replication/rebalance/transfer.ts",
+    original: "writableCount <= replicaCount / 2",
+    replacement: "false",
+    caughtBy: "group-drains-in-turn",
+  },
+  "groups: a drain is deferred although no other replica can go first": {
+    file: "replication/rebalance/transfer.ts",
+    original: "predecessors.length > 0 &&",
+    replacement: "",
+    caughtBy: "drain-after-dead-replicas",
+  },
+  "groups: a drain is deferred without a time limit": {
+    file: "replication/rebalance/transfer.ts",
+    original: "|| deferredMs >= MAX_DRAIN_DEFERRAL_MS",
+    replacement: "",
+    caughtBy: "drain-after-staying-replicas",
+  },
+};
