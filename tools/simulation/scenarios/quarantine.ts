@@ -95,6 +95,8 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
       [absent, alsoAbsent].forEach(({ id }) => node.members.remove(id));
       await assertBecomesHealthy(others);
       await deleteKey(node);
+      // If the third replica got the tombstone only after the skip, its grace period would restart.
+      await sleep(SECOND_MS);
       await skipHours(3);
       assertPurged([node]);
 

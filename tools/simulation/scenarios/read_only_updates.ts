@@ -103,6 +103,8 @@ export const READ_ONLY_UPDATE_SCENARIOS: readonly Scenario[] = [
       // The first replica misses everything, so only the quorum read shows an expired value.
       stage.holdAntiEntropy();
       stage.hold("write", second, [first]);
+      // With its vote, the proposer would stop at a write-back, before it has proposed anything.
+      stage.hold("prepare", proposer, [first]);
       stage.hold("accept", proposer, [first]);
       const value = Buffer.from("1");
       const { coordinator } = second.replicator;
