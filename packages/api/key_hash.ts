@@ -19,9 +19,14 @@ const SLOT_BITS = 14;
 const CRC_BITS = 16;
 const POLYNOMIAL = 0x1021;
 
-const CRC_TABLE = /* @__PURE__ */ Uint16Array.from({ length: 256 }, (_, byte) => {
-  let crc = byte << 8;
-  for (let bit = 0; bit < 8; bit++) {
+/** The CRC advances by a word at a time ("slicing-by-4"), because those lookups can overlap. */
+const WORD_BYTES = 4;
+
+/** Row `n` has the CRC of each byte that is followed by `n` zero bytes. */
+const CRC_TABLE = /* @__PURE__ */ Uint16Array.from({ length: WORD_BYTES * 256 }, (_, index) => {
+  const row = index >> 8;
+  let crc = (index & 0xff) << 8;
+  for (let bit = 0; bit < 8 * (row + 1); bit++) {
     crc = (crc & 0x8000) === 0 ? crc << 1 : (crc << 1) ^ POLYNOMIAL;
   }
   return crc;
@@ -31,6 +36,7 @@ const encoder = /* @__PURE__ */ new TextEncoder();
 
 /** Reused for every key, because an allocation would cost more than the CRC. */
 const keyBytes = /* @__PURE__ */ new Uint8Array(MAX_KEY_BYTES);
+const keyView = /* @__PURE__ */ new DataView(keyBytes.buffer);
 
 /**
  * Returns the bucket of a client's key, from 0 to 65,535: the CRC-16/XMODEM of its UTF-8 bytes,
@@ -48,10 +54,25 @@ export function hashKey(key: string): number {
   const { written } = encoder.encodeInto(key, keyBytes);
   const start = key.startsWith(REDIS_PREFIX) ? REDIS_PREFIX.length : 0;
 
-  let crc = 0;
-  for (let index = start; index < written; index++) {
-    crc = ((crc << 8) & 0xffff) ^ (CRC_TABLE[(crc >> 8) ^ (keyBytes[index] ?? 0)] ?? 0);
-  }
-  const slot = crc % 2 ** SLOT_BITS;
+  const crc = crc16(keyView, start, written);
+  const slot = crc & ((1 << SLOT_BITS) - 1);
   return (slot << (CRC_BITS - SLOT_BITS)) | (crc >> SLOT_BITS);
+}
+
+function crc16(bytes: DataView, start: number, end: number): number {
+  let crc = 0;
+  let offset = start;
+  for (; offset + WORD_BYTES <= end; offset += WORD_BYTES) {
+    const word = bytes.getInt32(offset) ^ (crc << 16);
+    crc = lookUp(3, word >> 24) ^ lookUp(2, word >> 16) ^ lookUp(1, word >> 8) ^ lookUp(0, word);
+  }
+  for (; offset < end; offset++) {
+    crc = ((crc << 8) & 0xffff) ^ lookUp(0, (crc >> 8) ^ bytes.getUint8(offset));
+  }
+  return crc;
+}
+
+/** Returns the table's entry for the lowest byte of `bits`. */
+function lookUp(row: number, bits: number): number {
+  return CRC_TABLE[(row << 8) | (bits & 0xff)] ?? 0;
 }
