@@ -1,6 +1,6 @@
 // Consistent hashing with fixed, equal-sized partitions ("strategy 3" in section 6.2 of the Dynamo
 // paper). Every node and every data directory depends on this mapping, so it cannot change within a
-// protocol version.
+// protocol revision.
 import { hash } from "node:crypto";
 import { BUCKETS_PER_PARTITION, hashKey, PARTITION_COUNT } from "@dnd/api";
 import { ownerOf } from "./internal_key.ts";
@@ -13,13 +13,13 @@ export const BUCKET_COUNT: number = PARTITION_COUNT * BUCKETS_PER_PARTITION;
 /** The number of scan positions in a bucket. */
 export const POSITIONS_PER_BUCKET: number = 2 ** 32;
 
-/** Each layer of a request asks for the same key in turn, and a CRC takes a native call. */
+/** Each layer of a request asks for the same key in turn, and encoding it takes a native call. */
 const latest = { key: "", bucket: 0 };
 
 /**
- * Returns the bucket of a key, from 0 to 65,535: the upper 16 bits of the CRC-32 of its UTF-8
- * bytes. Buckets are numbered across all partitions, so partition `p` has buckets `64p` to `64p +
- * 63`. An internal key is in the bucket of its owner.
+ * Returns the bucket of a key, from 0 to 65,535, as {@linkcode hashKey} computes it. Buckets are
+ * numbered across all partitions, so partition `p` has buckets `64p` to `64p + 63`. An internal key
+ * is in the bucket of its owner.
  */
 export function bucketOf(key: string): number {
   if (key !== latest.key) {
@@ -45,14 +45,14 @@ export function partitionOf(key: string): number {
 
 /**
  * Returns the place of a key in a scan, from 0 to 2^48 - 1: its bucket, followed by the first 32
- * bits of the SHA-256 of its UTF-8 bytes. The rest of the CRC-32 would not do, because any number
- * of keys with the same CRC-32 can be constructed, and a page cannot end between them.
+ * bits of the SHA-256 of its UTF-8 bytes. A longer CRC would not do, because any number of keys
+ * with the same CRC can be constructed, and a page cannot end between them.
  *
  * @example
  * ```ts
  * import { positionOf } from "@dnd/protocol";
  *
- * console.log(positionOf("123456789").toString(16)); // cbf415e2b0d3
+ * console.log(positionOf("123456789").toString(16)); // c70c15e2b0d3
  * ```
  */
 export function positionOf(key: string): number {

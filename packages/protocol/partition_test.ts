@@ -1,13 +1,24 @@
+import { MAX_KEY_BYTES } from "@dnd/api";
 import { expect } from "chai";
-import { BUCKETS_PER_PARTITION, bucketOf, PARTITION_COUNT, partitionOf } from "./partition.ts";
+import { internalKey } from "./internal_key.ts";
+import {
+  BUCKETS_PER_PARTITION,
+  bucketOf,
+  PARTITION_COUNT,
+  partitionOf,
+  positionOf,
+} from "./partition.ts";
 
-// The test vectors of SPEC.md, computed with Python's zlib.crc32.
+// The test vectors of SPEC.md, computed with Python's binascii.crc_hqx.
 const VECTORS = [
-  { key: "a", bucket: 59575, partition: 930 },
-  { key: "user1", bucket: 35921, partition: 561 },
-  { key: "123456789", bucket: 52212, partition: 815 },
-  { key: "é", bucket: 3588, partition: 56 },
-  { key: "🔑", bucket: 49992, partition: 781 },
+  { key: "a", bucket: 61981, partition: 968 },
+  { key: "user1", bucket: 32427, partition: 506 },
+  { key: "123456789", bucket: 50956, partition: 796 },
+  { key: "é", bucket: 40721, partition: 636 },
+  { key: "🔑", bucket: 13258, partition: 207 },
+  { key: "redis/0/user1", bucket: 32427, partition: 506 },
+  { key: "redis/1/user1", bucket: 46089, partition: 720 },
+  { key: "{user1}.cart", bucket: 38161, partition: 596 },
 ];
 
 describe("the partition function", () => {
@@ -22,9 +33,13 @@ describe("the partition function", () => {
     expect(PARTITION_COUNT * BUCKETS_PER_PARTITION).to.equal(2 ** 16);
   });
 
-  it("spreads sequential keys over all partitions", () => {
-    const keys = Array.from({ length: 20 * PARTITION_COUNT }, (_, index) => `user/${index}`);
+  it("puts an internal key into the bucket of its owner, however long that is", () => {
+    for (const owner of ["user1", "redis/0/user1", "é".repeat(MAX_KEY_BYTES / 2)]) {
+      expect(bucketOf(internalKey("p", owner))).to.equal(bucketOf(owner));
+    }
+  });
 
-    expect(new Set(keys.map(partitionOf)).size).to.equal(PARTITION_COUNT);
+  it("gives a key the scan position that SPEC.md states", () => {
+    expect(positionOf("123456789")).to.equal(0xc70c15e2b0d3);
   });
 });

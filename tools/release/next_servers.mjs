@@ -38,7 +38,7 @@ function readSharedId(outdatedId) {
 }
 
 for (const url of [first, second]) {
-  assert.deepEqual(await (await fetch(`${url}/embedded`)).json(), ["hello", 561]);
+  assert.deepEqual(await (await fetch(`${url}/embedded`)).json(), ["hello", 506]);
 }
 
 let id = await readSharedId();

@@ -12,6 +12,7 @@ Exit codes: 0 if the key has a value, 1 if it has none, and 2 if the read failed
 """
 
 import argparse
+import binascii
 import http.client
 import importlib
 import importlib.util
@@ -19,7 +20,6 @@ import subprocess
 import sys
 import tempfile
 import time
-import zlib
 from pathlib import Path
 from urllib.parse import quote
 
@@ -87,7 +87,8 @@ class PeerClient:
 
 
 def partition_of(key):
-    return zlib.crc32(key.encode()) >> 22
+    crc = binascii.crc_hqx(key.removeprefix("redis/0/").encode(), 0)
+    return (crc & 16383) >> 4
 
 
 def contains_partition(partition_set, partition):

@@ -8,11 +8,11 @@ import type { PartitionPlan } from "./session.ts";
 import { syncWithPeer } from "./sync.ts";
 
 /**
- * Generates keys of one bucket. CRC-32 is linear, so texts of equal length that collide can replace
+ * Generates keys of one bucket. A CRC is linear, so texts of equal length that collide can replace
  * each other anywhere in a key.
  */
 function keysInOneBucket(count: number): string[] {
-  const colliding = ["plumless", "buckeroo"];
+  const colliding = ["caveats", "nothing"];
   const digitCount = Math.ceil(Math.log2(count));
   return Array.from({ length: count }, (_, index) =>
     index
