@@ -7,10 +7,12 @@
 //   quarantine-<time>/ outdated entries, if any (see quarantine.ts in @dnd/replication)
 //
 // A lock file ensures that only one node uses the directory at a time.
+import { existsSync } from "node:fs";
 import { readdir, readFile, rm, rmdir } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { DndError, invalidArgument } from "@dnd/api";
 import {
+  checkFormat,
   createDirectories,
   type DirectoryLock,
   LOCK_FILE,
@@ -54,10 +56,15 @@ export class DataDirectory {
    *
    * @throws {DndError} `invalid-argument` if node.json is corrupted or has an unsupported format,
    *   or if the node was decommissioned and `rejoin` is not set. Nothing is modified in that case.
+   * @throws {DndError} `unsupported-format` if the store has one. Nothing is modified either.
    * @throws {DndError} `in-use` or `storage-failed`
    */
   static async open(path: string, { rejoin = false } = {}): Promise<DataDirectory> {
     await checkNodeState(path, { rejoin });
+    // The store checks its format too, but the node may have changed its own files by then.
+    if (existsSync(storePath(path))) {
+      await checkFormat(storePath(path));
+    }
 
     // If this fails, so does lockDirectory(), with a better message.
     const createdRoot = await createDirectories(path).catch(() => undefined);

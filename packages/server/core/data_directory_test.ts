@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { crc32 } from "node:zlib";
 import { expect } from "chai";
 import { createNode } from "../node/create_node.ts";
 import { DataDirectory } from "./data_directory.ts";
@@ -51,7 +52,7 @@ describe("DataDirectory", () => {
     await node.close();
 
     const state: unknown = JSON.parse(await readFile(join(root, "node.json"), "utf8"));
-    expect(state).to.include({ formatVersion: 2, id: node.id });
+    expect(state).to.include({ formatVersion: 3, id: node.id });
   });
 
   it("is refused if placement.pb cannot be read", async () => {
@@ -61,17 +62,27 @@ describe("DataDirectory", () => {
     await rejects(createNode({ dataDir: root }), { code: "storage-failed", message });
   });
 
-  const identity = { id: "0123456789abcdef0123456789abcdef", cluster: "dnd" };
+  it("is refused and left unmodified if its store has another format version", async () => {
+    const formatFile = join("map", "FORMAT");
+    await mkdir(join(root, "map"));
+    await writeFile(join(root, formatFile), "dnd-store 3\n");
+
+    await rejects(createNode({ dataDir: root }), { code: "unsupported-format", message: /export/ });
+
+    expect(await readdir(root, { recursive: true })).to.have.members(["map", formatFile]);
+  });
+
+  const earlier = { formatVersion: 2, id: "0123456789abcdef0123456789abcdef", cluster: "dnd" };
   const unusableFiles = [
     {
-      title: "has no format version",
-      content: JSON.stringify(identity),
-      message: /no format version.*version 2/,
+      title: "has no checksum",
+      content: JSON.stringify({ ...earlier, formatVersion: 3 }),
+      message: /corrupted/,
     },
     {
       title: "has another format version",
-      content: JSON.stringify({ formatVersion: 1, ...identity }),
-      message: /version 1.*version 2/,
+      content: JSON.stringify({ ...earlier, checksum: crc32(JSON.stringify(earlier)) }),
+      message: /version 2.*version 3.*dnd export/,
     },
     {
       title: "is corrupted",

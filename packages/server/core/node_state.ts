@@ -5,7 +5,7 @@ import { type DndError, invalidArgument } from "@dnd/api";
 import type { MembershipSnapshot } from "@dnd/gossip";
 
 /** The version of the data directory's format. Increment it with any incompatible change. */
-const FORMAT_VERSION = 2;
+const FORMAT_VERSION = 3;
 
 /** What a node needs in order to resume as the same member after a restart. */
 export interface NodeState {
@@ -51,26 +51,19 @@ export function parseNodeState(text: string, path: string): NodeState {
   }
 
   // Verify the checksum before the format version, or a damaged version would be reported as an
-  // unsupported format. A missing checksum is reported only afterwards, because format 1 had none.
+  // unsupported format.
   const { checksum, ...content } = json as NodeState & Record<string, unknown>;
-  if (checksum !== undefined && checksum !== checksumOf(content)) {
+  if (checksum !== checksumOf(content)) {
     throw corruptedFileError(path);
   }
 
   const { formatVersion, ...state } = content;
   if (formatVersion !== FORMAT_VERSION) {
-    const found =
-      formatVersion === undefined
-        ? "no format version"
-        : `format version ${JSON.stringify(formatVersion)}`;
     throw invalidArgument(
-      `Cannot use ${path}: it has ${found}, but this release of dnd requires format version ` +
-        `${FORMAT_VERSION}. Run the release that wrote it, or use a new data directory`,
+      `Cannot use ${path}: it has format version ${JSON.stringify(formatVersion)}, but this ` +
+        `release of dnd requires format version ${FORMAT_VERSION}. Run \`dnd export\` with the ` +
+        "release that wrote it, and `dnd import` on a new cluster with empty data directories",
     );
-  }
-
-  if (checksum === undefined) {
-    throw corruptedFileError(path);
   }
   return state;
 }

@@ -5,6 +5,9 @@
 // its files. The file is created atomically and before any data. After a crash, a directory is
 // therefore either still new or has a complete format file, and data without a format file was not
 // written by this release.
+//
+// Nothing else in a store reveals its version, so no error may suggest writing the file by hand,
+// even if it is damaged. A wrong guess would destroy the data.
 import { readdir, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { DndError } from "@dnd/api";
@@ -12,8 +15,8 @@ import { openFailedError } from "../store_error.ts";
 import { LOCK_FILE } from "./directory_lock.ts";
 import { readIfExists, syncDirectory } from "./durable_files.ts";
 
-/** Covers the row layout, the encoding of entries and versions, and the witness. */
-const FORMAT_VERSION = 3;
+/** Covers the row layout, the key hash, the encoding of entries and versions, and the witness. */
+const FORMAT_VERSION = 4;
 
 export const FORMAT_FILE = "FORMAT";
 const TEMPORARY_FORMAT_FILE = "FORMAT.tmp";
@@ -97,8 +100,8 @@ function unsupportedFormatError(directory: string, reason: string): DndError {
   return new DndError(
     "unsupported-format",
     `Cannot open ${directory}: ${reason}, and this release supports only format version ` +
-      `${FORMAT_VERSION}. Open it with the release that wrote it, or choose an empty directory. ` +
-      "If this release wrote it, the file is damaged. Restore it with: " +
-      `echo "dnd-store ${FORMAT_VERSION}" > '${join(directory, FORMAT_FILE)}'`,
+      `${FORMAT_VERSION}. If another release wrote it, export the data with that release, and ` +
+      "import it into a new store or cluster. Otherwise, choose an empty directory or move this " +
+      "one away, and restore any data from other replicas or a backup",
   );
 }

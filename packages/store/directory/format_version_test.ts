@@ -7,7 +7,7 @@ import { VersionedMap } from "../versioned_map.ts";
 import { LOCK_FILE } from "./directory_lock.ts";
 import { FORMAT_FILE } from "./format_version.ts";
 
-const CURRENT_FORMAT = "dnd-store 3\n";
+const CURRENT_FORMAT = "dnd-store 4\n";
 
 /** Opens a store, writes one key and closes it. */
 async function writeStore(directory: string): Promise<void> {
@@ -34,6 +34,8 @@ async function expectRefusedUnmodified(directory: string, message: RegExp): Prom
 
   const opening = VersionedMap.open(directory);
   await rejects(opening, { code: "unsupported-format", message });
+  // With the content of a current format file, an operator could make the store misread its rows.
+  await rejects(opening, (error: Error) => !error.message.includes(CURRENT_FORMAT.trim()));
 
   expect(snapshotDirectory(directory)).to.deep.equal(before);
 }
@@ -74,19 +76,24 @@ describe("The on-disk format version", () => {
   });
 
   describe("refuses, without modifying it,", () => {
-    it("a store of another version", async () => {
-      await writeStore(directory);
-      writeFileSync(formatFile, "dnd-store 4\n");
+    for (const version of [3, 5]) {
+      it(`a store of version ${version}`, async () => {
+        await writeStore(directory);
+        writeFileSync(formatFile, `dnd-store ${version}\n`);
 
-      await expectRefusedUnmodified(directory, /version 4.*version 3/);
-    });
+        await expectRefusedUnmodified(
+          directory,
+          new RegExp(`version ${version}.*version 4.*export`),
+        );
+      });
+    }
 
     it("a store of another version that has no lock file", async () => {
       await writeStore(directory);
-      writeFileSync(formatFile, "dnd-store 4\n");
+      writeFileSync(formatFile, "dnd-store 5\n");
       rmSync(join(directory, LOCK_FILE));
 
-      await expectRefusedUnmodified(directory, /format version 4/);
+      await expectRefusedUnmodified(directory, /format version 5/);
     });
 
     it("a store whose format file is malformed", async () => {
@@ -96,7 +103,7 @@ describe("The on-disk format version", () => {
       await expectRefusedUnmodified(directory, /FORMAT file is malformed/);
     });
 
-    it("a store in the earlier, unversioned format", async () => {
+    it("a store whose format file is missing", async () => {
       await writeStore(directory);
       rmSync(formatFile);
 

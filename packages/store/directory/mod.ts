@@ -1,6 +1,6 @@
 /**
  * The file operations that make the store's directory safe, for programs that keep files of their
- * own beside it: an exclusive lock, and changes that survive a power failure.
+ * own beside it: an exclusive lock, a format check, and changes that survive a power failure.
  *
  * @example
  * ```ts
@@ -20,3 +20,4 @@ export {
   readIfExists,
   syncDirectory,
 } from "./durable_files.ts";
+export { checkFormat } from "./format_version.ts";

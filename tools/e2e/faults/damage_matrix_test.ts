@@ -1,11 +1,11 @@
 // Damages each kind of file in a data directory in each way, and restarts the node. The store's own
 // matrix tries more positions within its files.
-import { execSync } from "node:child_process";
 import {
   cpSync,
   existsSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   truncateSync,
   writeFileSync,
@@ -87,12 +87,11 @@ async function startWithRemedy(dataDir: string): Promise<DndNode> {
     return await start(dataDir);
   } catch (error) {
     const { message } = error as Error;
-    const command = /Restore it with: (.+)$/.exec(message)?.[1];
-    if (command === undefined) {
+    if (/FORMAT file.*move this one away/.test(message)) {
+      renameSync(storePath(dataDir), join(dataDir, "refused"));
+    } else {
       expect(message).to.match(/node\.json.*corrupted.*delete/i);
       rmSync(join(dataDir, "node.json"));
-    } else {
-      execSync(command);
     }
     return start(dataDir);
   }

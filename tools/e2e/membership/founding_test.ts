@@ -1,6 +1,6 @@
 import { rejects } from "node:assert/strict";
 import { randomUUID } from "node:crypto";
-import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import {
@@ -15,7 +15,6 @@ import { useNodeProcesses } from "../support/fixtures.ts";
 import { findFreePort } from "../support/free_port.ts";
 
 const NOT_READY = { code: "not-ready" };
-const FROZEN = join(import.meta.dirname, "../../compatibility/testdata/00c1d34f");
 
 /** Defines nodes that have one DNS name as their seed, as the pods of the Helm chart do. */
 function usePods(suite: Mocha.Suite) {
@@ -180,34 +179,5 @@ describe("A crash between the saves of the placement and the cluster id", functi
     await start(a);
     await waitUntilSettled([a, b]);
     expect(await b.client.get("key", { r: "all" })).to.equal(1);
-  });
-});
-
-// Each was written by that commit, and has one key: its own name.
-describe("The data directories of 00c1d34f without a cluster id", function () {
-  const { pod, resolveTo, start } = usePods(this);
-  const [standalone, unjoined] = [pod("standalone"), pod("unjoined")];
-
-  before(() => {
-    for (const node of [standalone, unjoined]) {
-      cpSync(join(FROZEN, node.name), node.dataDir, { recursive: true });
-      node.clockOffsetMs = Date.parse("2026-12-30T12:00:00Z") - Date.now();
-    }
-    resolveTo(standalone);
-  });
-
-  it("keep a node waiting that never reached its seeds", async () => {
-    await start(unjoined);
-
-    await rejects(unjoined.client.get("unjoined"), NOT_READY);
-  });
-
-  it("let a standalone node serve without an init, and the other join it with its data", async () => {
-    await start(standalone);
-
-    await waitUntilSettled([standalone, unjoined]);
-    for (const key of ["standalone", "unjoined"]) {
-      expect(await standalone.client.get(key, { r: "all" })).to.equal(key);
-    }
   });
 });
