@@ -19,7 +19,7 @@ export class MemberCache {
 
   /** The members that have left or were forgotten, except ephemeral ones, which never return. */
   readonly #tombstones = new Map<string, MemberRecord>();
-  #addresses: SnapshotAddresses = { seeds: [], ownAddresses: [] };
+  #addresses: SnapshotAddresses = { seeds: [], memberSeeds: [], ownAddresses: [] };
 
   /** @param clusterId the cluster that the node is in when it starts, if any */
   constructor(selfId: string, clusterId: string | undefined) {

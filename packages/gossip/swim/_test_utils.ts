@@ -29,6 +29,7 @@ export function snapshotOf(updates: readonly MemberUpdate[]): MembershipSnapshot
     clusterId: "0".repeat(16),
     members: updates.map((update) => ({ update, stateChangedAtMs: 0 })),
     seeds: [],
+    memberSeeds: [],
     ownAddresses: [],
   };
 }

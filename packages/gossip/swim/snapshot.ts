@@ -24,7 +24,7 @@ export interface MembershipSnapshot {
   readonly seeds: readonly string[];
 
   /** The seeds at which a member of the node's cluster has answered. */
-  readonly memberSeeds?: readonly string[];
+  readonly memberSeeds: readonly string[];
 
   /** The `host:port` addresses that the node itself has had recently, newest first. */
   readonly ownAddresses: readonly string[];

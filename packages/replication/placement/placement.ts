@@ -375,12 +375,6 @@ export class Placement {
       registered: this.#routingTable.partitionsOf(this.self.id),
       inSync: PartitionSet.fromBytes(inSyncPartitions),
     });
-
-    // Earlier versions let a node serve on its own before it had joined. The replicas that such a
-    // node has saved say nothing about the cluster's data.
-    if (!this.hasJoined) {
-      this.transition("release", ALL_PARTITIONS);
-    }
   }
 
   #newAssignment(): Assignment {

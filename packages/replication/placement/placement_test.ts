@@ -58,11 +58,6 @@ describe("Placement", () => {
     });
   });
 
-  it("discards the partitions of a snapshot that was saved before the node had joined", async () => {
-    await placement.save();
-    expect(new Placement({ ...options, snapshot }).states.registered.size).to.equal(0);
-  });
-
   describe("of a standalone node that joins a cluster", () => {
     beforeEach(() => {
       const member = new Placement({ ...options, self: { id: "b" } });

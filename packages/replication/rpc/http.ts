@@ -24,20 +24,18 @@ export const TLS_OPTIONS = {
 /** The line with which a node states its revision in the response to a handshake. */
 export const REVISION_HEADER: string = `${RPC_HEADERS.revision}: ${PROTOCOL_REVISION}`;
 
-/** Builds with revision 1 did not state it. */
-const UNSTATED_REVISION = "1";
-
 /** Returns the error for a node that has sent this message, unless it has this node's revision. */
 export function findRevisionMismatch({ headers }: IncomingMessage): DndError | undefined {
-  const stated = headers[RPC_HEADERS.revision.toLowerCase()]?.toString() ?? UNSTATED_REVISION;
+  const stated = headers[RPC_HEADERS.revision.toLowerCase()]?.toString();
   if (stated === String(PROTOCOL_REVISION)) {
     return undefined;
   }
 
+  const other = stated === undefined ? "none" : `revision ${Number(stated)}`;
   return new DndError(
     "unsupported-version",
-    `Builds with protocol revisions ${Number(stated)} and ${PROTOCOL_REVISION} cannot share a ` +
-      "cluster. Stop all nodes, and start them with the same release of dnd",
+    `A build with protocol revision ${PROTOCOL_REVISION} cannot share a cluster with one that ` +
+      `states ${other}. Stop all nodes, and start them with the same release of dnd`,
   );
 }
 

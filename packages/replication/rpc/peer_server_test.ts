@@ -88,7 +88,7 @@ describe("PeerServer", () => {
       { code: "wrong-cluster", status: 421, headers: { "Dnd-Cluster-Id": "theirs" } },
       { code: "wrong-node", status: 421, headers: { "Dnd-To": "b" } },
       { code: "unsupported-version", status: 400, path: "/dnd.v2.PeerService/Read" },
-      { code: "unsupported-version", status: 400, headers: { "Dnd-From": "older build" } },
+      { code: "unsupported-version", status: 400, headers: { "Dnd-From": "member" } },
       { code: "unsupported-version", status: 400, headers: { "Dnd-Revision": "99" } },
       { code: "unknown-rpc", status: 404, path: "/kv/user1" },
     ];

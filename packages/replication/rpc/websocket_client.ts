@@ -73,7 +73,7 @@ export class Connection {
       generateMask: (mask) => void mask.fill(0),
     });
 
-    // A node from before the revisions accepts any handshake, so the caller has to check as well.
+    // A peer with another revision may place keys elsewhere, so do not rely on its own check.
     this.#webSocket.on("upgrade", (response) => {
       const mismatch = findRevisionMismatch(response);
       if (mismatch !== undefined) {

@@ -15,7 +15,6 @@ import {
   type WriteSizes,
 } from "../database.ts";
 
-/** Older stores have the row `c/garbage` instead. It includes overwrites, so it is ignored. */
 const DEBT_ROW = "c/debt";
 
 /** The debt above which a compaction is due. The write-ahead log alone may have this many bytes. */

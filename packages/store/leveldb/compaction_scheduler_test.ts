@@ -8,7 +8,7 @@ import { Pacer, TaskList } from "@dnd/async";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
 import { collectKeys, createDirectory, numberedKeys } from "../_test_utils.ts";
-import { counterRowWrite, type WriteSizes } from "../database.ts";
+import type { WriteSizes } from "../database.ts";
 import { directorySize } from "../directory/directory_size.ts";
 import { type MapEvents, type SetOptions, VersionedMap } from "../mod.ts";
 import { CompactionScheduler } from "./compaction_scheduler.ts";
@@ -292,14 +292,6 @@ describe("CompactionScheduler", () => {
 
   it("leaves overwritten and replaced keys to LevelDB", async () => {
     await commit(2 * DATABASE_MEGABYTES, OVERWRITE, DELETE, INSERT);
-    expect(compactionCount).to.equal(0);
-  });
-
-  it("ignores the garbage that an older version has counted", async () => {
-    await database.write([counterRowWrite("c/garbage", 1e12)], INSERT);
-    await scheduler.load();
-
-    await commit(1, DELETE);
     expect(compactionCount).to.equal(0);
   });
 

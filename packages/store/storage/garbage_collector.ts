@@ -151,7 +151,7 @@ export class GarbageCollector {
       await digestTracker.ready.catch(() => undefined);
       const dueAt = clock.now();
       for (const range of ranges) {
-        task.total += await this.#countRows(range, mayBeTombstone, dueAt);
+        task.total += await this.#countRows(range, isMarkedAsTombstone, dueAt);
       }
 
       const throttle = new Throttle(pacer, {
@@ -161,7 +161,8 @@ export class GarbageCollector {
       });
       for (const range of ranges) {
         for await (const page of database.scan(range)) {
-          for await (const { slice, overdueMs } of throttle.slicesOf(page.filter(mayBeTombstone))) {
+          const rows = page.filter(isMarkedAsTombstone);
+          for await (const { slice, overdueMs } of throttle.slicesOf(rows)) {
             await this.#commit(slice, decide, overdueMs, task);
           }
         }
@@ -280,9 +281,4 @@ export class GarbageCollector {
 
 function mayBeValue(gcRow: Row): boolean {
   return !isMarkedAsTombstone(gcRow);
-}
-
-/** Tombstones from earlier releases are not marked, but all are dated to a full hour. */
-function mayBeTombstone([gcRowName]: Row): boolean {
-  return dueTimeOf(gcRowName) % HOUR_MS === 0;
 }

@@ -23,8 +23,7 @@ const MAX_WRITTEN_ROWS = 100_000;
 
 export interface SavedComparison {
   cursor: string;
-  /** Absent in older files. */
-  rowCount?: number;
+  rowCount: number;
   /** In base64. */
   balances: string;
 }
@@ -43,7 +42,7 @@ export class RowComparison {
   constructor(saved?: SavedComparison) {
     if (saved !== undefined) {
       this.#cursor = saved.cursor;
-      this.rowCount = saved.rowCount ?? 0;
+      this.rowCount = saved.rowCount;
       Buffer.from(this.#balances.buffer).write(saved.balances, "base64");
     }
   }

@@ -71,7 +71,7 @@ export class Seeds {
   /** Configured seeds replace those in the snapshot, so that an operator can correct a mistake. */
   restore(configured: readonly string[], snapshot: MembershipSnapshot | undefined): void {
     for (const address of configured.length > 0 ? configured : (snapshot?.seeds ?? [])) {
-      this.#add(address).wasMember = snapshot?.memberSeeds?.includes(address) ?? false;
+      this.#add(address).wasMember = snapshot?.memberSeeds.includes(address) ?? false;
     }
 
     const currentAddress = this.#context.table.self.update.address;

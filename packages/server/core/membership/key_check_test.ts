@@ -82,10 +82,10 @@ describe("KeyCheck @slow", function () {
       ...Array<string>(peerCount).fill("peer-key-mismatch"),
     ]);
 
-  it("reports a seed of an earlier build, and does not blame its own key", async () => {
-    // Such a node drops this node's gossip, and states no revision when it refuses a handshake.
+  it("reports a seed with another revision, and does not blame its own key", async () => {
+    // Such a node drops this node's gossip, and states its revision when it refuses a handshake.
     const seed = createHttpServer((_request, response) => {
-      response.writeHead(421, { "Content-Type": RPC_CONTENT_TYPE });
+      response.writeHead(421, { "Content-Type": RPC_CONTENT_TYPE, "Dnd-Revision": 99 });
       response.end(encode("RpcError", { code: "wrong-node" }));
     });
     await once(seed.listen(0, "127.0.0.1"), "listening");
