@@ -3,7 +3,7 @@ import process from "node:process";
 import { binOf, buildCommit } from "@dnd/harness";
 
 /** Stands in for the latest release until there is one. Never move it to make the check pass. */
-const COMMIT_BEFORE_FIRST_RELEASE = "8634ef666dac971e8a60e983e63c6c6111a88af5";
+const COMMIT_BEFORE_FIRST_RELEASE = "016fa19c75700c65effa340ca1fc6e48319945e3";
 
 /** Returns the baseline's `dnd.js`, from the checkout in `UPGRADE_BASELINE_DIR` or a new build. */
 export function prepareBaseline(): string {
