@@ -3,7 +3,7 @@ import type { KeyValue } from "../key_value.ts";
 import { assertRejectsWith } from "./assertions.ts";
 
 /** Registers the tests of what a write returns. */
-export function describeWrites(subject: () => KeyValue): void {
+export function describeWrites(subject: () => KeyValue, defaultAcks: number): void {
   describe("write results", () => {
     it("assigns each write a greater version", async () => {
       const dnd = subject();
@@ -16,11 +16,11 @@ export function describeWrites(subject: () => KeyValue): void {
       assert.ok(deletion.version > second.version);
     });
 
-    it("reports replica counts, and requires one acknowledgement by default", async () => {
+    it("reports replica counts, and the acknowledgements that it requires by default", async () => {
       const { acked, required, replicas } = await subject().put("write/counts", 1);
 
-      assert.equal(required, 1);
-      assert.ok(acked >= 1);
+      assert.equal(required, defaultAcks);
+      assert.ok(acked >= required);
       assert.ok(replicas >= 1);
     });
 
