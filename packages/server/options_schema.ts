@@ -41,6 +41,20 @@ const hostWithOptionalPort = z
   });
 const origin = stringMatching(/^https?:\/\/[^/?#\s]+$/, "an origin such as https://example.org");
 
+/** The zone and the group share the 512 bytes of JSON that a node can gossip with its addresses. */
+const MAX_PLACEMENT_LABEL_BYTES = 64;
+
+// Two names that look alike would place replicas differently, for no visible reason.
+const placementLabel = stringMatching(
+  /^(?!\s)[^\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]+(?<!\s)$/u,
+  "a name of printable characters that neither starts nor ends with a space",
+).refine(
+  (name) => Buffer.byteLength(JSON.stringify(name).slice(1, -1)) <= MAX_PLACEMENT_LABEL_BYTES,
+  {
+    error: `expected at most ${MAX_PLACEMENT_LABEL_BYTES} bytes, counting quotes and backslashes twice`,
+  },
+);
+
 const addressError = { error: "expected an IP address" };
 const bindAddress = z
   .string(addressError)
@@ -187,11 +201,11 @@ export const optionsSchema = z.strictObject({
         "Move the node to the cluster with this id, and merge its data into that cluster",
       placeholder: "id",
     }),
-  zone: label.optional().meta({
+  zone: placementLabel.optional().meta({
     description: "Failure domain of the node, such as a rack; replicas are spread across zones",
     placeholder: "name",
   }),
-  group: label.optional().meta({
+  group: placementLabel.optional().meta({
     description: "Replica group of the node; the members of a group store the same partitions",
     placeholder: "name",
   }),

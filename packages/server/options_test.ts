@@ -40,6 +40,33 @@ describe("resolveSettings", () => {
     });
   }
 
+  const invalidLabels = {
+    "is empty": "",
+    "is blank": " ",
+    "starts with a space": " a",
+    "ends with a space": "a ",
+    "ends with a line break": "a\n",
+    "has a control character": "a\u001bb",
+    "has an invisible character": "a\u200bb",
+    "has a lone surrogate": "a\ud800",
+    "has too many characters": "a".repeat(65),
+    "has too many bytes": "é".repeat(33),
+    "has too many bytes once it is escaped": '"'.repeat(33),
+  };
+  for (const [title, label] of Object.entries(invalidLabels)) {
+    it(`rejects a group or a zone that ${title}`, () => {
+      expect(() => resolveSettings({ group: label })).to.throw(/Invalid group .*expected/);
+      expect(() => resolveSettings({ zone: label })).to.throw(/Invalid zone .*expected/);
+    });
+  }
+
+  it("accepts a group and a zone of up to 64 bytes", () => {
+    for (const label of ["1", "rack 7/b", "a".repeat(64), "é".repeat(32)]) {
+      const labels = { group: label, zone: label };
+      expect(resolveSettings(labels)).to.include(labels);
+    }
+  });
+
   const invalidCases: { title: string; options: object; message: RegExp }[] = [
     {
       title: "a port that is out of range",
