@@ -104,6 +104,11 @@ export class NodeStatus {
     return this.#assessHealth(this.#context.heartbeats.reachableMembers());
   }
 
+  /** How many members this node reaches according to its heartbeats, including itself. */
+  get reachableMemberCount(): number {
+    return this.#context.heartbeats.reachableMembers().size;
+  }
+
   /** How far a peer's clock is ahead of this node's, in milliseconds. Undefined if unknown. */
   clockOffsetOf(peerId: string): number | undefined {
     return this.#context.clockSync.offsetOf(peerId);

@@ -4,8 +4,9 @@
 // readiness is a signal for routing and rolling restarts.
 //
 // A balancer whose clients need quorums can ask for a stricter check, which a node fails if it is
-// cut off from its peers. That check tolerates the loss of up to half of the partitions: if a few
-// have lost their replicas, all nodes lack those quorums alike, and must keep serving the rest.
+// cut off from its peers. Missing quorums alone do not show that: if one of two replica groups
+// fails, all remaining nodes lack about half of the quorums, and must keep serving the rest. So the
+// check is strict only with a node that reaches a minority of the members.
 import { setTimeout } from "node:timers/promises";
 import { DndError, type Issue, type IssueCode, type Readiness } from "@dnd/api";
 import { PARTITION_COUNT } from "@dnd/protocol";
@@ -17,6 +18,12 @@ import type { NodeMembership } from "./membership/membership.ts";
 
 const POLL_INTERVAL_MS = 20;
 const LOG_INTERVAL_MS = 10_000;
+
+/**
+ * The share of the partitions that may lack a quorum. Both limits are far from a half and from the
+ * thirds, or the verdict would depend on which of a few groups happens to be slightly larger.
+ */
+const MAX_SHARE_WITHOUT_QUORUM = { inMinority: 0.4, otherwise: 0.8 };
 
 const UNREADY_CODES: readonly IssueCode[] = [
   "awaiting-cluster",
@@ -50,7 +57,7 @@ export async function checkReadiness(
   }
   if (quorum) {
     const { partitionsWithoutQuorum } = replicator.status.reportedHealth();
-    if (partitionsWithoutQuorum > PARTITION_COUNT / 2) {
+    if (partitionsWithoutQuorum > 0 && isCutOff(sources, partitionsWithoutQuorum)) {
       issues.unshift(noQuorumIssue(partitionsWithoutQuorum));
     }
   }
@@ -101,6 +108,15 @@ export function logReadiness(core: Core, lifecycle: Lifecycle): void {
     wasReady = ready;
   };
   lifecycle.repeat(logStatus, { name: "log-readiness", intervalMs: LOG_INTERVAL_MS });
+}
+
+function isCutOff(
+  { replicator, membership }: ReadinessSources,
+  partitionsWithoutQuorum: number,
+): boolean {
+  const isInMinority = replicator.status.reachableMemberCount < (membership.peers.length + 1) / 2;
+  const { inMinority, otherwise } = MAX_SHARE_WITHOUT_QUORUM;
+  return partitionsWithoutQuorum / PARTITION_COUNT > (isInMinority ? inMinority : otherwise);
 }
 
 function catchingUpIssue(pendingPartitions: number, recordCount: number): Issue {

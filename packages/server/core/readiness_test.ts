@@ -21,6 +21,35 @@ describe("readiness of a node that has caught up", () => {
   });
 });
 
+describe("readiness for quorums", () => {
+  const cases: [string, { members: number; reached: number; lacking: number; ready: boolean }][] = [
+    ["the larger of two groups is lost", { members: 6, reached: 3, lacking: 540, ready: true }],
+    ["the smaller of two groups is lost", { members: 6, reached: 3, lacking: 484, ready: true }],
+    ["two of three groups lack a quorum", { members: 9, reached: 5, lacking: 700, ready: true }],
+    ["a minority has nearly all quorums", { members: 7, reached: 3, lacking: 50, ready: true }],
+    ["the node is cut off", { members: 3, reached: 1, lacking: 1024, ready: false }],
+    ["two of five nodes are cut off", { members: 5, reached: 2, lacking: 717, ready: false }],
+    ["two of the larger group are cut off", { members: 6, reached: 2, lacking: 484, ready: false }],
+    ["one of three groups is cut off", { members: 9, reached: 3, lacking: 660, ready: false }],
+    ["the largest zone is cut off", { members: 5, reached: 3, lacking: 1024, ready: false }],
+  ];
+
+  for (const [title, { members, reached, lacking, ready }] of cases) {
+    it(`${ready ? "lasts" : "ends"} if ${title}`, async () => {
+      const status = {
+        hasCaughtUp: true,
+        reachableMemberCount: reached,
+        issues: () => [],
+        reportedHealth: () => ({ partitionsWithoutQuorum: lacking }),
+      };
+      const peers = Array.from({ length: members - 1 }, () => ({ isAlive: true }));
+      const sources = { membership: { peers }, replicator: { status, quarantine: {} } } as never;
+
+      expect(await checkReadiness(sources, { quorum: true })).to.include({ ready });
+    });
+  }
+});
+
 describe("readiness of a new node whose seeds do not respond", () => {
   let silentSeed: Socket;
   let node: DndNode;

@@ -20,8 +20,9 @@ const readinessQuery = z.strictObject({
   quorum: booleanParam
     .default(false)
     .describe(
-      "Also fail while this node reaches no quorum for more than half of the partitions, " +
-        "according to its latest heartbeats. Default: false",
+      "Also fail while this node is cut off, according to its latest heartbeats: it reaches no " +
+        "quorum for over 80% of the partitions, or for over 40% if it reaches fewer than half " +
+        "of the members. Default: false",
     ),
 });
 
