@@ -50,22 +50,23 @@ export function checkSharedHost(
 
   const message =
     `The host ${host} has a majority of the replicas of ${affectedCount} of ${PARTITION_COUNT} ` +
-    `partitions, which lose their quorum if it fails. ${describeRemedy(replicaCount, hostCount)}`;
+    `partitions, which lose their quorum if it fails. ${describeRemedy(replicaCount, members)}`;
   return [{ code: "shared-host", message }];
 }
 
-/** Each zone gets one replica. Any further replicas ignore zones, and may all go to one host. */
-function describeRemedy(replicaCount: number, hostCount: number): string {
+/** Replicas are spread evenly over the zones, as far as each zone has nodes for its part. */
+function describeRemedy(replicaCount: number, members: readonly Member[]): string {
   const maxPerHost = Math.floor(replicaCount / 2);
-  const requiredHosts = replicaCount - maxPerHost + 1;
-  if (hostCount >= requiredHosts) {
-    return "Restart all nodes, one at a time, each with the name of its host as --zone";
+  const hosts = members.map(hostOf);
+  let safeReplicaCount = 0;
+  for (const host of new Set(hosts)) {
+    safeReplicaCount += Math.min(maxPerHost, hosts.filter((each) => each === host).length);
   }
 
-  return (
-    `With ${replicaCount} replicas, run at most ${maxPerHost} nodes on a host, or spread the ` +
-    `nodes over ${requiredHosts} hosts, each with its own --zone`
-  );
+  if (safeReplicaCount >= replicaCount) {
+    return "Restart all nodes, one at a time, each with the name of its host as --zone";
+  }
+  return `With ${replicaCount} replicas, add nodes on other hosts, and give each host its own --zone`;
 }
 
 /** Advertised addresses are canonical and always have a port, so hosts compare as text. */

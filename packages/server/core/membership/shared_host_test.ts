@@ -41,7 +41,7 @@ describe("checkSharedHost", () => {
     "three zones of several hosts": { hosts: "112345", zones: "aaabbc" },
     "a single replica": { hosts: "1123", replicas: 1 },
     "two of five replicas on a host": { hosts: "112233", replicas: 5 },
-    "five replicas in four zones": { hosts: "11122334", zones: "aaabbccd", replicas: 5 },
+    "five replicas in three zones": { hosts: "111222333", zones: "aaabbbccc", replicas: 5 },
   };
   for (const [name, layout] of Object.entries(accepted)) {
     it(`accepts ${name}`, () => {
@@ -54,6 +54,7 @@ describe("checkSharedHost", () => {
     "a zone for each node": { hosts: "1123", zones: "abcd" },
     "one zone for all hosts": { hosts: "1123", zones: "aaaa" },
     "two zones for three hosts": { hosts: "1123", zones: "aabb" },
+    "five replicas on three hosts": { hosts: "111222333", replicas: 5 },
     "both of two replicas on a host": { hosts: "1123", replicas: 2 },
   };
   for (const [name, layout] of Object.entries(needZones)) {
@@ -63,10 +64,11 @@ describe("checkSharedHost", () => {
     });
   }
 
-  it("asks for fewer nodes or more hosts if zones cannot help", () => {
-    const [issue] = issuesOf({ hosts: "111222333", zones: "aaabbbccc", replicas: 5 });
+  it("asks for nodes on other hosts if zones cannot help", () => {
+    const [issue] = issuesOf({ hosts: "111123", zones: "aaaabc", replicas: 5 });
 
-    expect(issue?.message).to.include("at most 2 nodes").and.to.include("4 hosts");
+    expect(issue?.message).to.include("add nodes on other hosts");
+    expect(issuesOf({ hosts: "1111233", zones: "aaaabcc", replicas: 5 })).to.deep.equal([]);
   });
 
   it("names an IPv6 host, and counts its partitions", () => {
