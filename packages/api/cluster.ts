@@ -32,6 +32,8 @@ export interface Member {
   address: string;
   /** The address of the HTTP API, or null if the member does not serve it. */
   httpAddress: string | null;
+  /** The member's replica group, or null if it has none. */
+  group: string | null;
   /** The failure detector's state for the member. `stopped` follows a graceful shutdown. */
   state: "alive" | "suspect" | "stopped" | "dead";
   /**
@@ -73,7 +75,7 @@ export function describeMemberState({ state, stalled, keyMismatch }: Member): st
  * - `disk-stalled`: a write to the node's disk has not completed.
  * - `awaiting-cluster`: the node is waiting for a member to respond at a seed, or for `dnd init`.
  * - `key-mismatch`: the node's cluster key or encryption setting differs from that of its cluster.
- * - `quorum-unavailable`: most partitions lack a quorum. Only in `GET /health/ready?quorum=true`.
+ * - `quorum-unavailable`: the node reaches too few quorums. Only in `GET /health/ready?quorum=true`.
  * - `peer-key-mismatch`: a member or a seed is running, but with another key or encryption setting.
  * - `incompatible-build`: a member or a seed is running, but with another revision of the protocol.
  * - `foreign-cluster`: a seed, or a node that has this one as a seed, is in another cluster.
@@ -89,6 +91,7 @@ export function describeMemberState({ state, stalled, keyMismatch }: Member): st
  * - `purge-horizon-held`: a member has kept the cluster from purging tombstones for six hours.
  * - `too-few-members`: the cluster has several members, but fewer than its replication factor.
  * - `shared-host`: the node's host, one of three or more, has most replicas of some partition.
+ * - `uneven-groups`: a replica group is too large or mixed, or only some members have a group.
  * - `clock-skew`: the node's clock differs from the cluster's time, or its time is unconfirmed.
  */
 export type IssueCode = (typeof ISSUE_CODES)[number];
@@ -117,6 +120,7 @@ export const ISSUE_CODES = [
   "sync-failed",
   "too-few-members",
   "transfer-stalled",
+  "uneven-groups",
 ] as const;
 
 /** A problem that a node reports about itself. */
@@ -177,7 +181,7 @@ export interface Ring {
    */
   purgeHorizon: number | null;
   members: RingMember[];
-  /** The preference list of each partition, as indexes into `members`. */
+  /** The replicas of each partition in their order of preference, as indexes into `members`. */
   owners: number[][];
 }
 
@@ -187,6 +191,8 @@ export interface RingMember {
   name: string;
   /** The member's failure domain, or null if it has none. */
   zone: string | null;
+  /** The member's replica group, or null if it has none. */
+  group: string | null;
   /** The member's relative share of the partitions. */
   weight: number;
   /** The number of partitions assigned to the member. */

@@ -57,7 +57,8 @@ function subjectOf({ code, member, message }: Issue, reporter: RingMember): stri
     case "too-few-members":
       return "cluster";
     case "shared-host":
-      // Every node on a host reports it, and only the message identifies the host.
+    case "uneven-groups":
+      // Only the message identifies the host or the group.
       return message;
     default:
       return member ?? reporter.id;

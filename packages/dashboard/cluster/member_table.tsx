@@ -10,6 +10,7 @@ const NO_DATA = "–";
 const COLUMNS = {
   name: { title: "Name and address", class: "name" },
   zone: { title: "Zone", class: "zone" },
+  group: { title: "Group", class: "group" },
   state: { title: "State", class: "state" },
   keys: { title: "Keys", class: "number" },
   disk: { title: "Disk used", class: "number" },
@@ -80,6 +81,7 @@ function MemberCells(props: MemberCellsProps): JSX.Element {
         {member.httpAddress !== null && <div class="detail">HTTP {member.httpAddress}</div>}
       </td>
       <Cell column={COLUMNS.zone}>{stats?.zone ?? NO_DATA}</Cell>
+      <Cell column={COLUMNS.group}>{member.group ?? NO_DATA}</Cell>
       <Cell column={COLUMNS.state}>
         <MemberState {...props} />
       </Cell>

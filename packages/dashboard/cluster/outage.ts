@@ -124,7 +124,9 @@ export function describeRemedy({ down, ring }: Outage): string {
       "Forgetting it alone leaves the failure tolerance at 0."
     );
   }
-  return `${restart} ${ifLost}, run ${forget}.`;
+
+  const refill = first.group === null ? "" : `, and add a node to the group "${first.group}"`;
+  return `${restart} ${ifLost}, run ${forget}${refill}.`;
 }
 
 /** The remedy if some partitions have no in-sync replica. They wait for the failed members. */

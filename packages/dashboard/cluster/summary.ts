@@ -1,7 +1,7 @@
 // Chooses the headline of the cluster page and of `dnd status`. The node reports the cluster's
 // health, and the checks here look for a cause or another problem. The first check that applies
 // wins, so they are ordered by importance.
-import type { ClusterInfo, Member, Ring } from "@dnd/api";
+import type { ClusterInfo, IssueCode, Member, Ring } from "@dnd/api";
 import { formatDateTime, describeDuration, formatNames } from "../shared/format.ts";
 import {
   groupIssues,
@@ -17,6 +17,9 @@ import {
   describeSince,
   describeStates,
 } from "./outage.ts";
+
+/** Advice on the layout of the cluster, which delays no transfer. */
+const LAYOUT_ISSUES: readonly IssueCode[] = ["shared-host", "uneven-groups"];
 
 /** The responses of one node to `cluster()` and `ring()`. */
 export interface ClusterState {
@@ -77,7 +80,8 @@ export function summarize(state: ClusterState): Summary {
     checkMemberCount(state) ??
     checkPurgeHorizon(state) ??
     checkRebalancing(state) ??
-    checkSharedHosts(state);
+    checkSharedHosts(state) ??
+    checkGroups(state);
   const isImpaired = ring.health !== "healthy" || ring.partitionsWithoutQuorum > 0;
   if (condition === undefined && !isImpaired) {
     return describeHealthyCluster(state);
@@ -394,7 +398,7 @@ function checkRebalancing({ ring }: ClusterState): Condition | undefined {
       ? "it is rebalancing"
       : `${formatNames(catchingUp)} ${verb} catching up`;
 
-  if (groupIssues(ring).some(({ issue }) => issue.code !== "shared-host")) {
+  if (groupIssues(ring).some(({ issue }) => !LAYOUT_ISSUES.includes(issue.code))) {
     return { severity: "warning", headline, remedy: "Check the issues below, which may delay it." };
   }
   return { severity: "ok", headline, remedy: "Nothing. It finishes by itself." };
@@ -412,6 +416,19 @@ function checkSharedHosts({ ring }: ClusterState): Condition | undefined {
     effect:
       "If that host fails, their quorum requests fail. Losing its disks can lose quorum writes.",
     remedy: "Spread the replicas over the hosts with `--zone`, as the issues below describe.",
+  };
+}
+
+function checkGroups({ ring }: ClusterState): Condition | undefined {
+  if (ring.health !== "healthy" || reportersOf(ring, "uneven-groups").length === 0) {
+    return undefined;
+  }
+
+  return {
+    severity: "warning",
+    headline: "its replica groups are uneven",
+    effect: "Some members may get more than their share of the data and the load.",
+    remedy: "Correct what the issues below describe, restarting one node at a time.",
   };
 }
 

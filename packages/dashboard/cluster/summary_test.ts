@@ -41,6 +41,7 @@ function clusterState(overrides: Overrides = {}): ClusterState {
     name,
     address: "127.0.0.1:5000",
     httpAddress: "127.0.0.1:6000",
+    group: null,
     state: "alive",
     stateSince: null,
     replaceAt: null,
@@ -55,6 +56,7 @@ function clusterState(overrides: Overrides = {}): ClusterState {
     id: name,
     name,
     zone: null,
+    group: null,
     weight: 1,
     assigned: REPLICATION_FACTOR,
     inSync: REPLICATION_FACTOR,
@@ -127,6 +129,23 @@ describe("summarize()", () => {
     expect(summaryOf({}).title).to.include("one host");
     expect(summaryOf(DEGRADED).title).not.to.include("host");
     expect(summaryOf({ pendingPartitions: 1 }).facts["What to do"]).to.match(/^Nothing/);
+  });
+
+  it("warns of uneven groups, without blaming them for other conditions", () => {
+    const issues = [{ code: "uneven-groups", message: "Any wording" } as const];
+    const summaryOf = (ring: Partial<Ring>) =>
+      summarize(clusterState({ ring, ringMembers: { a: { issues } } }));
+
+    expect(summaryOf({}).severity).to.equal("warning");
+    expect(summaryOf({}).title).to.include("groups");
+    expect(summaryOf(DEGRADED).title).not.to.include("groups");
+    expect(summaryOf({ pendingPartitions: 1 }).facts["What to do"]).to.match(/^Nothing/);
+  });
+
+  it("suggests completing the group of a member that is lost for good", () => {
+    const state = clusterState({ ring: DEGRADED, members: { b: { ...DEAD, group: "blue" } } });
+
+    expect(summarize(state).facts["What to do"]).to.match(/dnd forget b.*"blue"/);
   });
 
   it("suggests forgetting a holder of the purge horizon only if it was replaced", () => {

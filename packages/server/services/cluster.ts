@@ -65,13 +65,15 @@ function digestOf({ digests }: VersionedMap): string {
 
 function describeMember(core: Core, member: GossipMember): Member {
   const { keyCheck, map, memberLog, replicator } = core;
+  const { http, group } = readMetadata(member);
   const dueInMs = replicator.membership.replacementDueInMs(member.id);
 
   return {
     id: member.id,
     name: member.name,
     address: member.address,
-    httpAddress: readMetadata(member).http ?? null,
+    httpAddress: http ?? null,
+    group: group ?? null,
     state: member.state,
     stateSince: memberLog.stateSince(member.id)?.toISOString() ?? null,
     // `toJSON()` returns null for a delay that ends beyond the range of a date.

@@ -58,12 +58,13 @@ function describeMember(
   member: GossipMember,
   { assigned, status }: { assigned: number; status: MemberStatus | undefined },
 ): RingMember {
-  const { zone, weight } = readMetadata(member);
+  const { zone, group, weight } = readMetadata(member);
 
   return {
     id: member.id,
     name: member.name,
     zone: zone ?? null,
+    group: group ?? null,
     weight: weight ?? 1,
     assigned,
     inSync: status?.inSyncPartitions ?? null,

@@ -7,6 +7,7 @@ import { launchBrowser } from "../support/browser.ts";
 import { temporaryPath, useNodeProcesses } from "../support/fixtures.ts";
 
 const LONG_ZONE = "z".repeat(60);
+const LONG_GROUP = "g".repeat(64);
 const HEALTHY_HEADING = /healthy\.$/;
 
 describe("The dashboard in a browser", function () {
@@ -46,9 +47,10 @@ describe("The dashboard in a browser", function () {
 
   describe("of a three-node cluster", function () {
     const { define } = useNodeProcesses(this);
-    const first = define("shop-1");
-    const second = define("shop-2");
-    const third = define("shop-3", { flags: [`--zone=${LONG_ZONE}`] });
+    const flags = [`--group=${LONG_GROUP}`];
+    const first = define("shop-1", { flags });
+    const second = define("shop-2", { flags });
+    const third = define("shop-3", { flags: [...flags, `--zone=${LONG_ZONE}`] });
 
     before(() => startCluster([first, second, third]));
 
@@ -69,11 +71,12 @@ describe("The dashboard in a browser", function () {
       await page.getByRole("row", { name: /^shop-3 .* alive 1 / }).waitFor();
     });
 
-    it("shows the addresses, zone and disk use of a member under labelled columns", async () => {
+    it("shows the addresses, zone, group and disk use of a member under labelled columns", async () => {
       const row = page.getByRole("row", { name: /^shop-3 / });
 
       await row.getByText(`HTTP ${new URL(third.url).host}`).waitFor();
       await row.getByRole("cell", { name: LONG_ZONE }).waitFor();
+      await row.getByRole("cell", { name: LONG_GROUP }).waitFor();
       await row.getByRole("cell", { name: /B [\d.]+ .?B free$/ }).waitFor();
       const titles = await page.locator(".members th").allTextContents();
       expect(titles.filter(Boolean)).to.have.length(await row.getByRole("cell").count());

@@ -29,7 +29,7 @@ describe("GET /health/ready?quorum=true", function () {
     await waitForStatus(node, 200);
   });
 
-  it("fails only while more than half of the partitions lack a quorum", async () => {
+  it("fails on a minority of the members, but not on a majority that lacks some quorums", async () => {
     const [a, b, c, d] = [define("a"), define("b"), define("c"), define("d")];
     await startCluster([a, b, c, d, define("e")]);
 
@@ -48,5 +48,27 @@ describe("GET /health/ready?quorum=true", function () {
 
     await d.start([a]);
     await waitForStatus(a, 200);
+  });
+
+  it("succeeds on the smaller of two groups after the loss of the larger", async () => {
+    const member = (group: string, index: number) =>
+      define(`${group}${index}`, { flags: [`--group=${group}`] });
+    const groupOf = (name: string) => [member(name, 1), member(name, 2), member(name, 3)] as const;
+    const [x, y] = [groupOf("x"), groupOf("y")];
+    await startCluster([...x, ...y]);
+    const { members, partitions } = await x[0].client.ring();
+    const isXLarger = members.some(
+      ({ group, assigned }) => group === "x" && assigned > partitions / 2,
+    );
+    const [larger, [survivor]] = isXLarger ? [x, y] : [y, x];
+
+    await Promise.all(larger.map((node) => node.kill()));
+
+    await eventually(async () => {
+      const { status, codes } = await check(survivor);
+      expect(codes.filter((code) => code === "peer-unreachable")).to.have.lengthOf(3);
+      expect(status).to.equal(200);
+    });
+    expect((await survivor.client.ring()).partitionsWithoutQuorum).to.be.above(partitions / 2);
   });
 });

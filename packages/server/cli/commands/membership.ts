@@ -42,7 +42,7 @@ async function listMembers(flags: ClientFlags): Promise<void> {
     await printJson(members);
     return;
   }
-  const header = ["NAME", "ID", "STATE", "GOSSIP", "HTTP", "RTT", "CLOCK SKEW"];
+  const header = ["NAME", "ID", "STATE", "GROUP", "GOSSIP", "HTTP", "RTT", "CLOCK SKEW"];
   await printTable(header, members.map(memberRow));
 }
 
@@ -51,6 +51,7 @@ function memberRow(member: Member): Cell[] {
     member.self ? `${member.name} *` : member.name,
     member.id.slice(0, SHORT_ID_LENGTH),
     describeMemberState(member),
+    member.group,
     member.address,
     member.httpAddress,
     member.rttMs === null ? null : `${member.rttMs.toFixed(1)} ms`,

@@ -1,6 +1,7 @@
 import { json } from "node:stream/consumers";
 import { expect } from "chai";
-import { runInProcess, startStubServer } from "../_test_utils.ts";
+import { createNode } from "../../node/create_node.ts";
+import { runDnd, runInProcess, startStubServer } from "../_test_utils.ts";
 
 const MEMBERS = [
   { id: "aa1", name: "db1", state: "alive" },
@@ -34,6 +35,16 @@ async function forget(query: string) {
   const result = await runInProcess(`forget ${query} --url ${server.address}`);
   return { ...result, forgottenIds };
 }
+
+describe("dnd members", () => {
+  it("shows the group of each member", async () => {
+    await using node = await createNode({ name: "db1", group: "blue", serverPort: 0 });
+
+    const { stdout } = await runDnd("members", `--url=${node.httpAddress}`);
+
+    expect(stdout).to.match(/STATE +GROUP .*\ndb1 .* alive +blue /);
+  });
+});
 
 describe("dnd forget", () => {
   it("finds a member by name", async () => {

@@ -40,6 +40,7 @@ async function showRing(flags: ClientFlags): Promise<void> {
   const rows = members.map((member): Cell[] => [
     member.name,
     member.zone,
+    member.group,
     member.weight,
     formatShare(member.assigned),
     member.inSync === null ? null : formatShare(member.inSync),
@@ -51,6 +52,7 @@ async function showRing(flags: ClientFlags): Promise<void> {
   const header = [
     "NAME",
     "ZONE",
+    "GROUP",
     "WEIGHT",
     "ASSIGNED",
     "IN SYNC",

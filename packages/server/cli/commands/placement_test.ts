@@ -7,6 +7,7 @@ const MEMBER: RingMember = {
   id: "a",
   name: "db1",
   zone: null,
+  group: "a",
   weight: 1,
   assigned: 1024,
   inSync: 1024,
@@ -54,9 +55,9 @@ describe("dnd ring", () => {
     const { stdout } = await runDnd("ring", "--url", node.address);
 
     expect(stdout.split("\n").slice(0, 3)).to.deep.equal([
-      "NAME  ZONE  WEIGHT  ASSIGNED  IN SYNC  KEYS  TOMBSTONES  READS/S  WRITES/S",
-      "db1   -     1       100.0%    100.0%   80    9           2.5      0",
-      "db2   -     1       100.0%    25.0%    20    9           2.5      0",
+      "NAME  ZONE  GROUP  WEIGHT  ASSIGNED  IN SYNC  KEYS  TOMBSTONES  READS/S  WRITES/S",
+      "db1   -     a      1       100.0%    100.0%   80    9           2.5      0",
+      "db2   -     a      1       100.0%    25.0%    20    9           2.5      0",
     ]);
     expect(stdout).to.match(/^Health +healthy/m);
     expect(stdout).to.match(/^Tolerance +1\b/m);

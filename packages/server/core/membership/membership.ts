@@ -14,6 +14,7 @@ import type { Logger } from "../../options.ts";
 import type { StartupContext } from "../startup/startup_context.ts";
 import { foreignClusterIssue } from "./cluster_id.ts";
 import type { Founding } from "./founding.ts";
+import { checkGroups } from "./groups.ts";
 import { readMetadata } from "./metadata.ts";
 import { checkSharedHost } from "./shared_host.ts";
 
@@ -27,6 +28,7 @@ export class NodeMembership {
   #gossip: GossipNode | undefined;
   #founding: Founding | undefined;
   #replicator: Replicator | undefined;
+  #self: Peer | undefined;
   #peers: Peer[] = [];
 
   /** What the previous run knew. It applies until gossip is connected. */
@@ -50,9 +52,9 @@ export class NodeMembership {
     return this.#gossip?.clusterId ?? this.#saved?.clusterId;
   }
 
-  /** What this node is waiting for, joins that fail for their cluster id, and a shared host. */
+  /** What this node is waiting for, joins that fail for their cluster id, and poor placement. */
   get issues(): Issue[] {
-    if (this.#gossip === undefined || this.#replicator === undefined) {
+    if (this.#gossip === undefined || this.#replicator === undefined || this.#self === undefined) {
       return [];
     }
 
@@ -61,6 +63,7 @@ export class NodeMembership {
       ...(this.#founding?.issues ?? []),
       ...this.#gossip.foreignNodes().map((node) => foreignClusterIssue(node, self)),
       ...checkSharedHost(this.#gossip, this.#peers, this.#replicator.membership),
+      ...checkGroups(this.#self, this.#peers, this.#replicator.membership.replicationFactor),
     ];
   }
 
@@ -101,6 +104,8 @@ export class NodeMembership {
   connect(gossip: GossipNode, replicator: Replicator, founding: Founding): void {
     const currentPeers = () => gossip.members().filter(isPeer).map(toPeer);
     const refresh = (peers: Peer[]) => {
+      const self = gossip.members().find((member) => member.self);
+      this.#self = self && toPeer(self);
       this.#peers = peers;
       replicator.membership.membersChanged();
     };

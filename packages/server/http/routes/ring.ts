@@ -35,6 +35,7 @@ const ringMemberSchema = z.strictObject({
   id: memberIdSchema,
   name: z.string(),
   zone: z.string().nullable().describe("Failure domain, if configured"),
+  group: z.string().nullable().describe("Replica group, if configured"),
   weight: z.number().describe("Relative share of the partitions"),
   assigned: z.int().describe("Number of partitions assigned to the member"),
   inSync: z.int().nullable().describe("Number of partitions that are in sync on the member"),
@@ -76,7 +77,9 @@ const ringSchema = z.toZod<Ring>()(
     members: z.array(ringMemberSchema),
     owners: z
       .array(z.array(z.int()))
-      .describe("The preference list of each partition, as zero-based indexes into `members`"),
+      .describe(
+        "Each partition's replicas in order of preference, as zero-based indexes into `members`",
+      ),
   }),
 );
 
