@@ -73,7 +73,16 @@ async function withClient(
 ): Promise<Connections> {
   const moduleUrl = pathToFileURL(resolve(checkout, "packages/client/dist/mod.js"));
   const { createClient } = (await import(moduleUrl.href)) as typeof ClientModule;
-  const clients = nodes.map(({ url }) => createClient({ urls: [url] }));
+  const urls = nodes.map(({ url }) => url);
+  // The clients of a process choose different homes.
+  const clients = nodes.map(() => {
+    try {
+      return createClient({ urls, consistency: "quorum" });
+    } catch {
+      // A build without routing rejects the option. Each call names its level anyway.
+      return createClient({ urls });
+    }
+  });
   return {
     send: (index, { turn }) => call(inRotation(clients, turn), index),
     close: () => Promise.all(clients.map((client) => client.close())),
