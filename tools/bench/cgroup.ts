@@ -12,7 +12,7 @@ const createdPaths = new Set<string>();
 /** The contents of the control files by their names, for each version of cgroups. */
 type Settings = Record<"v1" | "v2", Record<string, string | number>>;
 
-/** Creates a cgroup that lasts until this process exits, and returns its directory. */
+/** Creates or updates a cgroup that lasts until this process exits, and returns its directory. */
 export function createCgroup(
   controller: "cpu" | "memory",
   name: string,

@@ -4,18 +4,23 @@
 //
 //     npx nx run bench:scale                                             all
 //     npx nx run bench:scale -- --only size --publish                    also updates the docs
-//     npx nx run bench:scale -- --only size --sizes 3,12 --p50-ms 10     on a larger machine
+//     npx nx run bench:scale -- --only size --sizes 3,12                 on a larger machine
+//     npx nx run bench:scale -- --only size --from <file> --publish      publishes saved results
 //     npx nx run bench:scale -- --only quarantine --keys 200000          a smaller store
 //     npx nx run bench:scale -- --only tombstones --tombstones 200000    fewer tombstones
 //     npx nx run bench:scale -- --only purge                             a restart during a purge
 //     npx nx run bench:scale -- --only collections                       edits of Redis sets
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { parseArgs } from "node:util";
 import { Cluster, parsePositive, runProgram, select } from "@dnd/harness";
 import { describeEnvironment } from "../comparison/environment.ts";
+import { ROOT } from "../pages.ts";
 import { measureCollections } from "./collections.ts";
 import { measureQuarantine } from "./quarantine.ts";
-import { measureScaling } from "./scaling/measure.ts";
-import { publish, renderReport } from "./scaling/report.ts";
+import { GROUP_SIZE } from "./scaling/layout.ts";
+import { measureScaling, quotaOf } from "./scaling/measure.ts";
+import { publish, renderReport, type ScalingReport } from "./scaling/report.ts";
 import { measurePurge, measureTombstones } from "./tombstones.ts";
 
 await runProgram(async () => {
@@ -23,9 +28,12 @@ await runProgram(async () => {
     options: {
       keys: { type: "string", default: "5000000" },
       sizes: { type: "string", default: "3,6,9" },
-      rounds: { type: "string", default: "2" },
-      "p50-ms": { type: "string", default: "100" },
-      "p99-ms": { type: "string", default: "2000" },
+      rounds: { type: "string", default: "3" },
+      minutes: { type: "string", default: "40" },
+      "warm-up": { type: "string", default: "7000" },
+      "keys-per-node": { type: "string", default: "500" },
+      "auto-batch": { type: "boolean", default: false },
+      from: { type: "string" },
       tombstones: { type: "string", default: "2000000" },
       only: { type: "string" },
       publish: { type: "boolean", default: false },
@@ -38,14 +46,42 @@ await runProgram(async () => {
   const settings = {
     sizes: flags.sizes.split(",").map((size) => parseCount("--sizes", size)),
     rounds: parseCount("--rounds", flags.rounds),
-    p50Ms: parsePositive("--p50-ms", flags["p50-ms"]),
-    p99Ms: parsePositive("--p99-ms", flags["p99-ms"]),
+    minutes: parsePositive("--minutes", flags.minutes),
+    warmUpCommands: parseCount("--warm-up", flags["warm-up"]),
+    keysPerNode: parseCount("--keys-per-node", flags["keys-per-node"]),
+    autoBatch: flags["auto-batch"],
   };
+  if (settings.sizes.some((size) => size % GROUP_SIZE !== 0)) {
+    throw new RangeError(`--sizes must be multiples of ${GROUP_SIZE}, not "${flags.sizes}"`);
+  }
   const options = { flags: ["--log-level=error"] };
 
-  async function reportScaling(): Promise<void> {
+  /** Saves the results after each round, so that an interrupted run is not lost. */
+  async function recordScaling(): Promise<ScalingReport> {
     const environment = describeEnvironment([]);
-    const report = { ...environment, settings, results: await measureScaling(options, settings) };
+    const report: ScalingReport = {
+      ...environment,
+      settings,
+      quota: quotaOf(settings),
+      rounds: [],
+    };
+    const path = join(ROOT, ".reports", `scaling-${Date.now()}.json`);
+    mkdirSync(dirname(path), { recursive: true });
+
+    await using owner = new Cluster(options);
+    for await (const results of measureScaling(owner, settings)) {
+      report.rounds.push(results);
+      writeFileSync(path, JSON.stringify(report, undefined, 2));
+      console.log(`Saved round ${report.rounds.length} of ${settings.rounds} in ${path}`);
+    }
+    return report;
+  }
+
+  async function reportScaling(): Promise<void> {
+    const report =
+      flags.from === undefined
+        ? await recordScaling()
+        : (JSON.parse(readFileSync(flags.from, "utf8")) as ScalingReport);
     console.log(`\n${renderReport(report)}`);
     if (flags.publish) {
       await publish(report);

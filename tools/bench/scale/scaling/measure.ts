@@ -4,14 +4,19 @@
 //
 // The nodes still share caches, a scheduler and a disk. A *control* shows what that alone costs: as
 // many nodes as the largest cluster has, in separate clusters of the smallest size.
+//
+// A machine's speed drifts, so the layouts take turns. Warming up takes longer than a trial, so
+// each layout starts only once. Its processes are paused between its trials, because dozens of idle
+// nodes would use the time that the quotas leave, and run their sweeps during the trials of others.
 import { writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
-import { Cluster, type ClusterOptions } from "@dnd/harness";
+import { setTimeout } from "node:timers/promises";
+import { type Cluster, type NodeProcess, startCluster, sum, waitUntilSettled } from "@dnd/harness";
 import { createCgroup } from "../../cgroup.ts";
-import { findHighestRate, type LatencyLimits } from "./rate_search.ts";
-import { Traffic, type Trial } from "./traffic.ts";
+import { groupOf, type Layout, layoutsOf, nameOf } from "./layout.ts";
+import { Traffic, type TrafficSettings, type Trial } from "./traffic.ts";
 
 /** The part of the machine that the quotas of the largest cluster add up to. */
 const CLUSTER_SHARE = 0.75;
@@ -19,33 +24,35 @@ const CLUSTER_SHARE = 0.75;
 /** With the usual 100 ms, a node would act like a fast machine that stalls, not like a slow one. */
 const QUOTA_PERIOD_US = 20_000;
 
-/** V8 optimizes a node's code for about this many seconds of CPU time. */
-const WARM_UP_CPU_SECONDS = 22;
-const TRIAL_SECONDS = 10;
+/** Enough for a node to finish its RPCs before a pause, and to notice the pause afterwards. */
+const PAUSE_MARGIN_MS = 500;
 
-/** The search starts at this part of the rate that saturates the quotas. */
-const FIRST_RATE_SHARE = 0.4;
+/** Before each trial, so that the clients have their connections and know the partitions. */
+const RAMP_UP_COMMANDS_PER_NODE = 200;
 
-export interface ScalingSettings extends LatencyLimits {
+/** An estimate of the time from the end of one trial to the start of the next. */
+const CHANGEOVER_SECONDS = 8;
+const MIN_TRIAL_SECONDS = 4;
+
+export interface ScalingSettings extends TrafficSettings {
   sizes: number[];
   rounds: number;
-}
-
-/** Clusters of equal size that run at the same time. */
-export interface Layout {
-  clusterCount: number;
-  size: number;
+  /** For each node. Equal times would leave V8 less far along on the slower layouts. */
+  warmUpCommands: number;
+  /** The length of the whole run. The trials share what the warm-up leaves. */
+  minutes: number;
 }
 
 /** One layout in one round. */
-export interface ScalingResult {
+export interface ScalingResult extends Trial {
   layout: Layout;
-  /** Under a closed loop, without quotas. */
-  unlimited: Trial;
-  /** Under a closed loop, with quotas. */
-  saturated: Trial;
-  /** At the highest rate that kept the latency, with quotas. */
-  highest: Trial;
+  seconds: number;
+}
+
+interface Contender {
+  layout: Layout;
+  clusters: NodeProcess[][];
+  traffic: Traffic;
 }
 
 /** The CPU quota of each node, in cores. */
@@ -53,87 +60,104 @@ export function quotaOf({ sizes }: ScalingSettings): number {
   return Math.min((CLUSTER_SHARE * availableParallelism()) / Math.max(...sizes), 1);
 }
 
-/** Returns one cluster of each size, and the control. */
-export function layoutsOf({ sizes }: ScalingSettings): Layout[] {
-  const smallest = Math.min(...sizes);
-  const control = { clusterCount: Math.floor(Math.max(...sizes) / smallest), size: smallest };
-  const single = sizes.map((size) => ({ clusterCount: 1, size }));
-  return control.clusterCount > 1 ? [...single, control] : single;
-}
-
-export function nameOf({ clusterCount, size }: Layout): string {
-  return clusterCount === 1 ? String(size) : `${clusterCount} × ${size}`;
-}
-
-/** Measures new clusters in each round, so that the layouts alternate. */
-export async function measureScaling(
-  options: ClusterOptions,
+/** Yields the results of each round, and prints its progress. The `owner` gets all the nodes. */
+export async function* measureScaling(
+  owner: Cluster,
   settings: ScalingSettings,
-): Promise<ScalingResult[]> {
-  const results: ScalingResult[] = [];
-  for (let round = 0; round < settings.rounds; round++) {
-    for (const layout of layoutsOf(settings)) {
-      const createCluster = () => new Cluster({ ...options, redis: true });
-      const clusters = Array.from({ length: layout.clusterCount }, createCluster);
-      try {
-        results.push(await measureLayout(clusters, layout, settings));
-      } finally {
-        await Promise.all(clusters.map((cluster) => cluster.close()));
-      }
-    }
-  }
-  return results;
-}
+): AsyncGenerator<ScalingResult[]> {
+  const startedAt = performance.now();
+  const elapsedSeconds = () => (performance.now() - startedAt) / 1000;
+  const log = (layout: Layout, message: string) =>
+    console.log(`${elapsedSeconds().toFixed().padStart(5)} s  ${nameOf(layout)}: ${message}`);
 
-async function measureLayout(
-  clusters: Cluster[],
-  layout: Layout,
-  settings: ScalingSettings,
-): Promise<ScalingResult> {
-  const quota = quotaOf(settings);
-  const nodeCount = layout.clusterCount * layout.size;
-  const cgroups = Array.from({ length: nodeCount }, (_, index) => createQuota(index, quota));
-  const log = (phase: string, trial: Trial) => {
-    console.log(`${nameOf(layout)} nodes, ${phase}: ${describeTrial(trial)}`);
-    return trial;
-  };
-
-  await Promise.all(clusters.map((cluster) => cluster.start(layout.size)));
-  const nodes = clusters.flatMap((cluster) => cluster.nodes);
-  const traffic = new Traffic(clusters);
-  await traffic.fill();
-  const nodesPerCore = Math.max(nodeCount / availableParallelism(), 1);
-  log("warm-up", await traffic.saturate(WARM_UP_CPU_SECONDS * nodesPerCore));
-  const unlimited = log("no quotas", await traffic.saturate(TRIAL_SECONDS));
-  // Pipelined commands take other paths through the code.
-  log("warm-up", await traffic.offer(unlimited.rate / 2, TRIAL_SECONDS));
-
-  cgroups.forEach((cgroup, index) => {
-    writeFileSync(join(cgroup, "cgroup.procs"), String(nodes[index]?.pid));
-  });
-  const saturated = log("saturated", await traffic.saturate(2 * TRIAL_SECONDS));
-  const offer = async (rate: number) => log("search", await traffic.offer(rate, TRIAL_SECONDS));
-  const highest = await findHighestRate(offer, FIRST_RATE_SHARE * saturated.rate, settings);
-  if (highest === undefined) {
-    throw new RangeError(
-      `${nameOf(layout)} nodes kept the latency at no rate: raise --p50-ms or --p99-ms`,
+  const contenders: Contender[] = [];
+  for (const [position, layout] of layoutsOf(settings.sizes).entries()) {
+    const clusters = Array.from({ length: layout.clusterCount }, (_, index) =>
+      defineNodes(owner, `node-${position}-${index}`, layout),
     );
+    await Promise.all(clusters.map(startCluster));
+    log(layout, "started");
+
+    const traffic = new Traffic(clusters, { ...settings, isRouted: layout.isGrouped });
+    const contender = { layout, clusters, traffic };
+    await takeTurn(contender, () => traffic.fill());
+    contenders.push(contender);
   }
-  return { layout, unlimited, saturated, highest };
+
+  // The first pause takes new paths through the code, which can make V8 discard optimizations.
+  // The warm-up therefore comes after it.
+  for (const contender of contenders) {
+    await takeTurn(contender, () => contender.traffic.warmUp(settings.warmUpCommands));
+    log(contender.layout, "warmed up");
+  }
+
+  for (let roundsLeft = settings.rounds; roundsLeft > 0; roundsLeft--) {
+    const roundSeconds = (60 * settings.minutes - elapsedSeconds()) / roundsLeft;
+    const seconds = Math.max(
+      roundSeconds / contenders.length - CHANGEOVER_SECONDS,
+      MIN_TRIAL_SECONDS,
+    );
+    const results: ScalingResult[] = [];
+
+    for (const contender of contenders) {
+      const { layout, clusters, traffic } = contender;
+      await takeTurn(contender, async () => {
+        await traffic.warmUp(RAMP_UP_COMMANDS_PER_NODE);
+        setQuotas(clusters.flat(), quotaOf(settings));
+        const result = { layout, seconds, ...(await traffic.measure(seconds)) };
+        log(layout, describeResult(result));
+        results.push(result);
+      });
+    }
+    yield results;
+  }
 }
 
-function createQuota(index: number, cores: number): string {
-  const quotaUs = Math.round(cores * QUOTA_PERIOD_US);
-  return createCgroup("cpu", `dnd-bench-${process.pid}-${index}`, {
-    v1: { "cpu.cfs_period_us": QUOTA_PERIOD_US, "cpu.cfs_quota_us": quotaUs },
-    v2: { "cpu.max": `${quotaUs} ${QUOTA_PERIOD_US}` },
+function defineNodes(owner: Cluster, prefix: string, { size, isGrouped }: Layout): NodeProcess[] {
+  return Array.from({ length: size }, (_, index) => {
+    const flags = isGrouped ? [`--group=${groupOf(index, size)}`] : [];
+    return owner.define(`${prefix}-${index}`, { flags });
   });
 }
 
-function describeTrial({ rate, failedCount, p50Ms, p99Ms, cpuMs, rpcs, commits }: Trial): string {
+/** Lets the nodes of a layout run for a task, which starts without quotas. */
+async function takeTurn(
+  { clusters, traffic }: Contender,
+  task: () => Promise<void>,
+): Promise<void> {
+  const nodes = clusters.flat();
+  setQuotas(nodes, availableParallelism());
+  nodes.forEach((node) => node.resume());
+  // After a pause, a node compares its partitions with its peers before it serves them again.
+  await setTimeout(PAUSE_MARGIN_MS);
+  await Promise.all(clusters.map(waitUntilSettled));
+
+  await traffic.connect();
+  await task();
+  await traffic.disconnect();
+
+  await setTimeout(PAUSE_MARGIN_MS);
+  nodes.forEach((node) => node.pause());
+}
+
+function setQuotas(nodes: readonly NodeProcess[], cores: number): void {
+  const quotaUs = Math.round(cores * QUOTA_PERIOD_US);
+  for (const { name, pid } of nodes) {
+    const cgroup = createCgroup("cpu", `dnd-bench-${process.pid}-${name}`, {
+      v1: { "cpu.cfs_period_us": QUOTA_PERIOD_US, "cpu.cfs_quota_us": quotaUs },
+      v2: { "cpu.max": `${quotaUs} ${QUOTA_PERIOD_US}` },
+    });
+    writeFileSync(join(cgroup, "cgroup.procs"), String(pid));
+  }
+}
+
+function describeResult(result: ScalingResult): string {
+  const { rate, seconds, failedCount, cpuMs, clientCpuMs, rpcs, coordinatedCounts } = result;
+  const meanCount = sum(coordinatedCounts) / coordinatedCounts.length;
   return (
-    `${rate.toFixed()} commands a second, ${failedCount} failed, ` +
-    `p50 ${p50Ms.toFixed()} ms, p99 ${p99Ms.toFixed()} ms; ` +
-    `each ${cpuMs.toFixed(2)} ms of CPU, ${rpcs.toFixed(2)} RPCs, ${commits.toFixed(2)} commits`
+    `${rate.toFixed()} commands a second for ${seconds.toFixed()} s, ${failedCount} failed; ` +
+    `each ${cpuMs.toFixed(2)} + ${clientCpuMs.toFixed(2)} ms of CPU, ${rpcs.toFixed(2)} RPCs; ` +
+    `${(100 * result.nonReplicaShare).toFixed(1)}% on a non-replica; ` +
+    `the busiest coordinator had ${(Math.max(...coordinatedCounts) / meanCount).toFixed(2)} shares`
   );
 }

@@ -1,160 +1,252 @@
-// The commands of a session store, spread over all nodes, and what they cost the cluster.
-import { randomInt } from "node:crypto";
-import { setTimeout } from "node:timers/promises";
-import { cpuTimeMs, type NodeProcess, percentile, sample, sum } from "@dnd/harness";
+// The commands of a session store, sent through @dnd/client, and what they cost.
+//
+// The load is a closed loop: each caller sends a command as soon as it has the previous reply.
+// Every node has its own callers, which use only keys that their client should route to it. With
+// random keys, all callers would soon wait for whichever node is collecting garbage, and leave the
+// others idle. Independent users would not, and neither could the callers of the control.
+//
+// Automatic batching is off by default. The callers of a node would get their replies together,
+// and so move in step as one batch, which independent users do not either.
+import process from "node:process";
+import { BUCKETS_PER_PARTITION, hashKey } from "@dnd/api";
+import { type Client, createClient } from "@dnd/client";
+import { cpuTimeMs, eventually, type NodeProcess, percentile, sample, sum } from "@dnd/harness";
 import { CheckedCommands, type Send, WrongReplyError } from "../../service/checked_commands.ts";
-import { DATABASES } from "../../service/data_set.ts";
-import { connect, Load, type Outcome } from "../../service/load.ts";
+import { counterKey, sessionKey } from "../../service/data_set.ts";
 import { MIX } from "../../service/workload.ts";
+import { planClients } from "./layout.ts";
 
-/** There are as many counters as sessions, so that updates rarely compete for a key. */
-const KEY_COUNT = 5_000;
-export const CONNECTIONS_PER_NODE = 32;
+export const CALLERS_PER_NODE = 32;
+
+/** New clients know no partitions, and would open the connections of all callers at home. */
+const STEPS_PER_NEW_CALLER = 4;
+
+export interface TrafficSettings {
+  /** Sessions, and as many counters. Nodes thus have equal data and contention in all layouts. */
+  keysPerNode: number;
+  autoBatch: boolean;
+}
 
 /** A period under load. The costs are per successful command, for all nodes together. */
 export interface Trial {
-  /** Successful commands per second, including the wait for the last replies. */
+  /** Successful commands per second, without those that were still in flight at the end. */
   rate: number;
   failedCount: number;
   p50Ms: number;
   p99Ms: number;
   cpuMs: number;
+  /** The CPU time of the load generator, including its checks of the replies. */
+  clientCpuMs: number;
   rpcs: number;
   commits: number;
+  /** The share of the operations whose coordinator was not a replica of the key. */
+  nonReplicaShare: number;
+  /** How many operations each node has coordinated. */
+  coordinatedCounts: number[];
 }
-
-type Timing = Pick<Outcome, "latencyMs" | "error">;
 
 /** One of the clusters that share the traffic. Each has its own data. */
 interface Target {
   nodes: readonly NodeProcess[];
   commands: CheckedCommands;
-  /** Its part of the keys, so that a node has as many as in one cluster of all the nodes. */
-  keyCount: number;
+}
+
+/** What the callers of one node share. */
+interface Source extends Pick<Target, "commands"> {
+  send: Send;
+  nodeIndex: number;
+  /** The indexes of the keys that they use. */
+  sessions: number[];
+  counters: number[];
 }
 
 /** Every method rejects if a reply is wrong. */
 export class Traffic {
-  readonly #nodes: readonly NodeProcess[];
   readonly #targets: readonly Target[];
+  readonly #settings: TrafficSettings & { isRouted: boolean };
+  readonly #clients: Client[] = [];
+  #sources: Source[] = [];
 
-  constructor(clusters: readonly Pick<Target, "nodes">[]) {
-    this.#nodes = clusters.flatMap(({ nodes }) => nodes);
-    const keyCount = Math.ceil(KEY_COUNT / clusters.length);
-    this.#targets = clusters.map(({ nodes }) => ({
-      nodes,
-      keyCount,
-      commands: new CheckedCommands(),
-    }));
+  constructor(
+    clusters: readonly NodeProcess[][],
+    settings: TrafficSettings & { isRouted: boolean },
+  ) {
+    this.#targets = clusters.map((nodes) => ({ nodes, commands: new CheckedCommands() }));
+    this.#settings = settings;
   }
 
-  async fill(): Promise<void> {
-    for (const { nodes, commands, keyCount } of this.#targets) {
-      let nextIndex = 0;
-      await onEachConnection(nodes.slice(0, 1), async (send) => {
-        while (nextIndex < keyCount) {
-          await commands.set(send, nextIndex++);
-        }
-      });
+  /** Creates the clients, each with all the URLs of its cluster. */
+  async connect(): Promise<void> {
+    const { keysPerNode, autoBatch, isRouted } = this.#settings;
+    const options = {
+      autoBatch,
+      inOrder: true,
+      ...(isRouted && { consistency: "quorum" as const }),
+    };
+
+    for (const { nodes, commands } of this.#targets) {
+      const indexes = Array.from({ length: keysPerNode * nodes.length }, (_, index) => index);
+      const { members, owners } = await sample(nodes).client.ring();
+      const isReplica = ({ id }: NodeProcess, key: string) => {
+        const partition = Math.floor(hashKey(key) / BUCKETS_PER_PARTITION);
+        return owners[partition]?.some((owner) => members[owner]?.id === id) === true;
+      };
+      const indexesFor = (node: NodeProcess, keyOf: (index: number) => string) =>
+        isRouted ? indexes.filter((index) => isReplica(node, keyOf(index))) : indexes;
+
+      for (const { order, coordinators } of planClients(nodes, { isRouted })) {
+        const client = createClient({ urls: order.map(({ url }) => url), ...options });
+        const sources = coordinators.map((node) => ({
+          commands,
+          send: sendThrough(client),
+          nodeIndex: nodes.indexOf(node),
+          sessions: indexesFor(node, sessionKey),
+          counters: indexesFor(node, counterKey),
+        }));
+        this.#clients.push(client);
+        this.#sources.push(...sources);
+      }
     }
   }
 
-  /** A closed loop: each connection sends a command as soon as it has the previous reply. */
-  saturate(seconds: number): Promise<Trial> {
-    return this.#measure(async (target) => {
-      const endsAt = performance.now() + 1000 * seconds;
-      const timings: Timing[] = [];
-      await onEachConnection(target.nodes, async (send) => {
-        while (performance.now() < endsAt) {
-          const sentAt = performance.now();
-          const error = await sendOne(target, send).then(() => undefined, describeFailure);
-          timings.push({ latencyMs: performance.now() - sentAt, error });
-        }
-      });
-      return timings;
-    });
+  async disconnect(): Promise<void> {
+    this.#sources = [];
+    await Promise.all(this.#clients.splice(0).map((client) => client.close()));
   }
 
-  /** An open loop: commands are sent on a schedule, and timed from when they were due. */
-  offer(rate: number, seconds: number): Promise<Trial> {
-    return this.#measure(async (target) => {
-      const load = new Load((sendTo) => sendOne(target, sendTo(DATABASES.permanent)));
-      const pending: Promise<Outcome>[] = [];
-      target.nodes.forEach((node) => load.add(node));
-      load.start(rate / this.#targets.length, (_dueAt, outcome) => pending.push(outcome));
-      await setTimeout(1000 * seconds);
-      await load.stop();
-
-      const outcomes = await Promise.all(pending);
-      if (load.wrongReplyCount > 0) {
-        throw new Error(`${load.wrongReplyCount} replies were wrong`);
-      }
-      return outcomes;
-    });
+  fill(): Promise<void> {
+    const { keysPerNode } = this.#settings;
+    return this.#repeat(
+      (sentCount) => sentCount < keysPerNode,
+      async ({ commands, send, nodeIndex }, sentCount) => {
+        const index = nodeIndex * keysPerNode + sentCount;
+        await eventually(() => commands.set(send, index));
+        await succeeds(commands.incr(send, index));
+      },
+    );
   }
 
-  async #measure(run: (target: Target) => Promise<Timing[]>): Promise<Trial> {
-    const totalCpuMs = () => sum(this.#nodes.map(({ pid }) => cpuTimeMs(pid)));
+  warmUp(commandsPerNode: number): Promise<void> {
+    return this.#repeat((sentCount) => sentCount < commandsPerNode, sendOne);
+  }
+
+  async measure(seconds: number): Promise<Trial> {
+    const nodes = this.#targets.flatMap((target) => target.nodes);
+    const totalCpuMs = () => sum(nodes.map(({ pid }) => cpuTimeMs(pid)));
+    const outcomes: { latencyMs: number; isSuccess: boolean; isInTime: boolean }[] = [];
 
     // The metrics are read outside the timed span, because reading them takes CPU time too.
-    const before = await readCounters(this.#nodes);
+    const before = await readCounters(nodes);
     const cpuMsBefore = totalCpuMs();
-    const startedAt = performance.now();
-    const timings = (await Promise.all(this.#targets.map(run))).flat();
-    const seconds = (performance.now() - startedAt) / 1000;
+    const clientCpuMsBefore = cpuTimeMs(process.pid);
+    const endsAt = performance.now() + 1000 * seconds;
+    const isInTime = () => performance.now() < endsAt;
+    const sendTimed = async (source: Source) => {
+      const sentAt = performance.now();
+      const isSuccess = await sendOne(source);
+      outcomes.push({ latencyMs: performance.now() - sentAt, isSuccess, isInTime: isInTime() });
+    };
+    await this.#repeat(isInTime, sendTimed, CALLERS_PER_NODE);
     const cpuMs = totalCpuMs() - cpuMsBefore;
-    const after = await readCounters(this.#nodes);
+    const clientCpuMs = cpuTimeMs(process.pid) - clientCpuMsBefore;
+    const after = await readCounters(nodes);
 
-    const latencies = timings.map(({ latencyMs }) => latencyMs);
-    const count = timings.filter(({ error }) => error === undefined).length;
+    const increases = (name: keyof typeof after) =>
+      after[name].map((count, index) => count - (before[name][index] ?? 0));
+    const latencies = outcomes.map(({ latencyMs }) => latencyMs);
+    const successes = outcomes.filter(({ isSuccess }) => isSuccess);
     return {
-      rate: count / seconds,
-      failedCount: timings.length - count,
+      rate: successes.filter((outcome) => outcome.isInTime).length / seconds,
+      failedCount: outcomes.length - successes.length,
       p50Ms: percentile(latencies, 0.5),
       p99Ms: percentile(latencies, 0.99),
-      cpuMs: cpuMs / count,
-      rpcs: (after.rpcs - before.rpcs) / count,
-      commits: (after.commits - before.commits) / count,
+      cpuMs: cpuMs / successes.length,
+      clientCpuMs: clientCpuMs / successes.length,
+      rpcs: sum(increases("rpcs")) / successes.length,
+      commits: sum(increases("commits")) / successes.length,
+      nonReplicaShare: sum(increases("nonReplica")) / sum(increases("coordinated")),
+      coordinatedCounts: increases("coordinated"),
     };
+  }
+
+  /** Runs the closed loop, and adds callers gradually. Each node has its own `sentCount`. */
+  async #repeat(
+    shouldContinue: (sentCount: number) => boolean,
+    step: (source: Source, sentCount: number) => Promise<unknown>,
+    initialCallers = 1,
+  ): Promise<void> {
+    const callers = this.#sources.flatMap((source) => {
+      let sentCount = 0;
+      const waiting: (() => void)[] = [];
+
+      return Array.from({ length: CALLERS_PER_NODE }, async (_, caller) => {
+        if (caller >= initialCallers) {
+          await new Promise<void>((resolve) => waiting.push(resolve));
+        }
+        while (shouldContinue(sentCount)) {
+          if (sentCount % STEPS_PER_NEW_CALLER === 0) {
+            waiting.shift()?.();
+          }
+          await step(source, sentCount++);
+        }
+        waiting.shift()?.();
+      });
+    });
+    await Promise.all(callers);
   }
 }
 
-function sendOne({ commands, keyCount }: Target, send: Send): Promise<void> {
-  return commands[sample(MIX)](send, randomInt(keyCount));
+function sendOne({ commands, send, sessions, counters }: Source): Promise<boolean> {
+  const command = sample(MIX);
+  return succeeds(commands[command](send, sample(command === "incr" ? counters : sessions)));
 }
 
 /** An overloaded cluster may fail a command, but must never answer it wrongly. */
-function describeFailure(error: Error): string {
-  if (error instanceof WrongReplyError) {
-    throw error;
-  }
-  return error.message;
-}
-
-async function onEachConnection(
-  nodes: readonly NodeProcess[],
-  run: (send: Send) => Promise<void>,
-): Promise<void> {
-  const connections = nodes.flatMap((node) =>
-    Array.from({ length: CONNECTIONS_PER_NODE }, () => connect(node, DATABASES.permanent)),
-  );
+async function succeeds(command: Promise<void>): Promise<boolean> {
   try {
-    await Promise.all(
-      connections.map((connection) => run((name, ...args) => connection.callBuffer(name, ...args))),
-    );
-  } finally {
-    connections.forEach((connection) => connection.disconnect());
+    await command;
+    return true;
+  } catch (error) {
+    if (error instanceof WrongReplyError) {
+      throw error;
+    }
+    return false;
   }
 }
 
-async function readCounters(
-  nodes: readonly NodeProcess[],
-): Promise<Pick<Trial, "rpcs" | "commits">> {
-  const metrics = (await Promise.all(nodes.map(({ client }) => client.metrics()))).join("\n");
-  const total = (pattern: RegExp) =>
-    sum([...metrics.matchAll(pattern)].map(([, count]) => Number(count)));
+/** Translates the Redis commands of {@linkcode CheckedCommands} into calls at quorum. */
+function sendThrough(client: Client): Send {
+  return async (command, ...args) => {
+    const key = String(args[0]);
+    const withTtl = () => ({ w: "quorum", ttlMs: 1000 * Number(args.at(-1)) }) as const;
+
+    switch (command) {
+      case "get": {
+        const value = await client.get<Uint8Array>(key, { r: "quorum" });
+        return value === undefined ? null : Buffer.from(value);
+      }
+      case "set":
+        await client.put(key, args[1], withTtl());
+        return "OK";
+      case "expire":
+        return (await client.touch(key, withTtl())) === undefined ? 0 : 1;
+      case "incr":
+        return (await client.increment(key, { w: "quorum" })).value;
+      default:
+        throw new RangeError(`Cannot send ${command} through the client`);
+    }
+  };
+}
+
+/** Returns the value of each counter on each node. */
+async function readCounters(nodes: readonly NodeProcess[]) {
+  const pages = await Promise.all(nodes.map(({ client }) => client.metrics()));
+  const read = (pattern: RegExp) =>
+    pages.map((page) => sum([...page.matchAll(pattern)].map(([, count]) => Number(count))));
   return {
-    rpcs: total(/^dnd_rpc_duration_seconds_count\S* (\d+)/gm),
-    commits: total(/^dnd_store_commit_duration_seconds_count (\d+)/gm),
+    rpcs: read(/^dnd_rpc_duration_seconds_count\S* (\d+)/gm),
+    commits: read(/^dnd_store_commit_duration_seconds_count (\d+)/gm),
+    coordinated: read(/^dnd_coordinated_operations_total\S* (\d+)/gm),
+    nonReplica: read(/^dnd_coordinated_operations_total\S*"non-replica"\S* (\d+)/gm),
   };
 }
