@@ -75,7 +75,7 @@ export function describeMemberState({ state, stalled, keyMismatch }: Member): st
  * - `disk-stalled`: a write to the node's disk has not completed.
  * - `awaiting-cluster`: the node is waiting for a member to respond at a seed, or for `dnd init`.
  * - `key-mismatch`: the node's cluster key or encryption setting differs from that of its cluster.
- * - `quorum-unavailable`: the node reaches too few quorums. Only in `GET /health/ready?quorum=true`.
+ * - `quorum-unavailable`: it reaches too few quorums. Only in `GET /health/ready?quorum=true`.
  * - `peer-key-mismatch`: a member or a seed is running, but with another key or encryption setting.
  * - `incompatible-build`: a member or a seed is running, but with another revision of the protocol.
  * - `foreign-cluster`: a seed, or a node that has this one as a seed, is in another cluster.

@@ -16,6 +16,8 @@ const IDLE_MS = 60_000;
 interface Ejection {
   requiredChecks: number;
   isChecking: boolean;
+  /** Whether the latest check has failed. */
+  isFailing: boolean;
 }
 
 /** The nodes that a client avoids. */
@@ -40,6 +42,11 @@ export class Ejections {
     return this.#ejections.has(url);
   }
 
+  /** Whether a node is ejected, although its latest check, if any, has found it ready. */
+  seemsReady(url: string): boolean {
+    return this.#ejections.get(url)?.isFailing === false;
+  }
+
   eject(url: string): void {
     if (this.has(url)) {
       return;
@@ -52,7 +59,7 @@ export class Ejections {
       ? Math.min(lastReturn.requiredChecks * 2, MAX_PASSED_CHECKS)
       : MIN_PASSED_CHECKS;
     this.#returns.delete(url);
-    this.#ejections.set(url, { requiredChecks, isChecking: false });
+    this.#ejections.set(url, { requiredChecks, isChecking: false, isFailing: false });
     this.keepChecking();
   }
 
@@ -90,8 +97,8 @@ export class Ejections {
         ejection.isChecking = false;
         return;
       }
-      const isReady = (await this.#prober.check(url)) === "ready";
-      passedCount = isReady ? passedCount + 1 : 0;
+      ejection.isFailing = (await this.#prober.check(url)) !== "ready";
+      passedCount = ejection.isFailing ? 0 : passedCount + 1;
     }
 
     if (isCurrent()) {

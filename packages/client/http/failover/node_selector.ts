@@ -88,7 +88,7 @@ export class NodeSelector {
   readonly #listeners: (() => void)[] = [];
   /** What each node in use has failed since it last served a call. */
   readonly #failedActions = new Map<string, Set<string>>();
-  /** The nodes whose latest failure was a refusal, and that have not been silent since. */
+  /** The nodes whose latest failure was a refusal. */
   readonly #refusingUrls = new Set<string>();
   #state: State;
 
@@ -201,9 +201,6 @@ export class NodeSelector {
       return undefined;
     }
 
-    if (health === "silent") {
-      this.#refusingUrls.delete(url);
-    }
     if (url === this.currentUrl && best.url === this.#homeUrl) {
       // One check is enough even after a relapse, since the alternative is a worse node.
       await this.#returnHome();
@@ -216,9 +213,11 @@ export class NodeSelector {
     const isReplica = (each: string) =>
       partition !== undefined && this.#partitions?.isReplica(each, partition, this.currentUrl);
     if (this.#ejections.has(url)) {
-      // If several replicas refuse their keys, another coordinator is unlikely to do better. It
-      // would add to their load, and could sustain an overload after its cause has gone.
-      const refusing = [...this.#refusingUrls].filter(isReplica);
+      // If several ready replicas refuse their keys, another coordinator is unlikely to do better.
+      // It would add to their load, and could sustain an overload after its cause has gone.
+      const refusing = [...this.#refusingUrls].filter(
+        (each) => isReplica(each) && this.#ejections.seemsReady(each),
+      );
       return refusing.length > 1 && refusing.includes(url) ? RANKS.refusingReplica : RANKS.ejected;
     }
     if (isReplica(url)) {

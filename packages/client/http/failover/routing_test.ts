@@ -263,6 +263,18 @@ describe("A client with quorum consistency", () => {
     });
   }
 
+  it("stops trying a replica that has refused a call once it also fails a check", async () => {
+    await connect();
+    const refuse = only("/kv/", overload);
+    faults = { b1: refuse, b2: refuse, b3: refuse };
+    await hostsOf(client.put(B, 1));
+
+    faults = { b1: hang };
+    await clock.tickAsync(3_600);
+
+    expect(await hostsOf(client.put(B, 2))).to.equal("b2");
+  });
+
   for (const [name, changes, host] of [
     ["has fallen silent", { b1: hang }, "b2"],
     ["refuses the token", { b1: () => respond(401, { code: "unauthorized" }) }, "b2"],
