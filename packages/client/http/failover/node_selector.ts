@@ -213,12 +213,15 @@ export class NodeSelector {
     const isReplica = (each: string) =>
       partition !== undefined && this.#partitions?.isReplica(each, partition, this.currentUrl);
     if (this.#ejections.has(url)) {
-      // If several ready replicas refuse their keys, another coordinator is unlikely to do better.
+      // If several replicas refuse their keys, another coordinator is unlikely to do better.
       // It would add to their load, and could sustain an overload after its cause has gone.
       const refusing = [...this.#refusingUrls].filter(
-        (each) => isReplica(each) && this.#ejections.seemsReady(each),
+        (each) => isReplica(each) && this.#ejections.has(each),
       );
-      return refusing.length > 1 && refusing.includes(url) ? RANKS.refusingReplica : RANKS.ejected;
+      const isOneOfSeveral = refusing.length > 1 && refusing.includes(url);
+      return isOneOfSeveral && this.#ejections.seemsReady(url)
+        ? RANKS.refusingReplica
+        : RANKS.ejected;
     }
     if (isReplica(url)) {
       return RANKS.replica;

@@ -263,6 +263,18 @@ describe("A client with quorum consistency", () => {
     });
   }
 
+  it("stays with an overloaded replica that serves its calls, although all checks time out", async () => {
+    await connect();
+    faults = { b1: overload, b2: overload, b3: overload };
+    await hostsOf(client.put(B, 1));
+    const slowChecks = only("/health/", hang);
+    faults = { b1: slowChecks, b2: slowChecks, b3: slowChecks };
+
+    for (let count = 0; count < 40; count++) {
+      expect(await hostsOf(client.put(B, count).then(() => sleep(200)))).to.equal("b1");
+    }
+  });
+
   it("stops trying a replica that has refused a call once it also fails a check", async () => {
     await connect();
     const refuse = only("/kv/", overload);
