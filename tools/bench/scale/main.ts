@@ -29,9 +29,8 @@ await runProgram(async () => {
       keys: { type: "string", default: "5000000" },
       sizes: { type: "string", default: "3,6,9" },
       rounds: { type: "string", default: "3" },
-      minutes: { type: "string", default: "40" },
-      "warm-up": { type: "string", default: "7000" },
-      "keys-per-node": { type: "string", default: "500" },
+      seconds: { type: "string", default: "120" },
+      "warm-up": { type: "string", default: "10000" },
       "auto-batch": { type: "boolean", default: false },
       from: { type: "string" },
       tombstones: { type: "string", default: "2000000" },
@@ -46,9 +45,8 @@ await runProgram(async () => {
   const settings = {
     sizes: flags.sizes.split(",").map((size) => parseCount("--sizes", size)),
     rounds: parseCount("--rounds", flags.rounds),
-    minutes: parsePositive("--minutes", flags.minutes),
+    seconds: parsePositive("--seconds", flags.seconds),
     warmUpCommands: parseCount("--warm-up", flags["warm-up"]),
-    keysPerNode: parseCount("--keys-per-node", flags["keys-per-node"]),
     autoBatch: flags["auto-batch"],
   };
   if (settings.sizes.some((size) => size % GROUP_SIZE !== 0)) {

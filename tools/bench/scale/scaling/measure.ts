@@ -30,17 +30,13 @@ const PAUSE_MARGIN_MS = 500;
 /** Before each trial, so that the clients have their connections and know the partitions. */
 const RAMP_UP_COMMANDS_PER_NODE = 200;
 
-/** An estimate of the time from the end of one trial to the start of the next. */
-const CHANGEOVER_SECONDS = 8;
-const MIN_TRIAL_SECONDS = 4;
-
 export interface ScalingSettings extends TrafficSettings {
   sizes: number[];
   rounds: number;
   /** For each node. Equal times would leave V8 less far along on the slower layouts. */
   warmUpCommands: number;
-  /** The length of the whole run. The trials share what the warm-up leaves. */
-  minutes: number;
+  /** The length of each trial. */
+  seconds: number;
 }
 
 /** One layout in one round. */
@@ -91,12 +87,8 @@ export async function* measureScaling(
     log(contender.layout, "warmed up");
   }
 
-  for (let roundsLeft = settings.rounds; roundsLeft > 0; roundsLeft--) {
-    const roundSeconds = (60 * settings.minutes - elapsedSeconds()) / roundsLeft;
-    const seconds = Math.max(
-      roundSeconds / contenders.length - CHANGEOVER_SECONDS,
-      MIN_TRIAL_SECONDS,
-    );
+  const { rounds, seconds } = settings;
+  for (let round = 0; round < rounds; round++) {
     const results: ScalingResult[] = [];
 
     for (const contender of contenders) {

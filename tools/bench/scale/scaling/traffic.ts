@@ -21,9 +21,10 @@ export const CALLERS_PER_NODE = 32;
 /** New clients know no partitions, and would open the connections of all callers at home. */
 const STEPS_PER_NEW_CALLER = 4;
 
+/** Sessions, and as many counters. Nodes thus have equal data and contention in all layouts. */
+const KEYS_PER_NODE = 500;
+
 export interface TrafficSettings {
-  /** Sessions, and as many counters. Nodes thus have equal data and contention in all layouts. */
-  keysPerNode: number;
   autoBatch: boolean;
 }
 
@@ -77,7 +78,7 @@ export class Traffic {
 
   /** Creates the clients, each with all the URLs of its cluster. */
   async connect(): Promise<void> {
-    const { keysPerNode, autoBatch, isRouted } = this.#settings;
+    const { autoBatch, isRouted } = this.#settings;
     const options = {
       autoBatch,
       inOrder: true,
@@ -85,7 +86,7 @@ export class Traffic {
     };
 
     for (const { nodes, commands } of this.#targets) {
-      const indexes = Array.from({ length: keysPerNode * nodes.length }, (_, index) => index);
+      const indexes = Array.from({ length: KEYS_PER_NODE * nodes.length }, (_, index) => index);
       const { members, owners } = await sample(nodes).client.ring();
       const isReplica = ({ id }: NodeProcess, key: string) => {
         const partition = Math.floor(hashKey(key) / BUCKETS_PER_PARTITION);
@@ -115,11 +116,10 @@ export class Traffic {
   }
 
   fill(): Promise<void> {
-    const { keysPerNode } = this.#settings;
     return this.#repeat(
-      (sentCount) => sentCount < keysPerNode,
+      (sentCount) => sentCount < KEYS_PER_NODE,
       async ({ commands, send, nodeIndex }, sentCount) => {
-        const index = nodeIndex * keysPerNode + sentCount;
+        const index = nodeIndex * KEYS_PER_NODE + sentCount;
         await eventually(() => commands.set(send, index));
         await succeeds(commands.incr(send, index));
       },
@@ -210,6 +210,7 @@ async function succeeds(command: Promise<void>): Promise<boolean> {
     if (error instanceof WrongReplyError) {
       throw error;
     }
+    console.error(String(error));
     return false;
   }
 }
