@@ -57,7 +57,7 @@ export async function checkReadiness(
   }
   if (quorum) {
     const { partitionsWithoutQuorum } = replicator.status.reportedHealth();
-    if (partitionsWithoutQuorum > 0 && isCutOff(sources, partitionsWithoutQuorum)) {
+    if (isCutOff(sources, partitionsWithoutQuorum)) {
       issues.unshift(noQuorumIssue(partitionsWithoutQuorum));
     }
   }
