@@ -73,7 +73,7 @@ async function hasGrown(): Promise<boolean> {
   }
 
   const groups = owners.map((list) => list.map((index) => members[index]?.group).join(""));
-  assert.deepEqual(new Set(groups), new Set(["aaa", "bbb"]));
+  assert.deepEqual(new Set(groups), new Set(["111", "222"]));
   return true;
 }
 
