@@ -252,6 +252,7 @@ export class NodeSelector {
   }
 
   #returnTo(url: string): void {
+    this.#refusingUrls.delete(url);
     if (url === this.#homeUrl) {
       void this.#returnHome();
     } else {
