@@ -42,7 +42,6 @@ export interface ScalingSettings extends TrafficSettings {
 /** One layout in one round. */
 export interface ScalingResult extends Trial {
   layout: Layout;
-  seconds: number;
 }
 
 interface Contender {
@@ -96,7 +95,7 @@ export async function* measureScaling(
       await takeTurn(contender, async () => {
         await traffic.warmUp(RAMP_UP_COMMANDS_PER_NODE);
         setQuotas(clusters.flat(), quotaOf(settings));
-        const result = { layout, seconds, ...(await traffic.measure(seconds)) };
+        const result = { layout, ...(await traffic.measure(seconds)) };
         log(layout, describeResult(result));
         results.push(result);
       });
@@ -144,10 +143,10 @@ function setQuotas(nodes: readonly NodeProcess[], cores: number): void {
 }
 
 function describeResult(result: ScalingResult): string {
-  const { rate, seconds, failedCount, cpuMs, clientCpuMs, rpcs, coordinatedCounts } = result;
+  const { rate, failedCount, cpuMs, clientCpuMs, rpcs, coordinatedCounts } = result;
   const meanCount = sum(coordinatedCounts) / coordinatedCounts.length;
   return (
-    `${rate.toFixed()} commands a second for ${seconds.toFixed()} s, ${failedCount} failed; ` +
+    `${rate.toFixed()} commands a second, ${failedCount} failed; ` +
     `each ${cpuMs.toFixed(2)} + ${clientCpuMs.toFixed(2)} ms of CPU, ${rpcs.toFixed(2)} RPCs; ` +
     `${(100 * result.nonReplicaShare).toFixed(1)}% on a non-replica; ` +
     `the busiest coordinator had ${(Math.max(...coordinatedCounts) / meanCount).toFixed(2)} shares`

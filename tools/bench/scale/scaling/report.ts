@@ -61,7 +61,7 @@ export function renderReport(report: ScalingReport): string {
 
   return joinBlocks([
     `Measured on ${date} with ${programs.join(" and ")}, on ${machine}.\n` +
-      `Rounds: ${rounds.length}, with trials of ${meanOf(rounds.flat(), "seconds").toFixed()} s, ` +
+      `Rounds: ${rounds.length}, with trials of ${settings.seconds.toFixed()} s, ` +
       `after a warm-up of ${formatNumber(settings.warmUpCommands)} commands per node. ` +
       "Failures are totals, and the other figures are means.",
     `${describeQuota(report)}, and ${CALLERS_PER_NODE} commands in flight. ` +
