@@ -19,6 +19,12 @@ const SLOT_BITS = 14;
 const CRC_BITS = 16;
 const POLYNOMIAL = 0x1021;
 
+/** The number of Redis Cluster slots. */
+export const SLOT_COUNT: number = 1 << SLOT_BITS;
+
+const OPENING_BRACE = 0x7b;
+const CLOSING_BRACE = 0x7d;
+
 /** The CRC advances by a word at a time ("slicing-by-4"), because those lookups can overlap. */
 const WORD_BYTES = 4;
 
@@ -55,8 +61,28 @@ export function hashKey(key: string): number {
   const start = key.startsWith(REDIS_PREFIX) ? REDIS_PREFIX.length : 0;
 
   const crc = crc16(keyView, start, written);
-  const slot = crc & ((1 << SLOT_BITS) - 1);
+  const slot = crc & (SLOT_COUNT - 1);
   return (slot << (CRC_BITS - SLOT_BITS)) | (crc >> SLOT_BITS);
+}
+
+/**
+ * Returns the slot by which a Redis Cluster client routes a key, from 0 to 16,383. If the key has a
+ * hash tag in braces, only that is hashed (Redis Cluster specification, "Hash tags").
+ *
+ * @example
+ * ```ts
+ * import { slotOf } from "@dnd/api";
+ *
+ * console.log(slotOf(new TextEncoder().encode("cart:{123456789}"))); // 12739
+ * ```
+ */
+export function slotOf(key: Uint8Array): number {
+  const tagStart = key.indexOf(OPENING_BRACE) + 1;
+  const tagEnd = tagStart === 0 ? -1 : key.indexOf(CLOSING_BRACE, tagStart);
+  const bytes = new DataView(key.buffer, key.byteOffset, key.length);
+
+  const crc = tagEnd > tagStart ? crc16(bytes, tagStart, tagEnd) : crc16(bytes, 0, key.length);
+  return crc & (SLOT_COUNT - 1);
 }
 
 function crc16(bytes: DataView, start: number, end: number): number {

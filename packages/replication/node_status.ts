@@ -10,6 +10,7 @@ import {
 } from "./diagnostics.ts";
 import { DiskSampler } from "./disk_sampler.ts";
 import { type ClusterHealth, memoizeHealth } from "./health.ts";
+import { PartitionSet } from "./placement/partition_set.ts";
 import type { RequestCoordinator } from "./request_coordinator.ts";
 
 export interface StatusOptions {
@@ -104,9 +105,16 @@ export class NodeStatus {
     return this.#assessHealth(this.#context.heartbeats.reachableMembers());
   }
 
-  /** How many members this node reaches according to its heartbeats, including itself. */
-  get reachableMemberCount(): number {
-    return this.#context.heartbeats.reachableMembers().size;
+  /**
+   * The ids of the members that this node reaches according to its heartbeats, including its own,
+   * with the partitions for which each is in sync and can store writes.
+   */
+  reachableReplicas(): Map<string, PartitionSet> {
+    const replicas = new Map<string, PartitionSet>();
+    for (const [id, { inSync, isWritable }] of this.#context.heartbeats.reachableMembers()) {
+      replicas.set(id, isWritable ? inSync : PartitionSet.of([]));
+    }
+    return replicas;
   }
 
   /** How far a peer's clock is ahead of this node's, in milliseconds. Undefined if unknown. */

@@ -1,6 +1,8 @@
 import { setImmediate } from "node:timers/promises";
+import { BUCKETS_PER_PARTITION, hashKey } from "@dnd/api";
 import type {
   ChangeFunction,
+  ClusterState,
   CommandReport,
   FullScan,
   Host,
@@ -11,6 +13,7 @@ import type {
   Reserve,
   ScanPage,
   KeyScan,
+  KeySelection,
   StoredValue,
 } from "./host.ts";
 import { Session } from "./session.ts";
@@ -78,8 +81,10 @@ export class MemoryKeyspace implements Keyspace {
     }
   }
 
-  async count(prefix: string, except: ReadonlySet<string>): Promise<KeyCount> {
-    const keys = (await this.scan({ prefix })).keys.filter((key) => !except.has(key));
+  async count({ prefix, except, partitions }: KeySelection): Promise<KeyCount> {
+    const keys = (await this.scan({ prefix })).keys
+      .filter((key) => !except.has(key))
+      .filter((key) => partitions?.has(Math.floor(hashKey(key) / BUCKETS_PER_PARTITION)) ?? true);
     const expiring = keys.filter((key) => this.#live(key)?.expiresAt !== undefined);
     return { keyCount: keys.length, expiringCount: expiring.length };
   }
@@ -106,6 +111,7 @@ export class MemoryHost implements Host {
   readonly version = "1.2.3";
   readonly reports: CommandReport[] = [];
   readonly refusals: Refusal["limit"][] = [];
+  clusterState: (() => ClusterState) | undefined;
   /** Without passwords, the host permits everything. */
   passwords: Map<string | undefined, Permissions> | undefined;
 
@@ -129,11 +135,12 @@ export type Send = (...commands: (string | string[])[]) => Promise<string[]>;
 
 export function connect(host: Host, reserve: Reserve = () => true): Send {
   const session = new Session(host);
-  const send = async (command: string | string[]) => {
+  const send = async (command: string | string[], isLone: boolean) => {
     const words = typeof command === "string" ? command.split(" ") : command;
     const request = words.map((word) => Buffer.from(word, "latin1"));
-    const chunks = await session.execute(request, reserve);
+    const chunks = await session.execute(request, reserve, { isLone });
     return Buffer.concat(chunks).toString("latin1").replaceAll("\r\n", " ").trimEnd();
   };
-  return (...commands) => Promise.all(commands.map(send));
+  return (...commands) =>
+    Promise.all(commands.map((command) => send(command, commands.length === 1)));
 }

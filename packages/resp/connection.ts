@@ -18,6 +18,7 @@
 // The reset that it provokes stops only reads: the writes of the whole pipeline still run.
 import type { Duplex } from "node:stream";
 import { clearTimeout, setImmediate, setTimeout } from "@dnd/async";
+import { PipelineDetector } from "./cluster/pipeline_detector.ts";
 import type { Reserve } from "./host.ts";
 import { type Parsed, RequestParser } from "./parser.ts";
 import type { Session } from "./session.ts";
@@ -116,6 +117,7 @@ export class Connection {
   readonly #socket: Duplex;
   readonly #session: Session;
   readonly #parser: RequestParser;
+  readonly #pipelines = new PipelineDetector();
   readonly #onDrop: ConnectionOptions["onDrop"];
   readonly #maxPending: number;
   readonly #pending: Pending[] = [];
@@ -368,10 +370,14 @@ export class Connection {
       return isGranted;
     };
 
+    const isLone = this.#pipelines.record(requestBytes, {
+      hasMoreInput: this.#parser.heldBytes > 0,
+      isWorking: this.isWorking,
+    });
     const queuedBefore = this.#session.queuedBytes;
     this.#pending.push(pending);
     const onLongRead = (replyType: string) => void (pending.replyType = replyType);
-    void this.#session.execute(request, reserve, onLongRead).then((reply) => {
+    void this.#session.execute(request, reserve, { isLone, onLongRead }).then((reply) => {
       pending.reply ??= reply;
       if (pending === this.#pending[0]) {
         this.#schedule();

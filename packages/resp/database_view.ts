@@ -5,6 +5,7 @@
 //
 // Repeating such a command must not repeat its work. It takes steps only on the keys that were
 // named since the previous one, and the other keys are counted or deleted only once.
+import { BUCKETS_PER_PARTITION, hashKey } from "@dnd/api";
 import {
   type DatabasePlan,
   type Databases,
@@ -145,14 +146,18 @@ export class DatabaseView {
           }
         }
       },
-      count: async (database) => {
+      count: async (database, partitions) => {
         const total = { keyCount: 0, expiringCount: 0 };
         for (const prefix of intersect([database], prefixes)) {
           const range = this.#rangeOf(prefix);
-          range.otherCount ??= await keyspace.count(prefix, this.#ownKeys, signal);
+          range.otherCount ??= await keyspace.count(
+            { prefix, except: this.#ownKeys, partitions },
+            signal,
+          );
           checkPermissions?.();
-          total.keyCount += range.otherCount.keyCount + range.types.size;
-          total.expiringCount += range.otherCount.expiringCount + range.expiring.size;
+          total.keyCount += range.otherCount.keyCount + countIn(partitions, range.types);
+          total.expiringCount +=
+            range.otherCount.expiringCount + countIn(partitions, range.expiring);
         }
         return total;
       },
@@ -168,6 +173,17 @@ export class DatabaseView {
     this.#ranges.set(prefix, range);
     return range;
   }
+}
+
+function countIn(
+  partitions: ReadonlySet<number> | undefined,
+  own: Set<string> | Map<string, string>,
+): number {
+  if (partitions === undefined) {
+    return own.size;
+  }
+  const partitionOf = (key: string) => Math.floor(hashKey(key) / BUCKETS_PER_PARTITION);
+  return [...own.keys()].filter((key) => partitions.has(partitionOf(key))).length;
 }
 
 /** The state of an own key, as the reply of a step. The type of an absent key is null. */

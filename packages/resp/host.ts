@@ -2,6 +2,7 @@
 // include the prefix of their database (see keys.ts).
 
 import type { ChangeFunction, StoredValue } from "@dnd/api";
+import type { SlotMap } from "./cluster/slot_map.ts";
 
 export type { Changed, ChangeFunction, StoredValue } from "@dnd/api";
 
@@ -31,6 +32,14 @@ export interface FullScan {
   substring: string;
   /** What the keys are listed for, to show the progress. */
   purpose: "scan" | "flush";
+}
+
+export interface KeySelection {
+  prefix: string;
+  /** Keys to leave out. */
+  except: ReadonlySet<string>;
+  /** Only the keys of these partitions. Default: all. */
+  partitions?: ReadonlySet<number> | undefined;
 }
 
 export interface KeyCount {
@@ -69,8 +78,8 @@ export interface Keyspace {
   scanAll(request: FullScan, signal?: AbortSignal): AsyncIterable<string[]>;
   /** Deletes a page of keys. Even after a failure, it settles only once no delete is running. */
   deleteAll(keys: string[]): Promise<void>;
-  /** Counts the keys with a prefix, other than those in `except`. */
-  count(prefix: string, except: ReadonlySet<string>, signal?: AbortSignal): Promise<KeyCount>;
+  /** Counts the selected keys. */
+  count(selection: KeySelection, signal?: AbortSignal): Promise<KeyCount>;
 }
 
 /**
@@ -85,8 +94,11 @@ export interface Permissions {
   write: readonly string[];
 }
 
-/** How a command ended: `unsupported` if it is not implemented, `error` for any other error. */
-export type CommandStatus = "ok" | "error" | "unsupported";
+/**
+ * How a command ended: `unsupported` if it is not implemented, `redirected` for MOVED, and `error`
+ * for any other error.
+ */
+export type CommandStatus = "ok" | "error" | "redirected" | "unsupported";
 
 export interface CommandReport {
   /** The lowercase name of the command. For an unsupported one, it may be the client's input. */
@@ -108,6 +120,15 @@ export interface Refusal {
   message: string;
 }
 
+/**
+ * What a node has to tell Redis Cluster clients. `masterLostAt` is the `performance.now()` at which
+ * its map has last lost a master. While it is `down`, it withholds its map, and refuses commands on
+ * keys with CLUSTERDOWN and the reason.
+ */
+export type ClusterState =
+  | { status: "up"; map: SlotMap; masterLostAt?: number | undefined }
+  | { status: "down"; map: SlotMap; reason: string };
+
 /** The server's side of one connection. */
 export interface Host {
   readonly keyspace: Keyspace;
@@ -117,6 +138,10 @@ export interface Host {
   readonly isPersistent?: boolean;
   /** Whether the keyspace refuses everything for now. Its errors become LOADING. Default: false. */
   readonly isLoading?: boolean;
+  /** Whether clients connect with TLS, for `CLUSTER SHARDS`. Default: false. */
+  readonly usesTls?: boolean;
+  /** Makes this a Redis Cluster node. It is called for every command. Default: standalone. */
+  readonly clusterState?: (() => ClusterState) | undefined;
   /**
    * Returns what a password permits, or undefined if it is not valid. It is called for every
    * command, and `password` is undefined before `AUTH`. A server that requires no password returns

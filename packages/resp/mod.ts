@@ -22,7 +22,7 @@
  *   async *scanAll({ prefix }) {
  *     yield keysOf(prefix);
  *   },
- *   async count(prefix, except) {
+ *   async count({ prefix, except }) {
  *     const keyCount = keysOf(prefix).filter((key) => !except.has(key)).length;
  *     return { keyCount, expiringCount: 0 };
  *   },
@@ -52,6 +52,7 @@
 export type {
   ChangeFunction,
   Changed,
+  ClusterState,
   CommandReport,
   CommandStatus,
   FullScan,
@@ -63,9 +64,11 @@ export type {
   Reserve,
   ScanPage,
   KeyScan,
+  KeySelection,
   StoredValue,
   ValueHeader,
 } from "./host.ts";
+export { buildSlotMap, type ClusterNode, hasLostMaster, type SlotMap } from "./cluster/slot_map.ts";
 export type { CommandSpec } from "./commands/command.ts";
 export { SUPPORTED_COMMANDS } from "./commands/table.ts";
 export { Connection, type ConnectionOptions, type MemoryLease } from "./connection.ts";

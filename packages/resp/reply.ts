@@ -42,7 +42,7 @@ export class RefusalError extends ReplyError implements Refusal {
 
 /**
  * Strings and bytes are bulk strings, and numbers are integers. In RESP2, a `double` is a bulk
- * string, and `pairs` are one flat array.
+ * string, and `pairs` are one flat array. An `encoded` reply must be valid in both versions.
  */
 export type Reply =
   | null
@@ -57,7 +57,8 @@ export type Reply =
   | { simple: string }
   | { double: string }
   | { pairs: [Reply, Reply][] }
-  | { verbatim: string };
+  | { verbatim: string }
+  | { encoded: Uint8Array };
 
 export const OK: Reply = { simple: "OK" };
 
@@ -115,6 +116,9 @@ export function encodeReply(reply: Reply, protocol: ProtocolVersion): Uint8Array
       text += isResp3 ? `,${item.double}\r\n` : `$${item.double.length}\r\n${item.double}\r\n`;
     } else if ("pairs" in item) {
       append(isResp3 ? item.pairs : item.pairs.flat());
+    } else if ("encoded" in item) {
+      chunks.push(Buffer.from(text, "latin1"), item.encoded);
+      text = "";
     } else if (isResp3) {
       text += `=${"txt:".length + item.verbatim.length}\r\ntxt:${item.verbatim}\r\n`;
     } else {

@@ -1,5 +1,7 @@
 import { DndError, hasCode, invalidArgument } from "@dnd/api";
 import { performance } from "@dnd/async";
+import { topologyError } from "./cluster/commands.ts";
+import { Redirect, Router } from "./cluster/redirect.ts";
 import { arityError } from "./commands/arguments.ts";
 import {
   type Args,
@@ -56,6 +58,13 @@ interface Queue {
 /** What a request has to run. EXEC has a plan for each queued command. */
 type Work = Plan | Plan[];
 
+interface RequestOptions {
+  /** Whether the request is no part of a pipeline, and so may be redirected. Default: false. */
+  isLone?: boolean;
+  /** Is told at once how the reply will begin, if the request can read for long. */
+  onLongRead?: (replyType: ReplyType) => void;
+}
+
 let lastClientId = 0;
 
 /**
@@ -75,6 +84,7 @@ let lastClientId = 0;
 export class Session {
   readonly #host: Host;
   readonly #scheduler: Scheduler;
+  readonly #router: Router | undefined;
   readonly #reads = new AbortController();
   #client: ClientState;
   #queue: Queue | undefined;
@@ -85,6 +95,7 @@ export class Session {
   constructor(host: Host) {
     this.#host = host;
     this.#scheduler = new Scheduler(host.keyspace, this.#reads.signal);
+    this.#router = host.clusterState && new Router(host.clusterState);
     const scripts = new ScriptClient(host.keyspace);
     this.#client = createClient({ id: ++lastClientId, host, scripts });
   }
@@ -123,13 +134,11 @@ export class Session {
   /**
    * Runs a request, and resolves to its encoded reply. It never rejects. Call it for the requests
    * of a pipeline in their order, without waiting: those on one key take effect in that order.
-   *
-   * @param onLongRead is told at once how the reply will begin, if the request can read for long
    */
   async execute(
     request: readonly Buffer[],
     reserve: Reserve,
-    onLongRead?: (replyType: ReplyType) => void,
+    { isLone = false, onLongRead }: RequestOptions = {},
   ): Promise<Uint8Array[]> {
     const startedAt = performance.now();
     const lookup = lookUp(request);
@@ -143,7 +152,7 @@ export class Session {
     let cause: unknown;
 
     try {
-      const work = this.#accept(request, lookup);
+      const work = this.#accept(request, lookup, isLone);
       protocol = this.#client.protocol;
       const replyType = replyTypeOf(work);
       if (replyType !== undefined) {
@@ -172,10 +181,9 @@ export class Session {
     }
     this.#runningCount--;
 
-    const status: CommandStatus = reply instanceof ReplyError ? "error" : "ok";
     this.#host.onCommand({
       name: unsupported ?? lookup.spec?.name ?? "unknown",
-      status: unsupported === undefined ? status : "unsupported",
+      status: unsupported === undefined ? statusOf(reply) : "unsupported",
       durationMs: performance.now() - startedAt,
       failure: cause,
     });
@@ -207,8 +215,11 @@ export class Session {
    * Does the synchronous part of a request: checks it, and applies its changes to the session, such
    * as SELECT or MULTI, before the next request is accepted. Returns the work that is left.
    */
-  #accept(request: readonly Buffer[], { name, spec, args }: CommandLookup): Work {
-    const refusal = this.#refusalOf(request, spec);
+  #accept(request: readonly Buffer[], { name, spec, args }: CommandLookup, isLone: boolean): Work {
+    const isQueued = this.#queue !== undefined;
+    const refusal =
+      this.#refusalOf(request, { name, spec }) ??
+      (spec && this.#router?.route(request, spec, { isLone, isQueued }));
     if (refusal !== undefined) {
       throw this.#refuse(name, refusal);
     }
@@ -244,7 +255,10 @@ export class Session {
   }
 
   /** The checks that Redis makes before it runs or queues a command. */
-  #refusalOf(request: readonly Buffer[], spec: CommandLookup["spec"]): ReplyError | undefined {
+  #refusalOf(
+    request: readonly Buffer[],
+    { name, spec }: Omit<CommandLookup, "args">,
+  ): ReplyError | undefined {
     if (spec !== undefined && !hasArity(request, spec)) {
       return arityError(spec.name);
     }
@@ -254,7 +268,7 @@ export class Session {
       return new ReplyError("NOAUTH Authentication required.");
     }
     if (spec === undefined) {
-      return unsupportedError(request);
+      return topologyError(name) ?? unsupportedError(request);
     }
     if (spec.access === "write" && permissions?.write.length === 0) {
       const reason = `has no permissions to run the '${spec.name}' command`;
@@ -358,6 +372,13 @@ export class Session {
     }
     return confine(plan, this.#permitted(command));
   }
+}
+
+function statusOf(reply: Reply): CommandStatus {
+  if (reply instanceof ReplyError) {
+    return reply instanceof Redirect ? "redirected" : "error";
+  }
+  return "ok";
 }
 
 /** Returns the first byte of the reply, if the work is worth stopping once its client has gone. */

@@ -36,16 +36,25 @@ export function toBindAddress(text: string): string {
   return address === "::" && lacksIpv6 ? "0.0.0.0" : address;
 }
 
+/** Whether `parseHostPort` accepts a value. */
+export function isHostPort(value: unknown, defaultPort?: number): value is string {
+  try {
+    return typeof value === "string" && parseHostPort(value, defaultPort).host !== "";
+  } catch {
+    return false;
+  }
+}
+
 /** Puts an IPv6 address in brackets, as in a URL. Any other text is returned as it is. */
 export function bracketIpv6(host: string): string {
   return isIPv6(host) ? `[${host}]` : host;
 }
 
 /**
- * Returns an HTTP address that clients can connect to. A wildcard host (`0.0.0.0` or `[::]`) is
+ * Returns an address that clients can connect to. A wildcard host (`0.0.0.0` or `[::]`) is
  * replaced by the host that the node advertises for gossip. All addresses are `host:port`.
  */
-export function reachableAddress(httpAddress: string, gossipAddress: string): string {
+export function reachableAddress(boundAddress: string, gossipAddress: string): string {
   const gossipHost = gossipAddress.replace(/:\d+$/, "");
-  return httpAddress.replace(/^(0\.0\.0\.0|\[::\])(?=:)/, gossipHost);
+  return boundAddress.replace(/^(0\.0\.0\.0|\[::\])(?=:)/, gossipHost);
 }

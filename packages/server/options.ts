@@ -18,6 +18,9 @@ const SERVICE_LINK_REMEDY =
 
 type OptionsInput = Partial<z.input<typeof optionsSchema>>;
 
+/** Two addresses of this length fit into the metadata that a node gossips. */
+const MAX_ADVERTISED_LENGTH = 110;
+
 /** Returns the name under which the user knows an option, such as `--data-dir` for `dataDir`. */
 type DisplayName = (name: OptionName) => string;
 
@@ -105,6 +108,7 @@ export function resolveSettings(
   };
 
   checkDistinctPorts(settings);
+  checkAdvertisedLengths(settings, displayName);
   checkTlsFiles(settings, displayName);
   checkRuntimeSupportsEncryption(settings, displayName);
   if (!settings.insecure) {
@@ -166,15 +170,27 @@ function resolveDataDir(
   return `.dnd/${port}`;
 }
 
-function checkDistinctPorts({ port, serverPort, webPort, redisPort }: NodeSettings): void {
-  const ports = [port, serverPort, webPort, redisPort];
+function checkDistinctPorts(settings: NodeSettings): void {
+  const { port, serverPort, webPort, redisPort, redisClusterPort } = settings;
+  const ports = [port, serverPort, webPort, redisPort, redisClusterPort];
   const fixedPorts = ports.filter((value) => value !== "off" && value !== 0);
 
   if (new Set(fixedPorts).size < fixedPorts.length) {
     throw invalidArgument(
-      `The peer port (${port}), server port (${serverPort}), web port (${webPort}) and ` +
-        `Redis port (${redisPort}) must be different`,
+      `The peer port (${port}), server port (${serverPort}), web port (${webPort}), ` +
+        `Redis port (${redisPort}) and Redis Cluster port (${redisClusterPort}) must be different`,
     );
+  }
+}
+
+function checkAdvertisedLengths(settings: NodeSettings, displayName: DisplayName): void {
+  for (const name of ["advertise", "redisClusterAdvertise"] as const) {
+    const value = settings[name] ?? "";
+    if (settings.redisClusterPort !== "off" && value.length > MAX_ADVERTISED_LENGTH) {
+      const limit = `at most ${MAX_ADVERTISED_LENGTH} characters`;
+      const reason = `with ${displayName("redisClusterPort")}, expected ${limit}`;
+      throw invalidOption(displayName(name), { value, reason });
+    }
   }
 }
 
@@ -217,7 +233,12 @@ function checkNetworkExposure(settings: NodeSettings, displayName: DisplayName):
     );
   }
 
-  const clientPorts = [settings.serverPort, settings.webPort, settings.redisPort];
+  const clientPorts = [
+    settings.serverPort,
+    settings.webPort,
+    settings.redisPort,
+    settings.redisClusterPort,
+  ];
   const servesClients = clientPorts.some((port) => port !== "off");
   const authenticatesClients = tokenFile !== undefined || tlsClientCa !== undefined;
   if (servesClients && !isLoopback(serverAddress) && !authenticatesClients) {

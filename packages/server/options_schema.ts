@@ -3,7 +3,7 @@
 import { isIP } from "node:net";
 import { parseDuration } from "@dnd/api";
 import { z } from "zod";
-import { bracketIpv6, toBindAddress } from "./addresses.ts";
+import { bracketIpv6, isHostPort, toBindAddress } from "./addresses.ts";
 
 const HOST_PATTERN = String.raw`(\[[\da-fA-F:.]+\]|\w([\w.-]*\w)?)`;
 
@@ -38,7 +38,8 @@ const hostWithOptionalPort = z
   .overwrite(bracketIpv6)
   .regex(new RegExp(`^${HOST_PATTERN}(:${PORT_PATTERN})?$`), {
     error: "expected host or host:port",
-  });
+  })
+  .refine((text) => isHostPort(text, 0), { error: "expected a valid host name or IP address" });
 const origin = stringMatching(/^https?:\/\/[^/?#\s]+$/, "an origin such as https://example.org");
 
 /** The zone and the group share the 512 bytes of JSON that a node can gossip with its addresses. */
@@ -104,6 +105,16 @@ export const optionsSchema = z.strictObject({
     description: "Port for Redis clients, or off; 0 picks a free port",
     placeholder: "port",
   }),
+  redisClusterPort: portOrOff.default("off").meta({
+    description:
+      "Port for Redis Cluster clients, which route keys and fail over, or off; 0 picks a free port",
+    placeholder: "port",
+  }),
+  redisClusterAdvertise: hostWithOptionalPort.optional().meta({
+    description: "Address at which Redis Cluster clients reach this node",
+    placeholder: "host[:port]",
+    defaultDescription: "the advertised host",
+  }),
   redisConsistency: oneOf("quorum", "one").default("quorum").meta({
     description: "Consistency level of the commands of Redis clients",
     placeholder: "level",
@@ -115,7 +126,7 @@ export const optionsSchema = z.strictObject({
     placeholder: "address",
   }),
   serverAddress: bindAddress.optional().meta({
-    description: "IP address to bind for the HTTP API and the Redis port",
+    description: "IP address to bind for the HTTP API and the Redis ports",
     placeholder: "address",
     defaultDescription: "the bind address",
   }),
@@ -159,7 +170,7 @@ export const optionsSchema = z.strictObject({
     placeholder: "file",
   }),
   tlsCert: path.optional().meta({
-    description: "TLS certificate (PEM); serves the HTTP API and the Redis port over TLS",
+    description: "TLS certificate (PEM); serves the HTTP API and the Redis ports over TLS",
     placeholder: "file",
   }),
   tlsKey: path.optional().meta({

@@ -13,7 +13,7 @@ export const DND_BIN: string = fileURLToPath(
 );
 
 const READY_LINE =
-  /^dnd ready node=(?<id>\S+) gossip=(?<gossip>\S+) http=(?<http>\S+) web=(?<web>\S+)(?: redis=(?<redis>\S+))?$/;
+  /^dnd ready node=(?<id>\S+) gossip=(?<gossip>\S+) http=(?<http>\S+) web=(?<web>\S+)(?: redis=(?<redis>\S+))?(?: redis-cluster=(?<redisCluster>\S+))?$/;
 
 /** A node's id, and its addresses as `host:port` or `off`. */
 export interface ReadyLine {
@@ -23,6 +23,8 @@ export interface ReadyLine {
   web: string;
   /** Absent unless the node serves the Redis protocol. */
   redis?: string | undefined;
+  /** Absent unless the node serves Redis Cluster clients. */
+  redisCluster?: string | undefined;
 }
 
 export interface CommandResult {

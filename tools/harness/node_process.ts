@@ -24,6 +24,8 @@ export interface NodeProcessOptions {
   flags?: readonly string[];
   /** Whether the node serves the Redis protocol. Default: false. */
   redis?: boolean;
+  /** Whether the node serves Redis Cluster clients. Default: false. */
+  redisCluster?: boolean;
   /** Flags for Node.js. */
   execArgv?: readonly string[];
   /** The API token of {@linkcode NodeProcess.client}. */
@@ -49,6 +51,7 @@ export class NodeProcess {
   peerPort = 0;
   httpPort = 0;
   redisPort = 0;
+  redisClusterPort = 0;
 
   /** The path of `dnd.js`. Takes effect at the next start. */
   bin: string;
@@ -137,6 +140,9 @@ export class NodeProcess {
     if (ready.redis !== undefined) {
       this.redisPort = parseHostPort(ready.redis).port;
     }
+    if (ready.redisCluster !== undefined) {
+      this.redisClusterPort = parseHostPort(ready.redisCluster).port;
+    }
     this.#client = createClient({ urls: [this.url], token, timeoutMs: DEADLINE_MS });
   }
 
@@ -188,7 +194,13 @@ export class NodeProcess {
   }
 
   #commandLine(seeds: readonly { gossipAddress: string }[]): string[] {
-    const { dataDir, redis = false, flags = [], execArgv = [] } = this.#options;
+    const {
+      dataDir,
+      redis = false,
+      redisCluster = false,
+      flags = [],
+      execArgv = [],
+    } = this.#options;
 
     return [
       ...execArgv,
@@ -203,6 +215,7 @@ export class NodeProcess {
       `--server-port=${this.httpPort}`,
       "--web-port=off",
       ...(redis ? [`--redis-port=${this.redisPort}`] : []),
+      ...(redisCluster ? [`--redis-cluster-port=${this.redisClusterPort}`] : []),
       ...flags,
     ];
   }

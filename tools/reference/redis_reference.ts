@@ -12,6 +12,7 @@ const GROUP_TITLES: Record<CommandSpec["group"], string> = {
   transactions: "Transactions",
   connection: "Connection",
   server: "Server",
+  cluster: "Cluster, on the Redis Cluster port",
 };
 
 export function renderRedisCommands(): string {

@@ -41,6 +41,8 @@ export interface CountRequest {
   signal?: AbortSignal;
   /** Keys to leave out. Default: none. */
   except?: ReadonlySet<string>;
+  /** Only keys of these partitions. Default: all. */
+  partitions?: ReadonlySet<number> | undefined;
   /** How many replicas of each partition must be reachable. */
   r: "one" | "quorum";
 }
@@ -60,7 +62,7 @@ interface Chunk {
 
 /** Coordinates a count. */
 export async function count(context: NodeContext, request: CountRequest): Promise<KeyCount> {
-  const task = context.tasks.start("count", PARTITION_COUNT);
+  const task = context.tasks.start("count", request.partitions?.size ?? PARTITION_COUNT);
   try {
     return await new Count(context, request, task).run();
   } finally {
@@ -72,7 +74,7 @@ class Count {
   readonly #context: NodeContext;
   readonly #request: CountRequest;
   readonly #task: Task;
-  readonly #remaining = new Set(ALL_PARTITIONS);
+  readonly #remaining: Set<number>;
   /** When a chunk has last failed on each member, by the monotonic clock. */
   readonly #failures = new Map<string, number>();
   readonly #total = { keyCount: 0, expiringCount: 0 };
@@ -81,6 +83,7 @@ class Count {
     this.#context = context;
     this.#request = request;
     this.#task = task;
+    this.#remaining = new Set(request.partitions ?? ALL_PARTITIONS);
   }
 
   async run(): Promise<KeyCount> {

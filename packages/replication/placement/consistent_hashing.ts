@@ -72,6 +72,21 @@ export function preferenceList<T extends PlacementMember>(
   return chosen.sort(byOwnScore).map(({ member }) => member);
 }
 
+/**
+ * Returns a member's own draw for a partition, which no other member affects. A preference list is
+ * ordered by it, highest first.
+ *
+ * @example
+ * ```ts
+ * import { ownDraw } from "@dnd/replication";
+ *
+ * console.log(ownDraw(7, { id: "a", weight: 2 }) / ownDraw(7, { id: "a" })); // 2
+ * ```
+ */
+export function ownDraw(partition: number, member: PlacementMember): number {
+  return scoreOf(partition, seedsOf(member).own, member.weight);
+}
+
 /** Sorts members by their group's score for a partition, highest first, regardless of zones. */
 export function rankMembers<T extends PlacementMember>(
   partition: number,

@@ -1,5 +1,7 @@
 // The commands that set up a connection, and those with which a client learns about the server.
+import { countedPartitions } from "../cluster/commands.ts";
 import { compileGlob } from "../glob.ts";
+import type { Host } from "../host.ts";
 import { DATABASE_COUNT, DATABASE_PREFIXES } from "../keys.ts";
 import {
   OK,
@@ -51,6 +53,10 @@ function toName(argument: Buffer, subject: string): string | undefined {
   return name === "" ? undefined : name;
 }
 
+function modeOf({ clusterState }: Host): "standalone" | "cluster" {
+  return clusterState === undefined ? "standalone" : "cluster";
+}
+
 function toProtocol(argument: Buffer): ProtocolVersion {
   const version = Number(toInteger(argument, "Protocol version is not an integer or out of range"));
 
@@ -96,7 +102,7 @@ function hello([version, ...options]: readonly Buffer[], client: ClientState): R
     ["version", REDIS_VERSION],
     ["proto", protocol],
     ["id", client.id],
-    ["mode", "standalone"],
+    ["mode", modeOf(client.host)],
     ["role", "master"],
     ["modules", []],
   ]);
@@ -110,7 +116,7 @@ function info(requested: string[], { host, protocol }: ClientState): Plan {
   const sections = {
     Server: {
       redis_version: REDIS_VERSION,
-      redis_mode: "standalone",
+      redis_mode: modeOf(host),
       server_name: "dnd",
       dnd_version: host.version,
       uptime_in_seconds: Math.floor(process.uptime()),
@@ -119,7 +125,7 @@ function info(requested: string[], { host, protocol }: ClientState): Plan {
     // With 1, ioredis would queue commands without limit instead of reporting the LOADING error.
     Persistence: { loading: 0 },
     Replication: { role: "master", connected_slaves: 0 },
-    Cluster: { cluster_enabled: 0 },
+    Cluster: { cluster_enabled: Number(modeOf(host) === "cluster") },
   };
 
   const isRequested = (title: string) =>
@@ -142,7 +148,7 @@ function info(requested: string[], { host, protocol }: ClientState): Plan {
     async action(databases) {
       const counts: Record<string, string> = {};
       for (const [index, prefix] of DATABASE_PREFIXES.entries()) {
-        const { keyCount, expiringCount } = await databases.count(prefix);
+        const { keyCount, expiringCount } = await databases.count(prefix, countedPartitions(host));
         if (keyCount > 0) {
           counts[`db${index}`] = `keys=${keyCount},expires=${expiringCount}`;
         }
@@ -164,8 +170,8 @@ function getConfig(patterns: readonly Buffer[], { host }: ClientState): Reply {
 
   const parameters = {
     appendonly: host.isPersistent === true ? "yes" : "no",
-    "cluster-enabled": "no",
-    databases: String(DATABASE_COUNT),
+    "cluster-enabled": modeOf(host) === "cluster" ? "yes" : "no",
+    databases: String(modeOf(host) === "cluster" ? 1 : DATABASE_COUNT),
     maxmemory: "0",
     "maxmemory-policy": "noeviction",
     "notify-keyspace-events": "",
@@ -224,6 +230,10 @@ export const CLIENT_COMMANDS: Command[] = [
     arity: 2,
     plan([index], client) {
       const database = Number(toInteger(index));
+      // A cluster client would select the database on only one of its connections.
+      if (database !== 0 && modeOf(client.host) === "cluster") {
+        throw new ReplyError("ERR SELECT is not allowed in cluster mode");
+      }
       if (database < 0 || database >= DATABASE_COUNT) {
         throw new ReplyError("ERR DB index is out of range");
       }

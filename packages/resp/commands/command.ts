@@ -57,7 +57,7 @@ export interface Databases {
   scan(request: KeyScan, type: string | undefined): Promise<ScanPage>;
   /** May leave out the keys that do not contain the substring. */
   scanAll(prefix: string, substring: string): AsyncIterable<string[]>;
-  count(prefix: string): Promise<KeyCount>;
+  count(prefix: string, partitions: ReadonlySet<number> | undefined): Promise<KeyCount>;
   reserve: Reserve;
 }
 
@@ -108,6 +108,7 @@ export interface CommandSpec {
   group:
     | "connection"
     | "server"
+    | "cluster"
     | "string"
     | "hash"
     | "set"

@@ -1,6 +1,7 @@
 // Finding, counting and deleting keys.
 import { setImmediate } from "node:timers/promises";
 import { performance } from "@dnd/async";
+import { countedPartitions } from "../cluster/commands.ts";
 import { compileGlob, type Glob } from "../glob.ts";
 import { DATABASE_PREFIXES, databasePrefix, escapePrefix, unescapeKey } from "../keys.ts";
 import { RefusalError, type Reply, ReplyError, toText } from "../reply.ts";
@@ -220,14 +221,18 @@ export const GENERIC_COMMANDS: Command[] = [
   {
     name: "dbsize",
     group: "server",
-    summary: "Counts the keys of the database, by scanning it.",
+    summary:
+      "Counts the keys of the database, by scanning it. On the cluster port, the node's share.",
     arity: 1,
     access: "read",
-    plan: (_args, { database }) => ({
+    plan: (_args, { database, host }) => ({
       type: "databases",
       prefixes: [databasePrefix(database)],
       replyType: ":",
-      action: async (databases) => (await databases.count(databasePrefix(database))).keyCount,
+      async action(databases) {
+        const count = await databases.count(databasePrefix(database), countedPartitions(host));
+        return count.keyCount;
+      },
     }),
   },
   {

@@ -1,4 +1,5 @@
 // The table of all commands, and COMMAND, which describes it.
+import { CLUSTER_COMMANDS } from "../cluster/commands.ts";
 import { HASH_COMMANDS } from "../collections/hashes.ts";
 import { SET_COMMANDS } from "../collections/sets.ts";
 import { SORTED_SET_COMMANDS } from "../collections/sorted_sets.ts";
@@ -87,11 +88,12 @@ const CONTAINERS: CommandSpec[] = [
     arity: -2,
     access: "read",
   },
+  { name: "cluster", group: "cluster", summary: "The slot map.", arity: -2, access: "read" },
   { name: "config", group: "server", summary: "Server parameters.", arity: -2, access: "read" },
   { name: "script", group: "scripting", summary: "Stored scripts.", arity: -2, access: "read" },
 ];
 
-const WITH_SUBCOMMANDS = ["client", "config", "command", "script"];
+const WITH_SUBCOMMANDS = ["client", "cluster", "config", "command", "script"];
 
 const HELP_COMMANDS = WITH_SUBCOMMANDS.map((container): Command => ({
   ...INTROSPECTION,
@@ -124,6 +126,7 @@ export const SUPPORTED_COMMANDS: readonly CommandSpec[] = [
   ...SESSION_COMMANDS,
   ...scriptCommands(lookUp),
   ...CLIENT_COMMANDS,
+  ...CLUSTER_COMMANDS,
   ...INTROSPECTION_COMMANDS,
   ...HELP_COMMANDS,
 ];

@@ -340,6 +340,8 @@ export class LuaEngine {
       this.#push(reply.double);
     } else if ("pairs" in reply) {
       this.#push(reply.pairs.flat());
+    } else if ("encoded" in reply) {
+      throw new TypeError("A script has received an encoded reply, which only CLUSTER SLOTS gives");
     } else {
       const elements = reply instanceof Map ? [...reply].flat() : [...reply];
       lua.lua_createtable(state, elements.length, 0);

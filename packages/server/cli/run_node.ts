@@ -44,13 +44,15 @@ export async function runNode(settings: NodeSettings): Promise<void> {
   reloadOnSignal(startup, logger);
 
   const node = await startup.catch(exitWithError);
-  const { id, gossipAddress, httpAddress, webAddress, redisAddress } = node;
+  const { id, gossipAddress, httpAddress, webAddress, redisAddress, redisClusterAddress } = node;
   const redisField = redisAddress === undefined ? "" : ` redis=${redisAddress}`;
+  const clusterField =
+    redisClusterAddress === undefined ? "" : ` redis-cluster=${redisClusterAddress}`;
 
   // Scripts and process managers parse this line.
   readyOutput.write(
     `dnd ready node=${id} gossip=${gossipAddress} ` +
-      `http=${httpAddress ?? "off"} web=${webAddress ?? "off"}${redisField}\n`,
+      `http=${httpAddress ?? "off"} web=${webAddress ?? "off"}${redisField}${clusterField}\n`,
   );
   if (webAddress !== undefined) {
     const scheme = settings.tlsCert === undefined ? "http" : "https";
@@ -142,7 +144,8 @@ async function exitWithError(error: Error & { code?: string }): Promise<never> {
 
   const remedy =
     error.code === "EADDRINUSE"
-      ? ". Choose another port with --port, --server-port, --web-port or --redis-port"
+      ? ". Choose another port with --port, --server-port, --web-port, --redis-port or " +
+        "--redis-cluster-port"
       : "";
   logOutput.write(`dnd: ${error.message}${remedy}\n`);
   return exit(ExitCode.usage);

@@ -10,6 +10,7 @@ import type { FailureLog } from "./failure_log.ts";
 import type { Founding } from "./membership/founding.ts";
 import type { KeyCheck } from "./membership/key_check.ts";
 import type { MemberLog } from "./membership/member_log.ts";
+import type { NodeMetadata } from "./membership/metadata.ts";
 
 /** A running node without its client APIs: storage, replication and membership. */
 export interface Core extends WorkContext {
@@ -36,10 +37,12 @@ export interface Core extends WorkContext {
   corruptionCount(): number;
   /** Reports whether this node has caught up and its storage works, and lists its issues. */
   readiness(options?: { quorum?: boolean }): Promise<Readiness>;
+  /** Whether this node reaches too few members to coordinate requests at `quorum`. */
+  isCutOff(): boolean;
   /** See {@linkcode Founding.init}. */
   readonly init: Founding["init"];
-  /** Gossips the `host:port` of this node's HTTP API. Pass undefined if it has no HTTP port. */
-  advertiseHttpAddress(address: string | undefined): Promise<void>;
+  /** Gossips the state of this node's ports for clients. Omitted fields stay as they are. */
+  advertise(ports: Pick<NodeMetadata, "http" | "redisCluster" | "draining">): Promise<void>;
   /** Switches the peer port to the keys that `credentials` has reloaded. */
   applyKeys(): Promise<void>;
   /** Hands off all partitions, leaves the cluster for good, and closes. Resolves to warnings. */

@@ -57,7 +57,7 @@ export async function checkReadiness(
   }
   if (quorum) {
     const { partitionsWithoutQuorum } = replicator.status.reportedHealth();
-    if (isCutOff(sources, partitionsWithoutQuorum)) {
+    if (lacksQuorums(sources, partitionsWithoutQuorum)) {
       issues.unshift(noQuorumIssue(partitionsWithoutQuorum));
     }
   }
@@ -110,11 +110,19 @@ export function logReadiness(core: Core, lifecycle: Lifecycle): void {
   lifecycle.repeat(logStatus, { name: "log-readiness", intervalMs: LOG_INTERVAL_MS });
 }
 
-function isCutOff(
+/** Whether the node fails the quorum check, and not merely because disks are full or stalled. */
+export function isCutOff(sources: ReadinessSources): boolean {
+  const { status } = sources.replicator;
+  const reachesAll = status.reachableReplicas().size > sources.membership.peers.length;
+  return !reachesAll && lacksQuorums(sources, status.reportedHealth().partitionsWithoutQuorum);
+}
+
+function lacksQuorums(
   { replicator, membership }: ReadinessSources,
   partitionsWithoutQuorum: number,
 ): boolean {
-  const isInMinority = replicator.status.reachableMemberCount < (membership.peers.length + 1) / 2;
+  const isInMinority =
+    replicator.status.reachableReplicas().size < (membership.peers.length + 1) / 2;
   const { inMinority, otherwise } = MAX_SHARE_WITHOUT_QUORUM;
   return partitionsWithoutQuorum / PARTITION_COUNT > (isInMinority ? inMinority : otherwise);
 }

@@ -38,7 +38,7 @@ describe("readiness for quorums", () => {
     it(`${ready ? "lasts" : "ends"} if ${title}`, async () => {
       const status = {
         hasCaughtUp: true,
-        reachableMemberCount: reached,
+        reachableReplicas: () => ({ size: reached }),
         issues: () => [],
         reportedHealth: () => ({ partitionsWithoutQuorum: lacking }),
       };

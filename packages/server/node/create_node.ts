@@ -9,7 +9,7 @@ import { ResourceLimits } from "../http/limits/resource_limits.ts";
 import { Admission } from "../limits/admission.ts";
 import { Metrics } from "../metrics/metrics.ts";
 import { type Logger, type NodeOptions, resolveNodeOptions } from "../options.ts";
-import { RedisServer } from "../redis/server.ts";
+import { RedisApi } from "../redis/redis_api.ts";
 import { leaveCluster } from "../services/cluster.ts";
 import { ChangeLog } from "../services/watch/change_log.ts";
 import { DndNode } from "./dnd_node.ts";
@@ -59,7 +59,7 @@ export async function createNode(options: NodeOptions = {}): Promise<DndNode> {
   }
 
   const http = new HttpApi(settings, credentials);
-  const redis = new RedisServer(settings, credentials);
+  const redis = new RedisApi(settings, credentials);
 
   let core: Core | undefined;
   try {
@@ -75,11 +75,11 @@ export async function createNode(options: NodeOptions = {}): Promise<DndNode> {
   }
 }
 
-/** Connects the embedded API, the HTTP API and the Redis port to a running core. */
+/** Connects the embedded API, the HTTP API and the Redis ports to a running core. */
 async function serve(
   core: Core,
   metrics: Metrics,
-  { http, redis }: { http: HttpApi; redis: RedisServer },
+  { http, redis }: { http: HttpApi; redis: RedisApi },
 ): Promise<DndNode> {
   const changes = new ChangeLog(core.replicator.changeFeed);
   const admission = new Admission({
@@ -90,7 +90,7 @@ async function serve(
   const node = new DndNode({ core, changes, metrics, http, redis });
 
   const leave = async () => {
-    const result = await leaveCluster(core);
+    const result = await redis.withdrawFor(() => leaveCluster(core));
     // Awaiting this would deadlock: closing waits for open requests, including the leave request.
     void node.close();
     return result;
@@ -105,9 +105,7 @@ async function serve(
   });
 
   const httpAddress = http.address ?? http.webAddress;
-  await core.advertiseHttpAddress(
-    httpAddress && reachableAddress(httpAddress, core.gossip.address),
-  );
+  await core.advertise({ http: httpAddress && reachableAddress(httpAddress, core.gossip.address) });
 
   const configurationCheck = setTimeout(() => {
     logIgnoredReplicationFactor(core);

@@ -15,7 +15,7 @@ import type { Core } from "../core/core.ts";
 import { waitUntilReady } from "../core/readiness.ts";
 import type { HttpApi, KoaMiddleware } from "../http/http_api.ts";
 import type { Metrics } from "../metrics/metrics.ts";
-import type { RedisServer } from "../redis/server.ts";
+import type { RedisApi } from "../redis/redis_api.ts";
 import { exportLines, importLines } from "../services/backup.ts";
 import { createSharedLoading, runBatch } from "../services/batch.ts";
 import {
@@ -48,7 +48,7 @@ interface NodeComponents {
   changes: ChangeLog;
   metrics: Metrics;
   http: HttpApi;
-  redis: RedisServer;
+  redis: RedisApi;
 }
 
 /**
@@ -66,6 +66,8 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   readonly webAddress: string | undefined;
   /** The `host:port` for Redis clients, or undefined if the Redis port is off. */
   readonly redisAddress: string | undefined;
+  /** The `host:port` for Redis Cluster clients, or undefined if that port is off. */
+  readonly redisClusterAddress: string | undefined;
   /** The HTTP API as a request listener for your own server: `createServer(node.handler)`. */
   readonly handler: RequestListener;
   /**
@@ -79,7 +81,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   readonly #changes: ChangeLog;
   readonly #metrics: Metrics;
   readonly #http: HttpApi;
-  readonly #redis: RedisServer;
+  readonly #redis: RedisApi;
   /**
    * Runs reloads one at a time. Otherwise a slow reload could finish last, and restore the
    * credentials that a later one has revoked.
@@ -106,7 +108,8 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     this.gossipAddress = core.gossip.address;
     this.httpAddress = http.address;
     this.webAddress = http.webAddress;
-    this.redisAddress = redis.address;
+    this.redisAddress = redis.standalone.address;
+    this.redisClusterAddress = redis.cluster.address;
     this.handler = http.handler;
     this.closed = new Promise((resolve) => {
       this.#resolveClosed = resolve;
@@ -333,7 +336,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
    * directory can then be used again only with the `rejoin` option.
    */
   async leave(): Promise<client.RemovalResult> {
-    const result = await leaveCluster(this.#core);
+    const result = await this.#redis.withdrawFor(() => leaveCluster(this.#core));
     await this.close();
     return result;
   }

@@ -1,10 +1,11 @@
+import type { ClusterState } from "@dnd/resp";
 import type { Core } from "../core/core.ts";
 import type { Admission } from "../limits/admission.ts";
 import type { ByteBudget } from "../limits/byte_budget.ts";
 import type { RedisMetrics } from "../metrics/redis_metrics.ts";
 import type { TrafficHistory } from "../metrics/traffic_history.ts";
 
-/** The parts of a running node that the Redis port depends on. */
+/** The parts of a running node that a Redis port depends on. */
 export interface RedisContext {
   core: Core;
   metrics: RedisMetrics;
@@ -12,4 +13,6 @@ export interface RedisContext {
   traffic: TrafficHistory;
   admission: Admission;
   budget: ByteBudget;
+  /** Only for the Redis Cluster port. */
+  clusterState?: () => ClusterState;
 }

@@ -43,12 +43,16 @@ export class ConnectionHost implements Host {
   readonly keyspace: Keyspace;
   readonly version: string = VERSION;
   readonly isPersistent: boolean;
+  readonly usesTls: boolean;
+  readonly clusterState: Host["clusterState"];
   readonly #context: RedisContext;
   #login: Login | undefined;
 
   constructor(context: RedisContext, keyspace: Keyspace) {
     this.keyspace = keyspace;
     this.isPersistent = !context.core.settings.ephemeral;
+    this.usesTls = context.core.credentials.tls !== undefined;
+    this.clusterState = context.clusterState;
     this.#context = context;
   }
 
@@ -112,7 +116,9 @@ export class ConnectionHost implements Host {
     const operation =
       label === "other" ? "A Redis command" : `Redis command ${label.toUpperCase()}`;
     const error = invalidArgument(
-      "it is not supported, and the client library may hide this error",
+      input === "cluster"
+        ? "it is not supported on this port; cluster clients need --redis-cluster-port"
+        : "it is not supported, and the client library may hide this error",
     );
     core.failures.report(operation, error, { command: label });
   }

@@ -17,7 +17,7 @@ import {
   type StoredValue,
 } from "@dnd/api";
 import { Semaphore, withTimeout } from "@dnd/async";
-import { PARTITION_COUNT } from "@dnd/protocol";
+import { PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import {
   type ListedEntry,
   type Operation,
@@ -25,7 +25,15 @@ import {
   type ResultOf,
   valueBytesOf,
 } from "@dnd/replication";
-import type { FullScan, KeyCount, Keyspace, KeyScan, ScanPage, ValueHeader } from "@dnd/resp";
+import type {
+  FullScan,
+  KeyCount,
+  Keyspace,
+  KeyScan,
+  KeySelection,
+  ScanPage,
+  ValueHeader,
+} from "@dnd/resp";
 import { queueFor, type QueueName, REJECTIONS } from "../limits/admission.ts";
 import { runBulkBatch } from "../services/bulk_batch.ts";
 import { toDndError } from "../services/errors.ts";
@@ -158,12 +166,9 @@ export class ReplicatedKeyspace implements Keyspace {
     }
   }
 
-  async count(
-    prefix: string,
-    except: ReadonlySet<string>,
-    clientSignal?: AbortSignal,
-  ): Promise<KeyCount> {
+  async count(selection: KeySelection, clientSignal?: AbortSignal): Promise<KeyCount> {
     const { replicator } = this.#context.core;
+    const { prefix } = selection;
     const r = this.#level;
 
     // A count reads the index of all databases, so one that fits on a page is listed instead.
@@ -172,45 +177,43 @@ export class ReplicatedKeyspace implements Keyspace {
       replicator.coordinator.list({ ...request, priority: "paced" }, signal),
     );
     if (nextCursor === undefined) {
-      return countEntries(entries, except);
+      return countEntries(entries, selection);
     }
-    return this.#countInTurn(prefix, except, clientSignal).catch(this.#report);
+    return this.#countInTurn(selection, clientSignal).catch(this.#report);
   }
 
   /**
    * A count reads every tombstone and register, and a list reads every value instead. This lists
    * for as long as the values seem few and small enough for that to be cheaper.
    */
-  async #countAll(
-    prefix: string,
-    except: ReadonlySet<string>,
-    signal: AbortSignal,
-  ): Promise<KeyCount> {
+  async #countAll(selection: KeySelection, signal: AbortSignal): Promise<KeyCount> {
     const { core } = this.#context;
     const r = this.#level;
-    const pages = scanEntries(core, prefix, {
+    const pages = scanEntries(core, selection.prefix, {
       r,
       signal,
       priority: "paced",
       timeoutMs: PACED_TIMEOUT_MS,
     });
     const total = { keyCount: 0, expiringCount: 0 };
+    let listedCount = 0;
     let bytes = 0;
     const listCostInRows = () =>
-      Math.max(core.map.size, total.keyCount, PAGE_KEYS) *
-      (ROWS_PER_LISTED_KEY + bytes / (total.keyCount + 1) / LISTED_BYTES_PER_ROW);
+      Math.max(core.map.size, listedCount, PAGE_KEYS) *
+      (ROWS_PER_LISTED_KEY + bytes / (listedCount + 1) / LISTED_BYTES_PER_ROW);
 
     while (listCostInRows() < core.map.recordCount) {
       const page = await pages.next();
       if (page.done === true) {
         return total;
       }
-      const { keyCount, expiringCount } = countEntries(page.value, except);
+      const { keyCount, expiringCount } = countEntries(page.value, selection);
       total.keyCount += keyCount;
       total.expiringCount += expiringCount;
+      listedCount += page.value.length;
       bytes += page.value.reduce((sum, { size }) => sum + size, 0);
     }
-    return core.replicator.coordinator.count({ prefix, except, r, signal });
+    return core.replicator.coordinator.count({ ...selection, r, signal });
   }
 
   /**
@@ -219,11 +222,11 @@ export class ReplicatedKeyspace implements Keyspace {
    * when its last caller has gone.
    */
   async #countInTurn(
-    prefix: string,
-    except: ReadonlySet<string>,
+    selection: KeySelection,
     clientSignal: AbortSignal | undefined,
   ): Promise<KeyCount> {
-    const id = JSON.stringify([prefix, ...except]);
+    const { prefix, except, partitions } = selection;
+    const id = JSON.stringify([prefix, partitions && [...partitions], ...except]);
     let count = this.#waitingCounts.get(id);
     if (count === undefined) {
       const controller = new AbortController();
@@ -231,7 +234,7 @@ export class ReplicatedKeyspace implements Keyspace {
       const start = () => {
         signal.throwIfAborted();
         this.#waitingCounts.delete(id);
-        return this.#countAll(prefix, except, signal);
+        return this.#countAll(selection, signal);
       };
       const result = Promise.resolve().then(() => this.#counts.run(start, { signal }));
       count = { result, controller, clientCount: 0 };
@@ -296,8 +299,13 @@ export class ReplicatedKeyspace implements Keyspace {
   };
 }
 
-function countEntries(entries: readonly ListedEntry[], except: ReadonlySet<string>): KeyCount {
-  const counted = entries.filter(({ key }) => !except.has(key));
+function countEntries(
+  entries: readonly ListedEntry[],
+  { except, partitions }: KeySelection,
+): KeyCount {
+  const counted = entries.filter(
+    ({ key }) => !except.has(key) && (partitions?.has(partitionOf(key)) ?? true),
+  );
   const expiring = counted.filter(({ expiresAt }) => expiresAt !== undefined);
   return { keyCount: counted.length, expiringCount: expiring.length };
 }

@@ -69,7 +69,8 @@ describe("ReplicatedKeyspace", () => {
       core: { replicator: { coordinator }, map, settings: {} },
     } as unknown as RedisContext;
     const keyspace = new ReplicatedKeyspace(context);
-    const count = (prefix: string, ...except: string[]) => keyspace.count(prefix, new Set(except));
+    const count = (prefix: string, ...except: string[]) =>
+      keyspace.count({ prefix, except: new Set(except) });
 
     const running = count("a/");
     await setImmediate();
@@ -93,7 +94,7 @@ describe("ReplicatedKeyspace", () => {
     const keyspace = new ReplicatedKeyspace(context);
     const clients = [new AbortController(), new AbortController()];
     const counts = Promise.allSettled(
-      clients.map(({ signal }) => keyspace.count("a/", new Set(), signal)),
+      clients.map(({ signal }) => keyspace.count({ prefix: "a/", except: new Set() }, signal)),
     );
 
     for (const client of clients) {

@@ -1,12 +1,12 @@
-// The port for Redis clients. `@dnd/resp` speaks the protocol, and this file gives it the sockets
+// A port for Redis clients. `@dnd/resp` speaks the protocol, and this file gives it the sockets
 // and the protections that the HTTP API has.
 //
 // Clients keep pools of idle connections, so no timeout closes one. TCP keep-alive finds those
 // whose peer has gone, and only one that stalls while it holds memory is closed.
 import net, { type Socket } from "node:net";
 import tls, { type SecureContextOptions } from "node:tls";
-import { clearInterval, clearTimeout, setInterval, setTimeout } from "@dnd/async";
-import { Connection, Session } from "@dnd/resp";
+import { clearInterval, clearTimeout, performance, setInterval, setTimeout } from "@dnd/async";
+import { Connection, type Keyspace, Session } from "@dnd/resp";
 import { type Credentials, EXPIRY_CHECK_INTERVAL_MS } from "../access/credentials.ts";
 import { REJECTIONS } from "../limits/admission.ts";
 import {
@@ -18,10 +18,8 @@ import {
   STALL_TIMEOUT_MS,
   TOO_MANY_CONNECTIONS,
 } from "../limits/client_port.ts";
-import type { NodeSettings } from "../options.ts";
 import type { RedisContext } from "./context.ts";
 import { ConnectionHost } from "./host.ts";
-import { ReplicatedKeyspace } from "./keyspace.ts";
 
 const LOADING = "-LOADING the node is still starting\r\n";
 
@@ -42,7 +40,7 @@ interface Client {
 }
 
 /**
- * Serves Redis clients, if the Redis port is on.
+ * Serves Redis clients, if its port is on.
  *
  * It starts in two steps. `open()` runs before the node starts, so that a port conflict fails
  * before any data is touched. Clients get LOADING until `serve()` is called.
@@ -51,17 +49,15 @@ export class RedisServer {
   /** The bound `host:port`, or `undefined` if the port is off. */
   address: string | undefined;
 
-  readonly #settings: NodeSettings;
   readonly #credentials: Credentials;
   readonly #server: net.Server;
   /** Every TCP connection, including those that are still in their TLS handshake. */
   readonly #sockets = new Set<Socket>();
   readonly #clients = new Map<Socket, Client>();
-  #running: { context: RedisContext; keyspace: ReplicatedKeyspace } | undefined;
+  #running: { context: RedisContext; keyspace: Keyspace } | undefined;
   #expiryTimer: NodeJS.Timeout | undefined;
 
-  constructor(settings: NodeSettings, credentials: Credentials) {
-    this.#settings = settings;
+  constructor(credentials: Credentials) {
     this.#credentials = credentials;
     this.#server = createServer(credentials.tls, (socket) => this.#accept(socket));
 
@@ -85,13 +81,16 @@ export class RedisServer {
     });
   }
 
+  get hasClients(): boolean {
+    return this.#clients.size > 0;
+  }
+
   /**
    * Binds the port.
    *
    * @throws {DndError} a system error code, such as `EADDRINUSE`, if it cannot be bound
    */
-  async open(): Promise<void> {
-    const { redisPort: port, serverAddress: host } = this.#settings;
+  async open(port: number | "off", host: string): Promise<void> {
     if (port === "off") {
       return;
     }
@@ -104,22 +103,34 @@ export class RedisServer {
   }
 
   /** Starts handling commands for a running node. */
-  serve(context: RedisContext): void {
-    this.#running = { context, keyspace: new ReplicatedKeyspace(context) };
+  serve(context: RedisContext, keyspace: Keyspace): void {
+    this.#running = { context, keyspace };
+  }
+
+  /** Closes the current connections, once their commands in progress have been answered. */
+  closeConnections(): void {
+    this.#clients.forEach(({ connection }) => connection.close());
   }
 
   /**
    * Stops accepting connections, answers the commands in progress, and starts no others. A command
    * without a reply has therefore had no effect, and its client can safely resend it elsewhere.
+   *
+   * @param withdrawal keeps the port serving until it resolves, within the usual deadline
    */
-  async close(): Promise<void> {
+  async close(withdrawal?: Promise<void>): Promise<void> {
+    const deadline = performance.now() + DRAIN_TIMEOUT_MS;
+    if (withdrawal !== undefined) {
+      await withdrawal;
+    }
+
     clearInterval(this.#expiryTimer);
     if (!this.#server.listening) {
       return;
     }
 
     const closed = new Promise((resolve) => this.#server.close(resolve));
-    this.#clients.forEach(({ connection }) => connection.close());
+    this.closeConnections();
 
     const destroySockets = () => {
       this.#clients.forEach(({ connection }) => connection.destroy());
@@ -132,10 +143,11 @@ export class RedisServer {
         destroySockets();
       }
     }, CLIENT_DRAIN_TIMEOUT_MS);
+    const remainingMs = Math.max(deadline - performance.now(), FLUSH_TIMEOUT_MS);
     const interruptTimer = setTimeout(() => {
       this.#clients.forEach(({ connection }) => connection.interrupt());
-    }, DRAIN_TIMEOUT_MS - FLUSH_TIMEOUT_MS);
-    const drainTimer = setTimeout(destroySockets, DRAIN_TIMEOUT_MS);
+    }, remainingMs - FLUSH_TIMEOUT_MS);
+    const drainTimer = setTimeout(destroySockets, remainingMs);
 
     await closed;
     await Promise.all([...this.#clients.values()].map(({ connection }) => connection.closed));

@@ -29,8 +29,8 @@ describe("The Redis port", function () {
 
   it("answers LOADING until the node has started", async () => {
     const settings = resolveNodeOptions({ redisPort: 0 });
-    const server = new RedisServer(settings, await Credentials.load(settings));
-    await server.open();
+    const server = new RedisServer(await Credentials.load(settings));
+    await server.open(0, settings.serverAddress);
 
     const reply = await new RawClient(openSocket(server.address ?? "off")).call("PING");
     await server.close();

@@ -1,6 +1,7 @@
 // The application data that each node attaches to its gossip record.
 import type { GossipMember, GossipNode } from "@dnd/gossip";
 import type { VersionedMap } from "@dnd/store";
+import { isHostPort } from "../../addresses.ts";
 
 export interface NodeMetadata {
   zone?: string;
@@ -8,6 +9,10 @@ export interface NodeMetadata {
   weight?: number;
   /** The `host:port` of the HTTP API. */
   http?: string;
+  /** The `host:port` of the Redis Cluster port, while clients should use it. */
+  redisCluster?: string;
+  /** True while that port is about to be withdrawn. */
+  draining?: boolean;
   /** Free disk space, rounded down. Absent for an ephemeral node. */
   availableBytes?: number;
   /** True while the node is being decommissioned. */
@@ -16,13 +21,15 @@ export interface NodeMetadata {
 
 /** Reads the metadata of a member. It came over the network, so invalid fields are dropped. */
 export function readMetadata({ metadata }: GossipMember): NodeMetadata {
-  const { zone, group, weight, http, availableBytes, leaving } = metadata;
+  const { zone, group, weight, http, redisCluster, draining, availableBytes, leaving } = metadata;
 
   return {
     zone: typeof zone === "string" ? zone : undefined,
     group: typeof group === "string" ? group : undefined,
     weight: typeof weight === "number" && weight > 0 ? weight : undefined,
     http: typeof http === "string" ? http : undefined,
+    redisCluster: isHostPort(redisCluster) ? redisCluster : undefined,
+    draining: draining === true,
     availableBytes: typeof availableBytes === "number" ? availableBytes : undefined,
     leaving: leaving === true,
   };

@@ -19,7 +19,7 @@ import { decommission } from "../membership/decommission.ts";
 import { checkRuntimeSupportsPeers } from "../membership/membership.ts";
 import { assertUniqueNodeId } from "../membership/peer_port.ts";
 import { newNodeState } from "../node_state.ts";
-import { checkReadiness, logReadiness } from "../readiness.ts";
+import { checkReadiness, isCutOff, logReadiness } from "../readiness.ts";
 import { Lifecycle } from "./lifecycle.ts";
 import { type GossipComponents, startGossip } from "./start_gossip.ts";
 import { type ReplicationComponents, startReplication } from "./start_replication.ts";
@@ -127,8 +127,9 @@ function createCore(
     refusal: components.founding.refusal,
     corruptionCount: components.corruptionCount,
     readiness: (options) => checkReadiness(components, options),
+    isCutOff: () => isCutOff(components),
     init: (options) => components.founding.init(options),
-    advertiseHttpAddress: (address) => metadata.publish({ http: address }),
+    advertise: (ports) => metadata.publish(ports),
     async applyKeys() {
       const { keyring } = credentials;
       if (keyring !== undefined) {

@@ -1,0 +1,139 @@
+// When to answer MOVED. No command needs a redirect, because this node can serve any key. But MOVED
+// is the only way to tell a client that its map is out of date, so it is sent in two cases:
+//
+//   - The slot has a better master, such as a node that has returned. Redirects lead only to a
+//     higher draw, so nodes whose maps differ cannot send a client in a circle.
+//   - A master has disappeared. Several clients would wait for it forever, so each connection gets
+//     a *prompt* to reload its map: a single MOVED, even if that names this node again.
+//
+// Many clients do not follow a redirect within a pipeline or a transaction, so neither starts one.
+import { slotOf } from "@dnd/api";
+import { performance } from "@dnd/async";
+import type { CommandSpec } from "../commands/command.ts";
+import type { ClusterState } from "../host.ts";
+import { ReplyError } from "../reply.ts";
+import { type ClusterNode, endpointOf, partitionOfSlot, type SlotMap } from "./slot_map.ts";
+
+/** After the first prompt, a client may load the map from a node that has not noticed the loss. */
+const SECOND_PROMPT_DELAY_MS = 2_000;
+
+/** Later commands can overtake a redirected one, so a prompt waits this long for a read. */
+const READ_PREFERENCE_MS = 250;
+
+/** The reply MOVED. */
+export class Redirect extends ReplyError {}
+
+/** A command whose keys are in one slot. Times are those of `performance.now()`. */
+export interface RoutedCommand {
+  slot: number;
+  now: number;
+  isRead: boolean;
+  /** Whether it is no part of a pipeline. */
+  isLone: boolean;
+  /** Whether its connection has been redirected for this slot, under the same map. */
+  followsRedirect: boolean;
+  /** When its connection was opened or last prompted. */
+  promptedAt: number;
+}
+
+export type Routing = { action: "serve" } | { action: "redirect" | "prompt"; master: ClusterNode };
+
+export function decideRouting(
+  { map, masterLostAt }: Extract<ClusterState, { status: "up" }>,
+  { slot, now, isRead, isLone, followsRedirect, promptedAt }: RoutedCommand,
+): Routing {
+  const partition = partitionOfSlot(slot);
+  const master = map.masters[partition] ?? map.self;
+
+  // A client that sends this node its only slot is following the map, and would come back.
+  const isRedirectable =
+    master.drawFor(partition) > map.self.drawFor(partition) &&
+    map.ranges.find(({ last }) => last >= slot)?.master === master;
+  if (isRedirectable && (isLone || followsRedirect)) {
+    return { action: "redirect", master };
+  }
+  if (!isLone || masterLostAt === undefined) {
+    return { action: "serve" };
+  }
+
+  const delayMs = isRead ? 0 : READ_PREFERENCE_MS;
+  const isDue = (time: number) => promptedAt < time && time + delayMs <= now;
+  const needsPrompt = isDue(masterLostAt) || isDue(masterLostAt + SECOND_PROMPT_DELAY_MS);
+  return needsPrompt ? { action: "prompt", master } : { action: "serve" };
+}
+
+/** Carries out {@linkcode decideRouting} for one connection. */
+export class Router {
+  readonly #clusterState: () => ClusterState;
+  #redirected: { map: SlotMap; slots: Set<number> } | undefined;
+  #promptedAt = performance.now();
+  #isAsking = false;
+
+  constructor(clusterState: () => ClusterState) {
+    this.#clusterState = clusterState;
+  }
+
+  /** Returns MOVED or CLUSTERDOWN, or undefined if this node is to serve the request. */
+  route(
+    request: readonly Buffer[],
+    spec: CommandSpec,
+    { isLone, isQueued }: { isLone: boolean; isQueued: boolean },
+  ): ReplyError | undefined {
+    const wasAsking = this.#isAsking;
+    this.#isAsking = spec.name === "asking";
+
+    const state = this.#clusterState();
+    const keys = keyArguments(request, spec);
+    if (state.status === "down") {
+      const usesData = keys.length > 0 || spec.access === "write" || spec.name === "exec";
+      return usesData ? clusterDownError(state) : undefined;
+    }
+
+    const [slot, ...otherSlots] = new Set(keys.map(slotOf));
+    if (slot === undefined || otherSlots.length > 0 || isQueued || wasAsking) {
+      return undefined;
+    }
+
+    if (this.#redirected?.map !== state.map) {
+      this.#redirected = { map: state.map, slots: new Set() };
+    }
+    const now = performance.now();
+    const routing = decideRouting(state, {
+      slot,
+      now,
+      isRead: spec.access === "read" && spec.group !== "scripting",
+      isLone,
+      followsRedirect: this.#redirected.slots.has(slot),
+      promptedAt: this.#promptedAt,
+    });
+    if (routing.action === "serve") {
+      return undefined;
+    }
+
+    if (routing.action === "redirect") {
+      this.#redirected.slots.add(slot);
+    } else {
+      this.#promptedAt = now;
+    }
+    return new Redirect(`MOVED ${slot} ${endpointOf(routing.master)}`);
+  }
+}
+
+export function clusterDownError({ reason }: { reason: string }): ReplyError {
+  return new ReplyError(`CLUSTERDOWN ${reason}`);
+}
+
+/** Returns the arguments by which a client routes a request. */
+function keyArguments(request: readonly Buffer[], { name, keys }: CommandSpec): Buffer[] {
+  if (name.startsWith("eval")) {
+    const keyCount = Number(request[2]?.toString());
+    return keyCount > 0 ? request.slice(3, 3 + keyCount) : [];
+  }
+  if (keys === undefined) {
+    return [];
+  }
+
+  const [first, last, step] = keys;
+  const end = (last < 0 ? request.length + last : last) + 1;
+  return request.slice(first, end).filter((_, index) => index % step === 0);
+}

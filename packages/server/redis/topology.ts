@@ -1,0 +1,218 @@
+// What the Redis Cluster port tells its clients about the cluster. A node gossips the address of
+// that port for as long as it is fit to coordinate, and builds its slot map from the members that
+// do so and that it reaches. All of this is advice, on which no quorum depends.
+import { isDeepStrictEqual } from "node:util";
+import { invalidArgument } from "@dnd/api";
+import { clearInterval, performance, setInterval, sleep } from "@dnd/async";
+import { parseHostPort } from "@dnd/gossip";
+import { ownDraw } from "@dnd/replication";
+import {
+  buildSlotMap,
+  type ClusterNode,
+  type ClusterState,
+  hasLostMaster,
+  type SlotMap,
+} from "@dnd/resp";
+import type { Core } from "../core/core.ts";
+import { type NodeMetadata, readMetadata } from "../core/membership/metadata.ts";
+
+const REFRESH_INTERVAL_MS = 200;
+
+/**
+ * In a rolling restart, the news that one member is down can precede the news that the previous one
+ * is back. That moment without a quorum must not close any connection.
+ */
+const QUORUM_LOSS_CONFIRMATION_MS = 750;
+
+/**
+ * After a pause of this length, the sockets hold commands that their clients have given up or sent
+ * elsewhere. They are refused, or they would be applied late, and perhaps for the second time.
+ */
+const MIN_PAUSE_MS = 2_000;
+const REFUSAL_AFTER_PAUSE_MS = 1_000;
+
+/** How long a stopping node stays in the map without partitions, and then serves outside of it. */
+const DRAINING_MS = 1_500;
+const WITHDRAWN_MS = 3_000;
+
+const NO_QUORUM = "This node reaches no quorum; use another node";
+const NO_CLUSTER = "This node is waiting to join a cluster; see `dnd status`";
+const PAUSED = "This node has just resumed from a pause; retry the command";
+
+type Member = NodeMetadata & { id: string };
+
+export class Topology {
+  readonly #core: Core;
+  readonly #address: string;
+  readonly #onQuorumLoss: () => void;
+  readonly #timer: NodeJS.Timeout;
+  #phase: "serving" | "draining" | "withdrawn" = "serving";
+  #withdrawal: Promise<void> | undefined;
+  #map: SlotMap;
+  /** What the map was built from. */
+  #inputs: unknown;
+  #masterLostAt: number | undefined;
+  #hasQuorum = false;
+  #quorumSeenAt = -Infinity;
+  #runningAt = performance.now();
+  #resumedAt = -Infinity;
+
+  /** @param address the `host:port` at which clients reach this node's port */
+  constructor(core: Core, address: string, onQuorumLoss: () => void) {
+    this.#core = core;
+    this.#address = address;
+    this.#onQuorumLoss = onQuorumLoss;
+    this.#map = buildSlotMap(this.#toNode({ id: core.id }), []);
+    this.#timer = setInterval(() => this.#refresh(), REFRESH_INTERVAL_MS).unref();
+    this.#refresh();
+  }
+
+  readonly state = (): ClusterState => {
+    // After a pause, the event loop may read the sockets before it runs the timer.
+    const now = this.#recordProgress();
+    if (now - this.#resumedAt < REFUSAL_AFTER_PAUSE_MS) {
+      return { status: "down", map: this.#map, reason: PAUSED };
+    }
+
+    // A client that has waited for the node to be ready must not have to wait for the timer too.
+    if (!this.#hasQuorum) {
+      this.#refresh();
+    }
+    if (!this.#hasQuorum) {
+      const reason = this.#core.replicator.membership.hasJoined ? NO_QUORUM : NO_CLUSTER;
+      return { status: "down", map: this.#map, reason };
+    }
+    return { status: "up", map: this.#map, masterLostAt: this.#masterLostAt };
+  };
+
+  /** Leaves the map. If there are clients, resolves once they have had the time to move. */
+  withdraw({ hasClients }: { hasClients: boolean }): Promise<void> {
+    const { self, nodes } = this.#map;
+    const canMove =
+      this.#hasQuorum && !this.#core.isClosed() && nodes.some((node) => node !== self);
+    this.#withdrawal ??= this.#leaveMap(hasClients && canMove);
+    return this.#withdrawal;
+  }
+
+  /** Returns to the map, after {@linkcode withdraw} has resolved. */
+  resume(): void {
+    this.#withdrawal = undefined;
+    this.#phase = "serving";
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+  }
+
+  async #leaveMap(isGradual: boolean): Promise<void> {
+    if (isGradual) {
+      this.#phase = "draining";
+      this.#refresh();
+      await sleep(DRAINING_MS);
+    }
+
+    this.#phase = "withdrawn";
+    this.#refresh();
+    if (isGradual) {
+      await sleep(WITHDRAWN_MS);
+    }
+  }
+
+  /** Notes that the process is running, and whether it has been paused. Returns the time. */
+  #recordProgress(): number {
+    const now = performance.now();
+    if (now - this.#runningAt >= MIN_PAUSE_MS) {
+      this.#resumedAt = now;
+    }
+    this.#runningAt = now;
+    return now;
+  }
+
+  #refresh(): void {
+    const core = this.#core;
+    const { membership, status, quarantine } = core.replicator;
+    const now = this.#recordProgress();
+    if (core.isClosed()) {
+      return;
+    }
+
+    const needsQuorum = core.settings.redisConsistency === "quorum";
+    const seesQuorum = membership.hasJoined && !(needsQuorum && core.isCutOff());
+    if (seesQuorum) {
+      this.#hasQuorum = true;
+      this.#quorumSeenAt = now;
+    } else if (this.#hasQuorum && now - this.#quorumSeenAt >= QUORUM_LOSS_CONFIRMATION_MS) {
+      this.#hasQuorum = false;
+      this.#onQuorumLoss();
+    }
+
+    const isFit = this.#hasQuorum && status.hasCaughtUp && !quarantine.isOutdated;
+    const own = {
+      redisCluster: isFit && this.#phase !== "withdrawn" ? this.#address : undefined,
+      draining: this.#phase === "draining" ? true : undefined,
+    };
+    core.advertise(own).catch((error: unknown) => {
+      core.failures.report("advertising the Redis Cluster port", error);
+    });
+
+    // A node that is cut off would claim all slots, and draw the clients away from its peers.
+    if (seesQuorum) {
+      this.#updateMap({ id: core.id, weight: core.settings.weight, ...own });
+    }
+  }
+
+  #updateMap(own: Member): void {
+    const { gossip, replicator } = this.#core;
+    const replicas = replicator.status.reachableReplicas();
+    const peers = gossip
+      .members()
+      .filter(({ self }) => !self)
+      .map((member): Member => ({ id: member.id, ...readMetadata(member) }));
+
+    const bitmaps = [...replicas].map(([id, partitions]) => [id, partitions.toBytes()]);
+    const inputs = [own, peers, bitmaps, replicator.membership.replicationFactor];
+    if (isDeepStrictEqual(inputs, this.#inputs)) {
+      return;
+    }
+
+    const self = this.#toNode(own, replicas.get(own.id));
+    const advertised = peers.filter(({ id, redisCluster }) => redisCluster && replicas.has(id));
+    const available = this.#withUniqueAddress(advertised)
+      .map((peer) => this.#toNode(peer, replicas.get(peer.id)))
+      .concat(own.redisCluster === undefined ? [] : [self])
+      .sort((a, b) => a.id.localeCompare(b.id));
+
+    const map = buildSlotMap(self, available);
+    if (this.#inputs !== undefined && hasLostMaster(this.#map, map)) {
+      this.#masterLostAt = performance.now();
+    }
+    this.#map = map;
+    this.#inputs = inputs;
+  }
+
+  /** A redirect to an address that several nodes share could lead back to the same node forever. */
+  #withUniqueAddress(peers: Member[]): Member[] {
+    const addresses = [this.#address, ...peers.map(({ redisCluster }) => redisCluster)];
+    const shared = addresses.filter((address, index) => addresses.indexOf(address) < index);
+    if (shared.length > 0) {
+      const error = invalidArgument(
+        `several nodes advertise ${shared[0]}. Give each its own --redis-cluster-advertise`,
+      );
+      this.#core.failures.report("routing Redis Cluster clients", error);
+    }
+    return peers.filter(({ redisCluster }) => !shared.includes(redisCluster));
+  }
+
+  #toNode(member: Member, inSync?: { has(partition: number): boolean }): ClusterNode {
+    const { id, redisCluster = this.#address, draining = false } = member;
+    const { membership } = this.#core.replicator;
+    return {
+      id,
+      ...parseHostPort(redisCluster),
+      isDraining: draining,
+      isReplicaOf: (partition) =>
+        inSync?.has(partition) === true && membership.preferenceList(partition).includes(id),
+      drawFor: (partition) => ownDraw(partition, member),
+    };
+  }
+}
