@@ -13,7 +13,7 @@ async function readMap(client: RawClient): Promise<Map<string | undefined, numbe
 }
 
 async function waitForMasters(client: RawClient, count: number): Promise<void> {
-  await waitUntil(async () => {
+  await waitUntil(`the map has ${count} masters`, async () => {
     const rangeCounts = [...(await readMap(client)).values()];
     return rangeCounts.filter((ranges) => ranges > 1).length === count;
   });
@@ -66,7 +66,7 @@ describe("The Redis Cluster port", function () {
 
     expect(await reply).to.match(/^-CLUSTERDOWN/);
     expect(await connect().call("GET", "a")).to.equal("$-1");
-    await waitUntil(async () => (await client.call("GET", "a")) === "$-1");
+    await waitUntil("the port serves again", async () => (await client.call("GET", "a")) === "$-1");
   });
 
   it("counts each key of a large database on one master, and lists all on each", async () => {
@@ -76,7 +76,7 @@ describe("The Redis Cluster port", function () {
     const pairs = Array.from({ length: 1_100 }, (_, index) => [`key${index}`, "1"]);
     await first.client.call("MSET", ...pairs.flat());
 
-    await waitUntil(async () => {
+    await waitUntil("the counts add up", async () => {
       const counts = await Promise.all(clients.map((client) => client.call("DBSIZE")));
       return counts.reduce((sum, count) => sum + Number(count?.slice(1)), 0) === 1_100;
     });
@@ -90,7 +90,7 @@ describe("The Redis Cluster port", function () {
 
     const leaving = node.leave();
     expect((await readMap(client)).get(address)).to.equal(1);
-    await waitUntil(async () => !(await readMap(first.client)).has(address));
+    await waitUntil("the node has left the map", async () => !(await readMap(first.client)).has(address));
     expect(await client.call("MSET", "a", "1", "b", "2")).to.equal("+OK");
     await leaving;
   });
@@ -102,7 +102,7 @@ describe("The Redis Cluster port", function () {
     const first = await start({ redisClusterAdvertise: "db:7000", logger });
     await start({ redisClusterAdvertise: "db:7000" }, first);
 
-    await waitUntil(() => lines.join().includes("several nodes advertise db:7000"));
+    await waitUntil("the address is logged", () => lines.join().includes("several nodes advertise db:7000"));
     expect([...(await readMap(first.client))]).to.deep.equal([["db:7000", 1]]);
   });
 });
