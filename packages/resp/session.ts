@@ -217,9 +217,11 @@ export class Session {
    */
   #accept(request: readonly Buffer[], { name, spec, args }: CommandLookup, isLone: boolean): Work {
     const isQueued = this.#queue !== undefined;
+    // Clients retry a transaction whose commands got CLUSTERDOWN only after the usual EXECABORT.
+    const router = name === "exec" && this.#queue?.hasErrors === true ? undefined : this.#router;
     const refusal =
       this.#refusalOf(request, { name, spec }) ??
-      (spec && this.#router?.route(request, spec, { isLone, isQueued }));
+      (spec && router?.route(request, spec, { isLone, isQueued }));
     if (refusal !== undefined) {
       throw this.#refuse(name, refusal);
     }

@@ -20,7 +20,7 @@ const MAX_CONCURRENT_CHECKS = 4;
 /** Sends peer RPCs over WebSockets. */
 export class PeerClient {
   readonly #identity: PeerIdentity;
-  readonly #pools = new Map<string, { pool: WebSocketPool; keyId: string | undefined }>();
+  readonly #pools = new Map<string, { pool: WebSocketPool; peerId: string; keyId: string | undefined }>();
   readonly #checks = new Semaphore(MAX_CONCURRENT_CHECKS);
   #activeKey: Psk | undefined;
   #isClosed = false;
@@ -67,6 +67,11 @@ export class PeerClient {
     }
   }
 
+  /** Whether a connection to a member is open or opening. A crash closes them all at once. */
+  isConnectedTo(id: string): boolean {
+    return [...this.#pools.values()].some(({ pool, peerId }) => peerId === id && !pool.isUnused);
+  }
+
   /** Switches to new keys. Only the requests whose key is not among them fail. */
   setKeys(psks: readonly Psk[]): void {
     this.#activeKey = psks[0];
@@ -107,7 +112,7 @@ export class PeerClient {
       }
     }
     const pool = new WebSocketPool({ address, headers: this.#headersFor(peer), key }, this.#checks);
-    this.#pools.set(poolId, { pool, keyId: key?.identity });
+    this.#pools.set(poolId, { pool, peerId: id, keyId: key?.identity });
     return pool;
   }
 

@@ -4,7 +4,7 @@
 //   - The slot has a better master, such as a node that has returned. Redirects lead only to a
 //     higher draw, so nodes whose maps differ cannot send a client in a circle.
 //   - A master has disappeared. Several clients would wait for it forever, so each connection gets
-//     a *prompt* to reload its map: a single MOVED, even if that names this node again.
+//     a *prompt* to reload its map: a single MOVED, even for a slot of this node.
 //
 // Many clients do not follow a redirect within a pipeline or a transaction, so neither starts one.
 import { slotOf } from "@dnd/api";
@@ -12,13 +12,16 @@ import { performance } from "@dnd/async";
 import type { CommandSpec } from "../commands/command.ts";
 import type { ClusterState } from "../host.ts";
 import { ReplyError } from "../reply.ts";
-import { type ClusterNode, endpointOf, partitionOfSlot, type SlotMap } from "./slot_map.ts";
+import { type ClusterNode, endpointOf, partitionOfSlot } from "./slot_map.ts";
 
 /** After the first prompt, a client may load the map from a node that has not noticed the loss. */
 const SECOND_PROMPT_DELAY_MS = 2_000;
 
 /** Later commands can overtake a redirected one, so a prompt waits this long for a read. */
 const READ_PREFERENCE_MS = 250;
+
+/** The commands that were sent before a redirect reached their client arrive within this time. */
+const FOLLOW_MS = 1_000;
 
 /** The reply MOVED. */
 export class Redirect extends ReplyError {}
@@ -30,42 +33,52 @@ export interface RoutedCommand {
   isRead: boolean;
   /** Whether it is no part of a pipeline. */
   isLone: boolean;
-  /** Whether its connection has been redirected for this slot, under the same map. */
+  /** Whether its connection has just been redirected for this slot. */
   followsRedirect: boolean;
   /** When its connection was opened or last prompted. */
   promptedAt: number;
 }
 
-export type Routing = { action: "serve" } | { action: "redirect" | "prompt"; master: ClusterNode };
+export type Routing = { action: "serve" } | { action: "redirect" | "prompt"; target: ClusterNode };
 
 export function decideRouting(
-  { map, masterLostAt }: Extract<ClusterState, { status: "up" }>,
+  { map, masterLostAt = -Infinity }: Extract<ClusterState, { status: "up" }>,
   { slot, now, isRead, isLone, followsRedirect, promptedAt }: RoutedCommand,
 ): Routing {
+  if (!isLone && !followsRedirect) {
+    return { action: "serve" };
+  }
+
+  // A client may have avoided the master because it knows of a failure before this node does. If
+  // it were sent back, node-redis would try to connect for good, and load no further map.
+  const isUsable = (node: ClusterNode) => node !== map.self && node.seemsAlive?.() !== false;
+  // The map gives a node without partitions one slot. A redirect for that slot would come back.
+  const isListedFor = (node: ClusterNode) =>
+    map.ranges.find(({ last }) => last >= slot)?.master === node;
+
   const partition = partitionOfSlot(slot);
   const master = map.masters[partition] ?? map.self;
-
-  // A client that sends this node its only slot is following the map, and would come back.
-  const isRedirectable =
-    master.drawFor(partition) > map.self.drawFor(partition) &&
-    map.ranges.find(({ last }) => last >= slot)?.master === master;
-  if (isRedirectable && (isLone || followsRedirect)) {
-    return { action: "redirect", master };
-  }
-  if (!isLone || masterLostAt === undefined) {
-    return { action: "serve" };
+  const hasHigherDraw = master.drawFor(partition) > map.self.drawFor(partition);
+  if (hasHigherDraw && isListedFor(master) && isUsable(master)) {
+    return { action: "redirect", target: master };
   }
 
   const delayMs = isRead ? 0 : READ_PREFERENCE_MS;
   const isDue = (time: number) => promptedAt < time && time + delayMs <= now;
-  const needsPrompt = isDue(masterLostAt) || isDue(masterLostAt + SECOND_PROMPT_DELAY_MS);
-  return needsPrompt ? { action: "prompt", master } : { action: "serve" };
+  if (!isLone || !(isDue(masterLostAt) || isDue(masterLostAt + SECOND_PROMPT_DELAY_MS))) {
+    return { action: "serve" };
+  }
+
+  // A MOVED to its own sender is the last resort: ioredis then replaces its connection, and older
+  // versions of redis-py take the node for a replica. Any other node serves or redirects back.
+  const target = [...new Set([master, ...map.masters])].find(isUsable) ?? map.self;
+  return { action: "prompt", target };
 }
 
 /** Carries out {@linkcode decideRouting} for one connection. */
 export class Router {
   readonly #clusterState: () => ClusterState;
-  #redirected: { map: SlotMap; slots: Set<number> } | undefined;
+  #redirected: { slots: Set<number>; until: number } | undefined;
   #promptedAt = performance.now();
   #isAsking = false;
 
@@ -94,28 +107,29 @@ export class Router {
       return undefined;
     }
 
-    if (this.#redirected?.map !== state.map) {
-      this.#redirected = { map: state.map, slots: new Set() };
-    }
     const now = performance.now();
+    if (this.#redirected !== undefined && now > this.#redirected.until) {
+      this.#redirected = undefined;
+    }
     const routing = decideRouting(state, {
       slot,
       now,
       isRead: spec.access === "read" && spec.group !== "scripting",
       isLone,
-      followsRedirect: this.#redirected.slots.has(slot),
+      followsRedirect: this.#redirected?.slots.has(slot) === true,
       promptedAt: this.#promptedAt,
     });
     if (routing.action === "serve") {
       return undefined;
     }
 
-    if (routing.action === "redirect") {
-      this.#redirected.slots.add(slot);
-    } else {
+    if (routing.action === "prompt") {
       this.#promptedAt = now;
+    } else if (isLone) {
+      const slots = this.#redirected?.slots ?? new Set();
+      this.#redirected = { slots: slots.add(slot), until: now + FOLLOW_MS };
     }
-    return new Redirect(`MOVED ${slot} ${endpointOf(routing.master)}`);
+    return new Redirect(`MOVED ${slot} ${endpointOf(routing.target)}`);
   }
 }
 

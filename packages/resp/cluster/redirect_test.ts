@@ -1,4 +1,4 @@
-import { performance } from "@dnd/async";
+import { performance, sleep } from "@dnd/async";
 import { expect } from "chai";
 import { connect, MemoryHost } from "../_test_host.ts";
 import type { ClusterState } from "../host.ts";
@@ -7,6 +7,7 @@ import { decideRouting, type RoutedCommand, type Routing } from "./redirect.ts";
 import { buildSlotMap, type SlotMap } from "./slot_map.ts";
 
 const OUTRANKED = buildSlotMap(LOW, [LOW, HIGH]);
+const DOUBTFUL = buildSlotMap(LOW, [LOW, { ...HIGH, seemsAlive: () => false }]);
 const ALONE = buildSlotMap(LOW, [LOW]);
 const WITHDRAWN = buildSlotMap(HIGH, [LOW]);
 
@@ -24,6 +25,7 @@ describe("decideRouting", () => {
     ["its own slot", ALONE, {}, "serve"],
     ["a master with a higher draw", OUTRANKED, {}, "redirect"],
     ["a master with a lower draw", WITHDRAWN, {}, "serve"],
+    ["a master that may have failed", DOUBTFUL, {}, "serve"],
     ["its only slot", OUTRANKED, { slot: 16_383 }, "serve"],
     ["a pipeline", OUTRANKED, { isLone: false }, "serve"],
     [
@@ -47,6 +49,13 @@ describe("decideRouting", () => {
       expect(routing.action).to.equal(action);
     });
   }
+
+  it("prompts with another master, even for a slot of its own", () => {
+    const other = createNode("c", { drawFor: (partition) => partition });
+    const map = buildSlotMap(LOW, [LOW, other]);
+    const routing = decideRouting({ status: "up", map, masterLostAt }, { ...lone, now: 1_000 });
+    expect(routing).to.deep.equal({ action: "prompt", target: other });
+  });
 
   it("never lets two nodes that prefer each other redirect the same slot", () => {
     const [a, b] = [createNode("a"), createNode("b")];
@@ -86,12 +95,12 @@ describe("A session on the cluster port", () => {
     expect(await connect(host)("MSET foo 1 bar 2")).to.deep.equal(["+OK"]);
   });
 
-  it("lets later commands of the slot follow a redirect, until the map changes", async () => {
+  it("lets later commands of the slot follow a redirect, for a second", async () => {
     const send = connect(host);
     await send("INCR foo");
     expect(await send("INCR foo", "INCR bar")).to.deep.equal([MOVED, ":1"]);
 
-    state = { status: "up", map: { ...OUTRANKED } };
+    await sleep(1_050);
     expect(await send("INCR foo", "INCR bar")).to.deep.equal([":1", ":2"]);
   });
 

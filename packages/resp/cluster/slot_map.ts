@@ -17,6 +17,8 @@ export interface ClusterNode {
   port: number;
   /** Whether it is about to leave the map. Default: false. */
   isDraining?: boolean;
+  /** False at the first sign of a failure, which stops the redirects to it. Default: true. */
+  seemsAlive?(): boolean;
   /** Whether it is a replica of a partition, and in sync. */
   isReplicaOf(partition: number): boolean;
   /** Its rendezvous draw for a partition. Every node must compute the same number. */

@@ -39,12 +39,16 @@ export interface Core extends WorkContext {
   readiness(options?: { quorum?: boolean }): Promise<Readiness>;
   /** Whether this node reaches too few members to coordinate requests at `quorum`. */
   isCutOff(): boolean;
+  /** Whether there is not even an unconfirmed sign that a peer has failed. */
+  seemsAlive(peerId: string): boolean;
   /** See {@linkcode Founding.init}. */
   readonly init: Founding["init"];
   /** Gossips the state of this node's ports for clients. Omitted fields stay as they are. */
   advertise(ports: Pick<NodeMetadata, "http" | "redisCluster" | "draining">): Promise<void>;
   /** Switches the peer port to the keys that `credentials` has reloaded. */
   applyKeys(): Promise<void>;
+  /** Rejects if {@linkcode decommission} would be refused now. */
+  checkDecommission(): Promise<void>;
   /** Hands off all partitions, leaves the cluster for good, and closes. Resolves to warnings. */
   decommission(): Promise<string[]>;
   /**

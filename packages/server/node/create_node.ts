@@ -10,7 +10,6 @@ import { Admission } from "../limits/admission.ts";
 import { Metrics } from "../metrics/metrics.ts";
 import { type Logger, type NodeOptions, resolveNodeOptions } from "../options.ts";
 import { RedisApi } from "../redis/redis_api.ts";
-import { leaveCluster } from "../services/cluster.ts";
 import { ChangeLog } from "../services/watch/change_log.ts";
 import { DndNode } from "./dnd_node.ts";
 import { findLocalExposure } from "./local_exposure.ts";
@@ -90,7 +89,7 @@ async function serve(
   const node = new DndNode({ core, changes, metrics, http, redis });
 
   const leave = async () => {
-    const result = await redis.withdrawFor(() => leaveCluster(core));
+    const result = await redis.leave(core);
     // Awaiting this would deadlock: closing waits for open requests, including the leave request.
     void node.close();
     return result;

@@ -23,7 +23,6 @@ import {
   forgetMember,
   initCluster,
   joinCluster,
-  leaveCluster,
 } from "../services/cluster.ts";
 import { execute, requireCluster, withDeadline } from "../services/execute.ts";
 import { explainKey } from "../services/explain.ts";
@@ -336,7 +335,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
    * directory can then be used again only with the `rejoin` option.
    */
   async leave(): Promise<client.RemovalResult> {
-    const result = await this.#redis.withdrawFor(() => leaveCluster(this.#core));
+    const result = await this.#redis.leave(this.#core);
     await this.close();
     return result;
   }

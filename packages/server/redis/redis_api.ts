@@ -1,8 +1,10 @@
+import type { RemovalResult } from "@dnd/api";
 import { formatHostPort, parseHostPort } from "@dnd/gossip";
 import type { Credentials } from "../access/credentials.ts";
 import { reachableAddress } from "../addresses.ts";
 import type { Core } from "../core/core.ts";
 import type { NodeSettings } from "../options.ts";
+import { leaveCluster } from "../services/cluster.ts";
 import type { RedisContext } from "./context.ts";
 import { ReplicatedKeyspace } from "./keyspace.ts";
 import { RedisServer } from "./server.ts";
@@ -42,11 +44,15 @@ export class RedisApi {
     }
   }
 
-  /** Moves the cluster clients to other nodes before a decommission, and back if it fails. */
-  async withdrawFor<T>(decommission: () => Promise<T>): Promise<T> {
+  /** Decommissions the node. Its cluster clients move first, and return if that fails. */
+  async leave(core: Core): Promise<RemovalResult> {
+    if (this.cluster.hasClients) {
+      await core.checkDecommission();
+    }
+
     await this.#withdraw();
     try {
-      return await decommission();
+      return await leaveCluster(core);
     } catch (error) {
       if (--this.#withdrawalCount === 0) {
         this.#topology?.resume();

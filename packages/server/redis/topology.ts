@@ -212,6 +212,7 @@ export class Topology {
       isDraining: draining,
       isReplicaOf: (partition) =>
         inSync?.has(partition) === true && membership.preferenceList(partition).includes(id),
+      seemsAlive: () => this.#core.seemsAlive(id),
       drawFor: (partition) => ownDraw(partition, member),
     };
   }

@@ -89,7 +89,7 @@ describe("The Redis Cluster port", function () {
     await Promise.all([waitForMasters(first.client, 2), waitForMasters(client, 2)]);
 
     const leaving = node.leave();
-    expect((await readMap(client)).get(address)).to.equal(1);
+    await waitUntil("the node drains", async () => (await readMap(client)).get(address) === 1);
     await waitUntil("the node has left the map", async () => !(await readMap(first.client)).has(address));
     expect(await client.call("MSET", "a", "1", "b", "2")).to.equal("+OK");
     await leaving;

@@ -108,7 +108,7 @@ async function handOffPartitions(node: LeavingNode): Promise<void> {
   }
 }
 
-async function checkPreconditions(
+export async function checkPreconditions(
   { gossip, replicator }: LeavingNode,
   bytesToHandOff: number,
 ): Promise<void> {

@@ -15,7 +15,7 @@ import { DataDirectory } from "../data_directory.ts";
 import { recordReplicationEvents } from "../event_log.ts";
 import { FailureLog } from "../failure_log.ts";
 import { moveToCluster } from "../membership/cluster_id.ts";
-import { decommission } from "../membership/decommission.ts";
+import { checkPreconditions, decommission } from "../membership/decommission.ts";
 import { checkRuntimeSupportsPeers } from "../membership/membership.ts";
 import { assertUniqueNodeId } from "../membership/peer_port.ts";
 import { newNodeState } from "../node_state.ts";
@@ -128,6 +128,10 @@ function createCore(
     corruptionCount: components.corruptionCount,
     readiness: (options) => checkReadiness(components, options),
     isCutOff: () => isCutOff(components),
+    seemsAlive(peerId) {
+      const member = gossip.members().find(({ id }) => id === peerId);
+      return member?.state === "alive" && !member.stalled && peerClient.isConnectedTo(peerId);
+    },
     init: (options) => components.founding.init(options),
     advertise: (ports) => metadata.publish(ports),
     async applyKeys() {
@@ -139,6 +143,7 @@ function createCore(
         await gossip.setKeys(keyring.keys);
       }
     },
+    checkDecommission: async () => checkPreconditions(components, await map.disk.diskUsage()),
     async decommission() {
       const warnings = await decommission(components, await map.disk.diskUsage());
       closing ??= closeComponents();
