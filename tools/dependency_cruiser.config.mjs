@@ -188,7 +188,7 @@ const rules = [
     comment: "The import does not resolve. If it names a workspace package, build that first.",
     // These import tools that are installed on demand.
     from: {
-      pathNot: ["^tools/on_demand/", "^packages/protocol/scripts/", "^tools/bench/soak/load.ts$"],
+      pathNot: ["^tools/on_demand/", "^packages/protocol/scripts/"],
     },
     to: { couldNotResolve: true },
   },

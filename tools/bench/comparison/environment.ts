@@ -3,7 +3,10 @@ import { spawnSync } from "node:child_process";
 import os from "node:os";
 import process from "node:process";
 import { ROOT } from "../pages.ts";
-import type { Case } from "./cases.ts";
+
+interface Case {
+  drivers: readonly { programs: string[] }[];
+}
 
 export interface Environment {
   date: string;
@@ -14,7 +17,7 @@ export interface Environment {
 }
 
 /** Leaves out each driver that needs a program that is not on the PATH, and prints why. */
-export function withInstalledDrivers(cases: readonly Case[]): Case[] {
+export function withInstalledDrivers<T extends Case>(cases: readonly T[]): T[] {
   const missing = programsOf(cases).filter((program) => askVersion(program).error !== undefined);
   for (const program of missing) {
     console.log(`Skipping the runs that need "${program}", because it is not on the PATH`);

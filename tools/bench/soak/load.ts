@@ -1,8 +1,8 @@
 // Generates well-formed load with autocannon, and records the responses.
 import type { EventEmitter } from "node:events";
-import { createRequire } from "node:module";
 import { setTimeout } from "node:timers/promises";
 import type { NodeProcess } from "@dnd/harness";
+import { requireOnDemand } from "../on_demand.ts";
 import { WRITE_TOKEN } from "./requests.ts";
 import type { RowContext } from "./row.ts";
 
@@ -29,9 +29,7 @@ type Autocannon = (
   done: (error?: Error) => void,
 ) => EventEmitter & { stop(): void };
 
-// The target installs autocannon into tools/on_demand/bench, so the build cannot rely on its types.
-const require = createRequire(new URL("../../../on_demand/bench/", import.meta.url));
-const autocannon = require("autocannon") as Autocannon;
+const autocannon = requireOnDemand("autocannon") as Autocannon;
 
 /** Sends a workload, and accumulates the results of all its runs. */
 export class Load {

@@ -1,7 +1,7 @@
 // Three etcd members with the default options, which fsync the Raft log before each commit, driven
 // by etcd's own `benchmark` tool. Requests go to the leader, which saves them a hop.
 import { join } from "node:path";
-import { eventually } from "@dnd/harness";
+import { type Cluster, eventually, type Host, localHost } from "@dnd/harness";
 import {
   type Driver,
   freePorts,
@@ -23,32 +23,27 @@ const CONNECTION_COUNT = 1;
 
 const LOAD_CONCURRENCY = 256;
 
+interface Member {
+  host: Host;
+  port: number;
+  peerPort: number;
+}
+
 export const etcd: Driver = {
   name: "etcd",
   programs: ["etcd", "benchmark"],
 
   async system(cluster) {
-    const allPorts = await freePorts(2 * NODE_COUNT);
-    const ports = allPorts.slice(0, NODE_COUNT);
-    const peerUrls = allPorts.slice(NODE_COUNT).map((port) => `http://${HOST}:${port}`);
-    const initialCluster = peerUrls.map((url, index) => `etcd${index}=${url}`).join(",");
+    const ports = await freePorts(2 * NODE_COUNT);
+    const members = Array.from({ length: NODE_COUNT }, (_, index) => {
+      const [port, peerPort] = ports.slice(2 * index) as [number, number];
+      return { host: localHost(HOST), port, peerPort };
+    });
+    const pids = startMembers(cluster, members).map(({ pid }) => pid);
 
-    const pids = peerUrls.map((peerUrl, index) =>
-      cluster.spawnServer("etcd", [
-        `--name=etcd${index}`,
-        `--data-dir=${join(cluster.directory, `etcd${index}`)}`,
-        `--listen-client-urls=http://${HOST}:${ports[index]}`,
-        `--advertise-client-urls=http://${HOST}:${ports[index]}`,
-        `--listen-peer-urls=${peerUrl}`,
-        `--initial-advertise-peer-urls=${peerUrl}`,
-        `--initial-cluster=${initialCluster}`,
-        "--log-level=error",
-      ]),
-    );
-
-    const findPort = () => eventually(() => findLeader(ports));
-    await load(await findPort());
-    return { pids, findPort };
+    const waitForLeader = () => eventually(() => findLeader(members));
+    await load(await waitForLeader());
+    return { pids, findPort: async () => (await waitForLeader()).port };
   },
 
   async run({ operation, level, concurrency, keyCount, port, requestCount }) {
@@ -62,31 +57,54 @@ export const etcd: Driver = {
   },
 };
 
-async function findLeader(ports: readonly number[]): Promise<number> {
-  for (const port of ports) {
-    const status = await callGateway(port, "maintenance/status", {});
+export function startMembers(cluster: Cluster, members: readonly Member[]) {
+  const peerUrls = members.map(({ host, peerPort }) => `http://${host.address}:${peerPort}`);
+  const initialCluster = peerUrls.map((url, index) => `etcd${index}=${url}`).join(",");
+
+  return members.map(({ host, port }, index) => {
+    const command = host.command("etcd", [
+      `--name=etcd${index}`,
+      `--data-dir=${join(cluster.directory, `etcd${index}`)}`,
+      `--listen-client-urls=http://${host.address}:${port}`,
+      `--advertise-client-urls=http://${host.address}:${port}`,
+      `--listen-peer-urls=${peerUrls[index]}`,
+      `--initial-advertise-peer-urls=${peerUrls[index]}`,
+      `--initial-cluster=${initialCluster}`,
+      "--log-level=error",
+    ]);
+    return { host, pid: cluster.spawnServer(...command) };
+  });
+}
+
+export async function findLeader(members: readonly Member[]): Promise<Member> {
+  for (const member of members) {
+    const status = await callGateway(member, "maintenance/status", {});
     const { header, leader } = status as { header: { member_id: string }; leader?: string };
     if (header.member_id === leader) {
-      return port;
+      return member;
     }
   }
   throw new Error("etcd has no leader");
 }
 
-async function load(port: number): Promise<void> {
-  await callGateway(port, "kv/put", {
+async function load(leader: Member): Promise<void> {
+  await callGateway(leader, "kv/put", {
     key: btoa(READ_KEY),
     value: btoa(JSON.stringify(randomValue())),
   });
   await runBenchmark([...putCommand(KEY_COUNT), "--sequential-keys"], {
-    port,
+    port: leader.port,
     concurrency: LOAD_CONCURRENCY,
     requestCount: KEY_COUNT,
   });
 }
 
-async function callGateway(port: number, path: string, request: object): Promise<unknown> {
-  const url = `http://${HOST}:${port}/v3/${path}`;
+async function callGateway(
+  { host, port }: Member,
+  path: string,
+  request: object,
+): Promise<unknown> {
+  const url = `http://${host.address}:${port}/v3/${path}`;
   const response = await fetch(url, { method: "POST", body: JSON.stringify(request) });
   if (!response.ok) {
     throw new Error(`Cannot call ${url}: ${await response.text()}`);
