@@ -12,7 +12,7 @@ import { performance } from "@dnd/async";
 import type { CommandSpec } from "../commands/command.ts";
 import type { ClusterState } from "../host.ts";
 import { ReplyError } from "../reply.ts";
-import { type ClusterNode, endpointOf, partitionOfSlot } from "./slot_map.ts";
+import { type ClusterNode, endpointOf, partitionOfSlot, type SlotMap } from "./slot_map.ts";
 
 /** After the first prompt, a client may load the map from a node that has not noticed the loss. */
 const SECOND_PROMPT_DELAY_MS = 2_000;
@@ -20,8 +20,17 @@ const SECOND_PROMPT_DELAY_MS = 2_000;
 /** Later commands can overtake a redirected one, so a prompt waits this long for a read. */
 const READ_PREFERENCE_MS = 250;
 
-/** The commands that were sent before a redirect reached their client arrive within this time. */
+/** Commands that were sent before a redirect reached their client arrive within this time. */
 const FOLLOW_MS = 1_000;
+
+/**
+ * A client with a pool retries a prompted command on another connection. Further prompts for that
+ * slot would use up its few attempts.
+ */
+const RETRY_WINDOW_MS = 500;
+
+/** Shared by the connections of a node. */
+const promptTimesBySlot = new WeakMap<SlotMap, Map<number, number>>();
 
 /** The reply MOVED. */
 export class Redirect extends ReplyError {}
@@ -37,14 +46,17 @@ export interface RoutedCommand {
   followsRedirect: boolean;
   /** When its connection was opened or last prompted. */
   promptedAt: number;
+  /** When any connection was last prompted with this slot. */
+  slotPromptedAt?: number | undefined;
 }
 
 export type Routing = { action: "serve" } | { action: "redirect" | "prompt"; target: ClusterNode };
 
 export function decideRouting(
   { map, masterLostAt = -Infinity }: Extract<ClusterState, { status: "up" }>,
-  { slot, now, isRead, isLone, followsRedirect, promptedAt }: RoutedCommand,
+  command: RoutedCommand,
 ): Routing {
+  const { slot, now, isRead, isLone, followsRedirect, promptedAt } = command;
   if (!isLone && !followsRedirect) {
     return { action: "serve" };
   }
@@ -65,7 +77,9 @@ export function decideRouting(
 
   const delayMs = isRead ? 0 : READ_PREFERENCE_MS;
   const isDue = (time: number) => promptedAt < time && time + delayMs <= now;
-  if (!isLone || !(isDue(masterLostAt) || isDue(masterLostAt + SECOND_PROMPT_DELAY_MS))) {
+  const needsPrompt = isDue(masterLostAt) || isDue(masterLostAt + SECOND_PROMPT_DELAY_MS);
+  const mayBeRetry = now - (command.slotPromptedAt ?? -Infinity) < RETRY_WINDOW_MS;
+  if (!isLone || !needsPrompt || mayBeRetry) {
     return { action: "serve" };
   }
 
@@ -78,7 +92,8 @@ export function decideRouting(
 /** Carries out {@linkcode decideRouting} for one connection. */
 export class Router {
   readonly #clusterState: () => ClusterState;
-  #redirected: { slots: Set<number>; until: number } | undefined;
+  /** The times of the recent redirects by slot, oldest first. */
+  readonly #redirectTimes = new Map<number, number>();
   #promptedAt = performance.now();
   #isAsking = false;
 
@@ -108,16 +123,15 @@ export class Router {
     }
 
     const now = performance.now();
-    if (this.#redirected !== undefined && now > this.#redirected.until) {
-      this.#redirected = undefined;
-    }
+    const slotPrompts = promptTimesBySlot.get(state.map);
     const routing = decideRouting(state, {
       slot,
       now,
       isRead: spec.access === "read" && spec.group !== "scripting",
       isLone,
-      followsRedirect: this.#redirected?.slots.has(slot) === true,
+      followsRedirect: now - (this.#redirectTimes.get(slot) ?? -Infinity) < FOLLOW_MS,
       promptedAt: this.#promptedAt,
+      slotPromptedAt: slotPrompts?.get(slot),
     });
     if (routing.action === "serve") {
       return undefined;
@@ -125,11 +139,22 @@ export class Router {
 
     if (routing.action === "prompt") {
       this.#promptedAt = now;
+      promptTimesBySlot.set(state.map, (slotPrompts ?? new Map<number, number>()).set(slot, now));
     } else if (isLone) {
-      const slots = this.#redirected?.slots ?? new Set();
-      this.#redirected = { slots: slots.add(slot), until: now + FOLLOW_MS };
+      this.#recordRedirect(slot, now);
     }
     return new Redirect(`MOVED ${slot} ${endpointOf(routing.target)}`);
+  }
+
+  #recordRedirect(slot: number, now: number): void {
+    for (const [oldestSlot, time] of this.#redirectTimes) {
+      if (now - time < FOLLOW_MS) {
+        break;
+      }
+      this.#redirectTimes.delete(oldestSlot);
+    }
+    this.#redirectTimes.delete(slot);
+    this.#redirectTimes.set(slot, now);
   }
 }
 

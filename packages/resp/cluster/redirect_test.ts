@@ -123,8 +123,23 @@ describe("A session on the cluster port", () => {
     state = { status: "up", map: ALONE, masterLostAt: performance.now() };
 
     expect(await send("GET foo")).to.deep.equal(["-MOVED 12182 a:7000"]);
-    expect(await send("GET foo")).to.deep.equal(["$-1"]);
-    expect(await connect(host)("GET foo")).to.deep.equal(["$-1"]);
+    expect(await send("GET bar")).to.deep.equal(["$-1"]);
+    expect(await connect(host)("GET bar")).to.deep.equal(["$-1"]);
+  });
+
+  it("serves the retry of a prompted command on another connection of the pool", async () => {
+    const [first, second] = [connect(host), connect(host)];
+    state = { status: "up", map: { ...ALONE }, masterLostAt: performance.now() };
+    await first("GET foo");
+
+    expect(await second("GET foo")).to.deep.equal(["$-1"]);
+    expect(await second("GET bar")).to.deep.equal(["-MOVED 5061 a:7000"]);
+  });
+
+  it("aborts a transaction whose commands were refused in the words of Redis", async () => {
+    state = { status: "down", map: ALONE, reason: "why" };
+    const replies = await connect(host)("MULTI", "INCR foo", "EXEC");
+    expect(replies[2]).to.equal("-EXECABORT Transaction discarded because of previous errors.");
   });
 
   it("applies nothing while the node is down, not even a transaction from before", async () => {

@@ -17,7 +17,7 @@ export interface ClusterNode {
   port: number;
   /** Whether it is about to leave the map. Default: false. */
   isDraining?: boolean;
-  /** False at the first sign of a failure, which stops the redirects to it. Default: true. */
+  /** False while a failure is suspected, which stops the redirects to it. Default: true. */
   seemsAlive?(): boolean;
   /** Whether it is a replica of a partition, and in sync. */
   isReplicaOf(partition: number): boolean;

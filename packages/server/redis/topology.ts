@@ -146,7 +146,8 @@ export class Topology {
       this.#onQuorumLoss();
     }
 
-    const isFit = this.#hasQuorum && status.hasCaughtUp && !quarantine.isOutdated;
+    const isServing = this.#hasQuorum && now - this.#resumedAt >= REFUSAL_AFTER_PAUSE_MS;
+    const isFit = isServing && status.hasCaughtUp && !quarantine.isOutdated;
     const own = {
       redisCluster: isFit && this.#phase !== "withdrawn" ? this.#address : undefined,
       draining: this.#phase === "draining" ? true : undefined,
