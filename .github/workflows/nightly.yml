@@ -31,6 +31,7 @@ jobs:
           - simulation:run -- random 1000
           - simulation:mutants
           - chaos:linearizability -- --rounds 5
+          - chaos:linearizability -- --redis-cluster
           - chaos:availability
           - chaos:recovery
           - chaos:links

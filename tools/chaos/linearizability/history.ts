@@ -1,5 +1,5 @@
 // Records what clients observe, in the format that tools/chaos/porcupine reads.
-import { type Invocation, type Result, sendAlone, sendBatch, type Target } from "./requests.ts";
+import { type Invocation, type Result, sendOverHttp, type Target } from "./requests.ts";
 
 /** Who sends a request, and how. */
 export interface Call extends Target {
@@ -17,17 +17,16 @@ export interface Operation extends Invocation, Result {
 /** The operations of all clients, timed by one monotonic clock. */
 export class History {
   readonly operations: Operation[] = [];
+  readonly #send: typeof sendOverHttp;
 
-  /**
-   * Sends exactly one request, which is a batch if there are several invocations or a touch, which
-   * has no route of its own. Records their results, including any failure.
-   */
+  constructor(send: typeof sendOverHttp = sendOverHttp) {
+    this.#send = send;
+  }
+
+  /** Sends the invocations once, and records their results, including any failure. */
   async execute(invocations: readonly Invocation[], call: Call): Promise<Operation[]> {
-    const [first, ...others] = invocations;
-    const isAlone = first !== undefined && others.length === 0 && first.type !== "touch";
-
     const callNs = nowNs();
-    const results = isAlone ? [await sendAlone(first, call)] : await sendBatch(invocations, call);
+    const results = await this.#send(invocations, call);
     const context = { client: call.client, node: call.node.name, callNs, returnNs: nowNs() };
 
     const operations = invocations.map((invocation, index) => {

@@ -1,5 +1,6 @@
 // Records quorum operations on real processes under faults, and checks that they are linearizable.
 // It takes --nodes <count>, --rounds <count>, --faults <names> and --mutant <part of a name>.
+// With --redis-cluster, the operations go to the Redis Cluster port instead of the HTTP API.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
@@ -23,7 +24,9 @@ import { FAULTS_UNDER_LOAD, type FaultUnderLoad } from "../recovery/faults.ts";
 import { Load } from "../recovery/load.ts";
 import { History } from "./history.ts";
 import { checkHistory, isGoInstalled, prepareChecker } from "./porcupine.ts";
+import { sendToClusterPort, waitForClusterPorts } from "./redis_requests.ts";
 import { report } from "./report.ts";
+import { sendOverHttp } from "./requests.ts";
 import { Workload } from "./workload.ts";
 
 /** On a slow machine a fault lasts longer, so that each client still has time for many requests. */
@@ -37,6 +40,7 @@ interface Options {
   rounds: number;
   faults: readonly FaultUnderLoad[];
   execArgv: string[];
+  redisCluster: boolean;
 }
 
 function parseOptions(): Options {
@@ -46,6 +50,7 @@ function parseOptions(): Options {
       rounds: { type: "string", default: "2" },
       faults: { type: "string" },
       mutant: { type: "string" },
+      "redis-cluster": { type: "boolean", default: false },
     },
   });
 
@@ -54,6 +59,7 @@ function parseOptions(): Options {
     rounds: parsePositive("--rounds", values.rounds),
     faults: select(FAULTS_UNDER_LOAD, values.faults),
     execArgv: values.mutant === undefined ? [] : mutantExecArgv(values.mutant),
+    redisCluster: values["redis-cluster"],
   };
 }
 
@@ -102,6 +108,9 @@ async function record(
   await workload.runDuring(async () => {
     await injectFaults(cluster, { ...options, workload, load });
     await waitUntilReady(cluster.nodes);
+    if (options.redisCluster) {
+      await waitForClusterPorts(cluster.nodes);
+    }
   });
 
   await Promise.all(cluster.nodes.map((node) => node.stepClock(0)));
@@ -126,12 +135,18 @@ async function main(): Promise<number> {
 
   const logDirectory = createReportDirectory("linearizability");
   const historyFile = join(logDirectory, "history.ndjson");
-  const history = new History();
+  const history = new History(options.redisCluster ? sendToClusterPort : sendOverHttp);
 
   let recovery: Recovery;
   try {
-    const { nodeCount, execArgv } = options;
-    const clusterOptions = { nodeCount, logDirectory, flags: ["--profile=local"], execArgv };
+    const { nodeCount, execArgv, redisCluster } = options;
+    const clusterOptions = {
+      nodeCount,
+      logDirectory,
+      flags: ["--profile=local"],
+      execArgv,
+      redisCluster,
+    };
     recovery = await withCluster(clusterOptions, (cluster) =>
       record(cluster, { ...options, history }),
     );

@@ -40,7 +40,7 @@ export interface Result {
 }
 
 export interface Target {
-  node: { name: string; url: string };
+  node: { name: string; url: string; redisClusterPort?: number };
   /** The coordinator's timeout. The client waits twice as long, to receive its `outcome`. */
   timeoutMs: number;
   /** Pads the body with spaces to this size. */
@@ -59,8 +59,21 @@ interface Reply {
   outcome?: Result["outcome"];
 }
 
+/**
+ * Sends exactly one request, which is a batch if there are several invocations or a touch, which
+ * has no route of its own. Never rejects.
+ */
+export async function sendOverHttp(
+  invocations: readonly Invocation[],
+  target: Target,
+): Promise<Result[]> {
+  const [first, ...others] = invocations;
+  const isAlone = first !== undefined && others.length === 0 && first.type !== "touch";
+  return isAlone ? [await sendAlone(first, target)] : await sendBatch(invocations, target);
+}
+
 /** Sends an operation other than `touch` as a request of its own. Never rejects. */
-export async function sendAlone(invocation: Invocation, target: Target): Promise<Result> {
+async function sendAlone(invocation: Invocation, target: Target): Promise<Result> {
   const { op, key, value, by, ifMatch, ifNoneMatch } = toBatchOperation(invocation);
   const level = op === "get" ? "r=quorum" : writeLevel([invocation]);
   const route =
@@ -86,10 +99,7 @@ export async function sendAlone(invocation: Invocation, target: Target): Promise
 }
 
 /** Sends operations as one batch, and returns a result for each. Never rejects. */
-export async function sendBatch(
-  invocations: readonly Invocation[],
-  target: Target,
-): Promise<Result[]> {
+async function sendBatch(invocations: readonly Invocation[], target: Target): Promise<Result[]> {
   const json = { ops: invocations.map(toBatchOperation) };
 
   try {
