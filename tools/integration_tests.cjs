@@ -13,6 +13,7 @@ const FILES = [
   "e2e/dist/faults/paused_replicas",
   "e2e/dist/faults/clock_step",
   "e2e/dist/redis/differential",
+  "e2e/dist/redis/cluster/crash",
   "e2e/dist/adapters/replicated_sessions",
   "e2e/dist/compatibility/*",
   "reference/dist/*",
