@@ -20,7 +20,10 @@ const MAX_CONCURRENT_CHECKS = 4;
 /** Sends peer RPCs over WebSockets. */
 export class PeerClient {
   readonly #identity: PeerIdentity;
-  readonly #pools = new Map<string, { pool: WebSocketPool; peerId: string; keyId: string | undefined }>();
+  readonly #pools = new Map<
+    string,
+    { pool: WebSocketPool; peerId: string; keyId: string | undefined }
+  >();
   readonly #checks = new Semaphore(MAX_CONCURRENT_CHECKS);
   #activeKey: Psk | undefined;
   #isClosed = false;

@@ -18,12 +18,7 @@ import type { Metrics } from "../metrics/metrics.ts";
 import type { RedisApi } from "../redis/redis_api.ts";
 import { exportLines, importLines } from "../services/backup.ts";
 import { createSharedLoading, runBatch } from "../services/batch.ts";
-import {
-  describeCluster,
-  forgetMember,
-  initCluster,
-  joinCluster,
-} from "../services/cluster.ts";
+import { describeCluster, forgetMember, initCluster, joinCluster } from "../services/cluster.ts";
 import { execute, requireCluster, withDeadline } from "../services/execute.ts";
 import { explainKey } from "../services/explain.ts";
 import { describeHistory } from "../services/history.ts";

@@ -90,7 +90,10 @@ describe("The Redis Cluster port", function () {
 
     const leaving = node.leave();
     await waitUntil("the node drains", async () => (await readMap(client)).get(address) === 1);
-    await waitUntil("the node has left the map", async () => !(await readMap(first.client)).has(address));
+    await waitUntil(
+      "the node has left the map",
+      async () => !(await readMap(first.client)).has(address),
+    );
     expect(await client.call("MSET", "a", "1", "b", "2")).to.equal("+OK");
     await leaving;
   });
@@ -102,7 +105,9 @@ describe("The Redis Cluster port", function () {
     const first = await start({ redisClusterAdvertise: "db:7000", logger });
     await start({ redisClusterAdvertise: "db:7000" }, first);
 
-    await waitUntil("the address is logged", () => lines.join().includes("several nodes advertise db:7000"));
+    await waitUntil("the address is logged", () =>
+      lines.join().includes("several nodes advertise db:7000"),
+    );
     expect([...(await readMap(first.client))]).to.deep.equal([["db:7000", 1]]);
   });
 });
