@@ -1,5 +1,5 @@
-// The commands with which a Redis Cluster client learns the slot map. Every node appears as a master
-// without replicas. The maps have no order, so all epochs are 0.
+// The commands with which a Redis Cluster client learns the slot map. Every node appears as a
+// master without replicas. The maps have no order, so all epochs are 0.
 import { SLOT_COUNT, slotOf } from "@dnd/api";
 import { type Args, type ClientState, type Command, replyWith } from "../commands/command.ts";
 import type { ClusterState, Host } from "../host.ts";
