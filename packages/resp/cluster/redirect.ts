@@ -24,13 +24,19 @@ const READ_PREFERENCE_MS = 250;
 const FOLLOW_MS = 1_000;
 
 /**
- * A client with a pool retries a prompted command on another connection. Further prompts for that
- * slot would use up its few attempts.
+ * A client with a pool retries a prompted command on another connection, where further prompts
+ * would use up its few attempts. The next commands of that slot are therefore exempt, but only a
+ * few, or clients that share one hot key would each wait for their turn.
  */
-const RETRY_WINDOW_MS = 500;
+const RETRY_WINDOW = { durationMs: 500, commandCount: 8 };
 
-/** Shared by the connections of a node. */
-const promptTimesBySlot = new WeakMap<SlotMap, Map<number, number>>();
+/** By slot. The connections of a node share them. */
+const retryWindows = new WeakMap<SlotMap, Map<number, RetryWindow>>();
+
+interface RetryWindow {
+  endsAt: number;
+  remainingCommands: number;
+}
 
 /** The reply MOVED. */
 export class Redirect extends ReplyError {}
@@ -46,8 +52,8 @@ export interface RoutedCommand {
   followsRedirect: boolean;
   /** When its connection was opened or last prompted. */
   promptedAt: number;
-  /** When any connection was last prompted with this slot. */
-  slotPromptedAt?: number | undefined;
+  /** Whether any connection has just been prompted with this slot. */
+  mayBeRetry?: boolean;
 }
 
 export type Routing = { action: "serve" } | { action: "redirect" | "prompt"; target: ClusterNode };
@@ -70,16 +76,19 @@ export function decideRouting(
 
   const partition = partitionOfSlot(slot);
   const master = map.masters[partition] ?? map.self;
+  if (master !== map.self && !isUsable(master)) {
+    return { action: "serve" };
+  }
+
   const hasHigherDraw = master.drawFor(partition) > map.self.drawFor(partition);
-  if (hasHigherDraw && isListedFor(master) && isUsable(master)) {
+  if (hasHigherDraw && isListedFor(master)) {
     return { action: "redirect", target: master };
   }
 
   const delayMs = isRead ? 0 : READ_PREFERENCE_MS;
   const isDue = (time: number) => promptedAt < time && time + delayMs <= now;
   const needsPrompt = isDue(masterLostAt) || isDue(masterLostAt + SECOND_PROMPT_DELAY_MS);
-  const mayBeRetry = now - (command.slotPromptedAt ?? -Infinity) < RETRY_WINDOW_MS;
-  if (!isLone || !needsPrompt || mayBeRetry) {
+  if (!isLone || !needsPrompt || command.mayBeRetry === true) {
     return { action: "serve" };
   }
 
@@ -123,7 +132,10 @@ export class Router {
     }
 
     const now = performance.now();
-    const slotPrompts = promptTimesBySlot.get(state.map);
+    const windows = retryWindows.get(state.map);
+    const window = windows?.get(slot);
+    const mayBeRetry =
+      window !== undefined && now < window.endsAt && window.remainingCommands-- > 0;
     const routing = decideRouting(state, {
       slot,
       now,
@@ -131,7 +143,7 @@ export class Router {
       isLone,
       followsRedirect: now - (this.#redirectTimes.get(slot) ?? -Infinity) < FOLLOW_MS,
       promptedAt: this.#promptedAt,
-      slotPromptedAt: slotPrompts?.get(slot),
+      mayBeRetry,
     });
     if (routing.action === "serve") {
       return undefined;
@@ -139,7 +151,11 @@ export class Router {
 
     if (routing.action === "prompt") {
       this.#promptedAt = now;
-      promptTimesBySlot.set(state.map, (slotPrompts ?? new Map<number, number>()).set(slot, now));
+      const next = {
+        endsAt: now + RETRY_WINDOW.durationMs,
+        remainingCommands: RETRY_WINDOW.commandCount,
+      };
+      retryWindows.set(state.map, (windows ?? new Map<number, RetryWindow>()).set(slot, next));
     } else if (isLone) {
       this.#recordRedirect(slot, now);
     }

@@ -26,6 +26,7 @@ describe("decideRouting", () => {
     ["a master with a higher draw", OUTRANKED, {}, "redirect"],
     ["a master with a lower draw", WITHDRAWN, {}, "serve"],
     ["a master that may have failed", DOUBTFUL, {}, "serve"],
+    ["that master after another loss", DOUBTFUL, { now: 1_000 }, "serve"],
     ["its only slot", OUTRANKED, { slot: 16_383 }, "serve"],
     ["a pipeline", OUTRANKED, { isLone: false }, "serve"],
     [
@@ -134,6 +135,16 @@ describe("A session on the cluster port", () => {
 
     expect(await second("GET foo")).to.deep.equal(["$-1"]);
     expect(await second("GET bar")).to.deep.equal(["-MOVED 5061 a:7000"]);
+  });
+
+  it("soon prompts each of the connections that use one hot key", async () => {
+    const connections = [connect(host), connect(host), connect(host)];
+    state = { status: "up", map: { ...ALONE }, masterLostAt: performance.now() };
+
+    for (const send of connections) {
+      const replies = await Promise.all(Array.from({ length: 9 }, () => send("GET foo")));
+      expect(replies.flat()).to.include("-MOVED 12182 a:7000");
+    }
   });
 
   it("aborts a transaction whose commands were refused in the words of Redis", async () => {

@@ -53,6 +53,8 @@ export class Topology {
   #inputs: unknown;
   #masterLostAt: number | undefined;
   #hasQuorum = false;
+  /** As of the last refresh. */
+  #isServing = false;
   #quorumSeenAt = -Infinity;
   #runningAt = performance.now();
   #resumedAt = -Infinity;
@@ -75,7 +77,7 @@ export class Topology {
     }
 
     // A client that has waited for the node to be ready must not have to wait for the timer too.
-    if (!this.#hasQuorum) {
+    if (!this.#isServing) {
       this.#refresh();
     }
     if (!this.#hasQuorum) {
@@ -123,6 +125,8 @@ export class Topology {
     const now = performance.now();
     if (now - this.#runningAt >= MIN_PAUSE_MS) {
       this.#resumedAt = now;
+      // The pause has timed out the calls to all peers, which is no evidence against them.
+      this.#quorumSeenAt = now;
     }
     this.#runningAt = now;
     return now;
@@ -146,8 +150,8 @@ export class Topology {
       this.#onQuorumLoss();
     }
 
-    const isServing = this.#hasQuorum && now - this.#resumedAt >= REFUSAL_AFTER_PAUSE_MS;
-    const isFit = isServing && status.hasCaughtUp && !quarantine.isOutdated;
+    this.#isServing = this.#hasQuorum && now - this.#resumedAt >= REFUSAL_AFTER_PAUSE_MS;
+    const isFit = this.#isServing && status.hasCaughtUp && !quarantine.isOutdated;
     const own = {
       redisCluster: isFit && this.#phase !== "withdrawn" ? this.#address : undefined,
       draining: this.#phase === "draining" ? true : undefined,

@@ -118,6 +118,11 @@ export class Load implements Disposable {
       });
       const lost = keys.filter((_, index) => values[index]?.value === null);
       expect(lost, "the lost keys").to.deep.equal([]);
+
+      const repeated = keys.filter(
+        (key, index) => key.startsWith("node-redis:") && values[index]?.value !== "1",
+      );
+      expect(repeated, "the repeated writes of a client that does not resend").to.deep.equal([]);
     }
   }
 
