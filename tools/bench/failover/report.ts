@@ -9,6 +9,8 @@ import type { Trial } from "./measure.ts";
 /** A writer has not resumed if all of its last writes have failed. */
 const LAST_WRITE_COUNT = 10;
 
+const SLOW_CALL_MS = 1_000;
+
 export interface Report extends Environment {
   faultMs: number;
   trials: Trial[];
@@ -22,8 +24,13 @@ export function costOf(writers: Trial["writers"], faultMs: number) {
     gapMs: Math.max(...histories.map((writes) => longestGapMs(writes, faultMs))),
     hasResumed: histories.every((writes) => writes.slice(-LAST_WRITE_COUNT).some(isAcknowledged)),
     failed: histories.flat().filter((write) => !isAcknowledged(write)).length,
+    slow: histories.flat().filter(isAcknowledged).filter(isSlow).length,
     lost: sum(writers.map(({ lostKeys }) => lostKeys.length)),
   };
+}
+
+function isSlow({ dueAtMs, endedAtMs }: Write): boolean {
+  return endedAtMs - dueAtMs >= SLOW_CALL_MS;
 }
 
 function longestGapMs(writes: Write[], faultMs: number): number {
@@ -36,18 +43,26 @@ function longestGapMs(writes: Write[], faultMs: number): number {
 
 export function renderTable({ trials, faultMs }: Report): string {
   const rows = trials.map(({ fault, system, writers }, index) => {
-    const { gapMs, hasResumed, failed, lost } = costOf(writers, faultMs);
+    const { gapMs, hasResumed, failed, slow, lost } = costOf(writers, faultMs);
     return [
       fault === trials[index - 1]?.fault ? "" : fault,
       system,
       `${(gapMs / 1000).toFixed(1)} s${hasResumed ? "" : ", did not resume"}`,
       String(failed),
+      String(slow),
       String(lost),
     ];
   });
 
   return table(
-    ["One node is", "System and client", "Longest gap", "Failed calls", "Acknowledged, but lost"],
+    [
+      "One node is",
+      "System and client",
+      "Longest gap",
+      "Failed calls",
+      "Slower than 1 s",
+      "Acknowledged, but lost",
+    ],
     rows,
   );
 }

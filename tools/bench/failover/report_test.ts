@@ -18,13 +18,13 @@ describe("the cost of a failure", () => {
     const struck = writerWith((dueAtMs) => (dueAtMs < 2000 ? { error: "down" } : {}));
 
     const cost = costOf([writerWith(), struck], FAULT_MS);
-    expect(cost).to.deep.equal({ gapMs: 2000, hasResumed: true, failed: 20, lost: 0 });
+    expect(cost).to.deep.equal({ gapMs: 2000, hasResumed: true, failed: 20, slow: 0, lost: 0 });
   });
 
   it("has a gap while writes wait, even if all of them succeed", () => {
     const struck = writerWith((dueAtMs) => ({ endedAtMs: Math.max(dueAtMs, 3000) }));
 
-    expect(costOf([struck], FAULT_MS)).to.include({ gapMs: 3000, failed: 0 });
+    expect(costOf([struck], FAULT_MS)).to.include({ gapMs: 3000, failed: 0, slow: 21 });
   });
 
   it("includes a gap that never ends", () => {
