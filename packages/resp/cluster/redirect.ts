@@ -25,18 +25,13 @@ const FOLLOW_MS = 1_000;
 
 /**
  * A client with a pool retries a prompted command on another connection, where further prompts
- * would use up its few attempts. The next commands of that slot are therefore exempt, but only a
- * few, or clients that share one hot key would each wait for their turn.
+ * would use up its few attempts. So a slot carries no other prompt for this long. The time must be
+ * short, because clients that use only one hot key each wait for their turn.
  */
-const RETRY_WINDOW = { durationMs: 500, commandCount: 8 };
+const RETRY_WINDOW_MS = 250;
 
-/** By slot. The connections of a node share them. */
-const retryWindows = new WeakMap<SlotMap, Map<number, RetryWindow>>();
-
-interface RetryWindow {
-  endsAt: number;
-  remainingCommands: number;
-}
+/** Shared by the connections of a node. */
+const promptTimesBySlot = new WeakMap<SlotMap, Map<number, number>>();
 
 /** The reply MOVED. */
 export class Redirect extends ReplyError {}
@@ -132,10 +127,7 @@ export class Router {
     }
 
     const now = performance.now();
-    const windows = retryWindows.get(state.map);
-    const window = windows?.get(slot);
-    const mayBeRetry =
-      window !== undefined && now < window.endsAt && window.remainingCommands-- > 0;
+    const promptTimes = promptTimesBySlot.get(state.map);
     const routing = decideRouting(state, {
       slot,
       now,
@@ -143,7 +135,7 @@ export class Router {
       isLone,
       followsRedirect: now - (this.#redirectTimes.get(slot) ?? -Infinity) < FOLLOW_MS,
       promptedAt: this.#promptedAt,
-      mayBeRetry,
+      mayBeRetry: now - (promptTimes?.get(slot) ?? -Infinity) < RETRY_WINDOW_MS,
     });
     if (routing.action === "serve") {
       return undefined;
@@ -151,11 +143,7 @@ export class Router {
 
     if (routing.action === "prompt") {
       this.#promptedAt = now;
-      const next = {
-        endsAt: now + RETRY_WINDOW.durationMs,
-        remainingCommands: RETRY_WINDOW.commandCount,
-      };
-      retryWindows.set(state.map, (windows ?? new Map<number, RetryWindow>()).set(slot, next));
+      promptTimesBySlot.set(state.map, (promptTimes ?? new Map<number, number>()).set(slot, now));
     } else if (isLone) {
       this.#recordRedirect(slot, now);
     }

@@ -131,9 +131,9 @@ describe("A session on the cluster port", () => {
   it("serves the retry of a prompted command on another connection of the pool", async () => {
     const [first, second] = [connect(host), connect(host)];
     state = { status: "up", map: { ...ALONE }, masterLostAt: performance.now() };
-    await first("GET foo");
+    const [, retry] = await Promise.all([first("GET foo"), second("GET foo")]);
 
-    expect(await second("GET foo")).to.deep.equal(["$-1"]);
+    expect(retry).to.deep.equal(["$-1"]);
     expect(await second("GET bar")).to.deep.equal(["-MOVED 5061 a:7000"]);
   });
 
@@ -142,8 +142,8 @@ describe("A session on the cluster port", () => {
     state = { status: "up", map: { ...ALONE }, masterLostAt: performance.now() };
 
     for (const send of connections) {
-      const replies = await Promise.all(Array.from({ length: 9 }, () => send("GET foo")));
-      expect(replies.flat()).to.include("-MOVED 12182 a:7000");
+      expect(await send("GET foo")).to.deep.equal(["-MOVED 12182 a:7000"]);
+      await sleep(260);
     }
   });
 
