@@ -111,6 +111,7 @@ export class MemoryHost implements Host {
   readonly version = "1.2.3";
   readonly reports: CommandReport[] = [];
   readonly refusals: Refusal["limit"][] = [];
+  renewalSlackMs: number | undefined;
   clusterState: (() => ClusterState) | undefined;
   /** Without passwords, the host permits everything. */
   passwords: Map<string | undefined, Permissions> | undefined;

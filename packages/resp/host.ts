@@ -138,6 +138,12 @@ export interface Host {
   readonly isPersistent?: boolean;
   /** Whether the keyspace refuses everything for now. Its errors become LOADING. Default: false. */
   readonly isLoading?: boolean;
+  /**
+   * EXPIRE, PEXPIRE and a relative GETEX change nothing if they would extend a key's life by less
+   * than this many milliseconds, and by less than 5% of the new TTL. Conditions, transactions and
+   * scripts are exempt. Default: every renewal is applied.
+   */
+  readonly renewalSlackMs?: number | undefined;
   /** Whether clients connect with TLS, for `CLUSTER SHARDS`. Default: false. */
   readonly usesTls?: boolean;
   /** Makes this a Redis Cluster node. It is called for every command. Default: standalone. */

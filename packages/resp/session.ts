@@ -229,7 +229,7 @@ export class Session {
       return this.#runOwnCommand(name);
     }
     if (this.#queue === undefined) {
-      return this.#plan(spec, args, this.#client);
+      return this.#plan(spec, args, this.#client, this.#host.renewalSlackMs);
     }
 
     if (spec.isCostly === true && ++this.#queue.costlyCount > MAX_COSTLY_COMMANDS) {
@@ -362,10 +362,15 @@ export class Session {
    *
    * @throws {ReplyError} NOPERM if the command names a key that the password does not permit
    */
-  #plan(command: Command, args: readonly Buffer[], client: ClientState): Plan {
+  #plan(
+    command: Command,
+    args: readonly Buffer[],
+    client: ClientState,
+    renewalSlackMs?: number,
+  ): Plan {
     let plan: Plan;
     try {
-      plan = command.plan(args as Args, client);
+      plan = command.plan(args as Args, client, renewalSlackMs);
     } catch (error) {
       if (error instanceof ReplyError) {
         return replyWith(error);

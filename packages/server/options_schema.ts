@@ -119,6 +119,12 @@ export const optionsSchema = z.strictObject({
     description: "Consistency level of the commands of Redis clients",
     placeholder: "level",
   }),
+  redisRenewalSlack: durationOrOff.default("off").meta({
+    description:
+      "Skip an EXPIRE, PEXPIRE or GETEX that would extend a key's life by less than this, and by " +
+      "less than 5% of the new TTL, or off",
+    placeholder: "duration",
+  }),
   address: bindAddress.prefault("localhost").meta({
     description: "IP address to bind; :: means all IPv4 and IPv6 interfaces",
     defaultDescription: "127.0.0.1",

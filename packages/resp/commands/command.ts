@@ -131,8 +131,11 @@ export type Args = readonly [Buffer, Buffer, Buffer, ...Buffer[]];
 export interface Command extends CommandSpec {
   /** Set if `plan` can take far more time or memory than the size of its request suggests. */
   isCostly?: boolean;
-  /** @throws {ReplyError} if an argument is invalid */
-  plan(args: Args, client: ClientState): Plan;
+  /**
+   * @param renewalSlackMs is absent in transactions and scripts, whose renewals are exact
+   * @throws {ReplyError} if an argument is invalid
+   */
+  plan(args: Args, client: ClientState, renewalSlackMs?: number): Plan;
 }
 
 export interface CommandLookup {

@@ -8,6 +8,9 @@ import { Draft } from "./types.ts";
 /** The longest time to live that the store accepts. */
 const MAX_TTL_MS = 10n ** 13n;
 
+/** Keeps the slack from taking much of a short life. */
+const MAX_SLACK_SHARE_OF_TTL = 0.05;
+
 /** The ways to give an expiry time, by their names as options of SET. */
 export const TIME_FORMATS = {
   ex: { unitMs: 1000, isRelative: true, description: "in seconds from now" },
@@ -64,6 +67,16 @@ export function withExpiry(
     : { value: stored.value, contentType: stored.contentType, expiresAt };
 }
 
+/** Whether a new expiry time extends a value's life by too little to be worth a write. */
+export function isWithinSlack(
+  { expiresAt: current = Infinity }: StoredValue,
+  { expiresAt, now, slackMs }: { expiresAt: number; now: number; slackMs: number },
+): boolean {
+  const extensionMs = expiresAt - current;
+  const limitMs = Math.min(slackMs, MAX_SLACK_SHARE_OF_TTL * (expiresAt - now));
+  return extensionMs >= 0 && extensionMs < limitMs;
+}
+
 function toConditions(options: Buffer[]): Condition[] {
   const conditions = new Set<Condition>();
   for (const option of options) {
@@ -91,18 +104,22 @@ function expireCommand(name: string, format: TimeFormat): Command {
     arity: -3,
     access: "write",
     keys: FIRST_KEY,
-    plan([key, time, ...options], client) {
+    plan([key, time, ...options], client, renewalSlackMs = 0) {
       const conditions = toConditions(options);
       const now = client.host.keyspace.now();
       const expiry = toExpiry(time, format, { commandName: name, now, mustBePositive: false });
+      const slackMs = format.isRelative && conditions.length === 0 ? renewalSlackMs : 0;
 
       return modifyKey(toKey(key, client), (current, runAt) => {
         const expiresAt = expiry(runAt);
         const holds = (condition: Condition) =>
           CONDITIONS[condition](current?.expiresAt ?? Infinity, expiresAt);
-        return current !== undefined && conditions.every(holds)
-          ? { next: withExpiry(current, expiresAt, runAt), result: 1 }
-          : { result: 0 };
+        if (current === undefined || !conditions.every(holds)) {
+          return { result: 0 };
+        }
+        return isWithinSlack(current, { expiresAt, now: runAt, slackMs })
+          ? { result: 1 }
+          : { next: withExpiry(current, expiresAt, runAt), result: 1 };
       });
     },
   };

@@ -22,7 +22,7 @@ import {
   readStep,
   type Step,
 } from "./command.ts";
-import { type Expiry, TIME_FORMATS, toExpiry, withExpiry } from "./expiry.ts";
+import { type Expiry, isWithinSlack, TIME_FORMATS, toExpiry, withExpiry } from "./expiry.ts";
 import { Draft, stringLengthOf, stringOf, stringTypeOf, typeOf } from "./types.ts";
 
 /** The options of SET and GETEX. Two different ones for the same field are a syntax error. */
@@ -257,12 +257,13 @@ export const STRING_COMMANDS: Command[] = [
     name: "getex",
     summary: "Returns a value, and changes its expiry time. Options: EX, PX, EXAT, PXAT, PERSIST.",
     arity: -2,
-    plan([key, ...rest], client) {
+    plan([key, ...rest], client, renewalSlackMs = 0) {
       const options = parseOptions(rest, GETEX_OPTIONS);
       if (options.expiry === undefined) {
         return readKey(toKey(key, client), valueOf);
       }
 
+      const slackMs = ["ex", "px"].includes(options.expiry) ? renewalSlackMs : 0;
       return modifyKey(toKey(key, client), (current, now) => {
         if (current === undefined) {
           return { result: null };
@@ -271,6 +272,9 @@ export const STRING_COMMANDS: Command[] = [
         // parsed only here.
         const content = stringOf(current);
         const expiresAt = expiryOf(options, "getex", now)?.(now);
+        if (expiresAt !== undefined && isWithinSlack(current, { expiresAt, now, slackMs })) {
+          return { result: content.subarray() };
+        }
         return { next: withExpiry(current, expiresAt, now), result: content.subarray() };
       });
     },

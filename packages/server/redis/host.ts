@@ -1,4 +1,4 @@
-import { DndError, invalidArgument } from "@dnd/api";
+import { DndError, invalidArgument, parseDuration } from "@dnd/api";
 import type { CommandReport, Host, Keyspace, Permissions, Refusal } from "@dnd/resp";
 import { ALL_GRANTS, type Grants } from "../access/grants.ts";
 import type { Tokens } from "../access/tokens.ts";
@@ -43,6 +43,7 @@ export class ConnectionHost implements Host {
   readonly keyspace: Keyspace;
   readonly version: string = VERSION;
   readonly isPersistent: boolean;
+  readonly renewalSlackMs: number | undefined;
   readonly usesTls: boolean;
   readonly clusterState: Host["clusterState"];
   readonly #context: RedisContext;
@@ -51,6 +52,7 @@ export class ConnectionHost implements Host {
   constructor(context: RedisContext, keyspace: Keyspace) {
     this.keyspace = keyspace;
     this.isPersistent = !context.core.settings.ephemeral;
+    this.renewalSlackMs = parseDuration(context.core.settings.redisRenewalSlack);
     this.usesTls = context.core.credentials.tls !== undefined;
     this.clusterState = context.clusterState;
     this.#context = context;
