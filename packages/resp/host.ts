@@ -69,9 +69,10 @@ export interface Keyspace {
   delete(key: string): Promise<void>;
   /**
    * Applies a change atomically and at most once, and resolves to its result. RENAME notices a
-   * concurrent write only if the change is given the `version` of the value.
+   * concurrent write only if the change is given the `version` of the value. With `isLikelyRead`,
+   * the change will probably leave the key as it is.
    */
-  modify<T>(key: string, change: ChangeFunction<T>): Promise<T>;
+  modify<T>(key: string, change: ChangeFunction<T>, hint?: { isLikelyRead: boolean }): Promise<T>;
   /** Lists a page of keys. A key that exists throughout a scan is on one of its pages. */
   scan(request: KeyScan, signal?: AbortSignal): Promise<ScanPage>;
   /** Lists all pages of keys. Like `deleteAll` and `count`, it is long work, and may be paced. */

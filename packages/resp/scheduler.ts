@@ -243,7 +243,8 @@ async function runSteps(
     }
     replies = result;
   } else {
-    replies = await keyspace.modify(key, change);
+    const isLikelyRead = steps.every(({ step }) => step.isLikelyRead ?? step.kind === "read");
+    replies = await keyspace.modify(key, change, { isLikelyRead });
   }
 
   if (replies === undefined) {

@@ -196,7 +196,7 @@ export const SORTED_SET_COMMANDS: Command[] = [
     name: "zadd",
     summary: "Adds members, or changes their scores. Options: NX, XX, GT, LT, CH, INCR.",
     arity: -4,
-    plan: planAdd,
+    plan: (args, client) => planAdd(args, client),
   },
   {
     ...WRITES_SORTED_SET,

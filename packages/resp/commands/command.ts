@@ -25,6 +25,8 @@ export interface Step {
   change: ChangeFunction<Reply>;
   /** For a `read` that ignores the bytes: whether it needs only the header, or also the type. */
   needs?: "header" | "type" | undefined;
+  /** For a `modify`: whether it usually changes nothing, as a renewal with a slack does. */
+  isLikelyRead?: boolean;
   gate?: Gate;
 }
 
@@ -186,6 +188,10 @@ export function readKey(key: string, replyOf: ReplyOf, needs?: Step["needs"]): P
 
 export function modifyKey(key: string, change: ChangeFunction<Reply>): Plan {
   return onKey({ key, kind: "modify", change });
+}
+
+export function renewKey(key: string, slackMs: number, change: ChangeFunction<Reply>): Plan {
+  return onKey({ key, kind: "modify", change, isLikelyRead: slackMs > 0 });
 }
 
 /**

@@ -2,7 +2,7 @@
 import type { StoredValue } from "../host.ts";
 import { RefusalError, ReplyError } from "../reply.ts";
 import { isInt64, quote, toInteger, toKey, toKeyword } from "./arguments.ts";
-import { type Command, FIRST_KEY, modifyKey, readKey } from "./command.ts";
+import { type Command, FIRST_KEY, modifyKey, readKey, renewKey } from "./command.ts";
 import { Draft } from "./types.ts";
 
 /** The longest time to live that the store accepts. */
@@ -110,7 +110,7 @@ function expireCommand(name: string, format: TimeFormat): Command {
       const expiry = toExpiry(time, format, { commandName: name, now, mustBePositive: false });
       const slackMs = format.isRelative && conditions.length === 0 ? renewalSlackMs : 0;
 
-      return modifyKey(toKey(key, client), (current, runAt) => {
+      return renewKey(toKey(key, client), slackMs, (current, runAt) => {
         const expiresAt = expiry(runAt);
         const holds = (condition: Condition) =>
           CONDITIONS[condition](current?.expiresAt ?? Infinity, expiresAt);

@@ -20,6 +20,7 @@ import {
   type Plan,
   readKey,
   readStep,
+  renewKey,
   type Step,
 } from "./command.ts";
 import { type Expiry, isWithinSlack, TIME_FORMATS, toExpiry, withExpiry } from "./expiry.ts";
@@ -264,7 +265,7 @@ export const STRING_COMMANDS: Command[] = [
       }
 
       const slackMs = ["ex", "px"].includes(options.expiry) ? renewalSlackMs : 0;
-      return modifyKey(toKey(key, client), (current, now) => {
+      return renewKey(toKey(key, client), slackMs, (current, now) => {
         if (current === undefined) {
           return { result: null };
         }
