@@ -36,7 +36,7 @@ const UNSUPPORTED_WRITES: Command[] = [
 
 describe("The guide to moving from Redis and back", function () {
   const { define } = useNodeProcesses(this);
-  const node = define("node", { redis: true, flags: ["--durability=async"] });
+  const node = define("node", { redis: true, redisCluster: true, flags: ["--durability=async"] });
   const directory = temporaryPath();
   const children: ChildProcess[] = [];
   let redis: RawConnection;
@@ -96,9 +96,10 @@ describe("The guide to moving from Redis and back", function () {
     const original = await contentsOf(redis);
     expect(original.values.size).to.equal(16);
 
-    const { stdout } = await runScript(this, "Moving in with");
+    requirePython(this, "redis");
+    const skippedTwo = { code: 2, stdout: /^2 of them could not be copied/m };
+    await assert.rejects(runScript(this, "Moving in with"), skippedTwo);
     expect(await contentsOf(dnd)).to.deep.equal(original);
-    expect(stdout.match(/^Skipped/gm)).to.have.length(2);
 
     await redis.send("FLUSHALL");
     await runScript(this, "Moving back");
@@ -123,6 +124,41 @@ describe("The guide to moving from Redis and back", function () {
     await redis.send("SETRANGE", "large", "2000000", "x");
 
     await assert.rejects(runScript(this, "Moving in with"), /Cannot copy db0 b'large'/);
+  });
+
+  it("copies all shards of a Redis Cluster in both directions, or fails", async function () {
+    requirePrograms(this, ["redis-cli"]);
+    const python = requirePython(this, "redis");
+    const { address } = node.host;
+    const shards: string[] = [];
+    while (shards.length < 3) {
+      const [port, busPort] = [await findFreePort(address), await findFreePort(address)];
+      const command =
+        `exec redis-server --bind ${address} --bind-source-addr ${address} --port ${port} ` +
+        `--save '' --protected-mode no --cluster-enabled yes --cluster-port ${busPort} ` +
+        `--cluster-config-file ${port}.conf --dbfilename ${port}.rdb`;
+      children.push(spawn("bash", ["-c", command], { cwd: directory, stdio: "ignore" }));
+      await eventually(() => run(`redis-cli -h ${address} -p ${port} ping`));
+      shards.push(`${address}:${port}`);
+    }
+    await run(`redis-cli --cluster create ${shards.join(" ")} --cluster-yes`);
+    for (const shard of shards) {
+      await eventually(() => run(`redis-cli -u redis://${shard} cluster info | grep state:ok`));
+    }
+
+    const copy = (from: string, to: string) => run(`${python} copy_keys.py ${from} ${to}`);
+    const redisCluster = `redis://${shards[0]}`;
+    await dnd.pipeline(Array.from({ length: 150 }, (_, index) => ["SET", `key${index}`, "1"]));
+    const original = await contentsOf(dnd);
+
+    await copy(`redis://${address}:${node.redisClusterPort}`, redisCluster);
+    await dnd.send("FLUSHALL");
+    await copy(redisCluster, node.redisUrl);
+    expect(await contentsOf(dnd)).to.deep.equal(original);
+
+    await dnd.send("FLUSHALL");
+    children.at(-1)?.kill("SIGKILL");
+    await assert.rejects(copy(redisCluster, node.redisUrl), { code: 1 });
   });
 
   it("follows live writes with RedisShake", async function () {
