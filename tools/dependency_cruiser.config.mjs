@@ -54,7 +54,7 @@ const FOLDER_LAYERS = {
     ["placement/"],
     ["rpc/"],
     ["events.ts"],
-    ["peer.ts", "size_classes.ts"],
+    ["paxos/", "peer.ts", "size_classes.ts"],
   ],
   server: [
     ["main.ts", "mod.ts", "testing.ts"],

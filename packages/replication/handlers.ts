@@ -11,8 +11,9 @@ import {
 import type { ChangeFeed } from "./change_feed.ts";
 import type { Heartbeats } from "./heartbeat/heartbeats.ts";
 import type { HintDelivery } from "./hints/hint_delivery.ts";
+import { checkMessage } from "./paxos/acceptor.ts";
 import { PartitionSet } from "./placement/partition_set.ts";
-import { checkMessage, voteOnAll } from "./replica/acceptor.ts";
+import { voteOnAll } from "./replica/acceptor.ts";
 import { countLocal } from "./replica/count_page.ts";
 import { handleGetDigests } from "./replica/digests.ts";
 import type { InboundValues } from "./replica/inbound_values.ts";

@@ -14,7 +14,7 @@ import type { Peer } from "../peer.ts";
 import { inSyncPartitionsOf } from "../peers/remote_replica.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { decodeDigests, EMPTY_DIGEST, requireDigests, waitForDigests } from "../replica/digests.ts";
-import { isSweeping } from "../replica/registers.ts";
+import { isSweeping } from "../replica/register_expiry.ts";
 import { bucketsIn } from "../replica/version_pages.ts";
 import { MAX_BUCKETS_PER_PAGE } from "../rpc/transport.ts";
 import { repairBuckets } from "./repair.ts";

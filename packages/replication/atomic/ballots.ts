@@ -1,33 +1,8 @@
-// How a proposer chooses ballots and paces its retries. None of this affects safety.
-//
-// A ballot is a timestamp, so of two competing rounds the later one wins, and a proposer far from
-// the replicas would always lose to those nearby. A proposer that keeps being outbid therefore
-// dates its ballot ahead, by more each time. Until that time has come, the Prepares of the
-// others are refused without disturbing it, and they wait. The ballot acts as a short reservation,
-// and the proposer that has lost most often gets the longest.
-//
-// Reservations and the random backoff are capped, but a round can take longer than either cap:
-// values may be large, disks slow and replicas distant. Proposers that retry sooner than a round
-// takes outbid each other forever (Lamport, "Paxos Made Simple", section 2.4). A proposer whose
-// Accept is refused therefore also waits for as long as a round takes, which leaves the higher
-// ballot the time to finish.
+// Applies the rules of paxos/ballots.ts with real clocks, timers and random numbers.
 import { performance, sleep } from "@dnd/async";
 import type { Vote } from "@dnd/protocol";
-import { type Clock, secondStamp, nextVersion, versionTime } from "@dnd/store/replica";
-
-/**
- * A reservation blocks the other proposers even after its round has ended, which wastes time. A
- * proposer therefore makes one only after this many conflicts.
- */
-const CONFLICTS_BEFORE_RESERVING = 2;
-const MAX_RESERVATION_MS = 1_000;
-
-/**
- * The longest random backoff after the first conflict, as a multiple of the round's duration. It
- * shrinks with each further conflict, so that the proposer that has waited longest retries first.
- */
-const FIRST_BACKOFF_ROUNDS = 12;
-const MAX_BACKOFF_MS = 500;
+import { type Clock, nextVersion } from "@dnd/store/replica";
+import { backoffAfter, highestStamp } from "../paxos/ballots.ts";
 
 /** The ballots of one proposer for one batch. */
 export class Ballots {
@@ -59,14 +34,7 @@ export class Ballots {
    * If a vote shows a higher ballot, backs off and returns true. Otherwise returns false at once.
    */
   async backOffIfOutbid(votes: readonly Vote[]): Promise<boolean> {
-    // The ballot becomes the second stamp of the result's version. It must therefore also exceed
-    // the second stamp of every stored entry, or the result would sort before the entry that it
-    // replaces. First stamps do not matter, because the result inherits its own from that entry.
-    const stamps = votes.flatMap(({ highestBallot, entry }) => [
-      highestBallot,
-      secondStamp(entry?.version ?? ""),
-    ]);
-    const highest = stamps.reduce((a, b) => (a > b ? a : b));
+    const highest = highestStamp(votes);
     const roundMs = Math.max(1, performance.now() - this.#startedAt);
     if (highest <= this.#current) {
       this.#prepareMs = roundMs;
@@ -74,31 +42,15 @@ export class Ballots {
     }
 
     this.#highestSeen = highest;
-    const conflicts = ++this.#conflicts;
-    const reservedRounds = Math.max(0, conflicts - CONFLICTS_BEFORE_RESERVING) / 2;
-    const reservationMs = Math.min(reservedRounds * roundMs, MAX_RESERVATION_MS);
-    const windowMs = Math.min(
-      Math.max(1, FIRST_BACKOFF_ROUNDS / conflicts) * roundMs,
-      MAX_BACKOFF_MS,
-    );
-    const earliest = this.#clock.earliest();
-    const totalAheadMs = Math.max(0, versionTime(highest) - earliest);
-
-    // A ballot from the future need not be a reservation. A competitor that has sampled more clocks
-    // than this node may use any time up to `latest()`, and then all its ballots seem to be ahead.
-    // Waiting for them would never end, so this proposer adds that skew to its own ballots instead.
-    const skewMs = Math.min(totalAheadMs, this.#clock.latest() - earliest);
-    const aheadMs = totalAheadMs - skewMs;
-
-    // A stamp that is further ahead than any reservation comes from a wrong clock. This proposer
-    // does not wait for that time, but dates its next ballot equally far ahead.
-    const isReservation = aheadMs <= MAX_RESERVATION_MS;
-    this.#leadMs = skewMs + (isReservation ? reservationMs : aheadMs);
-
-    // Estimate the competitor's round as twice the faster of this round's two phases. The slower
-    // one may have waited for the end of an outage, and would make the backoff far too long.
-    const phaseMs = Math.min(this.#prepareMs, roundMs - this.#prepareMs);
-    const competitorMs = Math.max(isReservation ? aheadMs : 0, 2 * phaseMs);
+    const { leadMs, competitorMs, windowMs } = backoffAfter({
+      highest,
+      conflicts: ++this.#conflicts,
+      roundMs,
+      prepareMs: this.#prepareMs,
+      earliest: this.#clock.earliest(),
+      latest: this.#clock.latest(),
+    });
+    this.#leadMs = leadMs;
     await sleep(competitorMs + Math.random() * windowMs, this.#signal);
     return true;
   }

@@ -1,4 +1,4 @@
-// How a proposer collects votes. proposer.ts has the protocol.
+// How a proposer collects votes. paxos/proposer.ts has the protocol.
 import { DndError } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { type Entry, partitionOf, type PaxosMessage, type Vote } from "@dnd/protocol";
@@ -6,10 +6,10 @@ import { diskFullError } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import { awaitQuorum, type QuorumHooks } from "../coordinator/quorum.ts";
 import { SILENCE_THRESHOLD_MS } from "../link/circuit_breaker.ts";
-import { EMPTY_VOTE } from "../replica/acceptor.ts";
+import { EMPTY_VOTE } from "../paxos/acceptor.ts";
+import { registerKey } from "../paxos/registers.ts";
 import { mayHaveData } from "../replica/digests.ts";
 import { restoreKnownValues } from "../replica/known_values.ts";
-import { registerKey } from "../replica/registers.ts";
 import type { VoteResponse } from "../replica/replica.ts";
 import { trackSuspects } from "../replica/suspect_values.ts";
 import { TINY_VALUE_BYTES } from "../size_classes.ts";

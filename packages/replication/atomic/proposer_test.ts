@@ -19,8 +19,8 @@ import {
 import { list } from "../coordinator/list.ts";
 import { checkOperation, type ExecuteOptions } from "../coordinator/operation.ts";
 import { read } from "../coordinator/read.ts";
+import { BALLOT_LIFETIME_MS, proposalIn, proposalKey } from "../paxos/registers.ts";
 import { voteOnAll } from "../replica/acceptor.ts";
-import { BALLOT_LIFETIME_MS, proposalIn, proposalKey } from "../replica/registers.ts";
 import { propose } from "./proposer.ts";
 import { RegisterSweeper } from "./register_sweeper.ts";
 

@@ -14,7 +14,7 @@ import type { Entry } from "@dnd/protocol";
 import { type Clock, isLive, nextVersion, secondStamp } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import { readStored } from "../coordinator/read.ts";
-import { isCovered, proposalIn, proposalKey } from "../replica/registers.ts";
+import { isCovered, proposalIn, proposalKey } from "../paxos/registers.ts";
 import { type Decided, evaluateAll, isApplied, type PendingUpdate } from "./evaluate.ts";
 import { readLocalCopy } from "./local_copy.ts";
 

@@ -1,4 +1,4 @@
-// Removes the registers of idle keys (see replica/registers.ts for the rule).
+// Removes the registers of idle keys (see paxos/registers.ts for the rule).
 //
 // An old proposal that the entry does not cover was left by a proposer that failed before its
 // commit. It may have been decided, so it is never dropped. A round without commands finishes it,
@@ -8,7 +8,8 @@ import { type Entry, ownerOf } from "@dnd/protocol";
 import { versionTime } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import { RPC_TIMEOUT_MS } from "../link/link.ts";
-import { BALLOT_LIFETIME_MS, expiryHorizon, hasExpired, isObsolete } from "../replica/registers.ts";
+import { BALLOT_LIFETIME_MS } from "../paxos/registers.ts";
+import { expiryHorizon, hasExpired, isObsolete } from "../replica/register_expiry.ts";
 import { propose } from "./proposer.ts";
 
 /** The slowest that a round may move its value, which crosses each link up to three times. */

@@ -23,12 +23,12 @@ import {
 import { diskFullError } from "@dnd/store/replica";
 import type { ReplicationEmitter } from "../events.ts";
 import type { CallOptions, Health, Link } from "../link/link.ts";
+import { registerKey } from "../paxos/registers.ts";
 import { displayName } from "../peer.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
 import type { Quarantine } from "../replica/quarantine.ts";
 import { unansweredKeys, unreadableError } from "../replica/read.ts";
-import { registerKey } from "../replica/registers.ts";
 import type {
   ReadDetail,
   ReadResponse,

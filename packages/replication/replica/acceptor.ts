@@ -1,27 +1,15 @@
-// The acceptor of single-key Paxos. atomic/proposer.ts has the protocol, and the argument for it.
-//
-// An acceptor handles a Prepare and an Accept alike: it stores the message in its register, and
-// *then* reads the other one. Of a Prepare and an Accept that race, at least one therefore sees
-// the other, without any lock (Gafni and Lamport, "Disk Paxos", 2003). A proposal that arrives
-// after a higher promise is stored all the same. That is harmless, because a stored proposal is not
-// a vote: the response shows the higher ballot, and the proposer counts it as a refusal.
-import { DndError } from "@dnd/api";
+// The acceptor's I/O, for a batch of messages: it stores them, reads the registers, and answers by
+// the rules of paxos/acceptor.ts, which explains why that order needs no lock.
 import { type Entry, isInternalKey, ownerOf, type PaxosMessage, type Vote } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import { checkEntry, checkKey, versionTime } from "@dnd/store/replica";
+import { assertInvariant } from "@dnd/store/replica";
+import { accept, EMPTY_VOTE, prepare, promise } from "../paxos/acceptor.ts";
+import { promiseKey, proposalKey, toRegister } from "../paxos/registers.ts";
 import type { PartitionSet } from "../placement/partition_set.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
-import {
-  BALLOT_LIFETIME_MS,
-  promiseKey,
-  proposalIn,
-  proposalKey,
-  toRegister,
-} from "./registers.ts";
 import { isWritable, type ReplicaContext, trackCoverage } from "./replica.ts";
 import { trackSuspects } from "./suspect_values.ts";
 
-export const EMPTY_VOTE: Vote = { highestBallot: "", acceptedBallot: "", isDeferred: false };
 const DEFERRED_VOTE: Vote = { ...EMPTY_VOTE, isDeferred: true };
 const UNREADABLE_VOTE: Vote = {
   ...EMPTY_VOTE,
@@ -33,7 +21,7 @@ const UNREADABLE_VOTE: Vote = {
  * a response, the remaining ones are deferred. The acceptor abstains for a key if it cannot read
  * its entry or a register.
  *
- * @param messages must have passed {@linkcode checkMessage}
+ * @param messages must have passed `checkMessage`
  * @throws {DndError} if the store fails
  */
 export async function voteOnAll(
@@ -70,23 +58,17 @@ export async function voteOnAll(
   const promiseKeys = admitted.map(({ key }) => promiseKey(key));
   const promises = await reader.readAll(promiseKeys, "header", onUnreadable);
 
-  // Refuse an old ballot, because the higher promise that should block it may have expired and been
-  // removed. The check follows the read, in case the process paused before it. It uses the
-  // earlier of two disputed clocks, as the removal does, so that a fast clock refuses no valid
-  // ballot.
-  const oldestValidTime = clock.earliest() - BALLOT_LIFETIME_MS;
+  // The clock is read after the promises, in case the process has paused. The earlier of two
+  // disputed clocks counts, as for their removal, so that a fast clock refuses no valid ballot.
+  const now = clock.earliest();
   const promised: PaxosMessage[] = [];
   admitted.forEach((message, position) => {
-    // Only a promise can refuse an Accept. A higher proposal need not, because a quorum has
-    // promised its ballot, and that quorum intersects the one that this Accept needs.
-    const highestBallot = later(message.ballot, promises[position]?.version);
-    if (versionTime(message.ballot) < oldestValidTime) {
-      const abstention = "the ballot has expired; check the members' clocks";
-      votes.set(message, { ...EMPTY_VOTE, abstention });
-    } else if (message.proposal !== undefined || highestBallot !== message.ballot) {
-      votes.set(message, { ...EMPTY_VOTE, highestBallot });
-    } else {
+    const rule = message.proposal === undefined ? prepare : accept;
+    const answer = rule(message.ballot, promises[position]?.version, now);
+    if (answer === "promise") {
       promised.push(message);
+    } else {
+      votes.set(message, answer);
     }
   });
 
@@ -97,8 +79,11 @@ export async function voteOnAll(
   promised.forEach((message, position) => votes.set(message, answers[position] ?? DEFERRED_VOTE));
 
   // The votes above take an unreadable record for absent, which could hide a promise or a decision.
-  const voteOn = (message: PaxosMessage) =>
-    unreadable.has(message.key) ? UNREADABLE_VOTE : (votes.get(message) as Vote);
+  const voteOn = (message: PaxosMessage) => {
+    const vote = votes.get(message);
+    assertInvariant(vote !== undefined, "an acceptor answers every message");
+    return unreadable.has(message.key) ? UNREADABLE_VOTE : vote;
+  };
   return { votes: messages.map(voteOn), covered: covered() };
 }
 
@@ -146,32 +131,8 @@ async function answerPrepares(
   const proposals = await reader.readAll(proposalKeys.slice(0, count), "entry", onUnreadable);
   const entries = await reader.readAll(keys.slice(0, count), "entry", onUnreadable);
 
-  return proposals.map(unlessSuspect).map((accepted, position) => ({
-    highestBallot: later(prepares[position]?.ballot, accepted?.version),
-    acceptedBallot: accepted?.version ?? "",
-    accepted: accepted && proposalIn(accepted),
-    entry: unlessSuspect(entries[position]),
-    isDeferred: false,
-    isDiskFull,
-  }));
-}
-
-function later(ballot = "", other = ""): string {
-  return ballot > other ? ballot : other;
-}
-
-/**
- * Refuses a proposal with an invalid entry. Every later round would adopt it and fail to commit it,
- * which would block the key for good.
- */
-export function checkMessage({ key, proposal }: PaxosMessage): void {
-  checkKey(key);
-  if (proposal === undefined) {
-    return;
-  }
-
-  if (proposal.entry?.key !== key) {
-    throw new DndError("invalid-request", "A proposal lacks an entry of its key");
-  }
-  checkEntry(proposal.entry);
+  return proposals.map(unlessSuspect).map((accepted, position) => {
+    const entry = unlessSuspect(entries[position]);
+    return promise(prepares[position] as PaxosMessage, { accepted, entry, isDiskFull });
+  });
 }

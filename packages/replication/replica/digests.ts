@@ -9,7 +9,7 @@ import { type Messages, PARTITION_COUNT, type RpcResponse } from "@dnd/protocol"
 import type { VersionedMap } from "@dnd/store";
 import type { CompleteDigests } from "@dnd/store/replica";
 import type { PartitionSet } from "../placement/partition_set.ts";
-import { isSweeping } from "./registers.ts";
+import { isSweeping } from "./register_expiry.ts";
 import { type ReplicaContext, replicaStatus } from "./replica.ts";
 
 /** The digest of a partition or bucket that has neither entries nor tombstones. */

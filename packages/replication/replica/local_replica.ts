@@ -8,7 +8,8 @@ import {
   type Vote,
 } from "@dnd/protocol";
 import type { RecordForm, Records } from "@dnd/store/replica";
-import { checkMessage, voteOnAll } from "./acceptor.ts";
+import { checkMessage } from "../paxos/acceptor.ts";
+import { voteOnAll } from "./acceptor.ts";
 import {
   isWritable,
   type ReadDetail,

@@ -32,11 +32,11 @@ import {
 import { type Level, VersionedMap } from "@dnd/store";
 import { hasValue, TOMBSTONE_GRACE_MS, tombstoneOf } from "@dnd/store/replica";
 import type { ReplicationEmitter } from "../events.ts";
+import { originTime } from "../paxos/registers.ts";
 import type { Peer } from "../peer.ts";
 import { requiredCleanAt } from "../placement/horizon_state.ts";
 import type { PartitionSet } from "../placement/partition_set.ts";
 import { carriesEntries, RPCS } from "../rpc/catalog.ts";
-import { originTime } from "./registers.ts";
 import { purgeHorizonOf, type ReplicaContext } from "./replica.ts";
 
 export const OUTDATED_MESSAGE: string =

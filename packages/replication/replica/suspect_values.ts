@@ -11,10 +11,10 @@
 // the replica that merges the survivors asks for their suspect values too.
 import { type Entry, type EntryHeader, partitionOf } from "@dnd/protocol";
 import { hasValue, versionTime } from "@dnd/store/replica";
+import { originTime } from "../paxos/registers.ts";
 import { HORIZON_MARGIN_MS } from "../placement/horizon_state.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { mayHaveData } from "./digests.ts";
-import { originTime } from "./registers.ts";
 import { purgeHorizonOf, type ReplicaContext } from "./replica.ts";
 
 type Context = Pick<ReplicaContext, "map" | "placement">;

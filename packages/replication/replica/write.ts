@@ -7,9 +7,10 @@ import {
   type RpcResponse,
 } from "@dnd/protocol";
 import { diskFullError } from "@dnd/store/replica";
+import { originTime } from "../paxos/registers.ts";
 import { HORIZON_MARGIN_MS } from "../placement/horizon_state.ts";
 import { unreadableError } from "./read.ts";
-import { originTime, withoutObsoleteRegisters } from "./registers.ts";
+import { withoutObsoleteRegisters } from "./register_expiry.ts";
 import { isWritable, type ReplicaContext, replicaStatus } from "./replica.ts";
 
 interface MergeResult {

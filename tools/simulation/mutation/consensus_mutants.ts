@@ -75,13 +75,13 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "slow-commit",
   },
   "consensus: an accepted proposal is not adopted": {
-    file: "replication/atomic/current_state.ts",
+    file: "replication/paxos/current_state.ts",
     original: "hasStoredBase, entry: proposed",
     replacement: "hasStoredBase",
     caughtBy: "timeout-after-accept",
   },
   "consensus: a retry does not look for its own attempt": {
-    file: "replication/atomic/proposer.ts",
+    file: "replication/paxos/proposer.ts",
     original: "ownAttempt && ownAttempts.get(ownAttempt.ballot)",
     replacement: "undefined",
     caughtBy: "contention",
@@ -111,45 +111,45 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "overruled-proposal-returns",
   },
   "consensus: an uncovered proposal is removed": {
-    file: "replication/replica/registers.ts",
+    file: "replication/replica/register_expiry.ts",
     original: "return isCovered(proposed, committed);",
     replacement: "return true;",
     caughtBy: "idle-registers",
   },
   "consensus: a young register is removed": {
-    file: "replication/replica/registers.ts",
+    file: "replication/paxos/registers.ts",
     original: "BALLOT_LIFETIME_MS) - 2)",
     replacement: "BALLOT_LIFETIME_MS) + 1)",
     caughtBy: "accept-after-sweep",
   },
   "consensus: a refusal is reported without an Accept": {
-    file: "replication/atomic/proposer.ts",
-    original: "!hasChanges && !hasOpenProposal",
-    replacement: "!hasChanges",
+    file: "replication/paxos/proposer.ts",
+    original: "hasChanges || hasOpenProposal",
+    replacement: "hasChanges",
     caughtBy: "unfinished-proposal",
   },
   "consensus: a retry that changes nothing returns without an Accept": {
-    file: "replication/atomic/proposer.ts",
-    original: " && ownAttempts.size === 0",
+    file: "replication/paxos/proposer.ts",
+    original: " || ownAttempts.size > 0",
     replacement: "",
     caughtBy: "refusal-after-own-attempt",
   },
 
   // Proposers
   "consensus: the proposal with the lowest ballot is adopted": {
-    file: "replication/atomic/current_state.ts",
+    file: "replication/paxos/current_state.ts",
     original: "b.acceptedBallot > a.acceptedBallot",
     replacement: "b.acceptedBallot < a.acceptedBallot",
     caughtBy: "contention",
   },
   "consensus: a proposal is adopted although a later write covers it": {
-    file: "replication/atomic/current_state.ts",
+    file: "replication/paxos/current_state.ts",
     original: " && !isCovered(proposed, newest)",
     replacement: "",
     caughtBy: "contention",
   },
   "consensus: an overruled proposal is judged by its version alone": {
-    file: "replication/replica/registers.ts",
+    file: "replication/paxos/registers.ts",
     original: " || ballotOf(version) > ballotOf(proposed.version)",
     replacement: "",
     caughtBy: "overruled-proposal-returns",
@@ -161,25 +161,25 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "contention",
   },
   "consensus: a proposal does not list the attempts that it builds on": {
-    file: "replication/atomic/proposer.ts",
+    file: "replication/paxos/proposer.ts",
     original: "!isForgotten(attempt.ballot, ballot)",
     replacement: "false",
     caughtBy: "contention",
   },
   "consensus: a proposal lists a member's earlier attempts too": {
-    file: "replication/atomic/proposer.ts",
+    file: "replication/paxos/proposer.ts",
     original: "memberId !== selfId",
     replacement: "true",
     caughtBy: "contention",
   },
   "consensus: a proposer retries although its attempt may be forgotten": {
-    file: "replication/atomic/proposer.ts",
+    file: "replication/paxos/proposer.ts",
     original: "isForgotten(firstAttempt, ballot)",
     replacement: "false",
     caughtBy: "forgotten-attempt",
   },
   "consensus: a ballot need not exceed the stamps of the entry": {
-    file: "replication/atomic/ballots.ts",
+    file: "replication/paxos/ballots.ts",
     original: 'secondStamp(entry?.version ?? "")',
     replacement: '""',
     caughtBy: "state-from-the-future",
@@ -234,7 +234,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "match-after-update",
   },
   "consensus: a proposal is finished although its base has been purged": {
-    file: "replication/atomic/current_state.ts",
+    file: "replication/paxos/current_state.ts",
     original: "return hasLostBase",
     replacement: "return false",
     caughtBy: "proposal-after-expired-write",
@@ -310,8 +310,8 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "hot-key",
   },
   "consensus: an acceptor takes an expired ballot": {
-    file: "replication/replica/acceptor.ts",
-    original: "clock.earliest() - BALLOT_LIFETIME_MS",
+    file: "replication/paxos/acceptor.ts",
+    original: "now - BALLOT_LIFETIME_MS",
     replacement: "0",
     caughtBy: "accept-after-expiry",
   },
@@ -354,13 +354,13 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
 
   // Registers
   "consensus: registers do not move with their partition": {
-    file: "replication/replica/registers.ts",
+    file: "replication/replica/register_expiry.ts",
     original: " || !(await isObsolete(map, entry))",
     replacement: "",
     caughtBy: "proposal-during-rebalancing",
   },
   "consensus: anti-entropy brings removed registers back": {
-    file: "replication/replica/registers.ts",
+    file: "replication/replica/register_expiry.ts",
     original: "!(await isObsolete(map, entry))",
     replacement: "true",
     caughtBy: "idle-registers",
@@ -378,7 +378,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "idle-registers",
   },
   "consensus: registers expire by an unconfirmed time": {
-    file: "replication/replica/registers.ts",
+    file: "replication/replica/register_expiry.ts",
     original: "clock.confirmed()",
     replacement: "clock.now()",
     caughtBy: "unconfirmed-sweep",

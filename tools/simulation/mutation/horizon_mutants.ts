@@ -341,7 +341,7 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     caughtBy: "forgotten-behind-horizon",
   },
   "horizon: a quarantine judges a proposal by its ballot": {
-    file: "replication/replica/registers.ts",
+    file: "replication/paxos/registers.ts",
     original: "proposed ?? record",
     replacement: "record",
     caughtBy: "forgotten-quorum",

@@ -427,8 +427,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "update-after-sloppy-write",
   },
   "update: a skew is mistaken for a reservation": {
-    file: "replication/atomic/ballots.ts",
-    original: "this.#clock.latest() - earliest",
+    file: "replication/paxos/ballots.ts",
+    original: "latest - earliest",
     replacement: "0",
     caughtBy: "updates-with-partial-clocks",
   },
@@ -518,7 +518,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "updates-with-skew-2",
   },
   "update: a ballot competes with the stamp of a plain write": {
-    file: "replication/atomic/ballots.ts",
+    file: "replication/paxos/ballots.ts",
     original: 'secondStamp(entry?.version ?? "")',
     replacement: 'secondStamp(entry?.version ?? ""), entry?.version.slice(0, 19) ?? ""',
     caughtBy: "updates-with-skew-2",

@@ -10,11 +10,9 @@
 // An idle key has no registers. Acceptors refuse ballots that are older than a *lifetime*, so a
 // promise that is twice as old protects nothing. A proposal of that age may still be the only
 // record of a decision, and goes only once the replica's entry covers it.
-import type { TaskList } from "@dnd/async";
-import { decode, encode, type Entry, internalKey, isInternalKey, ownerOf } from "@dnd/protocol";
+import { decode, encode, type Entry, internalKey, isInternalKey } from "@dnd/protocol";
 import type { EntryHeader, KeyVersion, PaxosMessage, Proposal } from "@dnd/protocol";
-import type { VersionedMap } from "@dnd/store";
-import { ballotOf, baseTime, versionTime } from "@dnd/store/replica";
+import { ballotOf, baseTime } from "@dnd/store/replica";
 
 /** Far longer than any request. Safety assumes that confirmed clocks agree to within half of it. */
 export const BALLOT_LIFETIME_MS = 300_000;
@@ -65,17 +63,8 @@ export function originTime(record: Entry | EntryHeader): number {
  * The time before which ballots have expired. It advances in steps, so that the replicas remove
  * registers together, and their digests stay equal.
  */
-export function expiryHorizon({ clock }: VersionedMap): number {
-  return (Math.floor(clock.confirmed() / BALLOT_LIFETIME_MS) - 2) * BALLOT_LIFETIME_MS;
-}
-
-/** Whether this replica is removing registers or tombstones, which makes its digests differ. */
-export function isSweeping(tasks: TaskList): boolean {
-  return tasks.running.some(({ kind }) => kind === "sweep" || kind === "expiry");
-}
-
-export function hasExpired(map: VersionedMap, ballot: string): boolean {
-  return versionTime(ballot) < expiryHorizon(map);
+export function expiryHorizonAt(confirmedTime: number): number {
+  return (Math.floor(confirmedTime / BALLOT_LIFETIME_MS) - 2) * BALLOT_LIFETIME_MS;
 }
 
 /**
@@ -86,29 +75,4 @@ export function hasExpired(map: VersionedMap, ballot: string): boolean {
 export function isCovered(proposed: KeyVersion, committed: KeyVersion | undefined): boolean {
   const version = committed?.version ?? "";
   return version >= proposed.version || ballotOf(version) > ballotOf(proposed.version);
-}
-
-/** Whether a replica can do without a register. */
-export async function isObsolete(map: VersionedMap, register: Entry): Promise<boolean> {
-  if (!hasExpired(map, register.version)) {
-    return false;
-  }
-
-  const proposed = proposalIn(register).entry;
-  if (proposed === undefined) {
-    return true;
-  }
-  const committed = await map.reader.read(ownerOf(register.key), "header");
-  return isCovered(proposed, committed);
-}
-
-/** Keeps anti-entropy from bringing back the registers that this replica has removed. */
-export async function withoutObsoleteRegisters(
-  map: VersionedMap,
-  entries: readonly Entry[],
-): Promise<Entry[]> {
-  const isKept = async (entry: Entry) =>
-    !isInternalKey(entry.key) || !(await isObsolete(map, entry));
-  const kept = await Promise.all(entries.map(isKept));
-  return entries.filter((_, position) => kept[position]);
 }

@@ -2,9 +2,14 @@
 // that is the proposal with the highest ballot. Here it competes with the newest entry, because
 // plain writes bypass consensus, and registers and tombstones are eventually removed.
 import type { Attempt, Entry, Vote } from "@dnd/protocol";
-import { applyExpiry, isDueForGc, supersedes, versionTime } from "@dnd/store/replica";
-import { newestRecord } from "../coordinator/read.ts";
-import { isCovered } from "../replica/registers.ts";
+import {
+  applyExpiry,
+  assertInvariant,
+  isDueForGc,
+  supersedes,
+  versionTime,
+} from "@dnd/store/replica";
+import { isCovered } from "./registers.ts";
 
 export interface CurrentState {
   /**
@@ -40,7 +45,11 @@ export function findCurrentState(
   votes: readonly Pick<Vote, "entry" | "accepted" | "acceptedBallot">[],
   { confirmedTime, expiryHorizon, purgeHorizon }: Times,
 ): CurrentState {
-  const newest = newestRecord(votes.map(({ entry }) => ({ record: entry })));
+  assertInvariant(votes.length > 0, "a quorum has at least one vote");
+  const newest = votes.reduce<Entry | undefined>(
+    (best, { entry }) => (entry !== undefined && supersedes(entry, best) ? entry : best),
+    undefined,
+  );
   const isPartial = newest !== undefined && votes.some(({ entry }) => supersedes(newest, entry));
   const { accepted, acceptedBallot } = votes.reduce((a, b) =>
     b.acceptedBallot > a.acceptedBallot ? b : a,

@@ -1,0 +1,92 @@
+// The acceptor of single-key Paxos. proposer.ts has the protocol, and the argument for it.
+//
+// An acceptor handles a Prepare and an Accept alike: it stores the message in its register, and
+// *then* reads the other one. Of a Prepare and an Accept that race, at least one therefore sees
+// the other, without any lock (Gafni and Lamport, "Disk Paxos", 2003). A proposal that arrives
+// after a higher promise is stored all the same. That is harmless, because a stored proposal is not
+// a vote: the response shows the higher ballot, and the proposer counts it as a refusal.
+import { DndError } from "@dnd/api";
+import type { Entry, PaxosMessage, Vote } from "@dnd/protocol";
+import { assertInvariant, checkEntry, checkKey, versionTime } from "@dnd/store/replica";
+import { BALLOT_LIFETIME_MS, proposalIn } from "./registers.ts";
+
+export const EMPTY_VOTE: Vote = { highestBallot: "", acceptedBallot: "", isDeferred: false };
+const EXPIRED = "the ballot has expired; check the members' clocks";
+
+/** What an acceptor has read after storing a promise. */
+interface AcceptorState {
+  /** The proposal register. */
+  accepted: Entry | undefined;
+  entry: Entry | undefined;
+  isDiskFull: boolean;
+}
+
+/**
+ * Phase 1b: refuses a Prepare, or says that it is to be answered with a {@linkcode promise}.
+ *
+ * @param promised the ballot in the promise register, read after the Prepare was stored
+ */
+export function prepare(
+  ballot: string,
+  promised: string | undefined,
+  now: number,
+): Vote | "promise" {
+  if (isTooOld(ballot, now)) {
+    return { ...EMPTY_VOTE, abstention: EXPIRED };
+  }
+  const highestBallot = later(ballot, promised);
+  return highestBallot === ballot ? "promise" : { ...EMPTY_VOTE, highestBallot };
+}
+
+/** Phase 1b: answers a Prepare with the highest proposal that the acceptor has accepted. */
+export function promise(
+  { ballot, proposal }: PaxosMessage,
+  { accepted, entry, isDiskFull }: AcceptorState,
+): Vote {
+  assertInvariant(proposal === undefined, "only a Prepare is answered with a promise");
+  return {
+    highestBallot: later(ballot, accepted?.version),
+    acceptedBallot: accepted?.version ?? "",
+    accepted: accepted && proposalIn(accepted),
+    entry,
+    isDeferred: false,
+    isDiskFull,
+  };
+}
+
+/**
+ * Phase 2b: answers an Accept. Only a promise can refuse it. A higher proposal need not, because a
+ * quorum has promised its ballot, and that quorum intersects the one that this Accept needs.
+ *
+ * @param promised the ballot in the promise register, read after the proposal was stored
+ */
+export function accept(ballot: string, promised: string | undefined, now: number): Vote {
+  return isTooOld(ballot, now)
+    ? { ...EMPTY_VOTE, abstention: EXPIRED }
+    : { ...EMPTY_VOTE, highestBallot: later(ballot, promised) };
+}
+
+/** Whether a higher promise that should block the ballot may have expired and been removed. */
+function isTooOld(ballot: string, now: number): boolean {
+  return versionTime(ballot) < now - BALLOT_LIFETIME_MS;
+}
+
+function later(ballot: string, other = ""): string {
+  return ballot > other ? ballot : other;
+}
+
+/**
+ * Refuses a proposal with an invalid entry. Every later round would adopt it and fail to commit it,
+ * which would block the key for good.
+ */
+export function checkMessage({ key, proposal }: PaxosMessage): void {
+  checkKey(key);
+  if (proposal === undefined) {
+    return;
+  }
+
+  if (proposal.entry?.key !== key) {
+    throw new DndError("invalid-request", "A proposal lacks an entry of its key");
+  }
+  checkEntry(proposal.entry);
+}
