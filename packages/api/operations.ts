@@ -6,7 +6,7 @@ import type { Preconditions } from "./options.ts";
 /** An operation that clients can send. Each is also a method of `KeyValue`. */
 export type OperationName = BatchOperation["op"] & keyof KeyValue;
 
-/** An `update` depends on the current value, and a plain `write` does not. */
+/** An `update` depends on the current value, and an unconditional `write` does not. */
 export type OperationKind = "read" | "write" | "update";
 
 interface Description {

@@ -42,8 +42,9 @@ export interface Preconditions {
 /** Options for `delete()`, shared by the other single-key writes. */
 export interface WriteOptions extends CallOptions, Preconditions {
   /**
-   * How many replicas must have the write on disk before the call resolves. Default: `one` for a
-   * plain write, and a majority for an update, which is a write that depends on the current value.
+   * How many replicas must have the write on disk before the call resolves. Default: `one` for an
+   * unconditional write, and a majority for an update, which is a write that depends on the current
+   * value.
    */
   w?: ConsistencyLevel;
 }

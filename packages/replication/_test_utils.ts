@@ -407,7 +407,7 @@ export async function fill(map: VersionedMap, count: number): Promise<string[]> 
 
 type TestOptions = ExecuteOptions & { signal: AbortSignal };
 
-/** Coordinates one plain write. */
+/** Coordinates one unconditional write. */
 export async function put(
   node: TestNode,
   content: StoredValue & { key: string },

@@ -94,8 +94,8 @@ export class RequestCoordinator {
   }
 
   /**
-   * Executes a *run* in order: operations of one kind on one key. Reads share a read, plain writes
-   * share both phases, and updates share a round.
+   * Executes a *run* in order: operations of one kind on one key. Reads share a read, unconditional
+   * writes share both phases, and updates share a round.
    *
    * @returns the result or the error of each operation
    * @throws {DndError} as {@linkcode execute}, if the run fails as a whole
@@ -128,12 +128,12 @@ export class RequestCoordinator {
       return run.map(() => ({ status: "fulfilled", value: entry as ResultOf<T> }));
     }
 
-    type PlainWrite = WriteOperation & { op: OperationWith<{ kind: "write" }> };
+    type UnconditionalWrite = WriteOperation & { op: OperationWith<{ kind: "write" }> };
     const writes = run as readonly WriteOperation[];
     const results = await this.#coordinate(
       (signal) =>
         kind === "write"
-          ? write(context, key, writes as PlainWrite[], { w, signal })
+          ? write(context, key, writes as UnconditionalWrite[], { w, signal })
           : update(context, key, writes, { w, maxValueBytes, signal }),
       signal,
       partitionOf(key),

@@ -187,8 +187,9 @@ export class AutoBatcher {
   }
 
   #windowOf({ level, request, isUpdate }: KeyCall<unknown>, sizeBytes: number): Window {
-    // An explicit `one` is the default for a read or a plain write, so it is dropped to let those
-    // calls share batches. An update keeps it, because the default for an update is a majority.
+    // An explicit `one` is the default for a read or an unconditional write, so it is dropped to
+    // let those calls share batches. An update keeps it, because the default for an update is a
+    // majority.
     const sentLevel = level === "one" && !isUpdate ? undefined : level;
     const group = sentLevel === undefined ? `default ${isUpdate}` : `level ${sentLevel}`;
     const isLarge = sizeBytes > MAX_CALL_BYTES;

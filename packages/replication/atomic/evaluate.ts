@@ -141,8 +141,9 @@ export function markProposed(
 /**
  * Returns a state as it is proposed under a ballot. If the state is deleted or has expired, its
  * grace period restarts at the ballot's time, because its tombstone must outlast the proposals that
- * it supersedes. For the same reason, a short tombstone from a plain write becomes a long one. One
- * from an update stays short, or every conflict between two rate limiters would leave a long one.
+ * it supersedes. For the same reason, a short tombstone from an unconditional write becomes a long
+ * one. One from an update stays short, or every conflict between two rate limiters would leave a
+ * long one.
  */
 function underBallot(state: Entry, ballot: string): Entry {
   const ballotTime = Math.floor(versionTime(ballot));

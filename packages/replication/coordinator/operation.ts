@@ -69,7 +69,10 @@ export interface ExecuteOptions {
   w?: ConsistencyLevel;
   /** The largest value to put, or to produce by a patch. Default: the store's limit of 16 MiB. */
   maxValueBytes?: number;
-  /** Use `unpaced` for a plain write within `RequestCoordinator.paceWrites`. Default: `client`. */
+  /**
+   * Use `unpaced` for an unconditional write within `RequestCoordinator.paceWrites`. Default:
+   * `client`.
+   */
   priority?: Extract<Priority, "client" | "unpaced">;
   /** Ends the wait for replicas, but does not undo a write. Default: a timeout of 10 s. */
   signal?: AbortSignal;

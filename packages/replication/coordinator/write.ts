@@ -14,13 +14,15 @@ import { queryOne, queryQuorum } from "./read.ts";
 import { commitToQuorum } from "./replicate.ts";
 import { sloppyWrite } from "./sloppy_write.ts";
 
-type PlainWrite = WriteOperation & { op: "put" | "delete" };
+type UnconditionalWrite = WriteOperation & { op: "put" | "delete" };
 
-/** Coordinates a run of plain writes of one key. They share both phases, and their outcome. */
+/**
+ * Coordinates a run of unconditional writes of one key. They share both phases, and their outcome.
+ */
 export async function write(
   context: NodeContext,
   key: string,
-  run: readonly PlainWrite[],
+  run: readonly UnconditionalWrite[],
   { w = "one", signal }: ExecuteOptions & { signal: AbortSignal },
 ): Promise<PromiseFulfilledResult<WriteAck>[]> {
   const { map, placement } = context;

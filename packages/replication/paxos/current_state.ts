@@ -1,6 +1,6 @@
-// Which state of a key a proposer must build on, given the votes for its Prepare. In plain Paxos
+// Which state of a key a proposer must build on, given the votes for its Prepare. In basic Paxos
 // that is the proposal with the highest ballot. Here it competes with the newest entry, because
-// plain writes bypass consensus, and registers and tombstones are eventually removed.
+// unconditional writes bypass consensus, and registers and tombstones are eventually removed.
 import type { Attempt, Entry, Vote } from "@dnd/protocol";
 import {
   applyExpiry,

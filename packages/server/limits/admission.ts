@@ -6,10 +6,10 @@
 // Requests are queued by the replicas that they wait for, so that a hung replica holds up only
 // those that need it, and large ones are queued apart from small ones.
 //
-// Updates also wait for each other, so they are queued apart from reads and plain writes. One that
-// shares the rounds of its key, or waits for the turn of a large value, loads nothing itself and
-// takes only a fraction of a slot. The updates of a key first pass a queue for that key, so that
-// their excess neither stands in front of other keys nor gets those refused.
+// Updates also wait for each other, so they are queued apart from reads and unconditional writes.
+// One that shares the rounds of its key, or waits for the turn of a large value, loads nothing
+// itself and takes only a fraction of a slot. The updates of a key first pass a queue for that key,
+// so that their excess neither stands in front of other keys nor gets those refused.
 //
 // Length alone cannot distinguish a burst, which should be absorbed, from overload. As in CoDel
 // (Nichols and Jacobson, "Controlling Queue Delay", 2012), the queue must also have a delay.

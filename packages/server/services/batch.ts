@@ -41,7 +41,10 @@ const MAX_RESPONSE_BYTES = 16 * MIB;
  */
 const MAX_LOADING_BYTES = SLOTS_PER_QUEUE * MIB;
 
-/** The admission slots of an operation that loads no value of its own, such as a plain write. */
+/**
+ * The admission slots of an operation that loads no value of its own, such as an unconditional
+ * write.
+ */
 const SLOTS_PER_OPERATION = 1 / 8;
 
 /**

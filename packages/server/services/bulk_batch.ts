@@ -12,10 +12,10 @@ interface Options extends BatchOptions {
 }
 
 /**
- * Runs plain writes of long work, such as an import, in paced slices. `timeoutMs` applies to each
- * slice once it has its turn. After a timeout or a failure of the cluster, no further slice starts.
- * Operations that are rejected with 429 are retried, for as long as the batch makes progress and
- * its client has not left.
+ * Runs unconditional writes of long work, such as an import, in paced slices. `timeoutMs` applies
+ * to each slice once it has its turn. After a timeout or a failure of the cluster, no further slice
+ * starts. Operations that are rejected with 429 are retried, for as long as the batch makes
+ * progress and its client has not left.
  *
  * @returns one result per operation, in the same order
  */

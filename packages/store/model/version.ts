@@ -1,10 +1,11 @@
 // Versions order the writes of a key. They are strings, so `a > b` compares two in any language.
 //
 // A *stamp* has 19 base-36 digits: 11 for the time, in 1/1024 ms since the Unix epoch, and 8 that
-// identify the writer. A plain write has one stamp. A read-modify-write has two: the first stamp of
-// the value it read, then its own. It therefore sorts directly after that value, and a plain write
-// that supersedes the value also supersedes everything derived from it. With a single fresh stamp,
-// refreshing a session on a replica that has not seen the logout yet would undo the logout.
+// identify the writer. An unconditional write has one stamp. A read-modify-write has two: the first
+// stamp of the value it read, then its own. It therefore sorts directly after that value, and an
+// unconditional write that supersedes the value also supersedes everything derived from it. With a
+// single fresh stamp, refreshing a session on a replica that has not seen the logout yet would undo
+// the logout.
 //
 // The result of a consensus round has three stamps, with the round's ballot in the middle, so that
 // it supersedes whatever earlier rounds have proposed on top of the same value. A state may be
@@ -40,8 +41,8 @@ export function resetWriterId(random: () => number): void {
 }
 
 /**
- * Returns the version for a plain write. It is greater than the replaced version and than every
- * version derived from it, even if the local clock is behind.
+ * Returns the version for an unconditional write. It is greater than the replaced version and than
+ * every version derived from it, even if the local clock is behind.
  *
  * @param now milliseconds since the Unix epoch
  * @param replaced the version being replaced, if any
@@ -54,8 +55,9 @@ export function nextVersion(now: number, replaced?: string): string {
 }
 
 /**
- * Returns the version for a read-modify-write. It is greater than `base`, and less than every plain
- * write that is greater than `base`. It inherits the ballot of `base`, if there is one.
+ * Returns the version for a read-modify-write. It is greater than `base`, and less than every
+ * unconditional write that is greater than `base`. It inherits the ballot of `base`, if there is
+ * one.
  *
  * @param now milliseconds since the Unix epoch
  * @param base the version of the value that was read
@@ -85,7 +87,10 @@ export function withoutBallot(version: string): string {
   return first === last ? first : first + last;
 }
 
-/** Returns the stamp that orders the updates of one value, or an empty string for a plain write. */
+/**
+ * Returns the stamp that orders the updates of one value, or an empty string for an unconditional
+ * write.
+ */
 export function secondStamp(version: string): string {
   return version.slice(STAMP_LENGTH, 2 * STAMP_LENGTH);
 }
@@ -95,7 +100,10 @@ export function versionTime(version: string): number {
   return ticksOf(lastStamp(version)) / TICKS_PER_MS;
 }
 
-/** Like `versionTime`, for the first stamp. A plain write from then on supersedes the version. */
+/**
+ * Like `versionTime`, for the first stamp. An unconditional write from then on supersedes the
+ * version.
+ */
 export function baseTime(version: string): number {
   return versionTime(firstStamp(version));
 }

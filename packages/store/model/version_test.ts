@@ -11,11 +11,11 @@ describe("derivedVersion", () => {
     expect([second, first, base].sort()).to.deep.equal([base, first, second]);
   });
 
-  it("loses to a plain write that supersedes its base, even one with an earlier time", () => {
+  it("loses to an unconditional write that supersedes its base, even one with an earlier time", () => {
     const derived = derivedVersion(9_000, base);
-    const plain = nextVersion(1_000, base);
+    const written = nextVersion(1_000, base);
 
-    expect([plain, derived].sort()).to.deep.equal([derived, plain]);
+    expect([written, derived].sort()).to.deep.equal([derived, written]);
   });
 });
 

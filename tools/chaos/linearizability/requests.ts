@@ -202,14 +202,15 @@ function transportFailure(error: unknown): Result {
 }
 
 /**
- * Half of the requests without plain writes give no level, which has the guarantees of `quorum`.
+ * Half of the requests without unconditional writes give no level, which has the guarantees of
+ * `quorum`.
  */
 function writeLevel(invocations: readonly Invocation[]): string {
-  const hasPlainWrite = invocations
+  const hasUnconditionalWrite = invocations
     .map(toBatchOperation)
     .some(
       ({ op, ifMatch, ifNoneMatch }) =>
         (op === "put" || op === "delete") && (ifMatch ?? ifNoneMatch) === undefined,
     );
-  return hasPlainWrite || Math.random() < 0.5 ? "w=quorum" : "";
+  return hasUnconditionalWrite || Math.random() < 0.5 ? "w=quorum" : "";
 }

@@ -80,9 +80,12 @@ export class History {
     signal: AbortSignal | undefined,
   ): Promise<Entry | number | undefined> {
     const { key } = this;
-    const isPlainWrite =
+    const isUnconditionalWrite =
       operation.kind === "write" && (operation.ifMatch ?? operation.ifNoneMatch) === undefined;
-    const options = { w: isPlainWrite ? "quorum" : this.#chooseUpdateLevel(), signal } as const;
+    const options = {
+      w: isUnconditionalWrite ? "quorum" : this.#chooseUpdateLevel(),
+      signal,
+    } as const;
 
     switch (operation.kind) {
       case "read":

@@ -517,7 +517,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "this.#clock.now() + this.#leadMs",
     caughtBy: "updates-with-skew-2",
   },
-  "update: a ballot competes with the stamp of a plain write": {
+  "update: a ballot competes with the stamp of an unconditional write": {
     file: "replication/paxos/ballots.ts",
     original: 'secondStamp(entry?.version ?? "")',
     replacement: 'secondStamp(entry?.version ?? ""), entry?.version.slice(0, 19) ?? ""',
@@ -541,7 +541,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "clock.confirmed()",
     caughtBy: "standalone-step-30s",
   },
-  "a read-modify-write is versioned like a plain write": {
+  "a read-modify-write is versioned like an unconditional write": {
     file: "store/model/version.ts",
     original: "firstStamp(base) + ballotOf(base) + stampAfter",
     replacement: "stampAfter",

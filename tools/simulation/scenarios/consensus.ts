@@ -1,4 +1,4 @@
-// Read-modify-writes at `quorum`: competing proposers, unfinished rounds, and plain writes.
+// Read-modify-writes at `quorum`: competing proposers, unfinished rounds, and unconditional writes.
 import type { KeyVersion } from "@dnd/protocol";
 import {
   createEntry,

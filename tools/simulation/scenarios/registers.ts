@@ -272,7 +272,10 @@ export const REGISTER_SCENARIOS: readonly Scenario[] = [
           await sleep(3 * SECOND_MS);
         }
         const isKept = (await first.map.reader.read(KEY, "header")) !== undefined;
-        invariant(isKept === (kind === "touch"), "Only a plain write may leave a short tombstone");
+        invariant(
+          isKept === (kind === "touch"),
+          "Only an unconditional write may leave a short tombstone",
+        );
 
         await returnAfterSweep(stage.cluster, away);
       },

@@ -9,7 +9,7 @@ const FIVE_NODES = { size: 5, replicationFactor: 3 };
 export const RUN_SCENARIOS: readonly Scenario[] = [
   {
     id: "run-of-writes",
-    title: "applies a run of plain writes in order, in the time of one",
+    title: "applies a run of unconditional writes in order, in the time of one",
     ...FIVE_NODES,
     async run(cluster) {
       const [replica, , , outsider] = rankNodes(cluster, KEY);

@@ -72,7 +72,8 @@ export class ResourceLimits {
     }
     const op = findRoute()?.op;
     const levels = peekLevels(ctx.querystring);
-    // Before a batch is parsed, the best guess is that its operations are small plain writes.
+    // Before a batch is parsed, the best guess is that its operations are small unconditional
+    // writes.
     const queue =
       op === "batch"
         ? queueFor("write", { w: levels.w ?? levels.r }, 0)

@@ -226,7 +226,7 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
 
       const options = { r, w, timeoutMs, signal, limits };
       const results =
-        ctx.get("Priority") === PACED_PRIORITY && ops.every(isPlainDelete)
+        ctx.get("Priority") === PACED_PRIORITY && ops.every(isUnconditionalDelete)
           ? await runBulkBatch(core, ops, { ...options, check: authorize })
           : await runBatch(core, ops, parse, options);
 
@@ -251,7 +251,9 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
   });
 }
 
-function isPlainDelete(operation: WireOperation): operation is z.output<typeof deleteSchema> {
+function isUnconditionalDelete(
+  operation: WireOperation,
+): operation is z.output<typeof deleteSchema> {
   return operation.op === "delete" && kindOf(operation) === "write";
 }
 
