@@ -97,7 +97,7 @@ describe("The guide to moving from Redis and back", function () {
     expect(original.values.size).to.equal(16);
 
     requirePython(this, "redis");
-    const skippedTwo = { code: 2, stdout: /^2 of them could not be copied/m };
+    const skippedTwo = { code: 3, stdout: /^2 of them could not be copied/m };
     await assert.rejects(runScript(this, "Moving in with"), skippedTwo);
     expect(await contentsOf(dnd)).to.deep.equal(original);
 
