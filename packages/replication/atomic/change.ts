@@ -15,7 +15,9 @@ export interface UpdateRequest {
    */
   inputBytes?: number | undefined;
   /** Whether only an error can leave the key as it is. Default: false. */
-  isUnconditional?: boolean;
+  alwaysChanges?: boolean;
+  /** Whether it will probably leave the key as it is. Default: false. */
+  isLikelyRead?: boolean | undefined;
   /** Whether the result may be purged an hour after it expires. Default: false. */
   mayLeaveShortTombstone?: boolean;
 }

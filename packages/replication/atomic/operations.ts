@@ -40,10 +40,11 @@ export function toUpdateRequest(operation: WriteOperation, maxValueBytes: number
     return { next, result: current !== undefined };
   };
 
-  const isUnconditional =
+  const alwaysChanges =
     (op === "increment" || op === "patch" || op === "put") &&
     (operation.ifMatch ?? operation.ifNoneMatch) === undefined;
-  return { key, change, isUnconditional, inputBytes: valueBytesOf(operation) };
+  const isLikelyRead = op === "modify" && operation.isLikelyRead;
+  return { key, change, alwaysChanges, isLikelyRead, inputBytes: valueBytesOf(operation) };
 }
 
 /** Evaluates `If-Match` and `If-None-Match` (RFC 9110, section 13.1). */

@@ -5,6 +5,7 @@
 // A batch therefore gets one chance to be a quorum read, before its first Prepare. It is then
 // linearizable as any such read is, because the record that it reports is on a majority. Most
 // updates do change their key and must not pay for that read, so the local copy has to predict it.
+// A coordinator without a copy relies on the caller's prediction.
 //
 // A read does not see proposals. It leaves an interrupted update pending, which a round would have
 // finished. That is allowed, but a client could learn that a value is gone, and then see a pending
@@ -30,7 +31,14 @@ export async function tryReadOnly(
   signal: AbortSignal,
 ): Promise<Decided | undefined> {
   const { clock } = context.map;
+  const readQuorum = () => readStored(context, key, "quorum", signal);
   const local = await readLocalCopy(context, key);
+  if (local === undefined && commands.every(({ request }) => request.isLikelyRead)) {
+    // Without a replica, this node knows of no proposal, so it never reports that a value is gone.
+    const stored = await readQuorum();
+    const exists = stored !== undefined && isLive(stored, clock.latest());
+    return exists ? evaluateIfUnchanged(key, stored, commands, clock) : undefined;
+  }
   if (local === undefined || hasExpired(local.record, clock)) {
     return undefined;
   }
@@ -39,7 +47,7 @@ export async function tryReadOnly(
     return undefined;
   }
 
-  const record = await readStored(context, key, "quorum", signal);
+  const record = await readQuorum();
   const isAsPredicted = record?.version === local.record?.version;
   const decided = isAsPredicted ? predicted : evaluateIfUnchanged(key, record, commands, clock);
   return hasExpired(record, clock) ? undefined : decided;

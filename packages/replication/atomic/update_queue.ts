@@ -130,7 +130,7 @@ export class UpdateQueue {
 
     // A quorum read could miss the plain write for which an update awaits all replicas.
     const awaitsAllReplicas = commands.some((command) => command.awaitsAllReplicas);
-    if (!awaitsAllReplicas && !commands.some(({ request }) => request.isUnconditional)) {
+    if (!awaitsAllReplicas && !commands.some(({ request }) => request.alwaysChanges)) {
       const decided = await tryReadOnly(this.#context, key, commands, signal);
       if (decided !== undefined) {
         return decided;

@@ -42,7 +42,8 @@ interface Put extends WriteFields, Pick<StoredValue, "value" | "contentType"> {
  *   with `wrong-type` or `overflow`.
  * - `patch` applies `value`, which must be valid JSON, as a merge patch (RFC 7396). It can fail
  *   with `wrong-type` or `value-too-large`.
- * - `modify` applies a change function, and fails with whatever that throws.
+ * - `modify` applies a change function, and fails with whatever that throws. With `isLikelyRead`,
+ *   even a coordinator that is no replica first tries a quorum read instead of a round.
  */
 export type WriteOperation =
   | Put
@@ -50,7 +51,12 @@ export type WriteOperation =
   | (WriteFields & { op: "touch" })
   | (WriteFields & { op: "increment"; by?: number })
   | (WriteFields & { op: "patch"; value: Uint8Array; selectDocument?: SelectDocument })
-  | { op: "modify"; key: string; change: ChangeFunction<unknown> };
+  | {
+      op: "modify";
+      key: string;
+      change: ChangeFunction<unknown>;
+      isLikelyRead?: boolean | undefined;
+    };
 
 /**
  * Returns the result of `encode`, or undefined to save that work, and is called again if the round

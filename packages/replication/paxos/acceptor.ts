@@ -22,7 +22,7 @@ interface AcceptorState {
 }
 
 /**
- * Phase 1b: refuses a Prepare, or says that it is to be answered with a {@linkcode promise}.
+ * Refuses a Prepare, or says that it is to be answered with a {@linkcode promise}.
  *
  * @param promised the ballot in the promise register, read after the Prepare was stored
  */

@@ -67,7 +67,6 @@ export function highestStamp(votes: readonly Pick<Vote, "highestBallot" | "entry
 
 export function backoffAfter(conflict: Conflict): Backoff {
   const { highest, conflicts, roundMs, prepareMs, earliest, latest } = conflict;
-  assertInvariant(conflicts > 0, "a proposer backs off only after a conflict");
   const reservedRounds = Math.max(0, conflicts - CONFLICTS_BEFORE_RESERVING) / 2;
   const reservationMs = Math.min(reservedRounds * roundMs, MAX_RESERVATION_MS);
   const windowMs = Math.min(

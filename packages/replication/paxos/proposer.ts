@@ -8,7 +8,8 @@
 //  4. Commit. The result is written as an ordinary entry, and only then reported.
 //
 // A higher ballot in step 1 or 3 means that another proposer has interfered. The round then starts
-// again (see ballots.ts).
+// again (see ballots.ts). The papers call those two steps phases 1 and 2, each with a request (a)
+// and its response (b).
 //
 // Why this is linearizable:
 //
@@ -33,7 +34,7 @@
 // only a proposal, it commits that state under its own ballot first. Versions include the ballot,
 // so this supersedes whatever earlier attempts have left on a minority.
 import type { Entry, Proposal } from "@dnd/protocol";
-import { assertInvariant, versionTime } from "@dnd/store/replica";
+import { assertInvariant, secondStamp, versionTime } from "@dnd/store/replica";
 import type { CurrentState } from "./current_state.ts";
 import { BALLOT_LIFETIME_MS } from "./registers.ts";
 
@@ -84,6 +85,11 @@ export function proposalFor(
 ): Proposal {
   const { selfId, ballot, ownAttempts } = round;
   assertInvariant(!ownAttempts.has(ballot), "a ballot has at most one proposal");
+  assertInvariant(secondStamp(entry.version) === ballot, "a proposed entry carries its ballot");
+  assertInvariant(
+    entry.version >= (current.entry?.version ?? ""),
+    "a proposal never precedes the state that it builds on",
+  );
 
   let attempts = current.attempts.filter((attempt) => !isForgotten(attempt.ballot, ballot));
   if (hasChanges) {

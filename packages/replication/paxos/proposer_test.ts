@@ -1,4 +1,4 @@
-import { nextVersion } from "@dnd/store/replica";
+import { nextVersion, withBallot } from "@dnd/store/replica";
 import { expect } from "chai";
 import type { CurrentState } from "./current_state.ts";
 import { adoptedResults, mayPrepare, needsAccept, proposalFor, type Round } from "./proposer.ts";
@@ -8,7 +8,7 @@ const NOW = Date.UTC(2026, 0, 1);
 const LOW = nextVersion(NOW - 1);
 const BALLOT = nextVersion(NOW);
 const OLD = nextVersion(NOW - BALLOT_LIFETIME_MS - 1);
-const entry = { key: "k", version: LOW };
+const entry = { key: "k", version: withBallot(LOW, BALLOT) };
 const STATE: CurrentState = {
   kind: "committed",
   entry,

@@ -110,9 +110,7 @@ export class ReplicatedKeyspace implements Keyspace {
   }
 
   modify<T>(key: string, change: ChangeFunction<T>, hint?: { isLikelyRead: boolean }): Promise<T> {
-    return hint?.isLikelyRead === true && !this.#predictsUpdatesOf(key)
-      ? this.#modifyAfterRead(key, change)
-      : this.#execute({ op: "modify", key, change });
+    return this.#execute({ op: "modify", key, change, isLikelyRead: hint?.isLikelyRead });
   }
 
   scan(request: KeyScan, clientSignal?: AbortSignal): Promise<ScanPage> {
@@ -264,22 +262,6 @@ export class ReplicatedKeyspace implements Keyspace {
     return this.#pages
       .run(() => withDeadline(read, { timeoutMs: PACED_TIMEOUT_MS }), { signal: clientSignal })
       .catch(this.#report);
-  }
-
-  /** At `quorum`, a replica sees by its own copy that an update needs only a read. */
-  #predictsUpdatesOf(key: string): boolean {
-    const { id, replicator } = this.#context.core;
-    const isReplica = replicator.membership.preferenceList(partitionOf(key)).includes(id);
-    return isReplica && this.#level === "quorum";
-  }
-
-  async #modifyAfterRead<T>(key: string, change: ChangeFunction<T>): Promise<T> {
-    // A missing key needs the round, which settles any interrupted renewal of its expired value.
-    const current = await this.get(key);
-    const changed = current && change(current, this.#context.core.map.clock.latest());
-    return changed !== undefined && changed.next === undefined
-      ? changed.result
-      : this.#execute({ op: "modify", key, change });
   }
 
   #execute<T extends Operation>(operation: T): Promise<ResultOf<T>> {

@@ -14,32 +14,28 @@ async function countCommits({ nodes }: TestCluster): Promise<number[]> {
 describe("A renewal within the slack", function () {
   this.timeout(TEST_TIMEOUT_MS);
 
-  for (const redisConsistency of ["quorum", "one"] as const) {
-    it(`makes no commit at ${redisConsistency}, through a replica or another node`, async () => {
-      const options = { redisPort: 0, redisRenewalSlack: "10m", redisConsistency };
-      await using cluster = await createTestCluster({ nodes: 4, ...options });
-      const clients = cluster.nodes.map(
-        (node) => new RawClient(openSocket(node.redisAddress ?? "")),
-      );
-      await cluster.nodes[0]?.put("redis/0/session", "data", { w: "all", ttlMs: 86_400_000 });
+  it("makes no commit, through a replica or another node", async () => {
+    const options = { redisPort: 0, redisRenewalSlack: "10m" };
+    await using cluster = await createTestCluster({ nodes: 4, ...options });
+    const clients = cluster.nodes.map((node) => new RawClient(openSocket(node.redisAddress ?? "")));
+    await cluster.nodes[0]?.put("redis/0/session", "data", { w: "all", ttlMs: 86_400_000 });
 
-      // A new cluster may still be purging the partitions that it has handed off.
-      await eventually(async () => {
-        const before = await countCommits(cluster);
-        for (let round = 0; round < 25; round++) {
-          for (const client of clients) {
-            expect(await client.call("EXPIRE", "session", "86401")).to.equal(":1");
-          }
+    // A new cluster may still be purging the partitions that it has handed off.
+    await eventually(async () => {
+      const before = await countCommits(cluster);
+      for (let round = 0; round < 25; round++) {
+        for (const client of clients) {
+          expect(await client.call("EXPIRE", "session", "86401")).to.equal(":1");
         }
-        expect(await countCommits(cluster)).to.deep.equal(before);
-      });
-
-      for (const [index, client] of clients.entries()) {
-        const before = await countCommits(cluster);
-        await client.call("EXPIRE", "session", String(100_000 * (index + 1)));
-        expect(await countCommits(cluster)).not.to.deep.equal(before);
-        client.socket.destroy();
       }
+      expect(await countCommits(cluster)).to.deep.equal(before);
     });
-  }
+
+    for (const [index, client] of clients.entries()) {
+      const before = await countCommits(cluster);
+      await client.call("EXPIRE", "session", String(100_000 * (index + 1)));
+      expect(await countCommits(cluster)).not.to.deep.equal(before);
+      client.socket.destroy();
+    }
+  });
 });

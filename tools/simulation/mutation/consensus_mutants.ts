@@ -29,9 +29,9 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "read-only update: the record is not repaired": {
     file: "replication/atomic/read_only_update.ts",
-    original: 'await readStored(context, key, "quorum", signal)',
+    original: '() => readStored(context, key, "quorum", signal)',
     replacement:
-      'await (await import("../coordinator/read.js")).readDisputed(context, key, "value", {}, signal)',
+      'async () => (await import("../coordinator/read.js")).readDisputed(context, key, "value", {}, signal)',
     caughtBy: "refusal-from-partial-delete",
   },
   "read-only update: only the first command counts": {
