@@ -1,6 +1,7 @@
 // The workloads, and the drivers that are compared on each.
 import { dndWithClient, dndWithRedisPort, dndWithWrk, standaloneDnd } from "./systems/dnd.ts";
 import { etcd } from "./systems/etcd.ts";
+import { etcdWithClient } from "./systems/etcd_client.ts";
 import { koa } from "./systems/koa.ts";
 import { pipelinedRedis, redis, standaloneRedis } from "./systems/redis.ts";
 import { type Driver, KEY_COUNT, type Workload } from "./systems/system.ts";
@@ -76,7 +77,7 @@ export const CASES = [
     name: "increment",
     title: "Quorum increment, distinct keys",
     workload: { ...QUORUM, operation: "increment" },
-    drivers: [dndWithWrk],
+    drivers: [dndWithClient, dndWithWrk, etcdWithClient],
   },
   {
     name: "redis-set",

@@ -2,7 +2,7 @@
 //
 //     npx nx run bench:comparison                        runs all cases
 //     npx nx run bench:comparison -- --publish           also updates the page and the README
-//     npx nx run bench:comparison -- --only put,get      runs some cases
+//     npx nx run bench:comparison -- --only put,get      runs some cases; also with --publish
 import { parseArgs } from "node:util";
 import { parsePositive, runProgram, select } from "@dnd/harness";
 import { ROOT } from "../pages.ts";
@@ -22,9 +22,6 @@ await runProgram(async () => {
       publish: { type: "boolean", default: false },
     },
   });
-  if (flags.publish && flags.only !== undefined) {
-    throw new RangeError("--publish cannot be combined with --only");
-  }
 
   // wrk takes whole seconds.
   const settings = {

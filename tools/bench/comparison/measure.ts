@@ -154,7 +154,7 @@ async function throttleDuring(run: Promise<unknown>, pid: number): Promise<void>
 }
 
 /** Lets deferred work, such as replication, count against its own run instead of the next one. */
-async function waitUntilIdle(deployment: Deployment): Promise<void> {
+export async function waitUntilIdle(deployment: Pick<Deployment, "pids">): Promise<void> {
   for (let poll = 0; poll < MAX_IDLE_POLLS; poll++) {
     const startMs = serverCpuMs(deployment);
     await setTimeout(IDLE_POLL_MS);
@@ -164,7 +164,7 @@ async function waitUntilIdle(deployment: Deployment): Promise<void> {
   }
 }
 
-function serverCpuMs({ pids }: Deployment): number {
+export function serverCpuMs({ pids }: Pick<Deployment, "pids">): number {
   return pids.reduce((sum, pid) => sum + cpuTimeMs(pid), 0);
 }
 

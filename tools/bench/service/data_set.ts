@@ -1,4 +1,4 @@
-// The keys and values of a session store. A value names its key and its write, and has a checksum,
+// The permanent keys and their values. A value names its key and its write, and has a checksum,
 // so a reply can be checked without a copy of the data.
 import { hash, randomFillSync, randomInt } from "node:crypto";
 import { crc32 } from "node:zlib";

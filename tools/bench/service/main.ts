@@ -1,4 +1,4 @@
-// Runs a cluster as a session store under a fixed load, through the events of its life. Linux only.
+// Runs a cluster under a fixed load of mixed commands, through the events of its life. Linux only.
 // It exits with 1 after a wrong reply, or a phase that has failed or has not ended.
 // options.ts has the flags.
 import { join } from "node:path";

@@ -1,19 +1,37 @@
 // Writes a run into the repository: the raw results, the chart, and the generated parts of the
 // benchmarks page and the README.
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { joinBlocks } from "@dnd/reference/markdown";
 import { replaceResults, writeFormatted } from "../../pages.ts";
+import { CASES } from "../cases.ts";
 import { renderChart } from "./chart.ts";
 import { renderReport, renderSummary, type Report } from "./tables.ts";
 
 /** @throws if a page lacks its markers. The raw results are saved even then. */
 export async function publish(report: Report, root: string): Promise<void> {
   const basePath = join(root, "packages/docs/benchmarks");
+  const published = JSON.parse(readFileSync(`${basePath}.json`, "utf8")) as Report[];
+  const reports = addReport(published, report);
 
-  await writeFormatted(`${basePath}.json`, JSON.stringify(report, roundFractions, 2));
-  writeFileSync(`${basePath}.svg`, renderChart(report.results));
-  await replaceResults(`${basePath}.md`, "comparison", renderReport(report));
-  await replaceResults(join(root, "README.md"), "comparison", renderSummary(report));
+  await writeFormatted(`${basePath}.json`, JSON.stringify(reports, roundFractions, 2));
+  writeFileSync(`${basePath}.svg`, renderChart(reports.flatMap(({ results }) => results)));
+  await replaceResults(`${basePath}.md`, "comparison", joinBlocks(reports.map(renderReport)));
+  await replaceResults(join(root, "README.md"), "comparison", renderSummary(reports));
+}
+
+/** Replaces whole cases, so that the systems of a case are always compared within one run. */
+export function addReport(published: readonly Report[], report: Report): Report[] {
+  const keptCases = new Set<string>(CASES.map(({ name }) => name));
+  for (const result of report.results) {
+    keptCases.delete(result.case);
+  }
+
+  const earlier = published.map((each) => ({
+    ...each,
+    results: each.results.filter((result) => keptCases.has(result.case)),
+  }));
+  return [...earlier.filter(({ results }) => results.length > 0), report];
 }
 
 function roundFractions(_key: string, value: unknown): unknown {

@@ -1,6 +1,4 @@
 // Up to three `dnd` processes with the default options, so each has a replica of every key.
-import { createHistogram } from "node:perf_hooks";
-import process from "node:process";
 import { createClient } from "@dnd/client";
 import { localHost, startCluster } from "@dnd/harness";
 import { benchmarkKeyOf, runUnpipelined } from "./redis_benchmark.ts";
@@ -11,6 +9,7 @@ import {
   NODE_COUNT,
   randomValue,
   type Run,
+  runWorkers,
   type Sample,
   type System,
 } from "./system.ts";
@@ -77,7 +76,7 @@ export const standaloneDnd: Driver = { ...dndWithRedisPort, system: defineSystem
 
 /** Shares one client with the default options among workers that each await one call at a time. */
 async function runClient(run: Run): Promise<Sample> {
-  const { operation, level, concurrency, keyCount, port, seconds } = run;
+  const { operation, level, keyCount, port } = run;
   await using client = createClient({ urls: [`http://${HOST}:${port}`] });
 
   const value = randomValue();
@@ -94,22 +93,5 @@ async function runClient(run: Run): Promise<Sample> {
     increment: (index: number) => client.increment(`counter${index}`, { w: level }),
   }[operation];
 
-  const latenciesNs = createHistogram();
-  const startedAt = performance.now();
-
-  async function runWorker(): Promise<void> {
-    while (performance.now() - startedAt < 1000 * seconds) {
-      const calledAt = process.hrtime.bigint();
-      await call(Math.floor(Math.random() * keyCount));
-      latenciesNs.record(process.hrtime.bigint() - calledAt);
-    }
-  }
-
-  await Promise.all(Array.from({ length: concurrency }, runWorker));
-  return {
-    requestCount: latenciesNs.count,
-    opsPerSecond: (1000 * latenciesNs.count) / (performance.now() - startedAt),
-    p50Ms: latenciesNs.percentile(50) / 1e6,
-    p99Ms: latenciesNs.percentile(99) / 1e6,
-  };
+  return await runWorkers(run, () => call(Math.floor(Math.random() * keyCount)));
 }

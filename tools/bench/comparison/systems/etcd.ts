@@ -3,6 +3,7 @@
 import { join } from "node:path";
 import { type Cluster, eventually, type Host, localHost } from "@dnd/harness";
 import {
+  type Deployment,
   type Driver,
   freePorts,
   HOST,
@@ -23,9 +24,12 @@ const CONNECTION_COUNT = 1;
 
 const LOAD_CONCURRENCY = 256;
 
-interface Member {
+interface Endpoint {
   host: Host;
   port: number;
+}
+
+interface Member extends Endpoint {
   peerPort: number;
 }
 
@@ -34,16 +38,9 @@ export const etcd: Driver = {
   programs: ["etcd", "benchmark"],
 
   async system(cluster) {
-    const ports = await freePorts(2 * NODE_COUNT);
-    const members = Array.from({ length: NODE_COUNT }, (_, index) => {
-      const [port, peerPort] = ports.slice(2 * index) as [number, number];
-      return { host: localHost(HOST), port, peerPort };
-    });
-    const pids = startMembers(cluster, members).map(({ pid }) => pid);
-
-    const waitForLeader = () => eventually(() => findLeader(members));
-    await load(await waitForLeader());
-    return { pids, findPort: async () => (await waitForLeader()).port };
+    const deployment = await deployEtcd(cluster);
+    await load({ host: localHost(HOST), port: await deployment.findPort() });
+    return deployment;
   },
 
   async run({ operation, level, concurrency, keyCount, port, requestCount }) {
@@ -57,6 +54,18 @@ export const etcd: Driver = {
   },
 };
 
+/** Starts members without any keys. */
+export async function deployEtcd(cluster: Cluster): Promise<Deployment> {
+  const ports = await freePorts(2 * NODE_COUNT);
+  const members = Array.from({ length: NODE_COUNT }, (_, index) => {
+    const [port, peerPort] = ports.slice(2 * index) as [number, number];
+    return { host: localHost(HOST), port, peerPort };
+  });
+  const pids = startMembers(cluster, members).map(({ pid }) => pid);
+
+  return { pids, findPort: async () => (await eventually(() => findLeader(members))).port };
+}
+
 export function startMembers(cluster: Cluster, members: readonly Member[]) {
   const peerUrls = members.map(({ host, peerPort }) => `http://${host.address}:${peerPort}`);
   const initialCluster = peerUrls.map((url, index) => `etcd${index}=${url}`).join(",");
@@ -64,7 +73,7 @@ export function startMembers(cluster: Cluster, members: readonly Member[]) {
   return members.map(({ host, port }, index) => {
     const command = host.command("etcd", [
       `--name=etcd${index}`,
-      `--data-dir=${join(cluster.directory, `etcd${index}`)}`,
+      `--data-dir=${join(cluster.directory, `etcd${index}-${port}`)}`,
       `--listen-client-urls=http://${host.address}:${port}`,
       `--advertise-client-urls=http://${host.address}:${port}`,
       `--listen-peer-urls=${peerUrls[index]}`,
@@ -87,7 +96,7 @@ export async function findLeader(members: readonly Member[]): Promise<Member> {
   throw new Error("etcd has no leader");
 }
 
-async function load(leader: Member): Promise<void> {
+async function load(leader: Endpoint): Promise<void> {
   await callGateway(leader, "kv/put", {
     key: btoa(READ_KEY),
     value: btoa(JSON.stringify(randomValue())),
@@ -100,7 +109,7 @@ async function load(leader: Member): Promise<void> {
 }
 
 async function callGateway(
-  { host, port }: Member,
+  { host, port }: Endpoint,
   path: string,
   request: object,
 ): Promise<unknown> {

@@ -3,6 +3,8 @@ import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
+import { createHistogram } from "node:perf_hooks";
+import process from "node:process";
 import { promisify } from "node:util";
 import type { Cluster } from "@dnd/harness";
 
@@ -67,6 +69,31 @@ export interface Driver {
 export function randomValue(): { data: string } {
   const length = VALUE_BYTES - JSON.stringify({ data: "" }).length;
   return { data: randomBytes(length).toString("base64url").slice(0, length) };
+}
+
+/** Generates load from this process, with workers that each await one call at a time. */
+export async function runWorkers(
+  { concurrency, seconds }: Pick<Run, "concurrency" | "seconds">,
+  call: () => Promise<unknown>,
+): Promise<Sample> {
+  const latenciesNs = createHistogram();
+  const startedAt = performance.now();
+
+  async function runWorker(): Promise<void> {
+    while (performance.now() - startedAt < 1000 * seconds) {
+      const calledAt = process.hrtime.bigint();
+      await call();
+      latenciesNs.record(process.hrtime.bigint() - calledAt);
+    }
+  }
+
+  await Promise.all(Array.from({ length: concurrency }, runWorker));
+  return {
+    requestCount: latenciesNs.count,
+    opsPerSecond: (1000 * latenciesNs.count) / (performance.now() - startedAt),
+    p50Ms: latenciesNs.percentile(50) / 1e6,
+    p99Ms: latenciesNs.percentile(99) / 1e6,
+  };
 }
 
 /** Returns the standard output of a program. Rejects unless it exits with code 0. */

@@ -1,4 +1,4 @@
-// The commands of a session store, sent through @dnd/client, and what they cost.
+// A mix of reads, writes and updates, sent through @dnd/client, and what they cost.
 //
 // The load is a closed loop: each caller sends a command as soon as it has the previous reply.
 // Every node has its own callers, which use only keys that their client should route to it. With
@@ -240,7 +240,7 @@ function sendThrough(client: Client): Send {
 }
 
 /** Returns the value of each counter on each node. */
-async function readCounters(nodes: readonly NodeProcess[]) {
+export async function readCounters(nodes: readonly NodeProcess[]) {
   const pages = await Promise.all(nodes.map(({ client }) => client.metrics()));
   const read = (pattern: RegExp) =>
     pages.map((page) => sum([...page.matchAll(pattern)].map(([, count]) => Number(count))));

@@ -1,0 +1,80 @@
+import { once } from "node:events";
+import type { AddressInfo } from "node:net";
+import { TEST_TIMEOUT_MS } from "@dnd/harness";
+import { expect } from "chai";
+import { RedisStore } from "connect-redis";
+import express from "express";
+import session from "express-session";
+import { MAX_AGE_MS, type Page, User } from "./users.ts";
+
+const VISIT: [Page, string[]][] = [
+  ["login", ["SET"]],
+  ["read", ["GET", "EXPIRE"]],
+  ["read", ["GET", "EXPIRE"]],
+  ["change", ["GET", "SET"]],
+  ["logout", ["GET", "DEL"]],
+];
+
+/** Returns connect-redis on a client that records its commands. */
+function createRecordingStore() {
+  const values = new Map<string, string>();
+  const commands: string[] = [];
+  function record(command: string, reply: unknown): Promise<unknown> {
+    commands.push(command);
+    return Promise.resolve(reply);
+  }
+
+  const client = {
+    get: (key: string) => record("GET", values.get(key)),
+    set: (key: string, value: string) => record("SET", values.set(key, value)),
+    expire: (key: string) => record("EXPIRE", values.has(key)),
+    del: ([key]: [string]) => record("DEL", values.delete(key)),
+  };
+  return { store: new RedisStore({ client }), commands };
+}
+
+describe("the commands of a visit", function () {
+  this.timeout(TEST_TIMEOUT_MS);
+
+  it("are what express-session sends through connect-redis", async () => {
+    const { store, commands } = createRecordingStore();
+    const options = { secret: "secret", resave: false, saveUninitialized: false };
+    const app = express().use(session({ ...options, store, cookie: { maxAge: MAX_AGE_MS } }));
+    app.get(["/login", "/change"], (request, response) => {
+      Object.assign(request.session, { content: request.path });
+      response.end();
+    });
+    app.get("/read", (_request, response) => response.end());
+    app.get("/logout", (request, response) => request.session.destroy(() => response.end()));
+
+    await using server = app.listen(0, "127.0.0.1");
+    await once(server, "listening");
+    const { port } = server.address() as AddressInfo;
+
+    let cookie = "";
+    for (const [page, expected] of VISIT) {
+      const response = await fetch(`http://127.0.0.1:${port}/${page}`, { headers: { cookie } });
+      await response.text();
+      cookie = response.headers.get("set-cookie")?.split(";")[0] ?? cookie;
+      expect(commands.splice(0), page).to.deep.equal(expected);
+    }
+  });
+
+  it("are what a user of the benchmark sends", async () => {
+    const { store, commands } = createRecordingStore();
+    const user = new User();
+
+    for (const [page, expected] of VISIT) {
+      await user.view(page, store);
+      expect(commands.splice(0), page).to.deep.equal(expected);
+    }
+  });
+
+  it("fail the benchmark if the session is lost", async () => {
+    const user = new User();
+    await user.view("login", createRecordingStore().store);
+
+    const outcome = await user.view("read", createRecordingStore().store).catch(String);
+    expect(outcome).to.include("missing or stale");
+  });
+});
