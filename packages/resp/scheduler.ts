@@ -10,7 +10,8 @@
 //   - A command on whole databases is a barrier. It waits for all earlier commands, and all later
 //     ones wait for it.
 import { DndError } from "@dnd/api";
-import { InFlightMap, performance, Semaphore } from "@dnd/async";
+import { InFlightMap, Semaphore } from "@dnd/async";
+import { measureSetup, type Setup } from "./collections/setup.ts";
 import { awaitTurn, needsTurn } from "./collections/turns.ts";
 import { type Step, tryChange } from "./commands/command.ts";
 import { contentOf, Draft, typeOf, Unloaded } from "./commands/types.ts";
@@ -24,7 +25,11 @@ import { startStopwatch } from "./stopwatch.ts";
  */
 export const MAX_CONCURRENT_KEYS = 64;
 
-/** An operation that has computed for this long takes on no further transaction. */
+/**
+ * An operation whose commands have computed for this long takes on no further transaction. If the
+ * setup of a collection took longer, they get as long as that, because another operation would
+ * repeat it.
+ */
 const TIME_SLICE_MS = 50;
 
 /**
@@ -213,7 +218,8 @@ async function runSteps(
   steps: Submitted[],
   signal: AbortSignal,
 ): Promise<Reply[]> {
-  const change = (current: StoredValue | undefined, now: number) => compose(steps, current, now);
+  const change = (current: StoredValue | undefined, now: number) =>
+    measureSetup((setup) => compose(steps, current, now, setup));
   let replies: Reply[] | undefined;
 
   if (steps.every(({ step }) => step.kind === "read")) {
@@ -262,8 +268,9 @@ function compose(
   steps: readonly Submitted[],
   initial: StoredValue | undefined,
   now: number,
+  setup: Readonly<Setup>,
 ): Changed<Reply[] | undefined> {
-  const startedAt = performance.now();
+  const readCpuMs = timeSteps(steps, setup);
   const replies: Reply[] = [];
   let next: Changed<unknown>["next"];
 
@@ -278,7 +285,7 @@ function compose(
       break;
     }
 
-    const changed = applyTransaction(transaction, stateAfter(initial, next), now);
+    const changed = applyTransaction(transaction, stateAfter(initial, next), now, setup);
     if (changed === "interrupted") {
       break;
     }
@@ -287,7 +294,7 @@ function compose(
     }
     changed.result.forEach((reply) => replies.push(reply));
     next = changed.next === undefined ? next : changed.next;
-  } while (replies.length < steps.length && performance.now() - startedAt < TIME_SLICE_MS);
+  } while (replies.length < steps.length && readCpuMs() < Math.max(TIME_SLICE_MS, setup.cpuMs));
 
   if (next instanceof Draft) {
     next = { value: next.value, contentType: next.contentType, expiresAt: next.expiresAt };
@@ -299,9 +306,9 @@ function applyTransaction(
   steps: readonly Submitted[],
   initial: StoredValue | undefined,
   now: number,
+  setup: Readonly<Setup>,
 ): Changed<Reply[] | undefined> | "interrupted" {
-  // A single command cannot be late, which saves it the system call.
-  const readCpuMs = steps.length > 1 ? startStopwatch() : () => 0;
+  const readCpuMs = timeSteps(steps, setup);
   const replies: Reply[] = [];
   let next: Changed<unknown>["next"];
 
@@ -330,6 +337,18 @@ function applyTransaction(
     next = changed.next === undefined ? next : changed.next;
   }
   return { next, result: replies };
+}
+
+/** Starts a stopwatch that leaves out the setup of a collection. */
+function timeSteps(steps: readonly Submitted[], setup: Readonly<Setup>): () => number {
+  // A single command cannot be late, which saves it the system call.
+  if (steps.length === 1) {
+    return () => 0;
+  }
+
+  const readCpuMs = startStopwatch();
+  const earlierSetupMs = setup.cpuMs;
+  return () => readCpuMs() - (setup.cpuMs - earlierSetupMs);
 }
 
 /** The memory that a change takes. A draft has been charged already, so only its growth counts. */

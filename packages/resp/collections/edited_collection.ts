@@ -2,7 +2,7 @@
 // the previous version readable, because a script or a transaction that fails returns to it. Each
 // version therefore takes over the map of the previous one, which rebuilds it if necessary.
 import type { CollectionType, Members } from "./encoding.ts";
-import { updateRanking } from "./ranking.ts";
+import { copyWithRankings, updateRankings } from "./ranking.ts";
 
 /** The new value of each member that changes, with null for one that is deleted. */
 export type Changes<Value> = ReadonlyMap<string, Value | null>;
@@ -57,9 +57,9 @@ export class EditedCollection<Value = unknown> implements Collection<Value> {
       base = base.#previous;
     }
 
-    const members = isEdited(base) ? base.takeMembers() : new Map(base.members);
+    const members = isEdited(base) ? base.takeMembers() : copyWithRankings(base.members);
     for (const changes of edits.reverse()) {
-      updateRanking(members, changes);
+      updateRankings(members, changes);
       changes.forEach((value, name) =>
         value === null ? members.delete(name) : members.set(name, value),
       );

@@ -7,6 +7,7 @@
 import { isUtf8 } from "node:buffer";
 import { escapeBytes, unescapeBytes } from "../keys.ts";
 import { ReplyError, toText } from "../reply.ts";
+import { asSetup } from "./setup.ts";
 
 /**
  * The members of a collection in the order of their creation. Strings are escaped like keys, and
@@ -99,7 +100,7 @@ export function decode<Value>(type: CollectionType<Value>, value: Uint8Array): M
   if (latest?.type === type && (latest.value === value || !Buffer.compare(latest.value, value))) {
     latest.value = value;
   } else {
-    latest = { type, value, members: parseMembers(type, value) };
+    latest = { type, value, members: asSetup(() => parseMembers(type, value)) };
   }
   return latest.members as Members<Value>;
 }

@@ -175,7 +175,7 @@ export const HASH_COMMANDS: Command[] = [
   {
     ...READS_HASH,
     name: "hscan",
-    summary: "Returns all matching fields and their values, as one page.",
+    summary: "Returns a page of the matching fields and their values.",
     arity: -3,
     plan: (args, client) =>
       hashes.scan(args, client, (fields, matches) =>

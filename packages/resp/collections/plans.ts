@@ -8,6 +8,13 @@ import { compileGlob } from "../glob.ts";
 import { type Reply, RefusalError } from "../reply.ts";
 import { EditedCollection } from "./edited_collection.ts";
 import { type CollectionType, fromStored, type Members, toStored } from "./encoding.ts";
+import { countWhile, hashRankingOf } from "./ranking.ts";
+
+/**
+ * Each page of a scan reads the whole value, so a small COUNT is not followed. A page still has to
+ * fit Lua's `unpack`, and the time limit of a script that runs a command for each member.
+ */
+const PAGE_MEMBERS = 1000;
 
 /** Matching takes time for each byte of the pattern and of the members, and cannot yield. */
 const MAX_PATTERN_BYTES = 512;
@@ -44,9 +51,14 @@ export class Editor<Value> {
 
   /** @returns how many of the members existed */
   delete(names: readonly string[]): number {
-    const existing = new Set(names.filter((name) => this.get(name) !== undefined));
-    existing.forEach((name) => this.changes.set(name, null));
-    return existing.size;
+    let count = 0;
+    for (const name of names) {
+      if (this.get(name) !== undefined) {
+        this.changes.set(name, null);
+        count++;
+      }
+    }
+    return count;
   }
 }
 
@@ -75,7 +87,10 @@ export class Planner<Value> {
       }
 
       const edited = new EditedCollection(previous, editor.changes);
-      this.#checkLength(edited.length, client);
+      // A collection that was stored under a higher limit must still be able to shrink.
+      if (edited.length > previous.length) {
+        this.#checkLength(edited.length, client);
+      }
       const next = edited.members.size === 0 ? null : new Draft(edited, current?.expiresAt);
       return { next, result };
     });
@@ -87,8 +102,7 @@ export class Planner<Value> {
   }
 
   /**
-   * HSCAN, SSCAN and ZSCAN. Each page would read the whole value, so the first has all members, as
-   * in Redis for a small collection.
+   * HSCAN, SSCAN and ZSCAN.
    *
    * @param pageOf returns each matching member, followed by its value if it has one
    */
@@ -97,11 +111,12 @@ export class Planner<Value> {
     client: ClientState,
     pageOf: (members: Members<Value>, matches: (member: string) => boolean) => string[],
   ): Plan {
-    toPosition(cursor);
+    const position = toPosition(cursor);
     return this.read(key, client, (members) => {
       // Redis ignores the options if the key is absent.
       const { pattern } = parseScanOptions(members.size > 0 ? options : [], { hasTypes: false });
-      return ["0", pageOf(members, toMatcher(pattern))];
+      const { page, next } = pageAt(members, position);
+      return [String(next), pageOf(page, toMatcher(pattern))];
     });
   }
 
@@ -119,6 +134,29 @@ export class Planner<Value> {
 
 export function namesOf(members: Members<unknown>): string[] {
   return Array.from(members.keys(), fromStored);
+}
+
+/**
+ * A cursor is the hash at which its page starts, so edits between two pages cannot make a scan miss
+ * a member. As in Redis, a small collection is one page, whatever the cursor.
+ */
+function pageAt<Value>(
+  members: Members<Value>,
+  cursor: number,
+): { page: Members<Value>; next: number } {
+  if (members.size <= PAGE_MEMBERS) {
+    return { page: members, next: 0 };
+  }
+
+  const ranking = hashRankingOf(members);
+  const start = countWhile(ranking, ({ score }) => score < cursor);
+  const lastHash = ranking[start + PAGE_MEMBERS - 1]?.score ?? Infinity;
+  const end = countWhile(ranking, ({ score }) => score <= lastHash);
+  const names = ranking.slice(start, end).map(({ name }) => name);
+  return {
+    page: new Map(names.map((name) => [name, members.get(name) as Value])),
+    next: ranking[end]?.score ?? 0,
+  };
 }
 
 function toMatcher(pattern: string): (member: string) => boolean {

@@ -1,10 +1,14 @@
-// The order of a sorted set: by score, and then by the bytes of the members. A set is sorted when a
-// command first needs its order, and edits keep that up to date. Otherwise each ZRANK or ZPOPMIN of
-// a transaction would sort the whole set again.
+// The orders of a collection. A sorted set is ranked by score, and then by the bytes of its names.
+// For scans and random choice, any collection is ranked with a hash of each name as its score.
+//
+// A collection is sorted when a command first needs an order, and edits keep that up to date.
+// Otherwise each ZPOPMIN or SSCAN of a transaction would sort the whole collection again.
+import { hashKey } from "@dnd/api";
 import { fromStored, type Members } from "./encoding.ts";
+import { asSetup } from "./setup.ts";
 
-/** Each change shifts the array, so after more changes than this, sorting again is cheaper. */
-const MAX_CHANGES_IN_PLACE = 64;
+/** Each insert shifts the array, so for more inserts than this, one pass over it is cheaper. */
+const MAX_INSERTS_IN_PLACE = 64;
 
 export interface Ranked {
   /** The member as it is stored. */
@@ -16,34 +20,92 @@ export interface Ranked {
 
 export type Ranking = readonly Ranked[];
 
-const rankings = new WeakMap<Members<unknown>, Ranked[]>();
+interface Order {
+  scoreOf(name: string, value: unknown): number;
+  rankings: WeakMap<Members<unknown>, Ranked[]>;
+}
+
+const BY_SCORE: Order = { scoreOf: (_name, score) => score as number, rankings: new WeakMap() };
+const BY_HASH: Order = { scoreOf: (name) => hashKey(name), rankings: new WeakMap() };
+const ORDERS = [BY_SCORE, BY_HASH];
 
 /** Returns the members in ascending order. It is valid for as long as `scores` is. */
 export function rankingOf(scores: Members<number>): Ranking {
-  let ranking = rankings.get(scores);
+  return rankingIn(BY_SCORE, scores);
+}
+
+/** Like `rankingOf`, with scores that depend only on the names, and are the same on every node. */
+export function hashRankingOf(members: Members<unknown>): Ranking {
+  return rankingIn(BY_HASH, members);
+}
+
+function rankingIn(order: Order, members: Members<unknown>): Ranking {
+  let ranking = order.rankings.get(members);
   if (ranking === undefined) {
-    ranking = Array.from(scores, ([name, score]) => toRanked(name, score)).sort(compare);
-    rankings.set(scores, ranking);
+    const rank = ([name, value]: [string, unknown]) => toRanked(name, order.scoreOf(name, value));
+    ranking = asSetup(() => Array.from(members, rank).sort(compare));
+    order.rankings.set(members, ranking);
   }
   return ranking;
 }
 
-/** Call this before changing the members of a collection. */
-export function updateRanking(members: Members<unknown>, changes: Members<unknown>): void {
-  const ranking = rankings.get(members);
-  if (ranking === undefined || changes.size > MAX_CHANGES_IN_PLACE) {
-    rankings.delete(members);
-    return;
+export function copyWithRankings<Value>(members: Members<Value>): Map<string, Value> {
+  const copy = asSetup(() => new Map(members));
+  for (const { rankings } of ORDERS) {
+    const ranking = rankings.get(members);
+    if (ranking !== undefined) {
+      rankings.set(copy, ranking.slice());
+    }
   }
+  return copy;
+}
 
-  for (const [name, score] of changes) {
-    const oldScore = members.get(name);
-    if (typeof oldScore === "number") {
-      ranking.splice(rankOf(ranking, name, oldScore), 1);
+/** Call this before changing the members of a collection. A change to null is a removal. */
+export function updateRankings(members: Members<unknown>, changes: Members<unknown>): void {
+  for (const order of ORDERS) {
+    const ranking = order.rankings.get(members);
+    // After a change to much of a collection, sorting again costs no more, and may not be needed.
+    if (ranking === undefined || changes.size > members.size / 4) {
+      order.rankings.delete(members);
+      continue;
     }
-    if (typeof score === "number") {
-      ranking.splice(rankOf(ranking, name, score), 0, toRanked(name, score));
+
+    const removedRanks: number[] = [];
+    const added: Ranked[] = [];
+    for (const [name, value] of changes) {
+      if (members.has(name)) {
+        removedRanks.push(rankOf(ranking, name, order.scoreOf(name, members.get(name))));
+      }
+      if (value !== null) {
+        added.push(toRanked(name, order.scoreOf(name, value)));
+      }
     }
+    removeAll(ranking, removedRanks);
+    insertAll(ranking, added);
+  }
+}
+
+function removeAll(ranking: Ranked[], ranks: number[]): void {
+  ranks.sort((a, b) => a - b);
+
+  // Move the members between the ranks forward, which leaves a single gap to close.
+  let gapStart = ranks[0] ?? 0;
+  for (const [index, rank] of ranks.entries()) {
+    const nextRank = ranks[index + 1] ?? rank;
+    for (let kept = rank + 1; kept < nextRank; kept++) {
+      ranking[gapStart++] = ranking[kept] as Ranked;
+    }
+  }
+  ranking.splice(gapStart, ranks.length);
+}
+
+function insertAll(ranking: Ranked[], added: Ranking): void {
+  if (added.length <= MAX_INSERTS_IN_PLACE) {
+    added.forEach((each) => ranking.splice(rankOf(ranking, each.name, each.score), 0, each));
+  } else {
+    // The sort takes linear time for the part that is in order already.
+    added.forEach((each) => ranking.push(each));
+    ranking.sort(compare);
   }
 }
 

@@ -3,6 +3,7 @@ import { randomInt } from "node:crypto";
 import { syntaxError, toInteger, toKeyword } from "../commands/arguments.ts";
 import { RefusalError, type Reply, ReplyError } from "../reply.ts";
 import { fromStored, type Members } from "./encoding.ts";
+import { hashRankingOf, type Ranked } from "./ranking.ts";
 
 /** A reply is built before its memory is reserved, so a short request must not ask for billions. */
 const MAX_REPEATED_MEMBERS = 100_000;
@@ -33,7 +34,7 @@ export function toSampler<Value>(
   withValues?: WithValues<Value>,
 ): (members: Members<Value>) => Reply {
   if (argument === undefined) {
-    return (members) => sample([...members.keys()], 1).map(fromStored)[0] ?? null;
+    return (members) => sample(members, 1).map(fromStored)[0] ?? null;
   }
   // Redis checks the syntax before the count in SRANDMEMBER, and after it in the other two.
   if (withValues === undefined && options.length > 0) {
@@ -51,7 +52,7 @@ export function toSampler<Value>(
 
   const values = options.length > 0 ? withValues : undefined;
   return (members) => {
-    const names = sample([...members.keys()], count);
+    const names = sample(members, count);
     // A large member may be chosen many times, and is decoded only once.
     const decoded = new Map<string, [Reply, Reply]>();
     for (const name of new Set(names)) {
@@ -62,16 +63,21 @@ export function toSampler<Value>(
   };
 }
 
-/** Chooses items at random, and reorders `items`. With a negative count, an item may repeat. */
-export function sample<T>(items: T[], count: number): T[] {
-  if (count < 0 && items.length > 0) {
-    return Array.from({ length: -count }, () => items[randomInt(items.length)] as T);
+/** Chooses names at random. With a negative count, a name may repeat. */
+export function sample(members: Members<unknown>, count: number): string[] {
+  const ranking = hashRankingOf(members);
+  const nameAt = (rank: number) => (ranking[rank] as Ranked).name;
+  if (count < 0 && ranking.length > 0) {
+    return Array.from({ length: -count }, () => nameAt(randomInt(ranking.length)));
   }
 
-  // The first steps of a Fisher-Yates shuffle.
-  for (let index = 0; index < Math.min(count, items.length); index++) {
-    const other = randomInt(index, items.length);
-    [items[index], items[other]] = [items[other] as T, items[index] as T];
+  // The first steps of a Fisher-Yates shuffle, which records its swaps to avoid a copy.
+  const swapped = new Map<number, string>();
+  const names: string[] = [];
+  for (let rank = 0; rank < Math.min(count, ranking.length); rank++) {
+    const other = randomInt(rank, ranking.length);
+    names.push(swapped.get(other) ?? nameAt(other));
+    swapped.set(other, swapped.get(rank) ?? nameAt(rank));
   }
-  return items.slice(0, count);
+  return names;
 }

@@ -36,7 +36,7 @@ export const SET_COMMANDS: Command[] = [
     plan([key, ...args], client) {
       const count = toPopCount(args);
       return sets.edit(key, client, (editor) => {
-        const names = sample([...editor.members.keys()], count ?? 1);
+        const names = sample(editor.members, count ?? 1);
         editor.delete(names);
         const popped = names.map(fromStored);
         return count === undefined ? (popped[0] ?? null) : new Set(popped);
@@ -83,7 +83,7 @@ export const SET_COMMANDS: Command[] = [
   {
     ...READS_SET,
     name: "sscan",
-    summary: "Returns all matching members, as one page.",
+    summary: "Returns a page of the matching members.",
     arity: -3,
     plan: (args, client) =>
       sets.scan(args, client, (members, matches) => namesOf(members).filter(matches)),

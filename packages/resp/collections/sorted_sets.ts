@@ -263,7 +263,7 @@ export const SORTED_SET_COMMANDS: Command[] = [
   {
     ...READS_SORTED_SET,
     name: "zscan",
-    summary: "Returns all matching members and their scores, as one page.",
+    summary: "Returns a page of the matching members and their scores.",
     arity: -3,
     plan: (args, client) =>
       sortedSets.scan(args, client, (scores, matches) =>

@@ -5,7 +5,7 @@ import { setImmediate } from "node:timers/promises";
 import { typeOf } from "../commands/types.ts";
 import type { StoredValue } from "../host.ts";
 
-const SMALL_COLLECTION_BYTES = 16 * 1024;
+export const SMALL_COLLECTION_BYTES: number = 16 * 1024;
 
 /** A waiting read holds its value. Beyond this total, reads skip the wait to free their memory. */
 const MAX_WAITING_BYTES = 64 * 1024 * 1024;

@@ -1,6 +1,9 @@
 // One EVAL. The script runs inside a change function, and `redis.call` applies the steps of the
 // ordinary commands to a local copy of the key. The store sees only the final state, so a script
 // has the same guarantees as INCR.
+import { HASH, SET, SORTED_SET } from "../collections/encoding.ts";
+import { hashRankingOf, rankingOf } from "../collections/ranking.ts";
+import { SMALL_COLLECTION_BYTES } from "../collections/turns.ts";
 import { toKeyword } from "../commands/arguments.ts";
 import { timeReply } from "../commands/client.ts";
 import {
@@ -11,6 +14,7 @@ import {
   hasArity,
   tryChange,
 } from "../commands/command.ts";
+import { collectionOf, contentOf, typeOf } from "../commands/types.ts";
 import type { Changed, StoredValue } from "../host.ts";
 import {
   INTERRUPTED,
@@ -24,6 +28,10 @@ import type { Script } from "./script_store.ts";
 
 /** The commands that a script may call although they name no key. */
 const KEYLESS_COMMANDS = ["echo", "ping", "time"];
+
+/** The commands that need each order of a collection. A wrong guess only costs time. */
+const NEEDS_RANKING = /z(rev|rem)?ran[gk]|zpop|z(lex)?count/i;
+const NEEDS_HASH_RANKING = /[hsz]scan|spop|rand(member|field)/i;
 
 const NO_WRITES_SHEBANG = /^#!lua .*\bno-writes\b/;
 const MAX_SHEBANG_BYTES = 256;
@@ -109,6 +117,10 @@ export class Evaluation implements Gate {
     const { client, keys, args } = this.#request;
     if (this.#failure !== undefined) {
       throw this.#failure;
+    }
+
+    if (current !== undefined && contentOf(current).length > SMALL_COLLECTION_BYTES) {
+      setUpCollection(current, this.#script as Script);
     }
 
     const effects: Effects = { now: Math.floor(now), current };
@@ -215,6 +227,33 @@ export class Evaluation implements Gate {
     const { source } = this.#script as Script;
     if (NO_WRITES_SHEBANG.test(toText(source.subarray(0, MAX_SHEBANG_BYTES)))) {
       throw new ReplyError(READ_ONLY_SCRIPT);
+    }
+  }
+}
+
+/**
+ * Decodes and sorts a collection before a script starts. The engine cannot pause its time limit, so
+ * even a script that removes one member could otherwise fail on every attempt.
+ */
+function setUpCollection(current: StoredValue, { source }: Script): void {
+  const type = [HASH, SET, SORTED_SET].find(({ name }) => name === typeOf(current));
+  if (type === undefined) {
+    return;
+  }
+
+  try {
+    const { members } = collectionOf<unknown>(current, type);
+    const text = toText(source);
+    if (type === SORTED_SET && NEEDS_RANKING.test(text)) {
+      rankingOf(collectionOf(current, SORTED_SET).members);
+    }
+    if (NEEDS_HASH_RANKING.test(text)) {
+      hashRankingOf(members);
+    }
+  } catch (error) {
+    // Malformed JSON is reported by the command that reads it. The script may only delete the key.
+    if (!(error instanceof ReplyError)) {
+      throw error;
     }
   }
 }

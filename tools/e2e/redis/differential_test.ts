@@ -156,6 +156,47 @@ describe("The Redis port of a node, compared with redis-server", function () {
     });
   }
 
+  it("pages through large collections, trims them and empties them", async () => {
+    using both = await connectToBoth();
+    const names = Array.from({ length: 10_000 }, (_, index) => `m${index}`);
+    const everyNth = (step: number) => names.filter((_, index) => index % step === 0);
+    const trimming: Command[] = [
+      ["ZPOPMIN", "z", "100"],
+      ["ZPOPMAX", "z"],
+      ["ZREM", "z", ...everyNth(71)],
+      ["ZADD", "z", ...everyNth(53).flatMap((name) => ["40", name])],
+      ["ZREMRANGEBYRANK", "z", "500", "700"],
+      ["ZRANGE", "z", "30", "60", "BYSCORE", "LIMIT", "900", "500"],
+      ["EVAL", "return #redis.call('SPOP', KEYS[1], 100)", "1", "s"],
+    ];
+    const commands: Command[] = [
+      ["SADD", "s", ...names],
+      ["HSET", "h", ...names.flatMap((name) => [name, "1"])],
+      ["ZADD", "z", ...names.flatMap((name, index) => [String(index % 97), name])],
+      ...trimming,
+      ["MULTI"],
+      ...trimming,
+      ["EXEC"],
+      ["ZRANGE", "z", "0", "-1"],
+      ["SCARD", "s"],
+    ];
+    expect(await both.dnd.pipeline(commands)).to.deep.equal(await both.redis.pipeline(commands));
+
+    for (const [key, remove] of Object.entries({ h: "HDEL", s: "SREM", z: "ZREM" })) {
+      const removePage = `
+        local page = redis.call('${key}scan', KEYS[1], ARGV[1], 'COUNT', 500)
+        redis.call('${remove}', KEYS[1], 'absent', unpack(page[2]))
+        return page[1]`;
+      for (const server of [both.redis, both.dnd]) {
+        let cursor = "0";
+        do {
+          cursor = textOf(await server.send("EVAL", removePage, "1", key, cursor));
+        } while (cursor !== "0");
+        expect(textOf(await server.send("EXISTS", key))).to.equal("0");
+      }
+    }
+  });
+
   it("prints scores alike on both sides of each change of notation", async () => {
     const boundaries = [0, 1e-4, 2 ** 53, 1e17, 2 ** 62, 2 ** 63, 1e21, Infinity];
     const scores = boundaries
