@@ -164,8 +164,9 @@ async function exit(code: number): Promise<never> {
 /** Creates a logger on standard error: human-readable on a terminal, JSON lines otherwise. */
 async function createLogger(level: NodeSettings["logLevel"]): Promise<Logger> {
   const { pino } = await import("pino");
+  const { withRedactedKeys } = await import("../core/redaction.ts");
   const options = { level, base: null, timestamp: pino.stdTimeFunctions.isoTime };
-  const logger: Logger = pino(options, await createLogStream());
+  const logger = withRedactedKeys(pino(options, await createLogStream()));
   logOutput.onRecovery = (droppedLines) => {
     logger.warn({ droppedLines }, "dropped log lines, because standard error did not accept them");
   };

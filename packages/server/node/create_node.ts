@@ -3,6 +3,7 @@ import { Credentials } from "../access/credentials.ts";
 import { reachableAddress } from "../addresses.ts";
 import type { Core } from "../core/core.ts";
 import { checkSeeds } from "../core/membership/check_seeds.ts";
+import { withRedactedKeys } from "../core/redaction.ts";
 import { startCore } from "../core/startup/start_core.ts";
 import { HttpApi } from "../http/http_api.ts";
 import { ResourceLimits } from "../http/limits/resource_limits.ts";
@@ -65,7 +66,11 @@ export async function createNode(options: NodeOptions = {}): Promise<DndNode> {
     // The ports are opened first, so that a conflict fails before the node has joined a cluster.
     await http.open();
     await redis.open();
-    core = await startCore(settings, credentials, options.logger ?? SILENT_LOGGER);
+    core = await startCore(
+      settings,
+      credentials,
+      withRedactedKeys(options.logger ?? SILENT_LOGGER),
+    );
     return await serve(core, new Metrics(core, options.droppedLogLines), { http, redis });
   } catch (error) {
     await Promise.all([http.close(), redis.close()]);
