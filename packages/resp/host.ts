@@ -106,8 +106,13 @@ export interface CommandReport {
   name: string;
   status: CommandStatus;
   durationMs: number;
-  /** What the keyspace has thrown, if anything. Anything but a `DndError` means a defect. */
+  /**
+   * What the keyspace has thrown, if anything, or an error with the code `unavailable` for
+   * CLUSTERDOWN. Anything but a `DndError` means a defect.
+   */
   failure?: unknown;
+  /** Whether the command was only queued. Its outcome is then part of the report of EXEC. */
+  isQueued?: boolean;
 }
 
 /** A request that has exceeded a limit. Many applications hide the error that they get. */

@@ -13,7 +13,10 @@ const ELEMENT_BYTES = 128;
 
 export type ProtocolVersion = 2 | 3;
 
-/** An error reply. Its message starts with an uppercase prefix, such as `ERR`. */
+/**
+ * An error reply. Its message starts with an uppercase prefix, such as `ERR`. A `cause` is reported
+ * to the host as the failure of the command.
+ */
 export class ReplyError extends Error {}
 
 /**

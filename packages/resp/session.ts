@@ -42,6 +42,8 @@ const MAX_COSTLY_COMMANDS = 8;
 /** The HTTP statuses of transient failures, after which a client may retry automatically. */
 const TRANSIENT_STATUSES = [429, 503, 504];
 
+const QUEUED: Reply = { simple: "QUEUED" };
+
 const CLIENT_GONE = invalidArgument("The client has disconnected");
 
 /** The commands since MULTI. */
@@ -185,7 +187,8 @@ export class Session {
       name: unsupported ?? lookup.spec?.name ?? "unknown",
       status: unsupported === undefined ? statusOf(reply) : "unsupported",
       durationMs: performance.now() - startedAt,
-      failure: cause,
+      failure: cause ?? (reply instanceof ReplyError ? reply.cause : undefined),
+      isQueued: reply === QUEUED,
     });
     return encodeReply(reply, protocol);
   }
@@ -253,7 +256,7 @@ export class Session {
 
     this.#queue.commands.push({ command: spec, args });
     this.#queue.bytes += request.reduce((bytes, { length }) => bytes + length + ARGUMENT_BYTES, 0);
-    return replyWith({ simple: "QUEUED" });
+    return replyWith(QUEUED);
   }
 
   /** The checks that Redis makes before it runs or queues a command. */
@@ -290,7 +293,9 @@ export class Session {
     if (name === "exec") {
       this.#queue = undefined;
       const reason = refusal.message.replace(/^ERR /, "");
-      return new ReplyError(`EXECABORT Transaction discarded because of: ${reason}`);
+      return new ReplyError(`EXECABORT Transaction discarded because of: ${reason}`, {
+        cause: refusal.cause,
+      });
     }
 
     this.#failTransaction();

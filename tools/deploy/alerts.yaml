@@ -69,15 +69,15 @@ groups:
           runbook_url: http://dnd:6080/docs/monitoring.md#dndrebalancestalled
 
       - alert: DndRequestsFail
-        # Health checks are excluded, because 503 is their normal response on an unready node.
+        # Each API has its own ratio, so that a busy one cannot hide the failures of another.
         expr: |
-          sum by (instance) (rate(dnd_http_request_duration_seconds_count{job="dnd", status=~"5..", route!~"/health.*"}[5m]))
-            / sum by (instance) (rate(dnd_http_request_duration_seconds_count{job="dnd", route!~"/health.*"}[5m])) > 0.01
+          rate(dnd_client_operation_failures_total{job="dnd"}[5m])
+            / rate(dnd_client_operations_total{job="dnd"}[5m]) > 0.01
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value | humanizePercentage }} of requests to {{ $labels.instance }} are failing"
-          description: "More than 1% of responses have a 5xx status. Check the node's log for the cause."
+          summary: "{{ $value | humanizePercentage }} of {{ $labels.api }} operations on {{ $labels.instance }} are failing"
+          description: "More than 1% of operations fail through no mistake of the client. Check the node's log for the cause."
           runbook_url: http://dnd:6080/docs/monitoring.md#dndrequestsfail
 
       - alert: DndPartitionsUnavailable

@@ -26,6 +26,10 @@ tests:
         values: 0x43 1 1
       - series: dnd_quorum_failures_total{job="dnd", instance="a", operation="write"}
         values: 0x42 9 9 9
+      - series: dnd_client_operations_total{job="dnd", instance="a", api="http"}
+        values: 0+1000x45
+      - series: dnd_client_operation_failures_total{job="dnd", instance="a", api="http"}
+        values: 0+5x45
       - series: dnd_background_failures_total{job="dnd", instance="a", task="scrub"}
         values: 0x36 1x8
       - series: dnd_anti_entropy_last_success_timestamp_seconds{job="dnd", instance="a"}
@@ -64,7 +68,11 @@ tests:
         values: 1024x45
       - series: dnd_quorum_failures_total{job="dnd", instance="a", operation="write"}
         values: 0+5x45
-      - series: dnd_http_request_duration_seconds_count{job="dnd", instance="a", route="/kv", status="503"}
+      - series: dnd_client_operations_total{job="dnd", instance="a", api="http"}
+        values: 0+9000x45
+      - series: dnd_client_operations_total{job="dnd", instance="a", api="redis"}
+        values: 0+100x45
+      - series: dnd_client_operation_failures_total{job="dnd", instance="a", api="redis"}
         values: 0+5x45
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})

@@ -7,7 +7,7 @@
 //     a *prompt* to reload its map: a single MOVED, even for a slot of this node.
 //
 // Many clients do not follow a redirect within a pipeline or a transaction, so neither starts one.
-import { slotOf } from "@dnd/api";
+import { DndError, slotOf } from "@dnd/api";
 import { performance } from "@dnd/async";
 import type { CommandSpec } from "../commands/command.ts";
 import type { ClusterState } from "../host.ts";
@@ -163,7 +163,8 @@ export class Router {
 }
 
 export function clusterDownError({ reason }: { reason: string }): ReplyError {
-  return new ReplyError(`CLUSTERDOWN ${reason}`);
+  const cause = new DndError("unavailable", reason, { status: 503 });
+  return new ReplyError(`CLUSTERDOWN ${reason}`, { cause });
 }
 
 /** Returns the arguments by which a client routes a request. */

@@ -104,6 +104,7 @@ async function handleRequest(
       // then not know that it may retry.
       checkOrigin(core.settings, ctx);
       core.failures.recordIfRefusal(REJECTIONS.overloaded);
+      metrics.operations.http.record(true);
       metrics.traffic.record({ requests: 1, errors: 1 });
       return;
     }

@@ -18,8 +18,10 @@ export interface RequestState {
   /** The path template of the route that handles the request, such as `/kv/{key}`. */
   routePath?: string;
   op?: RouteOperation;
-  /** The operations of a batch that have a result, and those of them that the node has failed. */
-  batch?: { requests: number; errors: number };
+  /** The operations of a batch and, once they have results, those that the node has failed. */
+  batch?: { requests: number; errors?: number };
+  /** Whether the node has failed the request. The status of a stream or an import may hide that. */
+  hasFailed?: boolean;
 }
 
 export type RequestContext = RouterContext<RequestState>;

@@ -5,6 +5,7 @@ import { registerCredentialMetrics } from "./credential_metrics.ts";
 import { LATENCY_BUCKETS_SECONDS } from "./instruments.ts";
 import { LimitMetrics } from "./limit_metrics.ts";
 import { registerNodeMetrics } from "./node_metrics.ts";
+import { type OperationMetrics, registerOperationMetrics } from "./operation_metrics.ts";
 import { processRegistry } from "./process_metrics.ts";
 import { RedisMetrics } from "./redis_metrics.ts";
 import { registerReplicationMetrics } from "./replication_metrics.ts";
@@ -13,8 +14,9 @@ import { TrafficHistory } from "./traffic_history.ts";
 
 /** The Prometheus metrics of a node, in their own registry because nodes can share a process. */
 export class Metrics {
-  /** HTTP request latency in seconds. Its counts also give the request rate and the error rate. */
+  /** HTTP request latency in seconds. */
   readonly requestDuration: Histogram<"method" | "status" | "route">;
+  readonly operations: OperationMetrics;
   readonly limits: LimitMetrics;
   readonly redis: RedisMetrics;
   /** Served by `GET /cluster/history`, not to Prometheus. */
@@ -29,6 +31,7 @@ export class Metrics {
       buckets: LATENCY_BUCKETS_SECONDS,
       registers: [this.#registry],
     });
+    this.operations = registerOperationMetrics(this.#registry);
     this.limits = new LimitMetrics(this.#registry);
     this.redis = new RedisMetrics(this.#registry);
     registerNodeMetrics(this.#registry, core, droppedLogLines);

@@ -103,6 +103,7 @@ async function serve(
   redis.serve({
     core,
     metrics: metrics.redis,
+    operations: metrics.operations.redis,
     traffic: metrics.traffic,
     admission,
     budget: limits.budget,

@@ -15,9 +15,11 @@ import type { Core } from "../core/core.ts";
 import { waitUntilReady } from "../core/readiness.ts";
 import type { HttpApi, KoaMiddleware } from "../http/http_api.ts";
 import type { Metrics } from "../metrics/metrics.ts";
+import { hasImportFailed } from "../metrics/operation_metrics.ts";
+import { isServerFailure } from "../metrics/traffic_history.ts";
 import type { RedisApi } from "../redis/redis_api.ts";
 import { exportLines, importLines } from "../services/backup.ts";
-import { createSharedLoading, runBatch } from "../services/batch.ts";
+import { createSharedLoading, type OperationResult, runBatch } from "../services/batch.ts";
 import { describeCluster, forgetMember, initCluster, joinCluster } from "../services/cluster.ts";
 import { execute, requireCluster, withDeadline } from "../services/execute.ts";
 import { explainKey } from "../services/explain.ts";
@@ -27,6 +29,7 @@ import { deletePrefix, listPage, scanEntries } from "../services/list.ts";
 import { describeRing, updateRing } from "../services/ring.ts";
 import type { ChangeLog } from "../services/watch/change_log.ts";
 import { watchEvents } from "../services/watch/watch.ts";
+import { CallRecorder } from "./call_recorder.ts";
 import {
   toBatchResult,
   toChange,
@@ -74,6 +77,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   readonly #core: Core;
   readonly #changes: ChangeLog;
   readonly #metrics: Metrics;
+  readonly #calls: CallRecorder;
   readonly #http: HttpApi;
   readonly #redis: RedisApi;
   /**
@@ -95,6 +99,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     this.#core = core;
     this.#changes = changes;
     this.#metrics = metrics;
+    this.#calls = new CallRecorder(metrics.operations.embedded, core.failures);
     this.#http = http;
     this.#redis = redis;
 
@@ -207,11 +212,12 @@ export class DndNode implements client.KeyValue, client.AdminApi {
 
   /** Deletes all keys with a prefix. `timeoutMs` applies to each batch of up to 1,000 keys. */
   deletePrefix(prefix: string, options?: client.DeletePrefixOptions): Promise<number> {
-    return deletePrefix(this.#core, prefix, options);
+    return this.#calls.record(deletePrefix(this.#core, prefix, options), options);
   }
 
   async list<T = unknown>(options: client.ListOptions = {}): Promise<client.Page<T>> {
-    const { entries, ...page } = await listPage(this.#core, this.#changes, options);
+    const listing = listPage(this.#core, this.#changes, options);
+    const { entries, ...page } = await this.#calls.record(listing, options);
 
     const items = entries.map((entry) => toListedItem<T>(entry, options));
     return { ...page, items };
@@ -220,7 +226,8 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   async *entries<T = unknown>(
     options: client.EntriesOptions = {},
   ): AsyncGenerator<client.Item<T>, void> {
-    for await (const entries of scanEntries(this.#core, options.prefix ?? "", options)) {
+    const pages = scanEntries(this.#core, options.prefix ?? "", options);
+    for await (const entries of this.#calls.recordStream(pages, options)) {
       yield* entries.map((entry) => toListedItem<T>(entry, options));
     }
   }
@@ -229,37 +236,17 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     operations: readonly client.BatchOperation[],
     options?: client.BatchOptions,
   ): Promise<client.BatchResult<T>[]> {
-    // Waiting without need would let the caller's next call overtake this batch.
-    if (!this.#core.replicator.membership.hasJoined) {
-      await requireCluster(this.#core, options);
-    }
-
-    const results = await runBatch(this.#core, operations, toOperation, {
-      ...options,
-      sharedLoading: this.#sharedLoading,
+    const results = await this.#calls.record(this.#runBatch(operations, options), {
+      signal: options?.signal,
+      count: operations.length,
+      countFailures: (all) => all.filter(({ status }) => isServerFailure(status)).length,
     });
     results.forEach(({ error }) => error && this.#core.failures.recordIfRefusal(error));
     return results.map(toBatchResult<T>);
   }
 
-  async *watch<T = unknown>(
-    options: client.WatchOptions = {},
-  ): AsyncGenerator<client.Change<T>, void> {
-    try {
-      await requireCluster(this.#core, options);
-    } catch (error) {
-      // An abort or a shutdown ends a watch without an error.
-      if (options.signal?.aborted === true || this.#changes.isClosed) {
-        return;
-      }
-      throw error;
-    }
-
-    for await (const { event } of watchEvents(this.#changes, options)) {
-      if (event.type !== "heartbeat") {
-        yield toChange<T>(event);
-      }
-    }
+  watch<T = unknown>(options: client.WatchOptions = {}): AsyncGenerator<client.Change<T>, void> {
+    return this.#calls.recordStream(this.#watch<T>(options), options);
   }
 
   /**
@@ -298,7 +285,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   }
 
   export(options: client.ExportOptions = {}): AsyncGenerator<client.ExportLine, void> {
-    return exportLines(this.#core, options);
+    return this.#calls.recordStream(exportLines(this.#core, options), options);
   }
 
   /** Stores the lines of an export. `timeoutMs` applies to each batch of up to 500 lines. */
@@ -306,7 +293,10 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     lines: Iterable<client.ExportLine | string> | AsyncIterable<client.ExportLine | string>,
     options?: client.ImportOptions,
   ): Promise<client.ImportResult> {
-    return importLines(this.#core, lines, options);
+    return this.#calls.record(importLines(this.#core, lines, options), {
+      signal: options?.signal,
+      countFailures: (result) => Number(hasImportFailed(result)),
+    });
   }
 
   metrics(): Promise<string> {
@@ -365,18 +355,40 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     return this.close();
   }
 
-  /** The host of an adapter may hide a refusal, as a Redis library does. */
-  async #execute<T extends Operation>(
-    operation: T,
-    options: client.BatchOptions,
-  ): Promise<ResultOf<T>> {
+  #execute<T extends Operation>(operation: T, options: client.BatchOptions): Promise<ResultOf<T>> {
+    return this.#calls.record(execute(this.#core, operation, options), options);
+  }
+
+  async #runBatch(
+    operations: readonly client.BatchOperation[],
+    options?: client.BatchOptions,
+  ): Promise<OperationResult[]> {
+    // Waiting without need would let the caller's next call overtake this batch.
+    if (!this.#core.replicator.membership.hasJoined) {
+      await requireCluster(this.#core, options);
+    }
+
+    return runBatch(this.#core, operations, toOperation, {
+      ...options,
+      sharedLoading: this.#sharedLoading,
+    });
+  }
+
+  async *#watch<T>(options: client.WatchOptions): AsyncGenerator<client.Change<T>, void> {
     try {
-      return await execute(this.#core, operation, options);
+      await requireCluster(this.#core, options);
     } catch (error) {
-      if (error instanceof DndError) {
-        this.#core.failures.recordIfRefusal(error);
+      // An abort or a shutdown ends a watch without an error.
+      if (options.signal?.aborted === true || this.#changes.isClosed) {
+        return;
       }
       throw error;
+    }
+
+    for await (const { event } of watchEvents(this.#changes, options)) {
+      if (event.type !== "heartbeat") {
+        yield toChange<T>(event);
+      }
     }
   }
 

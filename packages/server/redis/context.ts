@@ -2,6 +2,7 @@ import type { ClusterState } from "@dnd/resp";
 import type { Core } from "../core/core.ts";
 import type { Admission } from "../limits/admission.ts";
 import type { ByteBudget } from "../limits/byte_budget.ts";
+import type { OperationCounts } from "../metrics/operation_metrics.ts";
 import type { RedisMetrics } from "../metrics/redis_metrics.ts";
 import type { TrafficHistory } from "../metrics/traffic_history.ts";
 
@@ -9,6 +10,7 @@ import type { TrafficHistory } from "../metrics/traffic_history.ts";
 export interface RedisContext {
   core: Core;
   metrics: RedisMetrics;
+  operations: OperationCounts;
   /** Shared with the HTTP API, like `admission` and `budget`. */
   traffic: TrafficHistory;
   admission: Admission;

@@ -1,4 +1,4 @@
-import { DndError, invalidArgument, parseDuration } from "@dnd/api";
+import { DndError, hasCode, invalidArgument, parseDuration } from "@dnd/api";
 import type { CommandReport, Host, Keyspace, Permissions, Refusal } from "@dnd/resp";
 import { ALL_GRANTS, type Grants } from "../access/grants.ts";
 import type { Tokens } from "../access/tokens.ts";
@@ -82,11 +82,15 @@ export class ConnectionHost implements Host {
     return grants;
   }
 
-  onCommand({ name, status, durationMs, failure }: CommandReport): void {
-    const { metrics, traffic, core } = this.#context;
+  onCommand({ name, status, durationMs, failure, isQueued }: CommandReport): void {
+    const { metrics, operations, traffic, core } = this.#context;
     const isDefect = failure !== undefined && !(failure instanceof DndError);
     const hasFailed = failure instanceof DndError ? isServerFailure(failure.status) : isDefect;
     traffic.record({ requests: 1, errors: Number(hasFailed), durationMs });
+    // A long transaction that fails would otherwise count as many successes and one failure.
+    if (isQueued !== true) {
+      operations.record(hasFailed);
+    }
 
     if (status === "unsupported") {
       this.#reportUnsupported(name);
@@ -94,7 +98,8 @@ export class ConnectionHost implements Host {
     }
 
     metrics.commandDuration.observe({ command: name, status }, durationMs / 1000);
-    if (isDefect) {
+    // The keyspace logs its own failures, but a command that gets CLUSTERDOWN never reaches it.
+    if (isDefect || hasCode(failure, "unavailable")) {
       core.failures.report("Redis command", failure, { command: name });
     } else if (failure instanceof DndError) {
       core.failures.recordIfRefusal(failure);

@@ -187,6 +187,7 @@ export class RedisServer {
         metrics.disconnections.inc({ reason });
         if (reason === "memory") {
           context.core.failures.recordIfRefusal(REJECTIONS.memory);
+          context.operations.record(true);
         }
       },
     });

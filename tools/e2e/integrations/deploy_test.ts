@@ -2,6 +2,7 @@
 import { type ChildProcessWithoutNullStreams, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { cp, mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { connect } from "node:net";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
@@ -107,6 +108,57 @@ describe("Monitoring with Prometheus", function () {
     expect(status, `${stdout}${stderr}`).to.equal(0);
     const testedAlerts = (await readFile(testFile, "utf8")).match(/\bDnd\w+/g);
     expect(testedAlerts).to.include.members((await alertRules()).map(({ name }) => name));
+  });
+
+  it("fires DndRequestsFail for each API of a node that fails operations", async () => {
+    // A node that reaches no seed has no cluster, and fails every operation.
+    const failing = await createNode({ http: {}, redisPort: 0, seeds: ["127.0.0.1:1"] });
+    const { hostname, port } = new URL(`redis://${failing.redisAddress}`);
+    const redis = connect(Number(port), hostname);
+    let metrics: string;
+    try {
+      redis.write("GET key\r\n");
+      await Promise.allSettled([
+        once(redis, "data"),
+        failing.get("key"),
+        fetch(`http://${failing.httpAddress}/batch`, {
+          method: "POST",
+          headers: { "Content-Type": "application/json" },
+          body: JSON.stringify({ ops: [{ op: "get", key: "key" }] }),
+        }),
+      ]);
+      metrics = await failing.metrics();
+    } finally {
+      redis.destroy();
+      await failing.close();
+    }
+
+    // promtool replays the node's counters as if the same had happened in each of 15 minutes.
+    const counters = [...metrics.matchAll(/^(dnd_\w+_total)\{(.+)\} (\d+)$/gm)];
+    const test = {
+      interval: "1m",
+      input_series: counters.map(([, name, labels, value]) => ({
+        series: `${name}{job="dnd",${labels}}`,
+        values: `0+${value}x15`,
+      })),
+      promql_expr_test: [
+        {
+          expr: 'count by (api) (ALERTS{alertname="DndRequestsFail", alertstate="firing"})',
+          eval_time: "15m",
+          exp_samples: ["http", "redis", "embedded"].map((api) => ({
+            labels: `{api="${api}"}`,
+            value: 1,
+          })),
+        },
+      ],
+    };
+    const testFile = join(directory, "replay.json");
+    const ruleFile = join(DEPLOY_DIRECTORY, "alerts.yaml");
+    await writeFile(testFile, JSON.stringify({ rule_files: [ruleFile], tests: [test] }));
+
+    const { status, stdout, stderr } = spawnSync("promtool", ["test", "rules", testFile]);
+
+    expect(status, `${stdout}${stderr}`).to.equal(0);
   });
 
   it("links each alert to its own entry in the runbook", async () => {

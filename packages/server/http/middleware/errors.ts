@@ -1,4 +1,5 @@
 import type { Core } from "../../core/core.ts";
+import { isServerFailure } from "../../metrics/traffic_history.ts";
 import { toDndError } from "../../services/errors.ts";
 import { PROBLEM_CONTENT_TYPE, toProblem } from "../problem.ts";
 import type { RequestContext } from "../request_context.ts";
@@ -14,6 +15,7 @@ export function respondWithError(
   const error = toDndError(thrown);
   const { requestId, routePath } = ctx.state;
   logger.debug({ code: error.code, detail: error.message, requestId }, "request rejected");
+  ctx.state.hasFailed = isServerFailure(error.status);
   failures.recordIfRefusal(error);
   if (error.status >= 500) {
     failures.report("request", error, { requestId, method: ctx.method, route: routePath });

@@ -2,6 +2,7 @@
 import { BINARY_TYPE, type ImportResult, serializeExport } from "@dnd/api";
 import { z } from "zod";
 import type { Core } from "../../core/core.ts";
+import { hasImportFailed } from "../../metrics/operation_metrics.ts";
 import { exportLines, exportLineSchema, importLines } from "../../services/backup.ts";
 import type { ApiContext } from "../api_context.ts";
 import { checkConnected } from "../request_context.ts";
@@ -103,7 +104,9 @@ export function importRoute({ core, access }: ApiContext): Route {
     async handle(ctx, { lines, query }) {
       const authorize = access.authorizeOperations(ctx, "write");
       const { signal } = ctx.state.revocation;
-      ctx.body = await importLines(core, lines(), { w: query.w, authorize, signal });
+      const result = await importLines(core, lines(), { w: query.w, authorize, signal });
+      ctx.state.hasFailed = hasImportFailed(result);
+      ctx.body = result;
     },
   });
 }

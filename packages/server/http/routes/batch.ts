@@ -213,16 +213,14 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
         onFailure: (error: unknown) => resources.countIfRejection(error),
       };
       const { signal } = ctx.state.revocation;
+      ctx.state.batch = { requests: ops.length };
 
       // The keys have not been validated, and very long ones would all collide in the set.
       const keyCount = new Set(ops.map(({ key }) => key.slice(0, MAX_KEY_BYTES))).size;
       if (!tryReserve(keyCount * WAITING_KEY_BYTES + ops.length * WAITING_OPERATION_BYTES)) {
         throw REJECTIONS.memory;
       }
-      await requireCluster(core, { timeoutMs, signal }).catch((error: unknown) => {
-        ctx.state.batch = { requests: ops.length, errors: ops.length };
-        throw error;
-      });
+      await requireCluster(core, { timeoutMs, signal });
 
       const options = { r, w, timeoutMs, signal, limits };
       const results =

@@ -1,0 +1,69 @@
+import { type CallOptions, hasCode } from "@dnd/api";
+import type { FailureLog } from "../core/failure_log.ts";
+import type { OperationCounts } from "../metrics/operation_metrics.ts";
+import { isServerFailure } from "../metrics/traffic_history.ts";
+import { toDndError } from "../services/errors.ts";
+
+interface Call<T> extends Pick<CallOptions, "signal"> {
+  /** The number of operations in the call. Default: 1. */
+  count?: number;
+  /** Counts the operations that have failed although the call has a result. */
+  countFailures?: (result: T) => number;
+}
+
+/**
+ * Counts the calls of the embedded API, and logs their failures. The host of an adapter may hide an
+ * error, as a Redis library does, so the operator has to learn of it from the node.
+ */
+export class CallRecorder {
+  readonly #counts: OperationCounts;
+  readonly #failures: FailureLog;
+
+  constructor(counts: OperationCounts, failures: FailureLog) {
+    this.#counts = counts;
+    this.#failures = failures;
+  }
+
+  async record<T>(
+    call: Promise<T>,
+    { signal, count = 1, countFailures }: Call<T> = {},
+  ): Promise<T> {
+    try {
+      const result = await call;
+      this.#counts.add(count, countFailures?.(result) ?? 0);
+      return result;
+    } catch (error) {
+      this.#counts.add(count, 0);
+      this.#recordError(error, signal, count);
+      throw error;
+    }
+  }
+
+  async *recordStream<T>(
+    stream: AsyncIterable<T>,
+    { signal }: CallOptions,
+  ): AsyncGenerator<T, void> {
+    try {
+      yield* stream;
+    } catch (error) {
+      this.#recordError(error, signal, 1);
+      throw error;
+    } finally {
+      this.#counts.add(1, 0);
+    }
+  }
+
+  #recordError(thrown: unknown, signal: AbortSignal | undefined, count: number): void {
+    // The application has ended the call itself.
+    if (signal?.aborted === true || hasCode(thrown, "closed")) {
+      return;
+    }
+
+    const error = toDndError(thrown);
+    this.#counts.add(0, isServerFailure(error.status) ? count : 0);
+    this.#failures.recordIfRefusal(error);
+    if (error.status >= 500) {
+      this.#failures.report("embedded call", error);
+    }
+  }
+}
