@@ -20,9 +20,19 @@ export interface Ranked {
 
 export type Ranking = readonly Ranked[];
 
+/**
+ * A ranking, and the edits since it was last read. Applying each edit at once would shift the whole
+ * array for every HDEL of a script that removes a page.
+ */
+interface CachedRanking {
+  ranking: Ranked[];
+  removedRanks: number[];
+  added: Map<string, Ranked>;
+}
+
 interface Order {
   scoreOf(name: string, value: unknown): number;
-  rankings: WeakMap<Members<unknown>, Ranked[]>;
+  rankings: WeakMap<Members<unknown>, CachedRanking>;
 }
 
 const BY_SCORE: Order = { scoreOf: (_name, score) => score as number, rankings: new WeakMap() };
@@ -40,21 +50,24 @@ export function hashRankingOf(members: Members<unknown>): Ranking {
 }
 
 function rankingIn(order: Order, members: Members<unknown>): Ranking {
-  let ranking = order.rankings.get(members);
-  if (ranking === undefined) {
-    const rank = ([name, value]: [string, unknown]) => toRanked(name, order.scoreOf(name, value));
-    ranking = asSetup(() => Array.from(members, rank).sort(compare));
-    order.rankings.set(members, ranking);
+  const cached = order.rankings.get(members);
+  if (cached !== undefined) {
+    return applyEdits(cached);
   }
+
+  const rank = ([name, value]: [string, unknown]) => toRanked(name, order.scoreOf(name, value));
+  const ranking = asSetup(() => Array.from(members, rank).sort(compare));
+  order.rankings.set(members, { ranking, removedRanks: [], added: new Map() });
   return ranking;
 }
 
 export function copyWithRankings<Value>(members: Members<Value>): Map<string, Value> {
   const copy = asSetup(() => new Map(members));
   for (const { rankings } of ORDERS) {
-    const ranking = rankings.get(members);
-    if (ranking !== undefined) {
-      rankings.set(copy, ranking.slice());
+    const cached = rankings.get(members);
+    if (cached !== undefined) {
+      const ranking = applyEdits(cached).slice();
+      rankings.set(copy, { ranking, removedRanks: [], added: new Map() });
     }
   }
   return copy;
@@ -63,26 +76,34 @@ export function copyWithRankings<Value>(members: Members<Value>): Map<string, Va
 /** Call this before changing the members of a collection. A change to null is a removal. */
 export function updateRankings(members: Members<unknown>, changes: Members<unknown>): void {
   for (const order of ORDERS) {
-    const ranking = order.rankings.get(members);
+    const cached = order.rankings.get(members);
     // After a change to much of a collection, sorting again costs no more, and may not be needed.
-    if (ranking === undefined || changes.size > members.size / 4) {
+    if (cached === undefined || changes.size > members.size / 4) {
       order.rankings.delete(members);
       continue;
     }
 
-    const removedRanks: number[] = [];
-    const added: Ranked[] = [];
+    const { ranking, removedRanks, added } = cached;
     for (const [name, value] of changes) {
-      if (members.has(name)) {
+      if (added.has(name)) {
+        added.delete(name);
+      } else if (members.has(name)) {
         removedRanks.push(rankOf(ranking, name, order.scoreOf(name, members.get(name))));
       }
       if (value !== null) {
-        added.push(toRanked(name, order.scoreOf(name, value)));
+        added.set(name, toRanked(name, order.scoreOf(name, value)));
       }
     }
-    removeAll(ranking, removedRanks);
-    insertAll(ranking, added);
   }
+}
+
+function applyEdits({ ranking, removedRanks, added }: CachedRanking): Ranking {
+  if (removedRanks.length > 0 || added.size > 0) {
+    removeAll(ranking, removedRanks.splice(0));
+    insertAll(ranking, [...added.values()]);
+    added.clear();
+  }
+  return ranking;
 }
 
 function removeAll(ranking: Ranked[], ranks: number[]): void {
