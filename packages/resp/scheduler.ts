@@ -10,7 +10,7 @@
 //   - A command on whole databases is a barrier. It waits for all earlier commands, and all later
 //     ones wait for it.
 import { DndError } from "@dnd/api";
-import { InFlightMap, Semaphore } from "@dnd/async";
+import { InFlightMap, performance, Semaphore } from "@dnd/async";
 import { measureSetup, type Setup } from "./collections/setup.ts";
 import { awaitTurn, needsTurn } from "./collections/turns.ts";
 import { type Step, tryChange } from "./commands/command.ts";
@@ -270,7 +270,12 @@ function compose(
   now: number,
   setup: Readonly<Setup>,
 ): Changed<Reply[] | undefined> {
+  const startedAt = performance.now();
   const readCpuMs = timeSteps(steps, setup);
+  // The elapsed time is checked first, because it needs no system call.
+  const hasTimeLeft = () =>
+    performance.now() - startedAt < TIME_SLICE_MS ||
+    readCpuMs() < Math.max(TIME_SLICE_MS, setup.cpuMs);
   const replies: Reply[] = [];
   let next: Changed<unknown>["next"];
 
@@ -294,7 +299,7 @@ function compose(
     }
     changed.result.forEach((reply) => replies.push(reply));
     next = changed.next === undefined ? next : changed.next;
-  } while (replies.length < steps.length && readCpuMs() < Math.max(TIME_SLICE_MS, setup.cpuMs));
+  } while (replies.length < steps.length && hasTimeLeft());
 
   if (next instanceof Draft) {
     next = { value: next.value, contentType: next.contentType, expiresAt: next.expiresAt };

@@ -89,3 +89,19 @@ for (const { type, add, remove, scan } of [
     });
   });
 }
+
+describe("A pipeline within its time slice", () => {
+  afterEach(() => mock.reset());
+
+  it("does not ask the system for the CPU time after each command", async () => {
+    const host = new MemoryHost();
+    const send = connect(host);
+    mock.method(performance, "now", () => 0);
+    const cpuUsage = mock.method(process, "cpuUsage");
+
+    await send(...Array<string>(20).fill("incr k"));
+
+    // The host evaluates each change function twice.
+    expect(cpuUsage.mock.callCount()).to.be.at.most(2);
+  });
+});
