@@ -63,6 +63,14 @@ for (const { type, add, remove, scan } of [
       expect(await send(["eval", script, "1", "k"])).to.deep.equal([":1"]);
     });
 
+    it("is scanned in smaller pages by a script that asks for them", async () => {
+      const script = `return redis.call('${scan}', 'k', 0, 'count', ARGV[1])`;
+      for (const [count, size] of Object.entries({ 10: 100, 300: 300, 5000: 1000 })) {
+        const [reply = ""] = await send(["eval", script, "1", "k", count]);
+        expect(reply.match(/m\d+/g)).to.have.length.within(size, size + 10);
+      }
+    });
+
     it("can shrink but not grow above the size limit", async () => {
       Object.assign(host.keyspace, { maxValueBytes: 1000 });
 

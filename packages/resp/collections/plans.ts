@@ -12,9 +12,15 @@ import { countWhile, hashRankingOf } from "./ranking.ts";
 
 /**
  * Each page of a scan reads the whole value, so a small COUNT is not followed. A page still has to
- * fit Lua's `unpack`, and the time limit of a script that runs a command for each member.
+ * fit Lua's `unpack`.
  */
 const PAGE_MEMBERS = 1000;
+
+/** A script may ask for less, because a command for each member has to fit its time limit. */
+const MIN_SCRIPT_PAGE_MEMBERS = 100;
+
+/** Redis returns a compact collection of up to this size as one page, and callers rely on it. */
+const MAX_COMPACT_MEMBERS = 512;
 
 /** Matching takes time for each byte of the pattern and of the members, and cannot yield. */
 const MAX_PATTERN_BYTES = 512;
@@ -114,8 +120,12 @@ export class Planner<Value> {
     const position = toPosition(cursor);
     return this.read(key, client, (members) => {
       // Redis ignores the options if the key is absent.
-      const { pattern } = parseScanOptions(members.size > 0 ? options : [], { hasTypes: false });
-      const { page, next } = pageAt(members, position);
+      const { pattern, count } = parseScanOptions(members.size > 0 ? options : [], {
+        hasTypes: false,
+      });
+      const minSize = client.isScript === true ? MIN_SCRIPT_PAGE_MEMBERS : PAGE_MEMBERS;
+      const pageSize = Math.min(Math.max(count, minSize), PAGE_MEMBERS);
+      const { page, next } = pageAt(members, position, pageSize);
       return [String(next), pageOf(page, toMatcher(pattern))];
     });
   }
@@ -143,14 +153,15 @@ export function namesOf(members: Members<unknown>): string[] {
 function pageAt<Value>(
   members: Members<Value>,
   cursor: number,
+  pageSize: number,
 ): { page: Members<Value>; next: number } {
-  if (members.size <= PAGE_MEMBERS) {
+  if (members.size <= Math.max(pageSize, MAX_COMPACT_MEMBERS)) {
     return { page: members, next: 0 };
   }
 
   const ranking = hashRankingOf(members);
   const start = countWhile(ranking, ({ score }) => score < cursor);
-  const lastHash = ranking[start + PAGE_MEMBERS - 1]?.score ?? Infinity;
+  const lastHash = ranking[start + pageSize - 1]?.score ?? Infinity;
   const end = countWhile(ranking, ({ score }) => score <= lastHash);
   const names = ranking.slice(start, end).map(({ name }) => name);
   return {

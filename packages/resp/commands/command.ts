@@ -97,6 +97,8 @@ export interface ClientState {
   readonly id: number;
   readonly host: Host;
   readonly scripts: ScriptClient;
+  /** Set for the commands that a script calls. */
+  readonly isScript?: boolean;
   protocol: ProtocolVersion;
   database: number;
   name: string | undefined;

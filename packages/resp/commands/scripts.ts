@@ -69,7 +69,7 @@ function planEval(
   // The script gets a copy of the client's state. It runs later, and by then a pipelined SELECT may
   // have changed the connection's database.
   const request = { findScript, lookUp, keys, key, args: rest, writeRefusal };
-  const evaluation = new Evaluation({ ...request, client: { ...client } });
+  const evaluation = new Evaluation({ ...request, client: { ...client, isScript: true } });
 
   if (key === undefined) {
     return task((signal) => evaluation.runWithoutKey(signal));
