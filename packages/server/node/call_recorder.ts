@@ -1,4 +1,4 @@
-import { type CallOptions, hasCode } from "@dnd/api";
+import { type CallOptions, DndError, isError } from "@dnd/api";
 import type { FailureLog } from "../core/failure_log.ts";
 import type { OperationCounts } from "../metrics/operation_metrics.ts";
 import { isServerFailure } from "../metrics/traffic_history.ts";
@@ -54,16 +54,24 @@ export class CallRecorder {
   }
 
   #recordError(thrown: unknown, signal: AbortSignal | undefined, count: number): void {
-    // The application has ended the call itself.
-    if (signal?.aborted === true || hasCode(thrown, "closed")) {
+    const error = errorOfNode(thrown, signal);
+    if (error === undefined) {
       return;
     }
 
-    const error = toDndError(thrown);
     this.#counts.add(0, isServerFailure(error.status) ? count : 0);
     this.#failures.recordIfRefusal(error);
     if (error.status >= 500) {
       this.#failures.report("embedded call", error);
     }
   }
+}
+
+/** Returns undefined if the application has cancelled the call, or its own code has thrown. */
+function errorOfNode(thrown: unknown, signal: AbortSignal | undefined): DndError | undefined {
+  if (signal?.aborted === true) {
+    const isTimeout = isError(thrown) && thrown.name === "TimeoutError";
+    return isTimeout ? new DndError("timeout", "The caller's signal has timed out") : undefined;
+  }
+  return thrown instanceof DndError && thrown.code !== "closed" ? toDndError(thrown) : undefined;
 }

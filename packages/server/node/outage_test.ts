@@ -72,6 +72,26 @@ describe("What an operator sees of failed operations", function () {
     expect(await countsOf("embedded")).to.deep.equal({ total: 2, failed: 0 });
   });
 
+  it("counts a call whose signal times out", async () => {
+    const controller = new AbortController();
+    const call = fixture.node.increment(KEY, { signal: controller.signal });
+    controller.abort(new DOMException("Timed out", "TimeoutError"));
+    await Promise.allSettled([call]);
+
+    expect(await countsOf("embedded")).to.deep.equal({ total: 1, failed: 1 });
+  });
+
+  it("neither counts nor logs an error in the source of an import", async () => {
+    function* readLines(): Generator<string> {
+      yield JSON.stringify({ key: KEY, value: "1" });
+      throw new Error(`Cannot convert ${KEY}`);
+    }
+    await Promise.allSettled([fixture.node.import(readLines())]);
+
+    expect(log).not.to.include(SECRET);
+    expect(await countsOf("embedded")).to.deep.equal({ total: 1, failed: 0 });
+  });
+
   it("counts failures over HTTP, and names their key only to the client", async () => {
     await loseQuorum();
     const get = { op: "get", key: KEY };
