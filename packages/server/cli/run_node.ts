@@ -37,10 +37,11 @@ export async function runNode(settings: NodeSettings): Promise<void> {
   process.umask(PRIVATE_UMASK);
 
   const logger = await createLogger(settings.logLevel);
+  const { withRedactedKeys } = await import("../core/redaction.ts");
 
   // The handlers are installed before the node is up, so that a signal during startup is honoured.
   const startup = startNode(settings, logger);
-  shutDownOnSignal(startup, logger);
+  shutDownOnSignal(startup, withRedactedKeys(logger));
   reloadOnSignal(startup, logger);
 
   const node = await startup.catch(exitWithError);
@@ -164,9 +165,8 @@ async function exit(code: number): Promise<never> {
 /** Creates a logger on standard error: human-readable on a terminal, JSON lines otherwise. */
 async function createLogger(level: NodeSettings["logLevel"]): Promise<Logger> {
   const { pino } = await import("pino");
-  const { withRedactedKeys } = await import("../core/redaction.ts");
   const options = { level, base: null, timestamp: pino.stdTimeFunctions.isoTime };
-  const logger = withRedactedKeys(pino(options, await createLogStream()));
+  const logger: Logger = pino(options, await createLogStream());
   logOutput.onRecovery = (droppedLines) => {
     logger.warn({ droppedLines }, "dropped log lines, because standard error did not accept them");
   };

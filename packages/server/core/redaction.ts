@@ -18,8 +18,8 @@ const OUTERMOST_QUOTED = /".*"|".*/s;
 /** Introduces a name that the operator has chosen. */
 const NAME_LABEL = /\b(?:cluster|group|zone) $/;
 
-/** A Redis database, and a first segment that looks like a word. Neither may end the key. */
-const NAMESPACE = /^(?:redis\/\d{1,2}\/)?(?:[a-z_.-]{1,16}[:/])?(?=.)/is;
+/** A Redis database, and a first word, unless it ends the key. Mixed case suggests a random id. */
+const NAMESPACE = /^(?:redis\/\d{1,2}\/)?(?:(?:[a-z_.-]{1,16}|[A-Z_.-]{1,16})[:/])?(?=.)/s;
 
 const HASH_DIGITS = 8;
 

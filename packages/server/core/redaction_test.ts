@@ -22,6 +22,8 @@ describe("withRedactedKeys", () => {
     [`${SECRET}:cart`]: "",
     [`a" cluster "${SECRET}"\n\\`]: "",
     "redis/0/sess:": "redis/0/",
+    "XkTvbQpL:cart": "",
+    [`PHPREDIS_SESSION:${SECRET}`]: "PHPREDIS_SESSION:",
     "user/": "",
     a: "",
   };

@@ -36,6 +36,7 @@ describe("dnd start and dnd join", function () {
 
       await eventually(() => expect(node.log.join()).to.include(tokenFile));
       expect(node.log.join().match(/line 1 is invalid/g)).to.have.lengthOf(1);
+      expect(node.log.join()).to.include("<role> <token>");
     });
   });
 
