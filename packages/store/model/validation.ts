@@ -77,14 +77,14 @@ export function checkEntry(entry: Entry): void {
   if (typeof version !== "string" || !isVersion(version)) {
     throw new DndError(
       "invalid-entry",
-      `Cannot store "${key}": version "${version}" is malformed or too far in the future`,
+      `Cannot store ${JSON.stringify(key)}: version "${version}" is malformed or too far in the future`,
     );
   }
   for (const time of [expiresAt, receivedAt]) {
     if (time !== undefined && !isValidTime(time)) {
       throw new DndError(
         "invalid-entry",
-        `Cannot store "${key}": the time ${time} is not an integer in 0..${MAX_EXPIRES_AT}`,
+        `Cannot store ${JSON.stringify(key)}: the time ${time} is not an integer in 0..${MAX_EXPIRES_AT}`,
       );
     }
   }
@@ -107,5 +107,5 @@ function isValidTime(time: number): boolean {
 }
 
 function invalidValueError(key: string, reason: string): DndError {
-  return new DndError("invalid-value", `Cannot store "${key}": ${reason}`);
+  return new DndError("invalid-value", `Cannot store ${JSON.stringify(key)}: ${reason}`);
 }
