@@ -34,10 +34,11 @@ export async function tryReadOnly(
   const readQuorum = () => readStored(context, key, "quorum", signal);
   const local = await readLocalCopy(context, key);
   if (local === undefined && commands.every(({ request }) => request.isLikelyRead)) {
-    // Without a replica, this node knows of no proposal, so it never reports that a value is gone.
+    // Without a copy, this node knows of no proposal, so it never reports that a value is gone.
+    // That is checked last, because the value can expire during the evaluation.
     const stored = await readQuorum();
-    const exists = stored !== undefined && isLive(stored, clock.latest());
-    return exists ? evaluateIfUnchanged(key, stored, commands, clock) : undefined;
+    const unchanged = evaluateIfUnchanged(key, stored, commands, clock);
+    return stored !== undefined && isLive(stored, clock.latest()) ? unchanged : undefined;
   }
   if (local === undefined || hasExpired(local.record, clock)) {
     return undefined;
