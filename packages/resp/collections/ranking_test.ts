@@ -12,7 +12,7 @@ function sortedSetOf(size: number): Collection<number> {
 for (const orderOf of [rankingOf, hashRankingOf]) {
   describe(orderOf.name, () => {
     it("shifts its members once for a series of removals", () => {
-      let edited = new EditedCollection(sortedSetOf(100), new Map());
+      let edited = new EditedCollection<number>(sortedSetOf(100), new Map());
       const splice = mock.fn(Array.prototype.splice);
       Object.assign(orderOf(edited.members), { splice });
 
