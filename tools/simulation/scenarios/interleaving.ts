@@ -6,7 +6,7 @@ import type { SimulatedNode } from "../cluster/node.ts";
 import { History } from "../history/history.ts";
 import type { Operation, Outcome } from "../history/linearizability.ts";
 import { invariant } from "../invariant_violation.ts";
-import { sleep } from "../virtual_time.ts";
+import { endSimulation, sleep } from "../virtual_time.ts";
 import { KEY, rankNodes } from "./fixtures.ts";
 import type { Nodes, Scenario } from "./scenario.ts";
 
@@ -73,6 +73,8 @@ export class Stage extends History {
   /** Starts an operation, and lets it get as far as it can. */
   async begin(node: SimulatedNode, operation: Operation): Promise<{ outcome: Promise<Outcome> }> {
     const outcome = this.call(node, operation);
+    // Only a defect rejects. Unhandled, it would end the process instead of failing the scenario.
+    outcome.catch(endSimulation);
     await sleep(STEP_MS);
     return { outcome };
   }
