@@ -8,7 +8,7 @@ import { compileGlob } from "../glob.ts";
 import { type Reply, RefusalError } from "../reply.ts";
 import { EditedCollection } from "./edited_collection.ts";
 import { type CollectionType, fromStored, type Members, toStored } from "./encoding.ts";
-import { countWhile, hashRankingOf } from "./ranking.ts";
+import { hashRankingOf } from "./ranking.ts";
 
 /**
  * Each page of a scan reads the whole value, so a small COUNT is not followed. A page still has to
@@ -160,13 +160,13 @@ function pageAt<Value>(
   }
 
   const ranking = hashRankingOf(members);
-  const start = countWhile(ranking, ({ score }) => score < cursor);
-  const lastHash = ranking[start + pageSize - 1]?.score ?? Infinity;
-  const end = countWhile(ranking, ({ score }) => score <= lastHash);
+  const start = ranking.countWhile(({ score }) => score < cursor);
+  const lastHash = ranking.at(start + pageSize - 1)?.score ?? Infinity;
+  const end = ranking.countWhile(({ score }) => score <= lastHash);
   const names = ranking.slice(start, end).map(({ name }) => name);
   return {
     page: new Map(names.map((name) => [name, members.get(name) as Value])),
-    next: ranking[end]?.score ?? 0,
+    next: ranking.at(end)?.score ?? 0,
   };
 }
 

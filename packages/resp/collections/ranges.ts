@@ -2,7 +2,7 @@
 // given by rank, by score or by member, it comes down to two positions in the ranking.
 import { syntaxError, toInteger, toKeyword } from "../commands/arguments.ts";
 import { ReplyError, toText } from "../reply.ts";
-import { countWhile, type Ranked, type Ranking } from "./ranking.ts";
+import type { Ranked, Ranking } from "./ranking.ts";
 import { parseDouble } from "./scores.ts";
 
 /** `lex` compares the bytes of the members, and is meaningful only if all scores are equal. */
@@ -127,7 +127,7 @@ function boundaryAt<Field extends "score" | "member">(
 ): Boundary {
   const isAfterEquals = side === "min" ? isExclusive : !isExclusive;
   return (ranking) =>
-    countWhile(ranking, (each) => (isAfterEquals ? each[field] <= value : each[field] < value));
+    ranking.countWhile((each) => (isAfterEquals ? each[field] <= value : each[field] < value));
 }
 
 /** Counts the positions of a range from the other end. */

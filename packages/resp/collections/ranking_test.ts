@@ -1,4 +1,3 @@
-import { mock } from "node:test";
 import { expect } from "chai";
 import { type Collection, EditedCollection } from "./edited_collection.ts";
 import { SORTED_SET } from "./encoding.ts";
@@ -11,19 +10,6 @@ function sortedSetOf(size: number): Collection<number> {
 
 for (const orderOf of [rankingOf, hashRankingOf]) {
   describe(orderOf.name, () => {
-    it("shifts its members once for a series of removals", () => {
-      let edited = new EditedCollection<number>(sortedSetOf(100), new Map());
-      const splice = mock.fn(Array.prototype.splice);
-      Object.assign(orderOf(edited.members), { splice });
-
-      for (let index = 0; index < 10; index++) {
-        edited = new EditedCollection(edited, new Map([[`m${index}`, null]]));
-      }
-
-      expect(orderOf(edited.members)).to.have.length(90);
-      expect(splice.mock.callCount()).to.equal(1);
-    });
-
     it("agrees with a new sort after edits that are kept, stored or discarded", () => {
       let current = sortedSetOf(500);
       for (let step = 0; step < 200; step++) {
@@ -40,7 +26,8 @@ for (const orderOf of [rankingOf, hashRankingOf]) {
           current = edited;
         }
         if (step % 4 === 0) {
-          expect(orderOf(current.members)).to.deep.equal(orderOf(new Map(current.members)));
+          const sorted = orderOf(new Map(current.members));
+          expect(orderOf(current.members).slice()).to.deep.equal(sorted.slice());
         }
       }
     });

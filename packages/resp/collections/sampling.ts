@@ -66,7 +66,7 @@ export function toSampler<Value>(
 /** Chooses names at random. With a negative count, a name may repeat. */
 export function sample(members: Members<unknown>, count: number): string[] {
   const ranking = hashRankingOf(members);
-  const nameAt = (rank: number) => (ranking[rank] as Ranked).name;
+  const nameAt = (rank: number) => (ranking.at(rank) as Ranked).name;
   if (count < 0 && ranking.length > 0) {
     return Array.from({ length: -count }, () => nameAt(randomInt(ranking.length)));
   }

@@ -268,6 +268,7 @@ export const SORTED_SET_COMMANDS: Command[] = [
     plan: (args, client) =>
       sortedSets.scan(args, client, (scores, matches) =>
         rankingOf(scores)
+          .slice()
           .filter(({ member }) => matches(member))
           .flatMap(({ member, score }) => [member, formatStoredScore(score)]),
       ),

@@ -7,7 +7,7 @@ import { createContext, Script as VmScript } from "node:vm";
 import { LUA_REGISTRYINDEX, LuaApi, LuaType } from "wasmoon-lua5.1";
 import { INTERRUPTED, OK, type Reply, ReplyError, toText } from "../reply.ts";
 import { LuaHeap, MAX_HEAP_BYTES, type WasmMemory } from "./heap.ts";
-import { type Invocation, SCRIPT_TIMEOUT_MS, stoppedScriptError } from "./invocation.ts";
+import { type Invocation, memoryLimitError, SCRIPT_TIMEOUT_MS } from "./invocation.ts";
 import { PRELUDE } from "./prelude.ts";
 import { type Script, sha1Hex } from "./script_store.ts";
 
@@ -48,7 +48,10 @@ export class LuaEngine {
   readonly #context = createContext({ enter: () => this.#enter() });
   #task: (() => void) | undefined;
   #invocation: Invocation | undefined;
-  /** How many more bytes may be copied out of Lua for the current reply or command. */
+  /**
+   * How many more bytes may be copied out of Lua for the reply, or for all commands together. A
+   * collection keeps the arguments of its edits until the script ends.
+   */
   #remainingBytes = 0;
 
   static async load(): Promise<LuaEngine> {
@@ -88,7 +91,8 @@ export class LuaEngine {
     this.#invocation = invocation;
 
     try {
-      this.#entry.runInContext(this.#context, { timeout: SCRIPT_TIMEOUT_MS });
+      const timeout = invocation?.timeoutMs ?? SCRIPT_TIMEOUT_MS;
+      this.#entry.runInContext(this.#context, { timeout });
     } catch (error) {
       this.isUsable = false;
       if ((error as NodeJS.ErrnoException).code === "ERR_SCRIPT_EXECUTION_TIMEOUT") {
@@ -104,7 +108,7 @@ export class LuaEngine {
     this.#heap.restore();
     this.isUsable = this.#module.HEAPU8.length <= MAX_ENGINE_BYTES;
     if (isExhausted) {
-      throw stoppedScriptError("memory");
+      throw memoryLimitError();
     }
     return reply;
   }
@@ -215,7 +219,6 @@ export class LuaEngine {
     const [lua, state] = [this.#lua, this.#state];
     const count = lua.lua_gettop(state);
     const args: Buffer[] = [];
-    this.#remainingBytes = MAX_HEAP_BYTES;
 
     for (let index = 1; index <= count; index++) {
       const type = lua.lua_type(state, index);
@@ -375,5 +378,5 @@ export class LuaEngine {
 function toLimitError(error: unknown): unknown {
   const { name } = error as Error;
   // A pattern recurses for each repetition, until the native stack overflows or WebAssembly traps.
-  return name === "RangeError" || name === "RuntimeError" ? stoppedScriptError("memory") : error;
+  return name === "RangeError" || name === "RuntimeError" ? memoryLimitError() : error;
 }

@@ -24,6 +24,7 @@ import {
   toText,
   UnsupportedError,
 } from "../reply.ts";
+import { scriptTimeoutMs } from "./invocation.ts";
 import type { Script } from "./script_store.ts";
 
 /** The commands that a script may call although they name no key. */
@@ -119,14 +120,13 @@ export class Evaluation implements Gate {
       throw this.#failure;
     }
 
-    if (current !== undefined && contentOf(current).length > SMALL_COLLECTION_BYTES) {
-      setUpCollection(current, this.#script as Script);
-    }
+    const isLarge = current !== undefined && contentOf(current).length > SMALL_COLLECTION_BYTES;
+    const memberCount = isLarge ? setUpCollection(current, this.#script as Script) : 0;
 
     const effects: Effects = { now: Math.floor(now), current };
     const call = (request: Buffer[]) => this.#call(request, effects);
     this.#hasRun = true;
-    const invocation = { keys, args, call };
+    const invocation = { keys, args, call, timeoutMs: scriptTimeoutMs(memberCount) };
     const reply = client.scripts.runner.run(this.#script as Script, this.#usage, invocation);
     if (reply === INTERRUPTED) {
       this.#hasRun = false;
@@ -234,11 +234,13 @@ export class Evaluation implements Gate {
 /**
  * Decodes and sorts a collection before a script starts. The engine cannot pause its time limit, so
  * even a script that removes one member could otherwise fail on every attempt.
+ *
+ * @returns the number of members, which is 0 for any other value
  */
-function setUpCollection(current: StoredValue, { source }: Script): void {
+function setUpCollection(current: StoredValue, { source }: Script): number {
   const type = [HASH, SET, SORTED_SET].find(({ name }) => name === typeOf(current));
   if (type === undefined) {
-    return;
+    return 0;
   }
 
   try {
@@ -250,11 +252,13 @@ function setUpCollection(current: StoredValue, { source }: Script): void {
     if (NEEDS_HASH_RANKING.test(text)) {
       hashRankingOf(members);
     }
+    return members.size;
   } catch (error) {
     // Malformed JSON is reported by the command that reads it. The script may only delete the key.
     if (!(error instanceof ReplyError)) {
       throw error;
     }
+    return 0;
   }
 }
 

@@ -28,8 +28,11 @@ export class LuaHeap {
 
   readonly #memory: WasmMemory;
   readonly #arena: number;
-  /** The blocks outside of the arena. */
-  readonly #blocks = new Set<number>();
+  /**
+   * Whether each address outside of the arena has a block. A freed address is soon used again, and
+   * V8 takes linear time to delete and add the same key of a large map over and over.
+   */
+  readonly #blocks = new Map<number, boolean>();
   #snapshot = new Uint8Array();
   #arenaOffset = 0;
   #usedBytes = 0;
@@ -52,7 +55,8 @@ export class LuaHeap {
       this.#memory.HEAPU8.copyWithin(block, pointer, pointer + Math.min(oldBytes, newBytes));
     }
 
-    if (this.#blocks.delete(pointer)) {
+    if (this.#blocks.get(pointer) === true) {
+      this.#blocks.set(pointer, false);
       this.#memory._free(pointer);
     }
     this.#usedBytes += newBytes - oldBytes;
@@ -69,7 +73,11 @@ export class LuaHeap {
   }
 
   restore(): void {
-    this.#blocks.forEach((block) => this.#memory._free(block));
+    for (const [block, isAllocated] of this.#blocks) {
+      if (isAllocated) {
+        this.#memory._free(block);
+      }
+    }
     this.#blocks.clear();
     this.#memory.HEAPU8.set(this.#snapshot, this.#arena);
     this.#arenaOffset = this.#snapshot.length;
@@ -86,7 +94,7 @@ export class LuaHeap {
 
     const block = this.#memory._malloc(bytes);
     if (block !== 0) {
-      this.#blocks.add(block);
+      this.#blocks.set(block, true);
     }
     return block;
   }

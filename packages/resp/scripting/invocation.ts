@@ -5,18 +5,35 @@ import { MAX_HEAP_BYTES } from "./heap.ts";
 
 export const SCRIPT_TIMEOUT_MS = 250;
 
-const LIMITS = {
-  time: `its time limit of ${SCRIPT_TIMEOUT_MS} ms`,
-  memory: `its memory limit of ${MAX_HEAP_BYTES / 2 ** 20} MiB, or nested too deeply`,
-};
+/** A script may call a command for each member, so its time limit grows with its collection. */
+const MEMBERS_PER_MS = 25;
+
+/** The node serves nothing meanwhile, and an update that runs a script twice must not time out. */
+const MAX_SCRIPT_TIMEOUT_MS = 2500;
 
 export interface Invocation {
   keys: readonly Buffer[];
   args: readonly Buffer[];
+  timeoutMs: number;
   /** Serves `redis.call`. It returns an error reply instead of throwing it. */
   call(request: Buffer[]): Reply;
 }
 
-export function stoppedScriptError(limit: keyof typeof LIMITS): LimitError {
-  return new LimitError(`ERR the script has exceeded ${LIMITS[limit]}, and has changed nothing`);
+/** Returns the time limit of a script whose key has a collection of this size, which may be 0. */
+export function scriptTimeoutMs(memberCount: number): number {
+  const neededMs = Math.floor(memberCount / MEMBERS_PER_MS);
+  return Math.min(Math.max(neededMs, SCRIPT_TIMEOUT_MS), MAX_SCRIPT_TIMEOUT_MS);
+}
+
+export function timeLimitError(timeoutMs: number): LimitError {
+  return stoppedScriptError(`its time limit of ${timeoutMs} ms`);
+}
+
+export function memoryLimitError(): LimitError {
+  const limit = `${MAX_HEAP_BYTES / 2 ** 20} MiB`;
+  return stoppedScriptError(`its memory limit of ${limit}, or nested too deeply`);
+}
+
+function stoppedScriptError(limit: string): LimitError {
+  return new LimitError(`ERR the script has exceeded ${limit}, and has changed nothing`);
 }

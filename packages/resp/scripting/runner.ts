@@ -15,13 +15,18 @@ import { performance } from "@dnd/async";
 import { INTERRUPTED, LimitError, type Reply } from "../reply.ts";
 import { startStopwatch } from "../stopwatch.ts";
 import type { LuaEngine } from "./engine.ts";
-import { type Invocation, SCRIPT_TIMEOUT_MS, stoppedScriptError } from "./invocation.ts";
+import {
+  type Invocation,
+  memoryLimitError,
+  SCRIPT_TIMEOUT_MS,
+  timeLimitError,
+} from "./invocation.ts";
 import type { Script } from "./script_store.ts";
 
 const SLOW_SCRIPT_MS = 10;
 
 /** Less than the time limit, or an endless script that shares its core would always run twice. */
-const MAX_INTERRUPTED_MS = SCRIPT_TIMEOUT_MS / 2;
+const MAX_INTERRUPTED_SHARE = 0.5;
 
 /**
  * How long the lower limit applies to a connection after a slow script. If the penalty never
@@ -113,9 +118,10 @@ export class ScriptRunner {
       throw new LimitError("ERR the client has disconnected, and the script has changed nothing");
     }
     if (engine?.isUsable !== true) {
-      throw stoppedScriptError("memory");
+      throw memoryLimitError();
     }
 
+    const timeoutMs = invocation?.timeoutMs ?? SCRIPT_TIMEOUT_MS;
     const startedAt = performance.now();
     const readCpuMs = startStopwatch();
     let reply: Reply = null;
@@ -124,16 +130,17 @@ export class ScriptRunner {
       reply = engine.run(script, invocation);
       if (reply === INTERRUPTED) {
         usage.interruptedMs += readCpuMs();
-        if (usage.interruptedMs >= MAX_INTERRUPTED_MS) {
-          chargedMs = SCRIPT_TIMEOUT_MS;
-          throw stoppedScriptError("time");
+        if (usage.interruptedMs >= timeoutMs * MAX_INTERRUPTED_SHARE) {
+          chargedMs = timeoutMs;
+          throw timeLimitError(timeoutMs);
         }
       }
       return reply;
     } finally {
       chargedMs ??= readCpuMs();
       this.#budgetMs -= chargedMs;
-      extendCooldown(performance.now() - startedAt);
+      // Other work has waited for all the elapsed time, but only a pause exceeds the time limit.
+      extendCooldown(Math.min(performance.now() - startedAt, timeoutMs));
 
       const hasBrokenEngine = !this.hasEngine && reply !== INTERRUPTED;
       if (chargedMs > SLOW_SCRIPT_MS || hasBrokenEngine) {
@@ -177,9 +184,7 @@ export class ScriptRunner {
   }
 }
 
-/** Other work has waited for all the elapsed time, but only a pause exceeds the time limit. */
-function extendCooldown(elapsedMs: number): void {
-  const durationMs = Math.min(elapsedMs, SCRIPT_TIMEOUT_MS);
+function extendCooldown(durationMs: number): void {
   const startsAt = Math.max(cooldownEndsAt + durationMs, performance.now());
   cooldownEndsAt = startsAt + durationMs * COOLDOWN_PER_MS;
 }
