@@ -14,6 +14,7 @@ import {
   type Priority,
   setImmediate,
   SharedDeadlines,
+  sleep,
 } from "@dnd/async";
 import { type EntryHeader, partitionOf } from "@dnd/protocol";
 import { update } from "./atomic/update.ts";
@@ -48,6 +49,7 @@ import type { ListRequest, ListResult } from "./replica/list_page.ts";
 import type { ScanRequest } from "./replica/scan_page.ts";
 
 const DEFAULT_TIMEOUT_MS = 10_000;
+const DRAIN_POLL_INTERVAL_MS = 10;
 const READS_PER_YIELD = 128;
 
 /** The time constant of request rates. */
@@ -219,6 +221,16 @@ export class RequestCoordinator {
    */
   awaitStart(signal?: AbortSignal): Promise<void> {
     return this.#coordinate(() => Promise.resolve(), signal);
+  }
+
+  /** Refuses all further requests as `closed`, and waits up to 10 s for those in progress. */
+  async drain(): Promise<void> {
+    this.#startupGate.close();
+
+    const deadline = performance.now() + DEFAULT_TIMEOUT_MS;
+    while (this.#requestsInFlight > 0 && performance.now() < deadline) {
+      await sleep(DRAIN_POLL_INTERVAL_MS);
+    }
   }
 
   /** How many reads of each level are waiting for a replica to send their value. */

@@ -49,6 +49,8 @@ export async function decommission(node: LeavingNode, storeBytes: number): Promi
   // Record the decommission in node.json before leaving. In the other order, a node that crashed
   // between the two steps would rejoin the cluster when it restarts.
   await node.markDecommissioned();
+  // Peers refuse the RPCs of a former member, so a write in progress would have an unknown outcome.
+  await node.replicator.coordinator.drain();
   await node.gossip.leave();
   return warnings;
 }
