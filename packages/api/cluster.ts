@@ -90,7 +90,7 @@ export function describeMemberState({ state, stalled, keyMismatch }: Member): st
  * - `replacement-blocked`: a member has been down for too long, but replacing it would be unsafe.
  * - `purge-horizon-held`: a member has kept the cluster from purging tombstones for six hours.
  * - `too-few-members`: the cluster has several members, but fewer than its replication factor.
- * - `shared-host`: the node's host, one of three or more, has most replicas of some partition.
+ * - `shared-host`: the node's host or `--machine` has most replicas of some partition.
  * - `uneven-groups`: a replica group is too large or mixed, or only some members have a group.
  * - `clock-skew`: the node's clock differs from the cluster's time, or its time is unconfirmed.
  */

@@ -19,7 +19,7 @@ const SERVICE_LINK_REMEDY =
 type OptionsInput = Partial<z.input<typeof optionsSchema>>;
 
 /** Two addresses of this length fit into the metadata that a node gossips. */
-const MAX_ADVERTISED_LENGTH = 110;
+const MAX_ADVERTISED_LENGTH = 100;
 
 /** Returns the name under which the user knows an option, such as `--data-dir` for `dataDir`. */
 type DisplayName = (name: OptionName) => string;

@@ -226,6 +226,12 @@ export const optionsSchema = z.strictObject({
     description: "Replica group of the node; the members of a group store the same partitions",
     placeholder: "name",
   }),
+  machine: stringMatching(/^[!-~]{1,253}$/, "a host name of up to 253 characters")
+    .optional()
+    .meta({
+      description: "Machine on which the node's container runs, to warn if it has most replicas",
+      placeholder: "name",
+    }),
   weight: weight.default(1).meta({
     description: "Capacity relative to other nodes; a higher weight is assigned more partitions",
     placeholder: "n",

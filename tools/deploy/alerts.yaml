@@ -117,6 +117,18 @@ groups:
             restart the members that are down, or add a node.
           runbook_url: http://dnd:6080/docs/monitoring.md#dndnofailuretolerance
 
+      - alert: DndSharedHost
+        # The delay leaves time for the other nodes of a new group to join.
+        expr: dnd_shared_host{job="dnd"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The machine of {{ $labels.instance }} has most replicas of some keys"
+          description: >-
+            If that machine fails, quorum requests for those keys fail. `dnd status` names the
+            machine and its members. Move one of them, or set zones.
+          runbook_url: http://dnd:6080/docs/monitoring.md#dndsharedhost
+
       - alert: DndPeersUnreachable
         expr: dnd_peers_unreachable{job="dnd"} > 0
         for: 5m

@@ -111,6 +111,19 @@ tests:
         exp_samples:
           - { labels: '{alertname="DndNoFailureTolerance"}', value: 1 }
 
+  - name: A drain has moved a node to the machine of another
+    interval: 1m
+    input_series:
+      - series: dnd_shared_host{job="dnd", instance="a"}
+        values: 0x30 1x14
+      - series: dnd_shared_host{job="dnd", instance="b"}
+        values: 0x45
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 45m
+        exp_samples:
+          - { labels: '{alertname="DndSharedHost"}', value: 1 }
+
   - name: A standalone node, scraped together with a healthy cluster
     interval: 1m
     input_series:

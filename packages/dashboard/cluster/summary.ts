@@ -415,7 +415,7 @@ function checkSharedHosts({ ring }: ClusterState): Condition | undefined {
     headline: "some partitions have a majority of their replicas on one host",
     effect:
       "If that host fails, their quorum requests fail. Losing its disks can lose quorum writes.",
-    remedy: "Spread the replicas over the hosts with `--zone`, as the issues below describe.",
+    remedy: "Spread the replicas over the hosts, as the issues below describe.",
   };
 }
 

@@ -109,3 +109,10 @@ function formatCell(cell: Cell): string {
 function style(format: Parameters<typeof styleText>[0], text: string): string {
   return styleText(format, text, { stream: process.stdout });
 }
+
+/** Prints the warning of a result, if it has one, to standard error. */
+export function printWarning({ warning }: { warning?: string | undefined }): void {
+  if (warning !== undefined) {
+    process.stderr.write(`dnd: Warning: ${escapeControls(warning)}\n`);
+  }
+}

@@ -50,6 +50,15 @@ export function registerMemberMetrics(
     },
   });
 
+  registerGauge(registry, {
+    name: "dnd_shared_host",
+    help: "1 while this node's host has a majority of the replicas of some partition, else 0",
+    async read() {
+      const issues = await sampleIssues();
+      return issues && Number(issues.some(({ code }) => code === "shared-host"));
+    },
+  });
+
   new Gauge({
     name: "dnd_purge_horizon_held",
     help: "1 for the name of each member that holds a purge horizon older than six hours",

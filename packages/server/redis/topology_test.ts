@@ -47,7 +47,7 @@ describe("The Redis Cluster port", function () {
 
   it("refuses unusable options before it starts", async () => {
     await assert.rejects(start({ redisClusterAdvertise: "10.0.0" }), /redisClusterAdvertise "10/);
-    await assert.rejects(start({ redisClusterAdvertise: "a".repeat(111) }), /110 characters/);
+    await assert.rejects(start({ redisClusterAdvertise: "a".repeat(101) }), /100 characters/);
     await assert.rejects(start({ redisPort: 7000, redisClusterPort: 7000 }), /must be different/);
     await assert.rejects(start({ redisPort: "off", serverAddress: "0.0.0.0" }), /tokenFile/);
   });

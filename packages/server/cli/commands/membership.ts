@@ -1,9 +1,8 @@
-import process from "node:process";
-import { describeMemberState, DndError, type Member, type RemovalResult } from "@dnd/api";
+import { describeMemberState, DndError, type Member } from "@dnd/api";
 import type { Command } from "commander";
 import { addClientCommand, type ClientFlags, createClientFromFlags } from "../client_options.ts";
 import { showLeaveProgress } from "../leave_progress.ts";
-import { type Cell, escapeControls, printJson, printTable } from "../output.ts";
+import { type Cell, printJson, printTable, printWarning } from "../output.ts";
 
 /** Tables abbreviate ids, as Git does. `dnd forget` accepts a prefix, and `--json` has full ids. */
 const SHORT_ID_LENGTH = 8;
@@ -79,12 +78,6 @@ async function forget(nameOrId: string, flags: ClientFlags & { force?: boolean }
     .map((member): Candidate => ({ ...member, state: "dead" }));
   const member = findMember([...members, ...replaced], nameOrId);
   printWarning(await client.forget(member.id, { force: flags.force }));
-}
-
-function printWarning({ warning }: RemovalResult): void {
-  if (warning !== undefined) {
-    process.stderr.write(`dnd: Warning: ${escapeControls(warning)}\n`);
-  }
 }
 
 /**

@@ -11,7 +11,7 @@ import {
 import { describeCredentials } from "../credentials.ts";
 import { CommandError, ExitCode } from "../exit_code.ts";
 import { describeHealth, describeIssues, describeTolerance } from "../health.ts";
-import { formatCount, printFields, printJson, printParagraph } from "../output.ts";
+import { formatCount, printFields, printJson, printParagraph, printWarning } from "../output.ts";
 
 interface StatusFlags extends ClientFlags {
   ready?: boolean;
@@ -64,6 +64,13 @@ async function checkCluster(client: Client): Promise<void> {
       `and its failure tolerance is ${describeTolerance(ring)}`;
     throw new CommandError({ code: "check-failed", message }, ExitCode.failure);
   }
+
+  // A shared host must not fail the check, because the remedy is to restart members one at a time.
+  const reporters = ring.members.map(({ name, issues }) => ({
+    name,
+    issues: issues.filter(({ code }) => code === "shared-host"),
+  }));
+  describeIssues(reporters).forEach((warning) => printWarning({ warning }));
 }
 
 async function showStatus(client: Client, flags: ClientFlags): Promise<void> {

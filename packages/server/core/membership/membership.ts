@@ -16,7 +16,7 @@ import { foreignClusterIssue } from "./cluster_id.ts";
 import type { Founding } from "./founding.ts";
 import { checkGroups } from "./groups.ts";
 import { readMetadata } from "./metadata.ts";
-import { checkSharedHost } from "./shared_host.ts";
+import { checkSharedHost, type HostedPeer } from "./shared_host.ts";
 
 /**
  * The members with which this node replicates. The replicator and the RPC server start before
@@ -25,11 +25,12 @@ import { checkSharedHost } from "./shared_host.ts";
 export class NodeMembership {
   readonly #logger: Logger;
   readonly #ephemeral: boolean;
+  readonly #machine: string | undefined;
   #gossip: GossipNode | undefined;
   #founding: Founding | undefined;
   #replicator: Replicator | undefined;
-  #self: Peer | undefined;
-  #peers: Peer[] = [];
+  #self: HostedPeer | undefined;
+  #peers: HostedPeer[] = [];
 
   /** What the previous run knew. It applies until gossip is connected. */
   #saved: { clusterId: string | undefined; departedIds: Set<string> } | undefined;
@@ -41,6 +42,7 @@ export class NodeMembership {
   ) {
     this.#logger = logger;
     this.#ephemeral = settings.ephemeral;
+    this.#machine = settings.machine;
     this.#saved = snapshot && {
       clusterId: snapshot.clusterId,
       departedIds: departedIdsOf(snapshot),
@@ -62,7 +64,11 @@ export class NodeMembership {
     return [
       ...(this.#founding?.issues ?? []),
       ...this.#gossip.foreignNodes().map((node) => foreignClusterIssue(node, self)),
-      ...checkSharedHost(this.#gossip, this.#peers, this.#replicator.membership),
+      ...checkSharedHost(
+        { ...this.#self, machine: this.#machine },
+        this.#peers,
+        this.#replicator.membership,
+      ),
       ...checkGroups(this.#self, this.#peers, this.#replicator.membership.replicationFactor),
     ];
   }
@@ -103,7 +109,7 @@ export class NodeMembership {
   /** Starts to follow gossip, and notifies the replicator of every change. */
   connect(gossip: GossipNode, replicator: Replicator, founding: Founding): void {
     const currentPeers = () => gossip.members().filter(isPeer).map(toPeer);
-    const refresh = (peers: Peer[]) => {
+    const refresh = (peers: HostedPeer[]) => {
       const self = gossip.members().find((member) => member.self);
       this.#self = self && toPeer(self);
       this.#peers = peers;
@@ -211,8 +217,8 @@ function isPeer({ self, state, ephemeral }: GossipMember | DepartedMember): bool
   return !self && !hasDeparted(state) && !hasLostData;
 }
 
-function toPeer(member: GossipMember): Peer {
-  const { zone, group, weight, leaving } = readMetadata(member);
+function toPeer(member: GossipMember): HostedPeer {
+  const { zone, group, weight, host, leaving } = readMetadata(member);
 
   return {
     id: member.id,
@@ -221,6 +227,7 @@ function toPeer(member: GossipMember): Peer {
     zone,
     group,
     weight,
+    host,
     isAlive: member.state === "alive" || member.state === "suspect",
     isStopped: member.state === "stopped",
     isStalled: member.stalled,

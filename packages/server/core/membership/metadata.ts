@@ -1,12 +1,18 @@
 // The application data that each node attaches to its gossip record.
+import { createHash } from "node:crypto";
 import type { GossipMember, GossipNode } from "@dnd/gossip";
 import type { VersionedMap } from "@dnd/store";
 import { isHostPort } from "../../addresses.ts";
+import type { NodeSettings } from "../../options.ts";
+
+const MACHINE_HASH_LENGTH = 8;
 
 export interface NodeMetadata {
   zone?: string;
   group?: string;
   weight?: number;
+  /** A hash of the machine's name, for which there is no room. */
+  host?: string;
   /** The `host:port` of the HTTP API. */
   http?: string;
   /** The `host:port` of the Redis Cluster port, while clients should use it. */
@@ -19,14 +25,22 @@ export interface NodeMetadata {
   leaving?: boolean;
 }
 
+/** Returns the fields that do not change while the node runs. */
+export function fixedMetadata({ zone, group, weight, machine }: NodeSettings): NodeMetadata {
+  const hash = machine && createHash("sha256").update(machine).digest("base64url");
+  return { zone, group, weight, host: hash?.slice(0, MACHINE_HASH_LENGTH) };
+}
+
 /** Reads the metadata of a member. It came over the network, so invalid fields are dropped. */
 export function readMetadata({ metadata }: GossipMember): NodeMetadata {
-  const { zone, group, weight, http, redisCluster, draining, availableBytes, leaving } = metadata;
+  const { zone, group, weight, host, http, redisCluster, draining, availableBytes, leaving } =
+    metadata;
 
   return {
     zone: typeof zone === "string" ? zone : undefined,
     group: typeof group === "string" ? group : undefined,
     weight: typeof weight === "number" && weight > 0 ? weight : undefined,
+    host: typeof host === "string" ? host : undefined,
     http: typeof http === "string" ? http : undefined,
     redisCluster: isHostPort(redisCluster) ? redisCluster : undefined,
     draining: draining === true,

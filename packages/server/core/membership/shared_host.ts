@@ -2,32 +2,40 @@
 // one machine without a common zone, that machine can have most replicas of a partition, although
 // the cluster looks as if it could lose any member.
 //
-// A *host* is an advertised address without its port. Nodes that share a machine but have addresses
-// of their own, such as pods, cannot be recognized. The check uses the assignment rather than the
-// current replicas, so that its verdict does not change during a transfer or an outage.
+// A *host* is the machine that a node names with `--machine`, or else its advertised address
+// without the port. The check uses the assignment rather than the current replicas, so that its
+// verdict does not change during a transfer or an outage.
 import type { Issue } from "@dnd/api";
 import { PARTITION_COUNT } from "@dnd/protocol";
 import type { Membership, Peer } from "@dnd/replication";
 
-/** With fewer hosts, no placement lets quorums survive the loss of each of them. */
+/**
+ * With fewer hosts, no placement lets quorums survive the loss of each of them. An operator who has
+ * chosen the addresses knows that. A node that names its machine reports it all the same, because a
+ * scheduler may have moved it there unnoticed.
+ */
 const MIN_HOSTS = 3;
 
-type Member = Pick<Peer, "id" | "address" | "isLeaving">;
+export interface HostedPeer extends Peer {
+  /** Equal for the members that name the same machine. */
+  readonly host?: string | undefined;
+}
 
 /** Returns an issue if this node's host is assigned most of the replicas of some partition. */
 export function checkSharedHost(
-  self: Member,
-  peers: readonly Member[],
+  self: HostedPeer & { machine?: string | undefined },
+  peers: readonly HostedPeer[],
   assignment: Pick<Membership, "preferenceList" | "replicationFactor">,
 ): Issue[] {
   const host = hostOf(self);
   // A member at this node's own address is no neighbour, but a predecessor that has lost its disk.
-  const isStaying = ({ isLeaving, address }: Member) =>
+  const isStaying = ({ isLeaving, address }: HostedPeer) =>
     isLeaving !== true && address !== self.address;
   const members = [self, ...peers.filter(isStaying)];
   const localIds = new Set(members.filter((each) => hostOf(each) === host).map(({ id }) => id));
   const hostCount = new Set(members.map(hostOf)).size;
-  if (localIds.size === 1 || hostCount < MIN_HOSTS || assignment.replicationFactor === undefined) {
+  const isDeliberate = self.machine === undefined && hostCount < MIN_HOSTS;
+  if (localIds.size === 1 || isDeliberate || assignment.replicationFactor === undefined) {
     return [];
   }
 
@@ -48,14 +56,18 @@ export function checkSharedHost(
     return [];
   }
 
+  const remedy =
+    self.machine === undefined
+      ? describeRemedy(replicaCount, members)
+      : "Move a node to another machine, or spread the replicas over three machines with zones";
   const message =
-    `The host ${host} has a majority of the replicas of ${affectedCount} of ${PARTITION_COUNT} ` +
-    `partitions, which lose their quorum if it fails. ${describeRemedy(replicaCount, members)}`;
+    `The host ${self.machine ?? host} has a majority of the replicas of ${affectedCount} of ` +
+    `${PARTITION_COUNT} partitions, which lose their quorum if it fails. ${remedy}`;
   return [{ code: "shared-host", message }];
 }
 
 /** Replicas are spread evenly over the zones, as far as each zone has nodes for its part. */
-function describeRemedy(replicaCount: number, members: readonly Member[]): string {
+function describeRemedy(replicaCount: number, members: readonly HostedPeer[]): string {
   const maxPerHost = Math.floor(replicaCount / 2);
   const hosts = members.map(hostOf);
   let safeReplicaCount = 0;
@@ -70,6 +82,6 @@ function describeRemedy(replicaCount: number, members: readonly Member[]): strin
 }
 
 /** Advertised addresses are canonical and always have a port, so hosts compare as text. */
-function hostOf({ address }: Member): string {
-  return address.slice(0, address.lastIndexOf(":"));
+function hostOf({ host, address }: HostedPeer): string {
+  return host ?? address.slice(0, address.lastIndexOf(":"));
 }

@@ -1,6 +1,9 @@
 import type { Issue } from "@dnd/api";
 import { type Peer, preferenceList } from "@dnd/replication";
 import { expect } from "chai";
+import { eventually, TEST_TIMEOUT_MS } from "../../_test_utils.ts";
+import { runDnd } from "../../cli/_test_utils.ts";
+import { createNode } from "../../node/create_node.ts";
 import { checkSharedHost } from "./shared_host.ts";
 
 interface Layout {
@@ -75,5 +78,27 @@ describe("checkSharedHost", () => {
     const [issue] = issuesOf({ hosts: "11123", replicas: "all", isIpv6: true });
 
     expect(issue?.message).to.include("[fd00::1] ").and.to.include("1024 of 1024");
+  });
+});
+
+describe("Nodes that name their machines", function () {
+  this.timeout(TEST_TIMEOUT_MS);
+
+  it("report a majority on one of two machines, in their metrics and in a check", async () => {
+    const shared = `${"long.".repeat(49)}name`;
+    await using alone = await createNode({ machine: `${shared}2`, http: {} });
+    const options = { machine: shared, seeds: [alone.gossipAddress] };
+    await using first = await createNode(options);
+    await using second = await createNode(options);
+
+    await eventually(async () => {
+      const pages = await Promise.all([alone, first, second].map((node) => node.metrics()));
+      const gauges = pages.map((page) => /^dnd_shared_host (\d)/m.exec(page)?.[1]);
+      expect(gauges).to.deep.equal(["0", "1", "1"]);
+
+      const { exitCode, stderr } = await runDnd("status", "--check", `--url=${alone.httpAddress}`);
+      expect(exitCode).to.equal(0);
+      expect(stderr).to.include(`${shared} has a majority`);
+    });
   });
 });

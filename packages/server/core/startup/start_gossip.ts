@@ -5,7 +5,7 @@ import { foreignClusterIssue } from "../membership/cluster_id.ts";
 import { Founding } from "../membership/founding.ts";
 import { MemberLog } from "../membership/member_log.ts";
 import { createLastReplicaGuard } from "../membership/membership.ts";
-import { MetadataPublisher } from "../membership/metadata.ts";
+import { fixedMetadata, MetadataPublisher } from "../membership/metadata.ts";
 import { bindPeerPort } from "../membership/peer_port.ts";
 import type { ReplicationComponents } from "./start_replication.ts";
 import type { StartupContext } from "./startup_context.ts";
@@ -29,7 +29,7 @@ export async function startGossip(
 ): Promise<GossipComponents> {
   const { settings, logger, failures, lifecycle, directory, credentials, state } = context;
   const { map, membership, replicator, peerClient, peerServer, keyCheck, events } = replication;
-  const initialMetadata = { zone: settings.zone, group: settings.group, weight: settings.weight };
+  const initialMetadata = { ...fixedMetadata(settings) };
 
   const gossip = await bindPeerPort(peerServer, {
     port: settings.port,
