@@ -29,8 +29,8 @@ RUN ln -s /dnd/node_modules/.bin/dnd /usr/local/bin/dnd && install -d -o 1000 -m
 # interfaces. That requires encryption keys and API tokens, or DND_INSECURE=1 on a trusted network.
 ENV DND_ADDRESS=:: DND_DATA_DIR=/data
 VOLUME /data
-# Redis clients are served only with DND_REDIS_PORT=6379 or DND_REDIS_CLUSTER_PORT.
-EXPOSE 5000/tcp 5000/udp 6000 6080 6379
+# Redis clients are served only with DND_REDIS_PORT=6379 or DND_REDIS_CLUSTER_PORT=7379.
+EXPOSE 5000/tcp 5000/udp 6000 6080 6379 7379
 USER 1000
 # This checks the node's readiness. The failure of other nodes does not make the container unhealthy.
 HEALTHCHECK --interval=10s --start-period=1m CMD ["dnd-health"]

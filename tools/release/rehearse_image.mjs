@@ -4,6 +4,7 @@ import { spawnSync } from "node:child_process";
 import process from "node:process";
 import { createClient } from "@dnd/client";
 import { eventually, randomLoopbackAddress, reportSkip } from "@dnd/harness";
+import { Cluster } from "ioredis";
 import { run } from "./run.mjs";
 
 /** Names the image and the Compose project, so that the user's own volumes are never touched. */
@@ -32,6 +33,7 @@ export async function rehearseImage({ clone }) {
     assert.throws(() => docker("run", "--rm", NAME), /--insecure/);
 
     await runCluster(clients, { docker, compose });
+    await eventually(() => checkRedisCluster(env.LOOPBACK));
   } finally {
     await Promise.all(clients.map((client) => client.close()));
     compose("down", "--volumes");
@@ -72,4 +74,17 @@ async function runCluster(clients, { docker, compose }) {
   docker("volume", "rm", `${NAME}_node1`);
   await write("without the volume");
   await startAndCheck();
+}
+
+/** A client on the host must reach every node at the address that the map gives. */
+async function checkRedisCluster(host) {
+  const cluster = new Cluster([{ host, port: 7381 }], { clusterRetryStrategy: () => null });
+  try {
+    await cluster.set("greeting", "hello");
+    const nodes = cluster.nodes("master");
+    assert.deepEqual(nodes.map(({ options }) => options.port).sort(), [7381, 7382, 7383]);
+    await Promise.all(nodes.map((node) => node.ping()));
+  } finally {
+    cluster.disconnect();
+  }
 }
