@@ -194,7 +194,7 @@ describe("Monitoring with Prometheus", function () {
   });
 });
 
-// `npx nx run e2e:chart-check` installs the chart and runs its pods.
+// `npx nx run e2e:kubernetes-check` installs the chart and runs its pods.
 describe("The Helm chart", () => {
   before(function () {
     requirePrograms(this, ["helm"]);
@@ -207,7 +207,7 @@ describe("The Helm chart", () => {
 
   it("passes helm lint with and without its optional parts", () => {
     for (const isEnabled of [true, false]) {
-      const parts = ["zones", "backup", "serviceMonitor", "podDisruptionBudget"];
+      const parts = ["zones", "redis", "backup", "serviceMonitor", "podDisruptionBudget"];
 
       const { status, stdout } = lint(parts.map((part) => `${part}.enabled=${isEnabled}`).join());
 

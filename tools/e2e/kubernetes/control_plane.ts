@@ -4,7 +4,6 @@ import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { generateKeyPairSync, randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { mkdir, rm, writeFile } from "node:fs/promises";
-import { isIPv6 } from "node:net";
 import { join } from "node:path";
 import process from "node:process";
 import { promisify } from "node:util";
@@ -22,7 +21,7 @@ export const CONTROL_PLANE_PROGRAMS: readonly string[] = [
 
 /** Returns the host and port of a URL. */
 export function authority(address: string, port: number): string {
-  return isIPv6(address) ? `[${address}]:${port}` : `${address}:${port}`;
+  return `[${address}]:${port}`;
 }
 
 export class ControlPlane {
@@ -30,7 +29,7 @@ export class ControlPlane {
   readonly #kubeconfig = join(this.#directory, "kubeconfig");
   readonly #children: ChildProcess[] = [];
 
-  /** Starts a single-stack cluster of the address's IP family, on the default ports. */
+  /** Starts an IPv6-only cluster, on the default ports. */
   async start(address: string): Promise<void> {
     await this.#writeCredentials(address);
 
@@ -48,7 +47,7 @@ export class ControlPlane {
       "--cert-dir=certificates",
       "--token-auth-file=tokens.csv",
       "--authorization-mode=RBAC",
-      `--service-cluster-ip-range=${isIPv6(address) ? "fd96::/112" : "10.96.0.0/24"}`,
+      "--service-cluster-ip-range=fd96::/112",
       "--service-account-issuer=https://kubernetes.default.svc",
       "--service-account-key-file=key.pem",
       "--service-account-signing-key-file=key.pem",

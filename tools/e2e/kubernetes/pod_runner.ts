@@ -18,9 +18,7 @@ interface Variable {
 }
 
 interface Container {
-  command?: string[];
-  args?: string[];
-  workingDir?: string;
+  args: string[];
   env: Variable[];
   volumeMounts?: { name: string; mountPath: string }[];
   livenessProbe?: { httpGet: { path: string } };
@@ -38,15 +36,13 @@ export interface Pod {
     name: string;
     uid: string;
     labels: Record<string, string>;
-    deletionTimestamp?: string;
   };
-  spec: { containers: [Container]; volumes?: Volume[]; subdomain?: string };
+  spec: { containers: [Container]; volumes?: Volume[]; subdomain?: string; nodeName: string };
 }
 
 export interface RunningPod {
   /** Resolves when the process has exited. The output includes standard error. */
   exited: Promise<{ exitCode: number | null; output: string }>;
-  kill(signal: NodeJS.Signals): void;
 }
 
 export class PodRunner {
@@ -73,13 +69,8 @@ export class PodRunner {
     return this.#pods.get(podName)?.host.address ?? expect.fail(`${podName} was never started`);
   }
 
-  /** Returns the directory that stands in for a volume claim. */
-  volumePath(claimName: string): string {
-    return join(this.#directory, "volumes", claimName);
-  }
-
-  /** Starts a pod's container. With a command, acts like `kubectl exec` instead. */
-  async start(pod: Pod, command?: readonly string[]): Promise<RunningPod> {
+  /** Starts a pod's container. */
+  async start(pod: Pod): Promise<RunningPod> {
     const [container] = pod.spec.containers;
     const host = await this.#connect(pod);
     const toLocalPath = await this.#mountVolumes(pod);
@@ -89,12 +80,11 @@ export class PodRunner {
       env[variable.name] = toLocalPath(await this.#resolve(variable, pod));
     }
 
-    const argv = command ?? [...(container.command ?? ["dnd"]), ...(container.args ?? [])];
+    const argv = ["dnd", ...container.args];
     const script = 'mount --bind "$0" /etc/hosts && exec "$@" 2>&1';
     const args = ["--mount", "sh", "-c", script, join(this.#directory, "hosts"), ...argv];
     const child = spawn(...host.command("unshare", args), {
       env,
-      cwd: toLocalPath(container.workingDir ?? "/"),
       stdio: ["ignore", "pipe", "inherit"],
     });
     this.#children.push(child);
@@ -102,7 +92,6 @@ export class PodRunner {
     const exited = Promise.all([text(child.stdout), once(child, "exit")]);
     return {
       exited: exited.then(([output]) => ({ exitCode: child.exitCode, output })),
-      kill: (signal) => child.kill(signal),
     };
   }
 
@@ -151,7 +140,7 @@ export class PodRunner {
     for (const { name, mountPath } of spec.containers[0].volumeMounts ?? []) {
       const volume = spec.volumes?.find((candidate) => candidate.name === name);
       const claimName = volume?.persistentVolumeClaim?.claimName;
-      const directory = this.volumePath(claimName ?? `${name}-${metadata.name}`);
+      const directory = join(this.#directory, "volumes", claimName ?? `${name}-${metadata.name}`);
       directoryByMountPath.set(mountPath, directory);
 
       // A new ext4 volume is not empty.
@@ -165,7 +154,7 @@ export class PodRunner {
     return (path) => path.replace(/^\/\w+/, (root) => directoryByMountPath.get(root) ?? root);
   }
 
-  async #resolve({ value, valueFrom }: Variable, { metadata }: Pod): Promise<string> {
+  async #resolve({ value, valueFrom }: Variable, { metadata, spec }: Pod): Promise<string> {
     if (valueFrom?.secretKeyRef !== undefined) {
       const { name, key } = valueFrom.secretKeyRef;
       return (await this.readSecret(name))[key] ?? "";
@@ -173,6 +162,7 @@ export class PodRunner {
 
     const fields = new Map([
       ["metadata.name", metadata.name],
+      ["spec.nodeName", spec.nodeName],
       ["status.podIP", this.addressOf(metadata.name)],
     ]);
     for (const [label, labelValue] of Object.entries(metadata.labels)) {

@@ -11,8 +11,8 @@ imagePullSecrets: []
 # The number of nodes. Decommission a node with `dnd leave` before you lower it.
 replicaCount: 3
 
-# The number of replicas of each key, or `all`. It applies only when the cluster is created; change
-# it later with `dnd ring set`.
+# The number of replicas of each key, or `all`. Without zones, that many consecutive pods form a
+# replica group. To change it after the installation, also run `dnd ring set`.
 replicationFactor: 3
 
 # Nodes with different cluster names do not communicate. Default: <namespace>.<StatefulSet name>.
@@ -25,7 +25,8 @@ replaceAfter: 20m
 
 logLevel: info
 
-# Serves Redis clients on port 6379 of the Service. Their password is a token from the Secret.
+# Serves Redis clients on port 6379 of the Service, and Redis Cluster clients on port 7379. Their
+# password is a token from the Secret.
 redis:
   enabled: false
   # The consistency level of their commands: `quorum` or `one`. With `quorum`, a pod that reaches no
@@ -57,6 +58,7 @@ zones:
   enabled: false
 
 # `DoNotSchedule` requires an even spread of the pods across machines. `ScheduleAnyway` prefers it.
+# Neither keeps two pods apart during a drain: for production, set a pod anti-affinity in `affinity`.
 hostSpread: ScheduleAnyway
 
 nodeSelector: {}
@@ -79,7 +81,7 @@ securityContext:
   readOnlyRootFilesystem: true
   capabilities: { drop: [ALL] }
 
-# A pod keeps serving for 5 seconds after its deletion, and then exits within 10 seconds.
+# A pod keeps serving for 5 seconds after its deletion, and then exits within 20 seconds.
 terminationGracePeriodSeconds: 30
 
 service:

@@ -58,19 +58,11 @@ securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
 {{- end }}
 {{- end }}
 
-{{/*
-Refuses to remove a pod whose node is running, because it still has partitions, even if it is unready.
-A decommissioned node exits whenever it is started, so it never passes its startup probe.
-*/}}
-{{- define "dnd.checkScaleDown" -}}
-{{- $name := include "dnd.fullname" . }}
-{{- $current := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "replicas" 0 }}
-{{- range $ordinal := untilStep (int .Values.replicaCount) (int $current) 1 }}
-{{- $pod := printf "%s-%d" $name $ordinal }}
-{{- range lookup "v1" "Pod" $.Release.Namespace $pod | dig "status" "containerStatuses" list }}
-{{- if and (eq .name "dnd") .started }}
-{{- fail (printf "Cannot scale down from %d to %d nodes: %s is still a member. Decommission it with `dnd leave` first, or set replicaCount=%d" (int $current) (int $.Values.replicaCount) $pod (int $current)) }}
-{{- end }}
-{{- end }}
-{{- end }}
+{{/* The fields of a container that runs one short command. */}}
+{{- define "dnd.smallContainer" -}}
+{{ include "dnd.image" . }}
+resources:
+  requests: { cpu: 100m, memory: 128Mi }
+  limits: { memory: 256Mi }
+securityContext: {{- toYaml .Values.securityContext | nindent 2 }}
 {{- end }}

@@ -1,3 +1,16 @@
+{{- define "dnd.bindJobSpec" -}}
+template:
+  spec:
+    {{- include "dnd.podSpec" . | nindent 4 }}
+    restartPolicy: OnFailure
+    containers:
+      - name: bind
+        {{- include "dnd.smallContainer" . | nindent 8 }}
+        command: ["true"]
+    volumes:
+      - name: backups
+        persistentVolumeClaim: { claimName: {{ include "dnd.fullname" . }}-backup }
+{{- end }}
 {{- if .Values.backup.enabled }}
 {{- $name := include "dnd.fullname" . }}
 {{- $claim := .Values.backup.existingClaim | default (printf "%s-backup" $name) }}
@@ -17,6 +30,17 @@ spec:
   {{- end }}
   resources:
     requests: { storage: {{ .Values.backup.size }} }
+---
+{{- $spec := include "dnd.bindJobSpec" . }}
+# With WaitForFirstConsumer, the claim would otherwise be pending until the first backup, and
+# `helm --wait` would time out. The name changes with the pod, which is immutable.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $name }}-bind-{{ sha256sum $spec | trunc 8 }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{- include "dnd.labels" . | nindent 4 }}
+spec: {{- $spec | nindent 2 }}
 {{- end }}
 {{- range $task := list "backup" "restore" }}
 {{- $isBackup := eq $task "backup" }}

@@ -12,7 +12,7 @@ template:
     restartPolicy: OnFailure
     containers:
       - name: init
-        {{- include "dnd.image" . | nindent 8 }}
+        {{- include "dnd.smallContainer" . | nindent 8 }}
         # The seed lists only the pods that have an address. Without --expect, an empty pod could
         # found a second cluster while the members are down.
         args: [init, --expect, "{{ int .Values.replicaCount }}", --timeout, 5m]
@@ -24,10 +24,6 @@ template:
               secretKeyRef:
                 name: {{ include "dnd.secretName" . | quote }}
                 key: admin-token
-        resources:
-          requests: { cpu: 100m, memory: 128Mi }
-          limits: { memory: 256Mi }
-        securityContext: {{- toYaml .Values.securityContext | nindent 10 }}
 {{- end }}
 {{- $spec := include "dnd.initJobSpec" . -}}
 # Founds the cluster, and changes nothing if there is one. This is not a post-install hook, because

@@ -9,6 +9,8 @@ metadata:
   labels: {{- include "dnd.labels" . | nindent 4 }}
 spec:
   maxUnavailable: {{ .Values.podDisruptionBudget.maxUnavailable }}
+  # Pods that are all unready, as without a quorum, would otherwise block a drain for good.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: {{- include "dnd.nodeLabels" . | nindent 6 }}
 {{- end }}

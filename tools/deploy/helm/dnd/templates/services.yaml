@@ -16,6 +16,7 @@ spec:
     - { name: web, port: 6080, targetPort: web }
     {{- if .Values.redis.enabled }}
     - { name: redis, port: 6379, targetPort: redis }
+    - { name: redis-cluster, port: 7379, targetPort: redis-cluster }
     {{- end }}
 ---
 # The seed address of the nodes, and the targets for Prometheus.

@@ -1,4 +1,17 @@
-{{- include "dnd.checkScaleDown" . }}
+{{- $assignsGroups := not (or .Values.zones.enabled (eq (toString .Values.replicationFactor) "all")) }}
+{{- range .Values.extraEnv }}
+{{- $assignsGroups = and $assignsGroups (not (has .name (list "DND_ZONE" "DND_GROUP"))) }}
+{{- end -}}
+# Tells the guard how many pods there are while no node responds, without access to the API server.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "dnd.fullname" . }}-size
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{- include "dnd.labels" . | nindent 4 }}
+data:
+  replicaCount: "{{ int .Values.replicaCount }}"
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -50,13 +63,21 @@ spec:
       containers:
         - name: dnd
           {{- include "dnd.image" . | nindent 10 }}
+          {{- if $assignsGroups }}
+          # With three replicas, pods 0 to 2 form group 1, and pods 3 to 5 group 2. With zones there
+          # are no groups, because the scheduler may put consecutive pods into one zone.
+          command: [sh, -c, 'exec dnd start --group "$((${DND_NAME##*-} / DND_REPLICAS + 1))"']
+          {{- else }}
           args: [start]
+          {{- end }}
           env:
             # A pod that has lost its volume keeps its name, and replaces the member of that name.
             - name: DND_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: DND_ADVERTISE
               valueFrom: { fieldRef: { fieldPath: status.podIP } }
+            - name: DND_MACHINE
+              valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
             {{- if .Values.zones.enabled }}
             # Without the label, the value is empty and the node refuses to start.
             - name: DND_ZONE
@@ -74,6 +95,7 @@ spec:
             - { name: DND_TOKEN_FILE, value: /secrets/tokens }
             {{- if .Values.redis.enabled }}
             - { name: DND_REDIS_PORT, value: "6379" }
+            - { name: DND_REDIS_CLUSTER_PORT, value: "7379" }
             - { name: DND_REDIS_CONSISTENCY, value: {{ .Values.redis.consistency }} }
             {{- end }}
             # For commands such as `kubectl exec <pod> -- dnd status`.
@@ -93,6 +115,7 @@ spec:
             - { name: web, containerPort: 6080, protocol: TCP }
             {{- if .Values.redis.enabled }}
             - { name: redis, containerPort: 6379, protocol: TCP }
+            - { name: redis-cluster, containerPort: 7379, protocol: TCP }
             {{- end }}
           # Allows half an hour, because a restart cannot speed up the recovery of a large store.
           startupProbe:

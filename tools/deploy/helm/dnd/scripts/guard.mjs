@@ -1,0 +1,77 @@
+// Fails an upgrade or a rollback that would remove the pod of a member. Removing a pod only stops
+// its node, which keeps its partitions and still counts towards their quorums.
+import { lookup } from "node:dns/promises";
+import process from "node:process";
+
+const TIMEOUT_MS = 5_000;
+
+const { NODES_URL, RELEASE, STATEFUL_SET, DND_CLUSTER, DND_TOKEN } = process.env;
+const targetCount = Number(process.env.TARGET_POD_COUNT);
+/** There is none before the first installation, when Argo CD also runs this hook. */
+const currentCount = Number(process.env.CURRENT_POD_COUNT ?? 0);
+
+/** Returns the `GET /cluster` of each node that responds. One alone may not know every member. */
+async function fetchViews() {
+  const { hostname, port } = new URL(NODES_URL);
+  const addresses = await lookup(hostname, { all: true }).catch(skip(hostname));
+  const views = await Promise.all(
+    addresses.map(({ address, family }) => {
+      const host = family === 6 ? `[${address}]` : address;
+      return fetchView(`http://${host}:${port}/cluster`).catch(skip(host));
+    }),
+  );
+  // A cached address may belong to a pod of another release by now.
+  return views.flat().filter(({ cluster }) => cluster === DND_CLUSTER);
+}
+
+async function fetchView(url) {
+  const headers = { authorization: `Bearer ${DND_TOKEN}` };
+  const response = await fetch(url, { headers, signal: AbortSignal.timeout(TIMEOUT_MS) });
+  if (!response.ok) {
+    throw new Error(`HTTP status ${response.status}`);
+  }
+  return response.json();
+}
+
+function skip(host) {
+  return (error) => {
+    console.log(`Cannot ask ${host}: ${error.cause?.message ?? error.message}`);
+    return [];
+  };
+}
+
+function findObjection(views) {
+  const memberViews = views.filter(({ clusterId }) => clusterId !== null);
+  // A new installation may have had more pods than machines. A single empty pod proves nothing.
+  const isNew = memberViews.length === 0 && views.length >= Math.max(targetCount, 2);
+  // A cluster that is down may be repaired in any way that keeps its pods.
+  if (memberViews.length === 0 && !isNew && targetCount < currentCount) {
+    return (
+      "no member responds, so the pods to be removed may have data. " +
+      `Repair the cluster with replicaCount=${currentCount} first, or use --no-hooks if it is new`
+    );
+  }
+
+  const podName = new RegExp(`^${STATEFUL_SET}-(\\d+)$`);
+  const ordinals = memberViews.flatMap(({ members }) =>
+    members.map(({ name }) => Number(podName.exec(name)?.[1] ?? 0)),
+  );
+  const lastOrdinal = Math.max(0, ...ordinals);
+  if (lastOrdinal >= targetCount) {
+    return (
+      `${STATEFUL_SET}-${lastOrdinal} is still a member. Use replicaCount=${lastOrdinal + 1}, or ` +
+      "first remove it with `dnd leave`, or with `dnd forget` if it is lost for good"
+    );
+  }
+  return undefined;
+}
+
+const objection = findObjection(await fetchViews());
+if (objection !== undefined) {
+  console.error(`Cannot apply replicaCount=${targetCount}: ${objection}`);
+  console.error(
+    "If Helm reports an operation in progress after a refused rollback, run this in the namespace: " +
+      `kubectl delete secret -l owner=helm,name=${RELEASE},status=pending-rollback`,
+  );
+  process.exitCode = 1;
+}

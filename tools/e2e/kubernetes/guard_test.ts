@@ -1,0 +1,49 @@
+// Runs the script of the chart's guard against real nodes.
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { resolve } from "node:path";
+import process from "node:process";
+import { promisify } from "node:util";
+import { TEST_TIMEOUT_MS, waitUntilSettled } from "@dnd/harness";
+import { createNode } from "@dnd/server";
+
+const SCRIPT = resolve(import.meta.dirname, "../../../deploy/helm/dnd/scripts/guard.mjs");
+const NOWHERE = "127.0.0.1:1";
+
+/** Proposes a new size for a release of eleven pods. */
+function resize(address: string | undefined, podCount: number) {
+  const env = {
+    NODES_URL: `http://${address}`,
+    STATEFUL_SET: "db",
+    DND_CLUSTER: "dnd",
+    CURRENT_POD_COUNT: "11",
+    TARGET_POD_COUNT: String(podCount),
+  };
+  return promisify(execFile)(process.execPath, [SCRIPT], { env });
+}
+
+describe("The guard of the Helm chart", function () {
+  this.timeout(TEST_TIMEOUT_MS);
+
+  it("lets a pod go only once its node has left", async () => {
+    await using first = await createNode({ name: "db-2", http: {} });
+    await using last = await createNode({ name: "db-10", seeds: [first.gossipAddress] });
+    await waitUntilSettled([first, last]);
+
+    await resize(first.httpAddress, 11);
+    await assert.rejects(resize(first.httpAddress, 10), /db-10 is still a member/);
+    await last.leave();
+    await waitUntilSettled([first]);
+    await resize(first.httpAddress, 3);
+  });
+
+  it("allows a repair, but no fewer pods, while no member responds", async () => {
+    await using empty = await createNode({ name: "db-0", http: {}, seeds: [NOWHERE] });
+    await using foreign = await createNode({ name: "db-0", http: {}, cluster: "other" });
+
+    for (const address of [NOWHERE, empty.httpAddress, foreign.httpAddress]) {
+      await resize(address, 11);
+      await assert.rejects(resize(address, 1), /no member responds/);
+    }
+  });
+});
