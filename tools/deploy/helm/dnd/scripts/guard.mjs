@@ -7,13 +7,14 @@ const TIMEOUT_MS = 5_000;
 
 const { NODES_URL, RELEASE, STATEFUL_SET, DND_CLUSTER, DND_TOKEN } = process.env;
 const targetCount = Number(process.env.TARGET_POD_COUNT);
-/** There is none before the first installation, when Argo CD also runs this hook. */
-const currentCount = Number(process.env.CURRENT_POD_COUNT ?? 0);
+const { hostname, port } = new URL(NODES_URL);
+const addresses = await lookup(hostname, { all: true }).catch(skip(hostname));
+// The chart's record misses a `kubectl scale`, and DNS the pods that are not scheduled. Both are
+// absent before the first installation, when a GitOps tool also runs the guard.
+const currentCount = Math.max(Number(process.env.CURRENT_POD_COUNT ?? 0), addresses.length);
 
-/** Returns the `GET /cluster` of each node that responds. One alone may not know every member. */
+/** Returns the `GET /cluster` of each member that responds. One alone may not know all others. */
 async function fetchViews() {
-  const { hostname, port } = new URL(NODES_URL);
-  const addresses = await lookup(hostname, { all: true }).catch(skip(hostname));
   const views = await Promise.all(
     addresses.map(({ address, family }) => {
       const host = family === 6 ? `[${address}]` : address;
@@ -21,14 +22,16 @@ async function fetchViews() {
     }),
   );
   // A cached address may belong to a pod of another release by now.
-  return views.flat().filter(({ cluster }) => cluster === DND_CLUSTER);
+  return views
+    .flat()
+    .filter(({ cluster, clusterId }) => cluster === DND_CLUSTER && clusterId !== null);
 }
 
 async function fetchView(url) {
   const headers = { authorization: `Bearer ${DND_TOKEN}` };
   const response = await fetch(url, { headers, signal: AbortSignal.timeout(TIMEOUT_MS) });
   if (!response.ok) {
-    throw new Error(`HTTP status ${response.status}`);
+    throw new Error(`HTTP status ${response.status}, with the Secret's read-token`);
   }
   return response.json();
 }
@@ -41,11 +44,8 @@ function skip(host) {
 }
 
 function findObjection(views) {
-  const memberViews = views.filter(({ clusterId }) => clusterId !== null);
-  // A new installation may have had more pods than machines. A single empty pod proves nothing.
-  const isNew = memberViews.length === 0 && views.length >= Math.max(targetCount, 2);
   // A cluster that is down may be repaired in any way that keeps its pods.
-  if (memberViews.length === 0 && !isNew && targetCount < currentCount) {
+  if (views.length === 0 && targetCount < currentCount) {
     return (
       "no member responds, so the pods to be removed may have data. " +
       `Repair the cluster with replicaCount=${currentCount} first, or use --no-hooks if it is new`
@@ -53,7 +53,7 @@ function findObjection(views) {
   }
 
   const podName = new RegExp(`^${STATEFUL_SET}-(\\d+)$`);
-  const ordinals = memberViews.flatMap(({ members }) =>
+  const ordinals = views.flatMap(({ members }) =>
     members.map(({ name }) => Number(podName.exec(name)?.[1] ?? 0)),
   );
   const lastOrdinal = Math.max(0, ...ordinals);
