@@ -1,7 +1,7 @@
 // Runs the backup script of the Helm chart, which operations.md also recommends for a crontab.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
+import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
@@ -77,6 +77,17 @@ describe("The backup script", function () {
     const created = await backUp(1);
 
     expect(await listFiles()).to.have.members([created]);
+  });
+
+  it("keeps the newest backup from before most keys were deleted, however often it runs", async () => {
+    await writeFile(join(directory, OLDER), '{"dnd":"end","entries":900}\n');
+    await writeFile(join(directory, NEWER), '{"dnd":"end","entries":3,"checksum":"0a1b2c3d"}\n');
+
+    const first = await backUp(1);
+    await rename(join(directory, first ?? ""), join(directory, "2001-01-03T03-00-00Z.ndjson"));
+    const second = await backUp(1);
+
+    expect(await listFiles()).to.have.members([NEWER, second]);
   });
 
   it("refuses to keep no backup", async () => {

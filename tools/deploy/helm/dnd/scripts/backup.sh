@@ -21,19 +21,44 @@ pattern='????-??-??T??-??-??Z.ndjson'
 # An export that was killed leaves its temporary file behind.
 find -H "$BACKUP_DIRECTORY" -maxdepth 1 -name "$pattern.*.partial" -delete
 
+# Prints the number of entries in the trailer of an export, or 0 if it has no trailer.
+count_entries() {
+  if [[ $(tail -c 200 "$1") =~ \{\"dnd\":\"end\",\"entries\":([0-9]+) ]]; then
+    echo "${BASH_REMATCH[1]}"
+  else
+    echo 0
+  fi
+}
+
 name="$(date -u +%Y-%m-%dT%H-%M-%SZ).ndjson"
 file="$BACKUP_DIRECTORY/$name"
 dnd export ${BACKUP_CONSISTENCY:+"--consistency=$BACKUP_CONSISTENCY"} "$file"
 
 # A cluster that has lost its data is empty until someone restores one of the earlier backups.
-# The export of an empty cluster has only a header and a trailer.
-if (($(head -n 3 "$file" | wc -l) < 3)); then
+entries=$(count_entries "$file")
+if ((entries == 0)); then
   rm "$file"
   echo "The cluster has no keys, so no backup was created or deleted"
   exit 0
 fi
 echo "Created $file"
 
-# After a clock was set back, the new backup may not have the latest name.
+# Of the backups that are due, keep the newest that is much larger than the new one. After an
+# accidental FLUSHALL, the schedule would otherwise replace every backup that has the keys.
+delete_due_backups() {
+  local backup backup_entries has_kept_one=false
+  while IFS= read -r -d '' backup; do
+    backup_entries=$(count_entries "$backup")
+    if ! $has_kept_one && ((backup_entries > 2 * entries)); then
+      has_kept_one=true
+      echo "Warning: keeping $backup, which has $backup_entries entries, because the new backup" \
+        "has only $entries. If the keys were deleted on purpose, remove that file" >&2
+    else
+      rm -v "$backup"
+    fi
+  done
+}
+
+# Exclude the new backup by name. After a clock was set back, it may not sort as the newest.
 find -H "$BACKUP_DIRECTORY" -maxdepth 1 -name "$pattern" ! -name "$name" -print0 |
-  sort -z | head -z -n "-$((BACKUP_KEEP - 1))" | xargs -0 -r rm -v
+  sort -z -r | tail -z -n "+$BACKUP_KEEP" | delete_due_backups
