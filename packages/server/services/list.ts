@@ -19,6 +19,7 @@ import {
 } from "@dnd/api";
 import { performance, type Priority } from "@dnd/async";
 import type { ListedEntry, Operation } from "@dnd/replication";
+import { versionTime } from "@dnd/store/replica";
 import type { Core } from "../core/core.ts";
 import { runBulkBatch } from "./bulk_batch.ts";
 import { withTimeoutAdvice } from "./errors.ts";
@@ -46,6 +47,15 @@ const MIN_FETCH_SIZE = 32;
 
 /** Sorts after the rest of any key: the greatest code point, repeated beyond the size limit. */
 const MAX_KEY_SUFFIX = "\u{10ffff}".repeat(MAX_KEY_BYTES / 4 + 1);
+
+/** A task gives up once it has seen this multiple of the keys that it expected, and the margin. */
+const MAX_GROWTH_FACTOR = 2;
+const GROWTH_MARGIN_KEYS = 10_000;
+
+const REMEDIES_FOR_GROWTH = {
+  export: "Export to a local file, export the other prefixes separately, or pause the writer",
+  delete: "Stop the writer, and delete again",
+};
 
 /** For a read of several pages on behalf of a network client. */
 export interface ClientCheck {
@@ -223,28 +233,48 @@ export async function* scanEntries(
   }
 }
 
-/** Like {@linkcode scanEntries}, as paced work with a task. `timeoutMs` defaults to 30 s. */
+/**
+ * Like {@linkcode scanEntries}, as paced work with a task. `timeoutMs` defaults to 30 s.
+ *
+ * @throws {DndError} `timeout` if keys are added ahead of the scan so fast that it may never end
+ */
 export async function* scanAsTask(
   core: Core,
   prefix: string,
   { kind, timeoutMs = PACED_TIMEOUT_MS, ...options }: ScanOptions & { kind: "export" | "delete" },
 ): AsyncGenerator<ListedEntry[], void> {
   const task = core.tasks.start(kind, 0);
+  const startedAt = core.map.clock.now();
   let chunkCount = 0;
+  let estimatedCount = 0;
+  let olderCount = 0;
   try {
     for await (const entries of scanEntries(core, prefix, {
       ...options,
       timeoutMs,
       priority: "paced",
     })) {
-      // An estimate costs more than a small prefix does. If it fails, only the progress is wrong.
+      // An estimate costs more than a small prefix does. If it fails, the older keys replace it.
       if (++chunkCount === 2) {
         core.replicator.coordinator.estimateCount(prefix).then(
-          (count) => (task.total = Math.max(task.total, count)),
+          (count) => (estimatedCount = count),
           () => undefined,
         );
       }
-      task.total = Math.max(task.total, task.done + entries.length);
+
+      // The estimate comes from a local sample, which can miss a prefix entirely. Also expect every
+      // key from before the start, so that only new writes can make the scan fail.
+      olderCount += entries.filter(({ version }) => versionTime(version) <= startedAt).length;
+      const expectedCount = Math.max(estimatedCount, olderCount);
+      if (task.done > MAX_GROWTH_FACTOR * expectedCount + GROWTH_MARGIN_KEYS) {
+        throw new DndError(
+          "timeout",
+          `Cannot finish the ${kind}: keys are written faster than it advances. It expected about ` +
+            `${expectedCount} keys, and has not ended after ${task.done}. ${REMEDIES_FOR_GROWTH[kind]}`,
+        );
+      }
+
+      task.total = Math.max(estimatedCount, task.done + entries.length);
       yield entries;
       task.advance(entries.length);
     }
