@@ -26,10 +26,10 @@ export interface AdminApi {
 
   /**
    * Streams entries in key order, and throws if the stream is interrupted. `timeoutMs` limits each
-   * wait for data, not the whole export. Use `serializeExport()` to write a file whose truncation
-   * can be detected.
+   * wait for data, not the whole export. Use `serializeExport()` to write a file with a checksum.
    *
-   * @throws {DndError} `quorum-unavailable` if some partition has no quorum, unless `r` is `one`
+   * @throws {DndError} `quorum-unavailable` if some partition has no quorum, unless `r` is `one`;
+   * `timeout` if keys keep being written ahead of the export faster than it is read
    */
   export(options?: ExportOptions): AsyncIterableIterator<ExportLine>;
 
@@ -38,7 +38,7 @@ export interface AdminApi {
    * `timeoutMs` applies to each chunk of up to 1,000 lines. The import slows down while the
    * cluster is overloaded, so the HTTP client allows a chunk at least two minutes by default.
    *
-   * @throws {DndError} `invalid-argument` for a truncated export; earlier lines may be stored
+   * @throws {DndError} `invalid-argument` for a damaged export; earlier lines may be stored
    */
   import(
     lines: Iterable<ExportLine | string> | AsyncIterable<ExportLine | string>,

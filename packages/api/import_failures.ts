@@ -1,4 +1,5 @@
 import type { ImportResult } from "./admin.ts";
+import { DndError } from "./errors.ts";
 
 /** An import lists this many failed lines, and only counts the rest. */
 const MAX_LISTED_FAILURES = 1000;
@@ -13,4 +14,15 @@ export function addImportFailure(
   } else {
     result.omittedFailures = (result.omittedFailures ?? 0) + 1;
   }
+}
+
+/** Adds what an import has stored to an error about its input. Other errors are left as they are. */
+export function withImportProgress(error: unknown, { imported }: ImportResult): unknown {
+  if (!(error instanceof DndError) || error.code !== "invalid-argument") {
+    return error;
+  }
+  return new DndError(error.code, `${error.message} (${imported} entries were imported)`, {
+    outcome: imported > 0 ? "partial" : "not-applied",
+    cause: error,
+  });
 }

@@ -96,7 +96,7 @@ export {
   type OperationWith,
 } from "./operations.ts";
 export { BulkWrite } from "./bulk_write.ts";
-export { addImportFailure } from "./import_failures.ts";
+export { addImportFailure, withImportProgress } from "./import_failures.ts";
 export {
   DEFAULT_TIMEOUT_MS,
   MAX_KEY_BYTES,
@@ -138,7 +138,13 @@ export {
 // The formats of the HTTP API.
 export { type BytesAsText, bytesToText, textToBytes } from "./wire/bytes_as_text.ts";
 export { formatDuration, parseDuration } from "./wire/duration.ts";
-export { type ExportLine, ExportVerifier, serializeExport } from "./wire/export_format.ts";
+export {
+  type ExportFailure,
+  type ExportLine,
+  ExportVerifier,
+  parseExportFailure,
+  serializeExport,
+} from "./wire/export_format.ts";
 export {
   readEtag,
   type WireEncoding,
@@ -148,5 +154,5 @@ export {
   type WireResult,
   writeEtag,
 } from "./wire/messages.ts";
-export { splitLines } from "./wire/split_lines.ts";
+export { splitImportItem, splitLines } from "./wire/split_lines.ts";
 export type { Changed, ChangeFunction, StoredValue } from "./value/stored_value.ts";

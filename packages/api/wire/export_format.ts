@@ -3,13 +3,17 @@
 //
 //     {"dnd":"export","format":1}
 //     {"key":"user/1", ...}
-//     {"dnd":"end","entries":1}
-import { DndError } from "../errors.ts";
+//     {"dnd":"end","entries":1,"checksum":"5a3c09e1"}
+//
+// The checksum is the CRC-32 of the entries' lines, each ending with one line feed, so a file stays
+// valid if its line endings are converted. Earlier builds wrote no checksum, and ignore it.
+import crc32 from "crc-32";
+import { type DndError, invalidArgument } from "../errors.ts";
 import type { BytesAsText } from "./bytes_as_text.ts";
 
 const FORMAT_VERSION = 1;
 /** A longer line cannot be a marker, so the verifier does not parse it. */
-const MAX_MARKER_LENGTH = 200;
+const MAX_MARKER_LENGTH = 4_096;
 const CHUNK_LENGTH = 65_536;
 
 /** One entry of an export. It preserves the stored bytes exactly. */
@@ -22,8 +26,15 @@ export interface ExportLine extends BytesAsText {
   etag?: string;
 }
 
+/** The last line of a `GET /export` that has failed after its status was sent. */
+export interface ExportFailure {
+  dnd: "error";
+  code: DndError["code"];
+  detail: string;
+}
+
 /**
- * Serializes entries as the text of an export file, whose truncation `import()` detects. Yields
+ * Serializes entries as the text of an export file, in which `import()` detects damage. Yields
  * chunks of whole lines. If `entries` throws, the trailer is not written.
  *
  * @example
@@ -38,9 +49,12 @@ export async function* serializeExport(
 ): AsyncGenerator<string, void> {
   let chunk = `${JSON.stringify({ dnd: "export", format: FORMAT_VERSION })}\n`;
   let count = 0;
+  let checksum = 0;
 
   for await (const entry of entries) {
-    chunk += `${JSON.stringify(entry)}\n`;
+    const line = JSON.stringify(entry);
+    chunk += `${line}\n`;
+    checksum = extendChecksum(checksum, line);
     count++;
 
     if (chunk.length >= CHUNK_LENGTH) {
@@ -49,11 +63,12 @@ export async function* serializeExport(
     }
   }
 
-  yield `${chunk}${JSON.stringify({ dnd: "end", entries: count })}\n`;
+  const trailer = { dnd: "end", entries: count, checksum: formatChecksum(checksum) };
+  yield `${chunk}${JSON.stringify(trailer)}\n`;
 }
 
 /**
- * Checks that every export in a sequence of lines is complete. Lines outside an export, such as
+ * Checks that every export in a sequence of lines is intact. Lines outside an export, such as
  * hand-written NDJSON, always pass. Both methods throw a {@linkcode DndError} `invalid-argument`.
  *
  * @example
@@ -66,14 +81,9 @@ export async function* serializeExport(
  * ```
  */
 export class ExportVerifier {
-  readonly #progress: { readonly imported: number };
   #isInsideExport = false;
   #entryCount = 0;
-
-  /** @param progress the running result of an import, so that errors can say what was stored */
-  constructor(progress: { readonly imported: number } = { imported: 0 }) {
-    this.#progress = progress;
-  }
+  #checksum = 0;
 
   /** Classifies the next line. Pass undefined for a line that could not be decoded. */
   read(line: string | undefined): "header" | "entry" | "trailer" | "blank" {
@@ -87,50 +97,79 @@ export class ExportVerifier {
       this.end();
       if (marker.format !== FORMAT_VERSION) {
         const format = JSON.stringify(marker.format);
-        throw this.#importError(`The export has the unsupported format ${format}. Upgrade dnd`);
+        throw invalidArgument(`The export has the unsupported format ${format}. Upgrade dnd`);
       }
 
       this.#isInsideExport = true;
       this.#entryCount = 0;
+      this.#checksum = 0;
       return "header";
     }
 
     if (marker?.dnd === "end") {
-      if (!this.#isInsideExport) {
-        throw this.#truncationError("its header is missing");
-      }
-      if (marker.entries !== this.#entryCount) {
-        const expected = JSON.stringify(marker.entries);
-        throw this.#truncationError(`it has ${this.#entryCount} entries instead of ${expected}`);
-      }
-
+      this.#checkTrailer(marker);
       this.#isInsideExport = false;
       return "trailer";
     }
 
-    this.#entryCount++;
+    if (marker?.dnd === "error") {
+      throw damageError(`the node ended it with the error ${JSON.stringify(marker.detail)}`);
+    }
+
+    if (this.#isInsideExport) {
+      this.#entryCount++;
+      this.#checksum = extendChecksum(this.#checksum, line?.trim() ?? "");
+    }
     return "entry";
   }
 
   /** Marks the end of the input, and throws if a trailer is still missing. */
   end(): void {
     if (this.#isInsideExport) {
-      throw this.#truncationError(`it ends without a trailer after ${this.#entryCount} entries`);
+      throw damageError(`it ends without a trailer after ${this.#entryCount} entries`);
     }
   }
 
-  #truncationError(reason: string): DndError {
-    const remedy = 'Export again, or remove the {"dnd":...} lines to import it as it is';
-    return this.#importError(`The export is truncated or was edited: ${reason}. ${remedy}`);
-  }
+  #checkTrailer(trailer: Record<string, unknown>): void {
+    if (!this.#isInsideExport) {
+      throw damageError("its header is missing");
+    }
+    if (trailer.entries !== this.#entryCount) {
+      const expected = JSON.stringify(trailer.entries);
+      throw damageError(`it has ${this.#entryCount} entries instead of ${expected}`);
+    }
 
-  #importError(message: string): DndError {
-    const { imported } = this.#progress;
-    return new DndError("invalid-argument", `${message} (${imported} entries were imported)`, {
-      status: 400,
-      outcome: imported > 0 ? "partial" : "not-applied",
-    });
+    // Skip the checksum only for the exact trailer of earlier builds. Otherwise, damage to the name
+    // of the field would turn the check off.
+    const predatesChecksums = Object.keys(trailer).every((name) =>
+      ["dnd", "entries"].includes(name),
+    );
+    const checksum = formatChecksum(this.#checksum);
+    if (!predatesChecksums && trailer.checksum !== checksum) {
+      throw damageError(
+        `its checksum is "${checksum}" instead of ${JSON.stringify(trailer.checksum)}`,
+      );
+    }
   }
+}
+
+/** Returns the failure that a line of an export reports, if it reports one. */
+export function parseExportFailure(line: string): ExportFailure | undefined {
+  const marker = parseMarker(line);
+  return marker?.dnd === "error" ? (marker as unknown as ExportFailure) : undefined;
+}
+
+function damageError(reason: string): DndError {
+  const remedy = 'Use another export, or remove the {"dnd":...} lines to import it as it is';
+  return invalidArgument(`The export is truncated, damaged or edited: ${reason}. ${remedy}`);
+}
+
+function extendChecksum(checksum: number, line: string): number {
+  return crc32.str("\n", crc32.str(line, checksum));
+}
+
+function formatChecksum(checksum: number): string {
+  return (checksum >>> 0).toString(16).padStart(8, "0");
 }
 
 function parseMarker(line: string | undefined): Record<string, unknown> | undefined {

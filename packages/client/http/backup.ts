@@ -8,7 +8,10 @@ import {
   type ImportOptions,
   type ImportResult,
   PACED_TIMEOUT_MS,
+  parseExportFailure,
+  splitImportItem,
   splitLines,
+  withImportProgress,
 } from "@dnd/api";
 import { Backoff } from "@dnd/async";
 import { decodeObject } from "./decode.ts";
@@ -52,14 +55,16 @@ export async function* exportEntries(
   let hasTrailer = false;
 
   const chunks = transport.stream(request, timeoutMs);
-  for await (const line of splitLines(r === "one" ? chunks : explainInterruption(chunks))) {
+  for await (const line of splitLines(chunks)) {
     let entry: ExportLine | undefined;
     try {
       const kind = verifier.read(line);
       hasTrailer ||= kind === "trailer";
       entry = kind === "entry" ? (JSON.parse(line) as ExportLine) : undefined;
     } catch (cause) {
-      throw new DndError("invalid-response", INVALID_EXPORT_MESSAGE, { cause });
+      const { code = "invalid-response", detail = INVALID_EXPORT_MESSAGE } =
+        parseExportFailure(line) ?? {};
+      throw new DndError(code, detail, { cause });
     }
 
     if (entry !== undefined) {
@@ -73,26 +78,6 @@ export async function* exportEntries(
   }
 }
 
-/** A node that loses its quorum after the status line can only close the connection. */
-async function* explainInterruption(chunks: AsyncIterable<string>): AsyncGenerator<string, void> {
-  let hasStarted = false;
-  try {
-    for await (const chunk of chunks) {
-      hasStarted = true;
-      yield chunk;
-    }
-  } catch (cause) {
-    if (hasStarted && cause instanceof DndError && cause.code === "unreachable") {
-      const remedy = "Try again. If the node has lost its quorum, r=one rescues what is left";
-      throw new DndError(cause.code, `${cause.message}. ${remedy}`, {
-        cause,
-        outcome: cause.outcome,
-      });
-    }
-    throw cause;
-  }
-}
-
 /** Sends lines to `POST /import` in chunks, and combines the results. */
 export async function importEntries(
   transport: Transport,
@@ -103,7 +88,7 @@ export async function importEntries(
   const bulkWrite = new BulkWrite();
   let linesSent = 0;
 
-  for await (const chunk of splitIntoChunks(lines, new ExportVerifier(total))) {
+  for await (const chunk of splitIntoChunks(verifyLines(lines, total))) {
     const result = await importChunk(transport, chunk, { ...options, bulkWrite });
     total.imported += result.imported;
     addSkipped(total, result);
@@ -130,10 +115,7 @@ async function importChunk(
   const { overloadTimeoutMs } = bulkOptions(options);
   const backoff = new Backoff(overloadTimeoutMs ?? timeoutMs);
   const total: ImportResult = { imported: 0, failed: [] };
-
-  // One of the caller's strings may contain several lines. Split them as the node does, so that the
-  // line numbers in its result are positions in this array.
-  let lines = chunk.flatMap((text) => text.split("\n"));
+  let lines = chunk;
 
   while (true) {
     const request = {
@@ -230,20 +212,34 @@ function parseLine(text: string): Partial<ExportLine> {
 }
 
 /**
- * Groups lines into request-sized chunks. A node never sees the whole export, so the client checks
- * the header and trailer itself and replaces them with blank lines, which preserves line numbers.
+ * A node never sees the whole export, so the client checks the header and trailer itself. It
+ * replaces them with blank lines, which preserves line numbers.
  */
-async function* splitIntoChunks(
-  lines: ImportSource,
-  verifier: ExportVerifier,
-): AsyncGenerator<string[], void> {
+async function* verifyLines(
+  source: ImportSource,
+  progress: ImportResult,
+): AsyncGenerator<string, void> {
+  const verifier = new ExportVerifier();
+  try {
+    for await (const item of source) {
+      for (const line of splitImportItem(item)) {
+        yield verifier.read(line) === "entry" ? line : "";
+      }
+    }
+    verifier.end();
+  } catch (error) {
+    throw withImportProgress(error, progress);
+  }
+}
+
+/** Groups lines into request-sized chunks. */
+async function* splitIntoChunks(lines: AsyncIterable<string>): AsyncGenerator<string[], void> {
   const encoder = new TextEncoder();
   let chunk: string[] = [];
   let chunkBytes = 0;
 
   for await (const line of lines) {
-    const text = typeof line === "string" ? line : JSON.stringify(line);
-    const lineBytes = encoder.encode(text).length + "\n".length;
+    const lineBytes = encoder.encode(line).length + "\n".length;
 
     const isFull = chunk.length >= MAX_CHUNK_LINES || chunkBytes + lineBytes > MAX_CHUNK_BYTES;
     if (isFull && chunk.length > 0) {
@@ -251,11 +247,10 @@ async function* splitIntoChunks(
       chunk = [];
       chunkBytes = 0;
     }
-    chunk.push(verifier.read(text) === "entry" ? text : "");
+    chunk.push(line);
     chunkBytes += lineBytes;
   }
 
-  verifier.end();
   if (chunk.length > 0) {
     yield chunk;
   }

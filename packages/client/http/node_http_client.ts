@@ -235,8 +235,21 @@ function toHttpResponse(response: IncomingMessage): HttpResponse {
         // The copy has its own memory, whereas a `Buffer` may be part of a shared pool.
         body.on("end", () => resolve(new Uint8Array(Buffer.concat(chunks))));
       }),
-    chunks: () => decodedBody(response)[Symbol.asyncIterator](),
+    chunks: () => readChunks(decodedBody(response)),
   };
+}
+
+/** Yields all that has arrived even if the body is cut off, because its end may give the reason. */
+async function* readChunks(body: Readable): AsyncGenerator<Buffer, void> {
+  try {
+    yield* body;
+  } catch (error) {
+    const rest = body.read() as Buffer | null;
+    if (rest !== null) {
+      yield rest;
+    }
+    throw error;
+  }
 }
 
 /** The client asks for no compression, but a proxy may apply it anyway. */

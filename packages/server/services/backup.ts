@@ -12,6 +12,8 @@ import {
   type ImportOptions,
   type ImportResult,
   invalidArgument,
+  splitImportItem,
+  withImportProgress,
   writeEtag,
 } from "@dnd/api";
 import { SLICE_ENTRIES } from "@dnd/async";
@@ -36,11 +38,12 @@ const MAX_BATCH_CHARACTERS = 1024 * 1024;
 /** Refuses an entry that would expire at once, and take the key's current value with it. */
 const EXPIRED = invalidArgument("Cannot import an entry that has expired");
 
-/** Any line of an export: an entry, the header or the trailer. */
+/** Any line of an export: an entry, the header, the trailer or a failure. */
 export const exportLineSchema = z.union([
   exportEntrySchema,
   z.strictObject({ dnd: z.literal("export"), format: z.int() }),
-  z.strictObject({ dnd: z.literal("end"), entries: z.int() }),
+  z.strictObject({ dnd: z.literal("end"), entries: z.int(), checksum: z.string() }),
+  z.strictObject({ dnd: z.literal("error"), code: z.string(), detail: z.string() }),
 ]);
 
 /**
@@ -92,7 +95,7 @@ function toExportLine(entry: ListedEntry): ExportLine {
  * node that reaches none stores nothing that could overwrite the majority's writes later.
  *
  * @param lines parsed or unparsed lines, with an error in place of a line that was unreadable
- * @throws {DndError} `invalid-argument` if the export is truncated
+ * @throws {DndError} `invalid-argument` if the export is truncated or damaged
  */
 export async function importLines(
   core: Core,
@@ -106,7 +109,7 @@ export async function importLines(
   checkLevel(w);
   await requireCluster(core, options);
   const result: ImportResult = { imported: 0, failed: [] };
-  const verifier = new ExportVerifier(result);
+  const verifier = new ExportVerifier();
   let batch: (Operation & { lineNumber: number })[] = [];
   let batchFailures: ImportResult["failed"] = [];
   let batchCharacters = 0;
@@ -168,22 +171,24 @@ export async function importLines(
   };
 
   try {
-    for await (const line of lines) {
-      lineNumber++;
-      const text =
-        typeof line === "string" || line instanceof DndError ? line : JSON.stringify(line);
-      readLine(text);
+    for await (const item of lines) {
+      for (const text of item instanceof DndError ? [item] : splitImportItem(item)) {
+        lineNumber++;
+        readLine(text);
 
-      batchLines++;
-      batchCharacters += typeof text === "string" ? text.length : 0;
-      if (batchLines >= SLICE_ENTRIES || batchCharacters >= MAX_BATCH_CHARACTERS) {
-        await writeBatch();
+        batchLines++;
+        batchCharacters += typeof text === "string" ? text.length : 0;
+        if (batchLines >= SLICE_ENTRIES || batchCharacters >= MAX_BATCH_CHARACTERS) {
+          await writeBatch();
+        }
       }
     }
 
     verifier.end();
     await writeBatch();
     return result;
+  } catch (error) {
+    throw withImportProgress(error, result);
   } finally {
     task.end();
   }

@@ -1,3 +1,4 @@
+import { rejects } from "node:assert/strict";
 import { existsSync, mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
@@ -55,9 +56,10 @@ describe("backup and restore without a quorum", function () {
     expect(error).to.include({ code: "quorum-unavailable" });
   });
 
-  it("names r=one when a node interrupts its response", async () => {
+  it("reports why a node has interrupted its response", async () => {
     await using server = await startStubServer((_request, response) => {
-      response.write(`${lineFor("first")}\n`);
+      const failure = { dnd: "error", code: "quorum-unavailable", detail: "Try r=one" };
+      response.write(`${lineFor("first")}\n${JSON.stringify(failure)}\n`);
     });
     const lines = createClient({ urls: [`http://${server.address}`] }).export();
     await lines.next();
@@ -146,5 +148,44 @@ describe("an import that has to wait", function () {
 
     expect(result).to.deep.equal({ imported: 0, skipped: 1, failed: [] });
     expect(await node.get("session")).to.equal("current");
+  });
+});
+
+describe("an export that races with ascending keys", function () {
+  this.timeout(4 * TEST_TIMEOUT_MS);
+  const MAX_KEYS = 50_000;
+  const keyAt = (index: number) => `log/${String(index).padStart(6, "0")}`;
+
+  /** Writes one key for each that it reads, so the reader never gains on the writer. */
+  async function race(node: DndNode, reader: AdminApi, value: string): Promise<void> {
+    let writtenCount = 0;
+    const append = (length: number) =>
+      node.import(
+        Array.from({ length }, () => JSON.stringify({ key: keyAt(writtenCount++), value })),
+      );
+    await append(4_000);
+
+    let readCount = 0;
+    for await (const { key } of reader.export()) {
+      expect(key).to.equal(keyAt(readCount++));
+      if (readCount % 500 === 0 && writtenCount < MAX_KEYS) {
+        await append(500);
+      }
+    }
+  }
+
+  it("fails with the remedy, and skips no entry", async () => {
+    await using node = await createNode();
+
+    await rejects(race(node, node, "1"), { code: "timeout", message: /written faster/ });
+  });
+
+  it("tells a slow HTTP client the remedy @slow", async () => {
+    await using node = await createNode({ http: {} });
+    const client = createClient({ urls: [`http://${node.httpAddress}`] });
+    // The initial keys must not fit in the buffers of the sockets.
+    const value = JSON.stringify("x".repeat(8_000));
+
+    await rejects(race(node, client, value), { code: "timeout", message: /written faster/ });
   });
 });

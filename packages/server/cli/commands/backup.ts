@@ -1,13 +1,13 @@
 import { createReadStream, existsSync, statSync } from "node:fs";
 import process from "node:process";
+import { Readable } from "node:stream";
+import { finished } from "node:stream/promises";
 import {
   type ConsistencyLevel,
   DndError,
   type ExportLine,
-  ExportVerifier,
   invalidArgument,
   serializeExport,
-  splitLines,
 } from "@dnd/api";
 import type { Client } from "@dnd/client";
 import type { Command } from "commander";
@@ -19,14 +19,12 @@ import {
   createClientFromFlags,
 } from "../client_options.ts";
 import { ExitCode } from "../exit_code.ts";
+import { checkEntries, readEntryLines } from "../import_input.ts";
 import { formatCount, print, printJson } from "../output.ts";
 import { Progress } from "../progress.ts";
 
 /** `--json` reports up to 1,000 failed lines; the text output stops after this many. */
 const MAX_PRINTED_FAILURES = 20;
-
-/** Turns indented entries, arrays and the pages of a list into one entry per line. */
-const JQ_COMMAND = "jq -c '[.] | flatten[] | (.items // [.])[]'";
 
 /** Registers `dnd export` and `dnd import`. */
 export function register(program: Command): void {
@@ -44,6 +42,8 @@ export function register(program: Command): void {
       "store the entries of an export, or of any input with one JSON entry per line, as new " +
         "writes. Reads a file or standard input",
     )
+    .option("--prefix <prefix>", "import only keys with this prefix")
+    .option("--dry-run", "check the input and count its entries, without contacting a node")
     .addOption(consistencyOption("quorum"))
     .addHelpText("after", "\nExample: dnd import backup.ndjson")
     .action(importEntries);
@@ -110,31 +110,26 @@ function ignoreRefusal(error: unknown): undefined {
 
 async function importEntries(
   file: string | undefined,
-  flags: ClientFlags & { consistency?: ConsistencyLevel },
+  flags: ClientFlags & { prefix?: string; dryRun?: true; consistency?: ConsistencyLevel },
 ): Promise<void> {
-  // A pipe can be read only once, so the client verifies it during the import instead.
-  if (isPath(file) && statSync(file).isFile()) {
-    await verifyExportFile(file);
+  const { prefix, dryRun } = flags;
+  // An unset shell variable must not turn the restore of a few keys into that of all.
+  if (prefix === "") {
+    throw invalidArgument("Cannot import: --prefix is empty. Omit it to import all keys");
+  }
+
+  // A pipe can be read only once, so its damage is found only during the import.
+  if (!dryRun && isPath(file) && statSync(file).isFile()) {
+    await verifyFile(file);
   }
 
   const progress = new Progress("bytes", isPath(file) ? statSync(file).size : undefined);
-
-  async function* chunksWithProgress(): AsyncGenerator<string> {
-    const input = isPath(file) ? createReadStream(file) : process.stdin;
-    for await (const chunk of input.setEncoding("utf8") as AsyncIterable<string>) {
-      progress.add(Buffer.byteLength(chunk));
-      yield chunk;
-    }
-
-    // Even the export of an empty cluster has a header and a trailer.
-    if (progress.count === 0) {
-      throw invalidArgument("Cannot import: the input is empty. Check that the export succeeded");
-    }
-  }
-
-  const result = await createClientFromFlags(flags)
-    .import(readEntryLines(chunksWithProgress()), { w: flags.consistency })
-    .finally(() => progress.clear());
+  const input = isPath(file) ? createReadStream(file) : process.stdin;
+  const lines = readEntryLines(input, { prefix, progress });
+  const pendingResult = dryRun
+    ? checkEntries(lines)
+    : createClientFromFlags(flags).import(lines, { w: flags.consistency });
+  const result = await pendingResult.finally(() => progress.clear());
 
   const { imported, skipped = 0, failed, omittedFailures = 0 } = result;
   const failedCount = failed.length + omittedFailures;
@@ -143,7 +138,7 @@ async function importEntries(
     process.exitCode = ExitCode.failure;
   }
   if (flags.json) {
-    await printJson(result);
+    await printJson({ ...result, dryRun });
     return;
   }
 
@@ -152,53 +147,15 @@ async function importEntries(
   }
   const failures = failedCount > 0 ? `; ${formatCount(failedCount, "line")} failed` : "";
   const expired = skipped > 0 ? `; skipped ${skipped} that had expired` : "";
-  await print(`Imported ${formatCount(imported, "entry", "entries")}${expired}${failures}\n`);
+  const verb = dryRun ? "Would import" : "Imported";
+  await print(`${verb} ${formatCount(imported, "entry", "entries")}${expired}${failures}\n`);
 }
 
-/**
- * Splits the input into lines. The first one decides whether the input has the right form at all:
- * an indented array would otherwise be imported in part, as far as its lines happen to be entries.
- */
-async function* readEntryLines(chunks: AsyncIterable<string>): AsyncGenerator<string, void> {
-  let isChecked = false;
-
-  for await (const line of splitLines(chunks)) {
-    // `trim()` also removes the byte order mark that some editors put before the first line.
-    const text = isChecked ? line : line.trim();
-    if (!isChecked && text !== "") {
-      checkFirstLine(text);
-      isChecked = true;
-    }
-    yield text;
-  }
-}
-
-function checkFirstLine(line: string): void {
-  if (!isEntryOrHeader(line)) {
-    throw invalidArgument(
-      `Cannot import: expected one JSON entry per line, but the first line begins with ` +
-        `${JSON.stringify(line.slice(0, 40))}. To convert an array, a page of a list or indented ` +
-        `JSON, run: ${JQ_COMMAND} <file> | dnd import`,
-    );
-  }
-}
-
-function isEntryOrHeader(line: string): boolean {
-  try {
-    const { key, dnd } = JSON.parse(line) as { key?: unknown; dnd?: unknown };
-    return key !== undefined || dnd !== undefined;
-  } catch {
-    return false;
-  }
-}
-
-/** Rejects a truncated export before any of it is imported. */
-async function verifyExportFile(file: string): Promise<void> {
-  const verifier = new ExportVerifier();
-  for await (const line of readEntryLines(createReadStream(file, "utf8"))) {
-    verifier.read(line);
-  }
-  verifier.end();
+/** Rejects a damaged file before any of it is imported. */
+async function verifyFile(file: string): Promise<void> {
+  const progress = new Progress("bytes verified", statSync(file).size);
+  const lines = Readable.from(readEntryLines(createReadStream(file), { progress }));
+  await finished(lines.resume()).finally(() => progress.clear());
 }
 
 /** An omitted file argument, or `-`, stands for standard input or output. */

@@ -22,8 +22,10 @@ export function respondWithError(
   }
 
   if (ctx.headerSent) {
-    // Abort the connection, so that the client can tell that the response is truncated.
-    ctx.res.destroy();
+    // Close the connection without ending the response, so that the client can tell that it is
+    // truncated. Flush it first, because its last chunk may explain the failure.
+    ctx.respond = false;
+    ctx.socket.destroySoon();
     return;
   }
 

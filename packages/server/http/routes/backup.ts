@@ -1,9 +1,10 @@
 // `/export` and `/import`: streaming backup and restore, as newline-delimited JSON.
-import { BINARY_TYPE, type ImportResult, serializeExport } from "@dnd/api";
+import { BINARY_TYPE, type ExportFailure, type ImportResult, serializeExport } from "@dnd/api";
 import { z } from "zod";
 import type { Core } from "../../core/core.ts";
 import { hasImportFailed } from "../../metrics/operation_metrics.ts";
 import { exportLines, exportLineSchema, importLines } from "../../services/backup.ts";
+import { toDndError } from "../../services/errors.ts";
 import type { ApiContext } from "../api_context.ts";
 import { checkConnected } from "../request_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
@@ -47,8 +48,9 @@ export function exportRoute(core: Core): Route {
     summary: "Export entries",
     description:
       "Streams a header line, one line per entry in key order, and a trailer line with the " +
-      "number of entries. An export is not a snapshot: it may include concurrent writes. " +
-      "An export that fails midway has no trailer.",
+      "number of entries and the CRC-32 of their lines. An export is not a snapshot: it may " +
+      "include concurrent writes. An export that fails midway has no trailer: the node sends a " +
+      "line with the error, and aborts the response.",
     op: "export",
     role: "read",
     scope: { keysOf: ({ prefix }) => prefix },
@@ -71,7 +73,16 @@ export function exportRoute(core: Core): Route {
     async *handle(ctx, { query }) {
       ctx.type = ctx.accepts(NDJSON, BINARY_TYPE) || NDJSON;
       const checkClient = () => checkConnected(ctx);
-      yield* serializeExport(exportLines(core, { ...query, checkClient }));
+      try {
+        yield* serializeExport(exportLines(core, { ...query, checkClient }));
+      } catch (error) {
+        if (ctx.headerSent) {
+          const { code, message } = toDndError(error);
+          const failure: ExportFailure = { dnd: "error", code, detail: message };
+          yield `${JSON.stringify(failure)}\n`;
+        }
+        throw error;
+      }
     },
   });
 }
@@ -84,7 +95,7 @@ export function importRoute({ core, access }: ApiContext): Route {
     summary: "Import entries",
     description:
       "Stores each entry of an export as a new write. Invalid lines are skipped and listed in " +
-      "`failed`. A truncated export results in 400, but earlier lines may already be stored.",
+      "`failed`. A damaged export results in 400, but earlier lines may already be stored.",
     op: "import",
     role: "write",
     scope: "operations",
