@@ -81,7 +81,11 @@ export type { NodeStatus } from "./node_status.ts";
 export type { Peer, PlacementMember } from "./peer.ts";
 export { unreachableMembers } from "./peers/peer_status.ts";
 export type { SnapshotProblem } from "./placement/snapshot_seal.ts";
-export { ownDraw, preferenceList, type ReplicationFactor } from "./placement/consistent_hashing.ts";
+export {
+  ownScoreOf,
+  preferenceList,
+  type ReplicationFactor,
+} from "./placement/consistent_hashing.ts";
 export type { ReplacementOptions } from "./rebalance/replacement.ts";
 export type { KeyCount } from "./replica/count_page.ts";
 export type { ListRequest, ListResult } from "./replica/list_page.ts";

@@ -7,9 +7,9 @@
 // only on the member list, needs no virtual nodes to be even, and a joining member takes only its
 // own share from each of the others.
 //
-// With independent draws, every node shares a few partitions with every other, so its requests are
+// With independent scores, every node shares a few partitions with every other, so its requests are
 // divided among many peers, and few share an RPC. The members of a *replica group* therefore share
-// their draw, and win or lose a partition together (Cidon et al., "Copysets", USENIX ATC 2013).
+// their score, and win or lose a partition together (Cidon et al., "Copysets", USENIX ATC 2013).
 // Nine nodes in three groups then work like three clusters of three.
 import { hash } from "node:crypto";
 import type { PlacementMember } from "../peer.ts";
@@ -73,17 +73,17 @@ export function preferenceList<T extends PlacementMember>(
 }
 
 /**
- * Returns a member's own draw for a partition, which no other member affects. A preference list is
+ * Returns a member's own score for a partition, which no other member affects. A preference list is
  * ordered by it, highest first.
  *
  * @example
  * ```ts
- * import { ownDraw } from "@dnd/replication";
+ * import { ownScoreOf } from "@dnd/replication";
  *
- * console.log(ownDraw(7, { id: "a", weight: 2 }) / ownDraw(7, { id: "a" })); // 2
+ * console.log(ownScoreOf(7, { id: "a", weight: 2 }) / ownScoreOf(7, { id: "a" })); // 2
  * ```
  */
-export function ownDraw(partition: number, member: PlacementMember): number {
+export function ownScoreOf(partition: number, member: PlacementMember): number {
   return scoreOf(partition, seedsOf(member).own, member.weight);
 }
 

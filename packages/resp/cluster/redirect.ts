@@ -2,9 +2,9 @@
 // is the only way to tell a client that its map is out of date, so it is sent in two cases:
 //
 //   - The slot has a better master, such as a node that has returned. Redirects lead only to a
-//     higher draw, so nodes whose maps differ cannot send a client in a circle.
+//     higher score, so nodes whose maps differ cannot send a client in a circle.
 //   - A master has disappeared. Several clients would wait for it forever, so each connection gets
-//     a *prompt* to reload its map: a single MOVED, even for a slot of this node.
+//     a *refresh redirect*: a single MOVED, even for a slot of this node, to reload the map.
 //
 // Many clients do not follow a redirect within a pipeline or a transaction, so neither starts one.
 import { DndError, slotOf } from "@dnd/api";
@@ -14,24 +14,24 @@ import type { ClusterState } from "../host.ts";
 import { ReplyError } from "../reply.ts";
 import { type ClusterNode, endpointOf, partitionOfSlot, type SlotMap } from "./slot_map.ts";
 
-/** After the first prompt, a client may load the map from a node that has not noticed the loss. */
-const SECOND_PROMPT_DELAY_MS = 2_000;
+/** After the first refresh redirect, a client may load the map of a node unaware of the loss. */
+const SECOND_REFRESH_DELAY_MS = 2_000;
 
-/** Later commands can overtake a redirected one, so a prompt waits this long for a read. */
+/** A redirected command can be overtaken, so a refresh redirect waits this long for a read. */
 const READ_PREFERENCE_MS = 250;
 
 /** Commands that were sent before a redirect reached their client arrive within this time. */
 const FOLLOW_MS = 1_000;
 
 /**
- * A client with a pool retries a prompted command on another connection, where further prompts
- * would use up its few attempts. So a slot carries no other prompt for this long. The time must be
- * short, because clients that use only one hot key each wait for their turn.
+ * A client with a pool retries a redirected command on another connection, where further refresh
+ * redirects would use up its few attempts. So a slot carries only one within this time, which must
+ * be short, because clients that use only one hot key each wait for their turn.
  */
 const RETRY_WINDOW_MS = 250;
 
 /** Shared by the connections of a node. */
-const promptTimesBySlot = new WeakMap<SlotMap, Map<number, number>>();
+const refreshTimesBySlot = new WeakMap<SlotMap, Map<number, number>>();
 
 /** The reply MOVED. */
 export class Redirect extends ReplyError {}
@@ -45,19 +45,19 @@ export interface RoutedCommand {
   isLone: boolean;
   /** Whether its connection has just been redirected for this slot. */
   followsRedirect: boolean;
-  /** When its connection was opened or last prompted. */
-  promptedAt: number;
-  /** Whether any connection has just been prompted with this slot. */
+  /** When its connection was opened, or last got a refresh redirect. */
+  refreshedAt: number;
+  /** Whether any connection has just received a refresh redirect for this slot. */
   mayBeRetry?: boolean;
 }
 
-export type Routing = { action: "serve" } | { action: "redirect" | "prompt"; target: ClusterNode };
+export type Routing = { action: "serve" } | { action: "redirect" | "refresh"; target: ClusterNode };
 
 export function decideRouting(
   { map, masterLostAt = -Infinity }: Extract<ClusterState, { status: "up" }>,
   command: RoutedCommand,
 ): Routing {
-  const { slot, now, isRead, isLone, followsRedirect, promptedAt } = command;
+  const { slot, now, isRead, isLone, followsRedirect, refreshedAt } = command;
   if (!isLone && !followsRedirect) {
     return { action: "serve" };
   }
@@ -75,22 +75,22 @@ export function decideRouting(
     return { action: "serve" };
   }
 
-  const hasHigherDraw = master.drawFor(partition) > map.self.drawFor(partition);
-  if (hasHigherDraw && isListedFor(master)) {
+  const hasHigherScore = master.scoreFor(partition) > map.self.scoreFor(partition);
+  if (hasHigherScore && isListedFor(master)) {
     return { action: "redirect", target: master };
   }
 
   const delayMs = isRead ? 0 : READ_PREFERENCE_MS;
-  const isDue = (time: number) => promptedAt < time && time + delayMs <= now;
-  const needsPrompt = isDue(masterLostAt) || isDue(masterLostAt + SECOND_PROMPT_DELAY_MS);
-  if (!isLone || !needsPrompt || command.mayBeRetry === true) {
+  const isDue = (time: number) => refreshedAt < time && time + delayMs <= now;
+  const needsRefresh = isDue(masterLostAt) || isDue(masterLostAt + SECOND_REFRESH_DELAY_MS);
+  if (!isLone || !needsRefresh || command.mayBeRetry === true) {
     return { action: "serve" };
   }
 
   // A MOVED to its own sender is the last resort: ioredis then replaces its connection, and older
   // versions of redis-py take the node for a replica. Any other node serves or redirects back.
   const target = [...new Set([master, ...map.masters])].find(isUsable) ?? map.self;
-  return { action: "prompt", target };
+  return { action: "refresh", target };
 }
 
 /** Carries out {@linkcode decideRouting} for one connection. */
@@ -98,7 +98,7 @@ export class Router {
   readonly #clusterState: () => ClusterState;
   /** The times of the recent redirects by slot, oldest first. */
   readonly #redirectTimes = new Map<number, number>();
-  #promptedAt = performance.now();
+  #refreshedAt = performance.now();
   #isAsking = false;
 
   constructor(clusterState: () => ClusterState) {
@@ -127,23 +127,23 @@ export class Router {
     }
 
     const now = performance.now();
-    const promptTimes = promptTimesBySlot.get(state.map);
+    const refreshTimes = refreshTimesBySlot.get(state.map);
     const routing = decideRouting(state, {
       slot,
       now,
       isRead: spec.access === "read" && spec.group !== "scripting",
       isLone,
       followsRedirect: now - (this.#redirectTimes.get(slot) ?? -Infinity) < FOLLOW_MS,
-      promptedAt: this.#promptedAt,
-      mayBeRetry: now - (promptTimes?.get(slot) ?? -Infinity) < RETRY_WINDOW_MS,
+      refreshedAt: this.#refreshedAt,
+      mayBeRetry: now - (refreshTimes?.get(slot) ?? -Infinity) < RETRY_WINDOW_MS,
     });
     if (routing.action === "serve") {
       return undefined;
     }
 
-    if (routing.action === "prompt") {
-      this.#promptedAt = now;
-      promptTimesBySlot.set(state.map, (promptTimes ?? new Map<number, number>()).set(slot, now));
+    if (routing.action === "refresh") {
+      this.#refreshedAt = now;
+      refreshTimesBySlot.set(state.map, (refreshTimes ?? new Map<number, number>()).set(slot, now));
     } else if (isLone) {
       this.#recordRedirect(slot, now);
     }

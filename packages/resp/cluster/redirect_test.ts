@@ -18,13 +18,13 @@ describe("decideRouting", () => {
     isRead: true,
     isLone: true,
     followsRedirect: false,
-    promptedAt: 0,
+    refreshedAt: 0,
   };
   const masterLostAt = 1_000;
   const cases: [string, SlotMap, Partial<RoutedCommand>, Routing["action"]][] = [
     ["its own slot", ALONE, {}, "serve"],
-    ["a master with a higher draw", OUTRANKED, {}, "redirect"],
-    ["a master with a lower draw", WITHDRAWN, {}, "serve"],
+    ["a master with a higher score", OUTRANKED, {}, "redirect"],
+    ["a master with a lower score", WITHDRAWN, {}, "serve"],
     ["a master that may have failed", DOUBTFUL, {}, "serve"],
     ["that master after another loss", DOUBTFUL, { now: 1_000 }, "serve"],
     ["its only slot", OUTRANKED, { slot: 16_383 }, "serve"],
@@ -35,14 +35,14 @@ describe("decideRouting", () => {
       { isLone: false, followsRedirect: true },
       "redirect",
     ],
-    ["a read after a loss", ALONE, { now: 1_000 }, "prompt"],
-    ["a read after its own withdrawal", WITHDRAWN, { now: 1_000 }, "prompt"],
+    ["a read after a loss", ALONE, { now: 1_000 }, "refresh"],
+    ["a read after its own withdrawal", WITHDRAWN, { now: 1_000 }, "refresh"],
     ["a pipeline after a loss", ALONE, { now: 1_000, isLone: false }, "serve"],
     ["a write just after a loss", ALONE, { now: 1_100, isRead: false }, "serve"],
-    ["a write if no read has come", ALONE, { now: 1_250, isRead: false }, "prompt"],
-    ["a prompted connection", ALONE, { now: 2_999, promptedAt: 1_000 }, "serve"],
-    ["the same one 2 s after the loss", ALONE, { now: 3_000, promptedAt: 1_000 }, "prompt"],
-    ["one that was prompted twice", ALONE, { now: 9_000, promptedAt: 3_000 }, "serve"],
+    ["a write if no read has come", ALONE, { now: 1_250, isRead: false }, "refresh"],
+    ["a refreshed connection", ALONE, { now: 2_999, refreshedAt: 1_000 }, "serve"],
+    ["the same one 2 s after the loss", ALONE, { now: 3_000, refreshedAt: 1_000 }, "refresh"],
+    ["one that was refreshed twice", ALONE, { now: 9_000, refreshedAt: 3_000 }, "serve"],
   ];
   for (const [situation, map, command, action] of cases) {
     it(`decides to ${action} for ${situation}`, () => {
@@ -51,11 +51,11 @@ describe("decideRouting", () => {
     });
   }
 
-  it("prompts with another master, even for a slot of its own", () => {
-    const other = createNode("c", { drawFor: (partition) => partition });
+  it("sends a refresh redirect to another master, even for a slot of its own", () => {
+    const other = createNode("c", { scoreFor: (partition) => partition });
     const map = buildSlotMap(LOW, [LOW, other]);
     const routing = decideRouting({ status: "up", map, masterLostAt }, { ...lone, now: 1_000 });
-    expect(routing).to.deep.equal({ action: "prompt", target: other });
+    expect(routing).to.deep.equal({ action: "refresh", target: other });
   });
 
   it("never lets two nodes that prefer each other redirect the same slot", () => {
@@ -119,7 +119,7 @@ describe("A session on the cluster port", () => {
     expect([await send("INCR foo"), await send("INCR foo")].flat()).to.deep.equal([":1", MOVED]);
   });
 
-  it("prompts once after a loss, and only the connections from before it", async () => {
+  it("sends one refresh redirect after a loss, and only to older connections", async () => {
     const send = connect(host);
     state = { status: "up", map: ALONE, masterLostAt: performance.now() };
 
@@ -128,7 +128,7 @@ describe("A session on the cluster port", () => {
     expect(await connect(host)("GET bar")).to.deep.equal(["$-1"]);
   });
 
-  it("serves the retry of a prompted command on another connection of the pool", async () => {
+  it("serves the retry of a redirected command on another connection of the pool", async () => {
     const [first, second] = [connect(host), connect(host)];
     state = { status: "up", map: { ...ALONE }, masterLostAt: performance.now() };
     const [, retry] = await Promise.all([first("GET foo"), second("GET foo")]);
@@ -137,7 +137,7 @@ describe("A session on the cluster port", () => {
     expect(await second("GET bar")).to.deep.equal(["-MOVED 5061 a:7000"]);
   });
 
-  it("soon prompts each of the connections that use one hot key", async () => {
+  it("soon sends a refresh redirect to each of the connections that use one hot key", async () => {
     const connections = [connect(host), connect(host), connect(host)];
     state = { status: "up", map: { ...ALONE }, masterLostAt: performance.now() };
 

@@ -21,8 +21,8 @@ export interface ClusterNode {
   seemsAlive?(): boolean;
   /** Whether it is a replica of a partition, and in sync. */
   isReplicaOf(partition: number): boolean;
-  /** Its rendezvous draw for a partition. Every node must compute the same number. */
-  drawFor(partition: number): number;
+  /** Its rendezvous score for a partition. Every node must compute the same number. */
+  scoreFor(partition: number): number;
 }
 
 /** Consecutive slots with the same master. Both ends are included. */
@@ -44,7 +44,7 @@ export interface SlotMap {
 }
 
 /**
- * Gives each partition of 16 slots to its replica with the highest draw. If no replica is
+ * Gives each partition of 16 slots to its replica with the highest score. If no replica is
  * available, another node stands in.
  *
  * @param available the nodes that clients should use, which need not include `self`. If there are
@@ -53,7 +53,7 @@ export interface SlotMap {
  * ```ts
  * import { buildSlotMap } from "@dnd/resp";
  *
- * const self = { id: "a", host: "db1", port: 7000, isReplicaOf: () => true, drawFor: () => 1 };
+ * const self = { id: "a", host: "db1", port: 7000, isReplicaOf: () => true, scoreFor: () => 1 };
  * console.log(buildSlotMap(self, [self]).ranges[0]?.last); // 16383
  * ```
  */
@@ -62,7 +62,7 @@ export function buildSlotMap(self: ClusterNode, available: readonly ClusterNode[
   const staying = prefer(nodes, ({ isDraining }) => isDraining !== true);
   const masters = Array.from({ length: PARTITION_COUNT }, (_, partition) =>
     prefer(staying, (node) => node.isReplicaOf(partition)).reduce((best, node) =>
-      node.drawFor(partition) > best.drawFor(partition) ? node : best,
+      node.scoreFor(partition) > best.scoreFor(partition) ? node : best,
     ),
   );
 
@@ -82,7 +82,7 @@ export function buildSlotMap(self: ClusterNode, available: readonly ClusterNode[
  * ```ts
  * import { buildSlotMap, hasLostMaster } from "@dnd/resp";
  *
- * const a = { id: "a", host: "db1", port: 7000, isReplicaOf: () => true, drawFor: () => 1 };
+ * const a = { id: "a", host: "db1", port: 7000, isReplicaOf: () => true, scoreFor: () => 1 };
  * const b = { ...a, id: "b", host: "db2" };
  * console.log(hasLostMaster(buildSlotMap(a, [a, b]), buildSlotMap(a, [a]))); // true
  * ```

@@ -8,7 +8,7 @@ const [a, b, c] = [createNode("a"), createNode("b"), createNode("c")];
 
 describe("buildSlotMap", () => {
   const cases: [string, ClusterNode[], string][] = [
-    ["prefers the higher draw", [LOW, HIGH], "0-16382 b, 16383-16383 a"],
+    ["prefers the higher score", [LOW, HIGH], "0-16382 b, 16383-16383 a"],
     ["prefers a replica", [LOW, nonReplica(HIGH)], "0-16382 a, 16383-16383 b"],
     ["lets a node stand in for the replicas", [nonReplica(HIGH)], "0-16383 b"],
     [

@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import { invalidArgument } from "@dnd/api";
 import { clearInterval, performance, setInterval, sleep } from "@dnd/async";
 import { parseHostPort } from "@dnd/gossip";
-import { ownDraw } from "@dnd/replication";
+import { ownScoreOf } from "@dnd/replication";
 import {
   buildSlotMap,
   type ClusterNode,
@@ -218,7 +218,7 @@ export class Topology {
       isReplicaOf: (partition) =>
         inSync?.has(partition) === true && membership.preferenceList(partition).includes(id),
       seemsAlive: () => this.#core.seemsAlive(id),
-      drawFor: (partition) => ownDraw(partition, member),
+      scoreFor: (partition) => ownScoreOf(partition, member),
     };
   }
 }
