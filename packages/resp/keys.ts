@@ -3,9 +3,9 @@
 // same over HTTP. Any other byte becomes U+FFFD and two hex digits, and U+FFFD itself is doubled.
 // That can be reversed, so two keys never collide.
 import { isUtf8 } from "node:buffer";
+import type { Host } from "./host.ts";
 
 export const DATABASE_COUNT = 16;
-export const DATABASE_PREFIXES: string[] = [...Array(DATABASE_COUNT).keys()].map(databasePrefix);
 
 /** The replacement character, which real keys rarely contain, unlike `%` or `\`. */
 const ESCAPE = "\ufffd";
@@ -18,6 +18,12 @@ const HEX_VALUES = Int8Array.from({ length: 256 }, (_, byte) => HEX_DIGITS.index
 
 export function databasePrefix(database: number): string {
   return `redis/${database}/`;
+}
+
+/** Returns the prefixes of the databases that a port serves. Redis Cluster has only database 0. */
+export function databasePrefixesOf({ clusterState }: Host): string[] {
+  const length = clusterState === undefined ? DATABASE_COUNT : 1;
+  return Array.from({ length }, (_, database) => databasePrefix(database));
 }
 
 /** Returns the part of the store's key that follows the prefix of the database. */

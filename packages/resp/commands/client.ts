@@ -2,7 +2,7 @@
 import { countedPartitions } from "../cluster/commands.ts";
 import { compileGlob } from "../glob.ts";
 import type { Host } from "../host.ts";
-import { DATABASE_COUNT, DATABASE_PREFIXES } from "../keys.ts";
+import { DATABASE_COUNT, databasePrefixesOf } from "../keys.ts";
 import {
   OK,
   type ProtocolVersion,
@@ -141,13 +141,14 @@ function info(requested: string[], { host, protocol }: ClientState): Plan {
     return replyWith({ verbatim: texts.join("\r\n") });
   }
 
+  const prefixes = databasePrefixesOf(host);
   return {
     type: "databases",
-    prefixes: DATABASE_PREFIXES,
+    prefixes,
     replyType: protocol === 3 ? "=" : "$",
     async action(databases) {
       const counts: Record<string, string> = {};
-      for (const [index, prefix] of DATABASE_PREFIXES.entries()) {
+      for (const [index, prefix] of prefixes.entries()) {
         const { keyCount, expiringCount } = await databases.count(prefix, countedPartitions(host));
         if (keyCount > 0) {
           counts[`db${index}`] = `keys=${keyCount},expires=${expiringCount}`;
@@ -171,7 +172,7 @@ function getConfig(patterns: readonly Buffer[], { host }: ClientState): Reply {
   const parameters = {
     appendonly: host.isPersistent === true ? "yes" : "no",
     "cluster-enabled": modeOf(host) === "cluster" ? "yes" : "no",
-    databases: String(modeOf(host) === "cluster" ? 1 : DATABASE_COUNT),
+    databases: String(databasePrefixesOf(host).length),
     maxmemory: "0",
     "maxmemory-policy": "noeviction",
     "notify-keyspace-events": "",

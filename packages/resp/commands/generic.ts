@@ -3,7 +3,7 @@ import { setImmediate } from "node:timers/promises";
 import { performance } from "@dnd/async";
 import { countedPartitions } from "../cluster/commands.ts";
 import { compileGlob, type Glob } from "../glob.ts";
-import { DATABASE_PREFIXES, databasePrefix, escapePrefix, unescapeKey } from "../keys.ts";
+import { databasePrefix, databasePrefixesOf, escapePrefix, unescapeKey } from "../keys.ts";
 import { RefusalError, type Reply, ReplyError, toText } from "../reply.ts";
 import { syntaxError, toInteger, toKey, toKeyword } from "./arguments.ts";
 import {
@@ -246,9 +246,10 @@ export const GENERIC_COMMANDS: Command[] = [
   {
     name: "flushall",
     group: "server",
-    summary: "Deletes the keys of all databases, each on its own. Other keys of the store remain.",
+    summary:
+      "Deletes the keys of all databases, each on its own. On the cluster port, only database 0.",
     arity: -1,
     access: "write",
-    plan: (args) => flush(args, DATABASE_PREFIXES),
+    plan: (args, { host }) => flush(args, databasePrefixesOf(host)),
   },
 ];
