@@ -30,6 +30,12 @@ const FOLLOW_MS = 1_000;
  */
 const RETRY_WINDOW_MS = 250;
 
+/**
+ * Every node lists all keys, and applications use them on the connection that has listed them,
+ * where no redirect is followed. That connection is not sent to a better master for this long.
+ */
+const LISTING_GRACE_MS = 60_000;
+
 /** Shared by the connections of a node. */
 const refreshTimesBySlot = new WeakMap<SlotMap, Map<number, number>>();
 
@@ -47,6 +53,8 @@ export interface RoutedCommand {
   followsRedirect: boolean;
   /** When its connection was opened, or last got a refresh redirect. */
   refreshedAt: number;
+  /** When its connection last sent SCAN or KEYS, if it has. */
+  listedKeysAt?: number | undefined;
   /** Whether any connection has just received a refresh redirect for this slot. */
   mayBeRetry?: boolean;
 }
@@ -76,7 +84,8 @@ export function decideRouting(
   }
 
   const hasHigherScore = master.scoreFor(partition) > map.self.scoreFor(partition);
-  if (hasHigherScore && isListedFor(master)) {
+  const mayUseListedKey = now - (command.listedKeysAt ?? -Infinity) < LISTING_GRACE_MS;
+  if (hasHigherScore && !mayUseListedKey && isListedFor(master)) {
     return { action: "redirect", target: master };
   }
 
@@ -99,6 +108,7 @@ export class Router {
   /** The times of the recent redirects by slot, oldest first. */
   readonly #redirectTimes = new Map<number, number>();
   #refreshedAt = performance.now();
+  #listedKeysAt: number | undefined;
   #isAsking = false;
 
   constructor(clusterState: () => ClusterState) {
@@ -113,6 +123,9 @@ export class Router {
   ): ReplyError | undefined {
     const wasAsking = this.#isAsking;
     this.#isAsking = spec.name === "asking";
+    if (spec.name === "scan" || spec.name === "keys") {
+      this.#listedKeysAt = performance.now();
+    }
 
     const state = this.#clusterState();
     const keys = keyArguments(request, spec);
@@ -135,6 +148,7 @@ export class Router {
       isLone,
       followsRedirect: now - (this.#redirectTimes.get(slot) ?? -Infinity) < FOLLOW_MS,
       refreshedAt: this.#refreshedAt,
+      listedKeysAt: this.#listedKeysAt,
       mayBeRetry: now - (refreshTimes?.get(slot) ?? -Infinity) < RETRY_WINDOW_MS,
     });
     if (routing.action === "serve") {

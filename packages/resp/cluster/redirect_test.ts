@@ -35,6 +35,9 @@ describe("decideRouting", () => {
       { isLone: false, followsRedirect: true },
       "redirect",
     ],
+    ["a recent listing", OUTRANKED, { listedKeysAt: -59_999 }, "serve"],
+    ["a listing a minute ago", OUTRANKED, { listedKeysAt: -60_000 }, "redirect"],
+    ["a loss after a listing", OUTRANKED, { now: 1_000, listedKeysAt: 0 }, "refresh"],
     ["a read after a loss", ALONE, { now: 1_000 }, "refresh"],
     ["a read after its own withdrawal", WITHDRAWN, { now: 1_000 }, "refresh"],
     ["a pipeline after a loss", ALONE, { now: 1_000, isLone: false }, "serve"],
@@ -112,6 +115,15 @@ describe("A session on the cluster port", () => {
     }
     expect(await send("EXEC")).to.deep.equal(["*1 :1"]);
   });
+
+  for (const command of ["SCAN 0", "KEYS *"]) {
+    it(`serves the keys of other masters after ${command}`, async () => {
+      const send = connect(host);
+      await send(command);
+      expect(await send("DEL foo")).to.deep.equal([":0"]);
+      expect(await connect(host)("DEL foo")).to.deep.equal([MOVED]);
+    });
+  }
 
   it("serves one command after ASKING", async () => {
     const send = connect(host);
