@@ -98,7 +98,7 @@ export class Session {
     this.#host = host;
     this.#scheduler = new Scheduler(host.keyspace, this.#reads.signal);
     this.#router = host.clusterState && new Router(host.clusterState);
-    const scripts = new ScriptClient(host.keyspace);
+    const scripts = new ScriptClient(host);
     this.#client = createClient({ id: ++lastClientId, host, scripts });
   }
 

@@ -1,20 +1,28 @@
+import { hasCode } from "@dnd/api";
 import { Semaphore } from "@dnd/async";
-import type { Keyspace } from "../host.ts";
+import type { Host } from "../host.ts";
 import { ReplyError } from "../reply.ts";
 import { ScriptRunner } from "./runner.ts";
 import { type Script, ScriptStore } from "./script_store.ts";
 
+const OUTAGE_CODES = ["quorum-unavailable", "not-ready", "timeout"] as const;
+
 /**
  * One connection's use of scripts. Its calls take effect in their order, because clients send
  * SCRIPT LOAD or EVAL, and then EVALSHA in the same pipeline.
+ *
+ * The replicas of a script can be down while those of its key are up. The script then counts as
+ * absent, so that the client sends its source, which this node keeps in memory.
  */
 export class ScriptClient {
   readonly runner: ScriptRunner = new ScriptRunner();
+  readonly #host: Host;
   readonly #store: ScriptStore;
   readonly #inOrder = new Semaphore(1);
 
-  constructor(keyspace: Keyspace) {
-    this.#store = ScriptStore.of(keyspace);
+  constructor(host: Host) {
+    this.#host = host;
+    this.#store = ScriptStore.of(host.keyspace);
   }
 
   /** Returns a cached script, unless an earlier call, such as a flush, is still in progress. */
@@ -26,7 +34,7 @@ export class ScriptClient {
   /** @throws {ReplyError} NOSCRIPT */
   find(sha: string): Promise<Script> {
     return this.#inOrder.run(async () => {
-      const script = this.#store.peek(sha) ?? (await this.#store.get(sha));
+      const script = this.#store.peek(sha) ?? (await this.#get(sha));
       if (script === undefined) {
         throw noScriptError();
       }
@@ -43,7 +51,7 @@ export class ScriptClient {
       const results: boolean[] = [];
       for (const sha of shas) {
         signal.throwIfAborted();
-        results.push((await this.#store.get(sha)) !== undefined);
+        results.push((await this.#get(sha)) !== undefined);
       }
       return results;
     });
@@ -53,7 +61,7 @@ export class ScriptClient {
   load(script: Script): Promise<void> {
     return this.#inOrder.run(async () => {
       await this.#compile(script);
-      await this.#store.add(script, { isLoaded: true });
+      await this.#add(script, { isLoaded: true });
     });
   }
 
@@ -64,7 +72,7 @@ export class ScriptClient {
         await this.#compile(script);
         // Ignoring a failure is safe. This EVAL already has the source, and a later EVALSHA gets
         // NOSCRIPT, after which the client sends the source again.
-        await this.#store.add(script, { isLoaded: false }).catch(() => undefined);
+        await this.#add(script, { isLoaded: false }).catch(() => undefined);
       }
       return script;
     });
@@ -72,6 +80,33 @@ export class ScriptClient {
 
   flush(): Promise<void> {
     return this.#inOrder.run(() => this.#store.flush());
+  }
+
+  async #get(sha: string): Promise<Script | undefined> {
+    try {
+      return await this.#store.get(sha);
+    } catch (error) {
+      if (!this.#isOutage(error)) {
+        throw error;
+      }
+      return undefined;
+    }
+  }
+
+  async #add(script: Script, options: { isLoaded: boolean }): Promise<void> {
+    try {
+      await this.#store.add(script, options);
+    } catch (error) {
+      if (!this.#isOutage(error)) {
+        throw error;
+      }
+      this.#store.addToCache(script, options);
+    }
+  }
+
+  /** Whether a script's replicas are down. A loading node serves no key, and answers LOADING. */
+  #isOutage(error: unknown): boolean {
+    return this.#host.isLoading !== true && OUTAGE_CODES.some((code) => hasCode(error, code));
   }
 
   /** @throws {ReplyError} if the script is not valid Lua */

@@ -37,6 +37,7 @@ interface StoredScript {
 }
 
 interface CachedBucket {
+  stored: StoredScript[];
   scripts: Map<string, Script>;
   checkedAt: number;
 }
@@ -89,6 +90,8 @@ export class ScriptStore {
       if (cached?.scripts.has(sha) !== true) {
         throw error;
       }
+      // A timeout outlasts the mark above. Renew it, or every call would wait for another timeout.
+      cached.checkedAt = performance.now();
       return cached.scripts.get(sha);
     }
   }
@@ -120,6 +123,15 @@ export class ScriptStore {
     this.#remember(bucket, scripts);
   }
 
+  /** Keeps a script that `add` could not store, on this node, until its bucket is read again. */
+  addToCache({ source, sha }: Script, { isLoaded }: { isLoaded: boolean }): void {
+    const bucket = bucketOf(sha);
+    const added = { source: toText(source), isLoaded };
+    const cached = this.#cache.get(bucket)?.stored ?? [];
+    const others = cached.filter((script) => script.source !== added.source);
+    this.#remember(bucket, this.#evict(others, added));
+  }
+
   async flush(): Promise<void> {
     const buckets = Array.from({ length: BUCKET_COUNT }, (_, index) => SCRIPTS_PREFIX + index);
     await Promise.all(buckets.map((bucket) => this.#keyspace.delete(bucket)));
@@ -143,7 +155,7 @@ export class ScriptStore {
       const sha = sha1Hex(source);
       scripts.set(sha, { source, sha });
     }
-    this.#cache.set(bucket, { scripts, checkedAt: performance.now() });
+    this.#cache.set(bucket, { stored, scripts, checkedAt: performance.now() });
     return scripts;
   }
 }

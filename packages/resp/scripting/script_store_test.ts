@@ -80,17 +80,40 @@ describe("Stored scripts", () => {
     expect(await second(RUN)).to.deep.equal([NOSCRIPT]);
   });
 
-  it("are not needed by EVAL, when they are unavailable or the script is too large", async () => {
+  it("are not needed by EVAL, when the script is too large", async () => {
     const large = `${SOURCE} --${"x".repeat(host.keyspace.maxValueBytes)}`;
     expect((await first(["script", "load", large]))[0]).to.include("run it with EVAL");
     expect(await first(["eval", large, "0"])).to.deep.equal([":7"]);
+  });
 
-    host.keyspace.intercept = (operation) => {
-      if (operation.includes(SCRIPTS_PREFIX)) {
-        throw new DndError("quorum-unavailable", "No quorum", { outcome: "not-applied" });
-      }
-    };
-    expect(await first(["eval", SOURCE, "1", "key"])).to.deep.equal([":7"]);
-    expect(await first(RUN)).to.deep.equal(["-TRYAGAIN not applied: No quorum"]);
+  describe("while their replicas are down", () => {
+    beforeEach(() => {
+      host.keyspace.intercept = (operation) => {
+        if (operation.includes(SCRIPTS_PREFIX)) {
+          throw new DndError("quorum-unavailable", "No quorum", { outcome: "not-applied" });
+        }
+      };
+    });
+
+    const uses = [RUN, `evalsha_ro ${SHA} 0`, `script exists ${SHA}`, "multi", RUN, "exec"];
+    const repliesTo = (run: string, exists: number) => [
+      run,
+      run,
+      `*1 :${exists}`,
+      "+OK",
+      "+QUEUED",
+      `*1 ${run}`,
+    ];
+
+    it("are reported as absent", async () => {
+      expect(await first(...uses)).to.deep.equal(repliesTo(NOSCRIPT, 0));
+    });
+
+    for (const command of [LOAD, ["eval", SOURCE, "1", "key"]]) {
+      it(`run on the node that has received them with ${command[0]}`, async () => {
+        expect((await first(command))[0]).not.to.match(/^-/);
+        expect(await connect(host)(...uses)).to.deep.equal(repliesTo(":7", 1));
+      });
+    }
   });
 });
