@@ -75,9 +75,11 @@ export class MemoryKeyspace implements Keyspace {
     yield (await this.scan({ prefix })).keys.filter((key) => key.includes(substring));
   }
 
-  async deleteAll(keys: string[]): Promise<void> {
+  async deleteAll(keys: string[], onDeleted: (count: number) => void): Promise<void> {
     for (const key of keys) {
+      const existed = this.values.has(key);
       await this.delete(key);
+      onDeleted(Number(existed));
     }
   }
 

@@ -88,20 +88,40 @@ export class DatabaseView {
     }
   }
 
-  /** Deletes the other keys under the prefixes of a plan. */
-  async flush(plan: DatabasePlan, { keyspace }: Context, onWrite: () => void): Promise<void> {
-    for (const prefix of plan.prefixes.filter((each) => !this.#rangeOf(each).isFlushed)) {
-      this.#ranges.forEach((range) => (range.otherCount = undefined));
-      for await (const keys of keyspace.scanAll({ prefix, substring: "", purpose: "flush" })) {
-        plan.checkPermissions?.();
-        const others = this.#withoutOwn(keys);
-        if (others.length > 0) {
-          onWrite();
-          await keyspace.deleteAll(others);
+  /**
+   * Deletes the other keys under the prefixes of a plan, and records the flush.
+   *
+   * @param ownReplies those of the steps on the own keys: 1 or 0, unless a step has failed
+   */
+  async flush(
+    plan: DatabasePlan,
+    { keyspace }: Context,
+    { ownReplies, onWrite }: { ownReplies: Reply[]; onWrite: () => void },
+  ): Promise<void> {
+    const prefixes = plan.prefixes.filter((each) => !this.#rangeOf(each).isFlushed);
+    // A repeated flush deletes only what its transaction has written, and gets no further record.
+    const record = prefixes.length > 0 ? plan.startRecord?.(prefixes) : undefined;
+    record?.onDeleted(ownReplies.filter((reply) => reply === 1).length);
+
+    try {
+      plan.checkPermissions?.();
+      for (const prefix of prefixes) {
+        this.#ranges.forEach((range) => (range.otherCount = undefined));
+        for await (const keys of keyspace.scanAll({ prefix, substring: "", purpose: "flush" })) {
+          plan.checkPermissions?.();
+          const others = this.#withoutOwn(keys);
+          if (others.length > 0) {
+            onWrite();
+            await keyspace.deleteAll(others, (count) => record?.onDeleted(count));
+          }
         }
+        this.#rangeOf(prefix).isFlushed = true;
       }
-      this.#rangeOf(prefix).isFlushed = true;
+    } catch (error) {
+      record?.end("failed");
+      throw error;
     }
+    record?.end(ownReplies.every((reply) => typeof reply === "number") ? "completed" : "failed");
   }
 
   /** Returns what a plan may read. The own keys that exist are added to its first page. */

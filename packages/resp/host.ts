@@ -77,8 +77,11 @@ export interface Keyspace {
   scan(request: KeyScan, signal?: AbortSignal): Promise<ScanPage>;
   /** Lists all pages of keys. Like `deleteAll` and `count`, it is long work, and may be paced. */
   scanAll(request: FullScan, signal?: AbortSignal): AsyncIterable<string[]>;
-  /** Deletes a page of keys. Even after a failure, it settles only once no delete is running. */
-  deleteAll(keys: string[]): Promise<void>;
+  /**
+   * Deletes a page of keys, and calls `onDeleted` with the number that each step has deleted.
+   * Even after a failure, it settles only once no delete is running.
+   */
+  deleteAll(keys: string[], onDeleted: (count: number) => void): Promise<void>;
   /** Counts the selected keys. */
   count(selection: KeySelection, signal?: AbortSignal): Promise<KeyCount>;
 }
@@ -135,6 +138,14 @@ export type ClusterState =
   | { status: "up"; map: SlotMap; masterLostAt?: number | undefined }
   | { status: "down"; map: SlotMap; reason: string };
 
+/** The server's record of a running FLUSHDB, FLUSHALL or SCRIPT FLUSH. */
+export interface FlushRecord {
+  /** Adds to the number of deleted keys. */
+  onDeleted: (count: number) => void;
+  /** Called exactly once, also after a failure. */
+  end(outcome: "completed" | "failed"): void;
+}
+
 /** The server's side of one connection. */
 export interface Host {
   readonly keyspace: Keyspace;
@@ -162,6 +173,8 @@ export interface Host {
   authenticate(password: string | undefined): Permissions | undefined;
   /** Called once for each command, for metrics and logs. */
   onCommand(report: CommandReport): void;
+  /** Called when a flush starts, with the prefixes that it empties. SCRIPT FLUSH gives none. */
+  recordFlush?(command: string, prefixes: readonly string[]): FlushRecord;
   /** Called for each refusal, unless it is reported as the `failure` of a command. */
   onRefusal?(refusal: Refusal): void;
 }

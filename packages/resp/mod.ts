@@ -55,6 +55,7 @@ export type {
   ClusterState,
   CommandReport,
   CommandStatus,
+  FlushRecord,
   FullScan,
   Host,
   KeyCount,

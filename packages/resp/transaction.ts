@@ -89,12 +89,16 @@ export async function runTransaction(plans: readonly Plan[], context: Context): 
 
       const { action } = plan;
       const run = async () => {
-        view.update(await parts);
-        viewError ??= (await parts).find(isLimitError);
+        const ownReplies = await parts;
+        view.update(ownReplies);
+        viewError ??= ownReplies.find(isLimitError);
+        if (action === "flush") {
+          await view.flush(plan, context, { ownReplies, onWrite });
+          return viewError ?? OK;
+        }
+
         plan.checkPermissions?.();
-        return action === "flush"
-          ? view.flush(plan, context, onWrite).then(() => viewError ?? OK)
-          : (viewError ?? action(view.open(plan, context)));
+        return viewError ?? action(view.open(plan, context));
       };
       return track(scheduler.exclusively(run), action === "flush");
     }),

@@ -4,6 +4,7 @@
 import type {
   Changed,
   ChangeFunction,
+  FlushRecord,
   Host,
   KeyCount,
   KeyScan,
@@ -68,6 +69,8 @@ export interface DatabasePlan {
   /** The key prefixes that the command lists or deletes. */
   prefixes: string[];
   action: "flush" | ((databases: Databases) => Promise<Reply>);
+  /** For a flush: starts its record, with the prefixes that remain after permissions. */
+  startRecord?: (prefixes: readonly string[]) => FlushRecord | undefined;
   /** Throws if the client may no longer reach the prefixes. */
   checkPermissions?: () => void;
 }

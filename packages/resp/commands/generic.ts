@@ -3,6 +3,7 @@ import { setImmediate } from "node:timers/promises";
 import { performance } from "@dnd/async";
 import { countedPartitions } from "../cluster/commands.ts";
 import { compileGlob, type Glob } from "../glob.ts";
+import type { Host } from "../host.ts";
 import { databasePrefix, databasePrefixesOf, escapePrefix, unescapeKey } from "../keys.ts";
 import { RefusalError, type Reply, ReplyError, toText } from "../reply.ts";
 import { syntaxError, toInteger, toKey, toKeyword } from "./arguments.ts";
@@ -126,14 +127,22 @@ export function parseScanOptions(args: Buffer[], { hasTypes }: { hasTypes: boole
   return options;
 }
 
-function flush(args: readonly Buffer[], prefixes: string[]): Plan {
+function flush(
+  args: readonly Buffer[],
+  { name, host, prefixes }: { name: string; host: Host; prefixes: string[] },
+): Plan {
   // The command waits for the deletes even with ASYNC. In Redis, that option postpones only the
   // freeing of memory, so clients expect the keys to be gone when they get the reply.
   if (args.length > 1 || !args.every((mode) => ["sync", "async"].includes(toKeyword(mode)))) {
     throw syntaxError();
   }
 
-  return { type: "databases", prefixes, action: "flush" };
+  return {
+    type: "databases",
+    prefixes,
+    action: "flush",
+    startRecord: (permitted) => host.recordFlush?.(name, permitted),
+  };
 }
 
 function countOnes(replies: Reply[]): Reply {
@@ -241,7 +250,8 @@ export const GENERIC_COMMANDS: Command[] = [
     summary: "Deletes the keys of the database, each on its own.",
     arity: -1,
     access: "write",
-    plan: (args, { database }) => flush(args, [databasePrefix(database)]),
+    plan: (args, { database, host }) =>
+      flush(args, { name: "FLUSHDB", host, prefixes: [databasePrefix(database)] }),
   },
   {
     name: "flushall",
@@ -250,6 +260,7 @@ export const GENERIC_COMMANDS: Command[] = [
       "Deletes the keys of all databases, each on its own. On the cluster port, only database 0.",
     arity: -1,
     access: "write",
-    plan: (args, { host }) => flush(args, databasePrefixesOf(host)),
+    plan: (args, { host }) =>
+      flush(args, { name: "FLUSHALL", host, prefixes: databasePrefixesOf(host) }),
   },
 ];

@@ -79,7 +79,16 @@ export class ScriptClient {
   }
 
   flush(): Promise<void> {
-    return this.#inOrder.run(() => this.#store.flush());
+    return this.#inOrder.run(async () => {
+      const record = this.#host.recordFlush?.("SCRIPT FLUSH", []);
+      try {
+        await this.#store.flush((count) => record?.onDeleted(count));
+      } catch (error) {
+        record?.end("failed");
+        throw error;
+      }
+      record?.end("completed");
+    });
   }
 
   async #get(sha: string): Promise<Script | undefined> {

@@ -132,9 +132,9 @@ export class ScriptStore {
     this.#remember(bucket, this.#evict(others, added));
   }
 
-  async flush(): Promise<void> {
+  async flush(onDeleted: (count: number) => void): Promise<void> {
     const buckets = Array.from({ length: BUCKET_COUNT }, (_, index) => SCRIPTS_PREFIX + index);
-    await Promise.all(buckets.map((bucket) => this.#keyspace.delete(bucket)));
+    await this.#keyspace.deleteAll(buckets, onDeleted);
     this.#cache.clear();
   }
 

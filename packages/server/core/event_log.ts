@@ -8,6 +8,7 @@ import { createSampler } from "./sampler.ts";
 import type { Lifecycle } from "./startup/lifecycle.ts";
 
 const MAX_EVENTS = 100;
+const MAX_SERIES_EVENTS = 10;
 const POLL_INTERVAL_MS = 1_000;
 
 /**
@@ -23,22 +24,36 @@ const ROUTINE_ISSUES: readonly IssueCode[] = [
 
 export class EventLog {
   readonly #clock: Clock;
-  readonly #events: ClusterEvent[] = [];
+  readonly #entries: { event: ClusterEvent; series: string | undefined }[] = [];
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  record(level: ClusterEvent["level"], message: string): void {
-    this.#events.push({ time: new Date(this.#clock.now()).toISOString(), level, message });
-    if (this.#events.length > MAX_EVENTS) {
-      this.#events.shift();
+  /**
+   * Events that clients can cause at any rate must name a `series`. Only the latest few of each
+   * series are kept, or they would displace all other events.
+   */
+  record(
+    level: ClusterEvent["level"],
+    message: string,
+    { series }: { series?: string } = {},
+  ): void {
+    const time = new Date(this.#clock.now()).toISOString();
+    this.#entries.push({ event: { time, level, message }, series });
+
+    const isInSeries = (entry: { series: string | undefined }) => entry.series === series;
+    if (series !== undefined && this.#entries.filter(isInSeries).length > MAX_SERIES_EVENTS) {
+      this.#entries.splice(this.#entries.findIndex(isInSeries), 1);
+    }
+    if (this.#entries.length > MAX_EVENTS) {
+      this.#entries.shift();
     }
   }
 
   /** Returns the latest events, oldest first. */
   recent(): ClusterEvent[] {
-    return this.#events.map((event) => ({ ...event }));
+    return this.#entries.map(({ event }) => ({ ...event }));
   }
 }
 

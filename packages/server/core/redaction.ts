@@ -96,8 +96,18 @@ function unquote(quoted: string): string {
   }
 }
 
+/** Returns the start of a key that may be logged, which can be empty. */
+export function namespaceOf(key: string): string {
+  return NAMESPACE.exec(key)?.[0] ?? "";
+}
+
+/** Shows a prefix in full if it is only the namespace of its keys. Any other may be a whole key. */
+export function describePrefix(prefix: string): string {
+  return namespaceOf(`${prefix}*`) === prefix ? `<${prefix}>` : describeKey(prefix);
+}
+
 function describeKey(storedKey: string): string {
   const key = ownerOf(storedKey);
   const hash = createHash("sha256").update(key).digest("hex").slice(0, HASH_DIGITS);
-  return `<${NAMESPACE.exec(key)?.[0] ?? ""}#${hash}>`;
+  return `<${namespaceOf(key)}#${hash}>`;
 }

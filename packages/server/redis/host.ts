@@ -1,7 +1,8 @@
 import { DndError, hasCode, invalidArgument, parseDuration } from "@dnd/api";
-import type { CommandReport, Host, Keyspace, Permissions, Refusal } from "@dnd/resp";
+import type { CommandReport, FlushRecord, Host, Keyspace, Permissions, Refusal } from "@dnd/resp";
 import { ALL_GRANTS, type Grants } from "../access/grants.ts";
 import type { Tokens } from "../access/tokens.ts";
+import { startBulkDelete } from "../core/bulk_delete_log.ts";
 import { isServerFailure } from "../metrics/traffic_history.ts";
 import { VERSION } from "../version.ts";
 import type { RedisContext } from "./context.ts";
@@ -47,15 +48,17 @@ export class ConnectionHost implements Host {
   readonly usesTls: boolean;
   readonly clusterState: Host["clusterState"];
   readonly #context: RedisContext;
+  readonly #caller: string;
   #login: Login | undefined;
 
-  constructor(context: RedisContext, keyspace: Keyspace) {
+  constructor(context: RedisContext, keyspace: Keyspace, caller: string) {
     this.keyspace = keyspace;
     this.isPersistent = !context.core.settings.ephemeral;
     this.renewalSlackMs = parseDuration(context.core.settings.redisRenewalSlack);
     this.usesTls = context.core.credentials.tls !== undefined;
     this.clusterState = context.clusterState;
     this.#context = context;
+    this.#caller = caller;
   }
 
   get isLoading(): boolean {
@@ -104,6 +107,10 @@ export class ConnectionHost implements Host {
     } else if (failure instanceof DndError) {
       core.failures.recordIfRefusal(failure);
     }
+  }
+
+  recordFlush(operation: string, prefixes: readonly string[]): FlushRecord {
+    return startBulkDelete(this.#context.core, { operation, prefixes, caller: this.#caller });
   }
 
   onRefusal(refusal: Refusal): void {

@@ -155,10 +155,10 @@ export class ReplicatedKeyspace implements Keyspace {
     }
   }
 
-  async deleteAll(keys: string[]): Promise<void> {
+  async deleteAll(keys: string[], onDeleted: (count: number) => void): Promise<void> {
     const deletes = keys.map((key): Operation => ({ op: "delete", key }));
     const results = await this.#pages.run(() =>
-      runBulkBatch(this.#context.core, deletes, { w: this.#level }),
+      runBulkBatch(this.#context.core, deletes, { w: this.#level, onDeleted }),
     );
     const failure = results.find(({ error }) => error !== undefined)?.error;
     if (failure !== undefined) {

@@ -8,6 +8,7 @@ import tls, { type SecureContextOptions } from "node:tls";
 import { clearInterval, clearTimeout, performance, setInterval, setTimeout } from "@dnd/async";
 import { Connection, type Keyspace, Session } from "@dnd/resp";
 import { type Credentials, EXPIRY_CHECK_INTERVAL_MS } from "../access/credentials.ts";
+import { callerOf } from "../core/bulk_delete_log.ts";
 import { REJECTIONS } from "../limits/admission.ts";
 import {
   CLIENT_DRAIN_TIMEOUT_MS,
@@ -178,7 +179,7 @@ export class RedisServer {
     // Allow half-open connections only after the TLS handshake. As an option of the server, it
     // would keep the socket of a client open that has disconnected during the handshake.
     socket.allowHalfOpen = true;
-    const session = new Session(new ConnectionHost(context, keyspace));
+    const session = new Session(new ConnectionHost(context, keyspace, callerOf(socket)));
     const connection = new Connection(socket, {
       session,
       maxValueBytes: keyspace.maxValueBytes,

@@ -1,7 +1,9 @@
 import { type BatchOptions, DndError, PACED_TIMEOUT_MS } from "@dnd/api";
 import { Backoff, sleep, SLICE_ENTRIES } from "@dnd/async";
 import type { Operation } from "@dnd/replication";
+import { startBulkDelete } from "../core/bulk_delete_log.ts";
 import type { Core } from "../core/core.ts";
+import { namespaceOf } from "../core/redaction.ts";
 import { REJECTIONS } from "../limits/admission.ts";
 import { type ClientLimits, type OperationResult, runBatch } from "./batch.ts";
 
@@ -9,6 +11,8 @@ interface Options extends BatchOptions {
   limits?: ClientLimits;
   /** Called when an operation has its turn. If it throws, that error is the operation's result. */
   check?: (operation: Operation) => void;
+  /** For a batch of deletes: called after each slice, with the number of keys that it deleted. */
+  onDeleted?: (count: number) => void;
 }
 
 /**
@@ -27,7 +31,9 @@ export async function runBulkBatch(
   const results: OperationResult[] = [];
   while (results.length < operations.length) {
     const slice = operations.slice(results.length, results.length + SLICE_ENTRIES);
-    results.push(...(await runSlice(core, slice, options)));
+    const sliceResults = await runSlice(core, slice, options);
+    results.push(...sliceResults);
+    options.onDeleted?.(sliceResults.filter(({ write }) => write?.existed === true).length);
 
     const failure = results.find(({ status }) => status === 429 || status >= 500)?.error;
     if (failure !== undefined) {
@@ -36,6 +42,35 @@ export async function runBulkBatch(
     }
   }
   return results;
+}
+
+/**
+ * Runs and records one page of a prefix delete that a client library drives. The request does not
+ * name the prefix, so the record has the namespaces of the keys.
+ */
+export async function runDeleteBatch(
+  core: Core,
+  deletes: readonly Operation[],
+  { caller, ...options }: Options & { caller: string },
+): Promise<OperationResult[]> {
+  if (deletes.length === 0) {
+    return [];
+  }
+
+  const namespaces = new Set(deletes.map(({ key }) => namespaceOf(key)));
+  const record = startBulkDelete(core, {
+    operation: "A batch of a prefix delete",
+    prefixes: namespaces.has("") ? [] : [...namespaces],
+    caller,
+  });
+  try {
+    const results = await runBulkBatch(core, deletes, { ...options, onDeleted: record.onDeleted });
+    record.end(results.every(({ error }) => error === undefined) ? "completed" : "failed");
+    return results;
+  } catch (error) {
+    record.end("failed");
+    throw error;
+  }
 }
 
 async function runSlice(

@@ -20,6 +20,7 @@ import {
 import { performance, type Priority } from "@dnd/async";
 import type { ListedEntry, Operation } from "@dnd/replication";
 import { versionTime } from "@dnd/store/replica";
+import { startBulkDelete } from "../core/bulk_delete_log.ts";
 import type { Core } from "../core/core.ts";
 import { runBulkBatch } from "./bulk_batch.ts";
 import { withTimeoutAdvice } from "./errors.ts";
@@ -292,7 +293,7 @@ export async function* scanAsTask(
 export async function deletePrefix(
   core: Core,
   prefix: string,
-  options: DeletePrefixOptions = {},
+  { caller = "this process", ...options }: DeletePrefixOptions & { caller?: string } = {},
 ): Promise<number> {
   // A JavaScript caller may pass undefined by mistake, which must not delete every key.
   if (typeof prefix !== "string" || prefix === "") {
@@ -303,25 +304,34 @@ export async function deletePrefix(
   // A weaker list could miss keys that were written at this level, and they would survive.
   const listOptions = { ...options, r: options.w, repairsDeletes: true };
   const bulkWrite = new BulkWrite();
+  const record = startBulkDelete(core, {
+    operation: "A prefix delete",
+    prefixes: [prefix],
+    caller,
+  });
   let deletedCount = 0;
+  const onDeleted = (count: number) => {
+    deletedCount += count;
+    record.onDeleted(count);
+  };
+
   try {
     for await (const entries of scanAsTask(core, prefix, { ...listOptions, kind: "delete" })) {
       const deletes = entries.map(({ key }): Operation => ({ op: "delete", key }));
-      const results = await runBulkBatch(core, deletes, options);
+      const results = await runBulkBatch(core, deletes, { ...options, onDeleted });
       bulkWrite.record(results.map(({ error }) => error));
 
-      for (const { write, error } of results) {
+      for (const { error } of results) {
         if (error !== undefined) {
           throw error;
-        }
-        if (write?.existed === true) {
-          deletedCount++;
         }
       }
       options.onProgress?.(deletedCount);
     }
   } catch (error) {
+    record.end("failed");
     throw bulkWrite.wrapError(error);
   }
+  record.end("completed");
   return deletedCount;
 }

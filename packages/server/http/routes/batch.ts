@@ -19,11 +19,12 @@ import {
 } from "@dnd/api";
 import { checkValueSize, type Operation } from "@dnd/replication";
 import { z } from "zod";
+import { callerOf } from "../../core/bulk_delete_log.ts";
 import type { Core } from "../../core/core.ts";
 import { LARGE_REQUEST_BYTES, REJECTIONS } from "../../limits/admission.ts";
 import { isServerFailure } from "../../metrics/traffic_history.ts";
 import { MAX_OPERATIONS, type OperationResult, runBatch } from "../../services/batch.ts";
-import { runBulkBatch } from "../../services/bulk_batch.ts";
+import { runDeleteBatch } from "../../services/bulk_batch.ts";
 import { requireCluster } from "../../services/execute.ts";
 import { asBuffer, decodeBytes, toItem, toWireItem, toWireValue } from "../../services/item.ts";
 import type { ApiContext } from "../api_context.ts";
@@ -225,7 +226,11 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
       const options = { r, w, timeoutMs, signal, limits };
       const results =
         ctx.get("Priority") === PACED_PRIORITY && ops.every(isUnconditionalDelete)
-          ? await runBulkBatch(core, ops, { ...options, check: authorize })
+          ? await runDeleteBatch(core, ops, {
+              ...options,
+              check: authorize,
+              caller: callerOf(ctx.socket),
+            })
           : await runBatch(core, ops, parse, options);
 
       // The status of a batch says nothing about its operations, so each is counted by itself.

@@ -1,5 +1,6 @@
 // `/kv`: operations on all keys that share a prefix.
 import { z } from "zod";
+import { callerOf } from "../../core/bulk_delete_log.ts";
 import { SLOTS_PER_QUEUE } from "../../limits/admission.ts";
 import { toItem, toWireItem } from "../../services/item.ts";
 import { deletePrefix, listPage } from "../../services/list.ts";
@@ -119,7 +120,8 @@ export function deletePrefixRoute({ core }: ApiContext): Route {
     responses: { 200: jsonResponse("The keys were deleted", deleteResultSchema) },
     async handle(ctx, { query }) {
       const options = { w: query.w, timeoutMs: query.timeout, signal: ctx.state.revocation.signal };
-      const deleted = await deletePrefix(core, query.prefix, options);
+      const caller = callerOf(ctx.socket);
+      const deleted = await deletePrefix(core, query.prefix, { ...options, caller });
       ctx.body = { deleted } satisfies z.output<typeof deleteResultSchema>;
     },
   });
