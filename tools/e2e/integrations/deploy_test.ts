@@ -227,6 +227,29 @@ describe("The Helm chart", () => {
     expect(jobName("logLevel=debug")).to.equal(names[0]);
   });
 
+  describe("on the Redis Cluster port", () => {
+    function advertised(release: string, ...flags: string[]): string[] {
+      const chart = join(DEPLOY_DIRECTORY, "helm/dnd");
+      const args = ["template", release, chart, "-n", "shop", "--set", "redis.enabled=true"];
+      const { status, stdout } = spawnSync("helm", [...args, ...flags], { encoding: "utf8" });
+      expect(status).to.equal(0);
+      return stdout.match(/(?<=name: DND_REDIS_CLUSTER_ADVERTISE\s+value: )\S+/g) ?? [];
+    }
+
+    it("advertises a name that outlasts the pod's address", () => {
+      expect(advertised("db")).to.deep.equal(["$(DND_NAME).db-dnd-nodes.shop.svc"]);
+    });
+
+    it("advertises no name that is too long for a node", () => {
+      expect(advertised("x".repeat(53))).to.deep.equal([]);
+    });
+
+    it("lets extraEnv replace the name", () => {
+      const variable = "extraEnv[0].name=DND_REDIS_CLUSTER_ADVERTISE,extraEnv[0].value=other";
+      expect(advertised("db", "--set", variable)).to.deep.equal(["other"]);
+    });
+  });
+
   it("leaves secrets and exports in its directory out of a package", async () => {
     const chart = temporaryPath();
     await cp(join(DEPLOY_DIRECTORY, "helm/dnd"), chart, { recursive: true });

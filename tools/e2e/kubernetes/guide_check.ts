@@ -93,13 +93,17 @@ async function installWithBackups(): Promise<void> {
 }
 
 async function readRedisClusterMap(): Promise<void> {
-  const addresses = (await read(`pods ${NODES}`, ".items[*].status.podIP")).split(" ");
+  const pods = (await read(`pods ${NODES}`, ".items[*].metadata.name")).split(" ");
+  const names = pods.map((pod) => `${pod}.db-dnd-nodes.${operator.namespace}.svc`);
   const session = `exec 3<> /dev/tcp/db-dnd/7379
     printf "AUTH $DND_TOKEN\\r\\nCLUSTER NODES\\r\\nQUIT\\r\\n" >&3; cat <&3`;
 
   await eventually(async () => {
     const reply = await operator.run(`kubectl exec writer -- bash -c '${session}'`);
-    expect(reply.match(/\S+(?=:7379)/g)).to.have.members(addresses);
+    expect(reply.match(/\S+(?=:7379)/g)).to.have.members(names);
+    for (const name of names) {
+      await operator.run(`kubectl exec writer -- bash -c 'exec 3<> /dev/tcp/${name}/7379'`);
+    }
   });
 }
 
@@ -277,7 +281,7 @@ describe("The Kubernetes guide", function () {
   after(() => operator.stop());
 
   it("installs the production values with backups", installWithBackups);
-  it("gives Redis Cluster clients the address of each pod", readRedisClusterMap);
+  it("gives Redis Cluster clients the stable name of each pod", readRedisClusterMap);
   it("keeps the pods apart during a drain", underWrites(drainWithAntiAffinity));
   it("upgrades and restarts, and keeps an edited Secret", underWrites(upgradeWithEditedSecret));
   it("reports a majority on one machine, and ends it", underWrites(drainWithoutAntiAffinity));

@@ -77,7 +77,9 @@ export class PodRunner {
 
     const env: NodeJS.ProcessEnv = { PATH: `${this.#directory}/bin:${process.env["PATH"]}` };
     for (const variable of container.env) {
-      env[variable.name] = toLocalPath(await this.#resolve(variable, pod));
+      // Like the kubelet, expand the references to earlier variables.
+      const value = toLocalPath(await this.#resolve(variable, pod));
+      env[variable.name] = value.replace(/\$\((\w+)\)/g, (text, name: string) => env[name] ?? text);
     }
 
     const argv = ["dnd", ...container.args];

@@ -1,5 +1,9 @@
 {{- $assignsGroups := not (or .Values.zones.enabled (eq (toString .Values.replicationFactor) "all")) }}
+{{- $podDomain := printf "%s-nodes.%s.svc" (include "dnd.fullname" .) .Release.Namespace }}
+{{- /* A node refuses to advertise more than 100 characters. */}}
+{{- $advertisesName := le (len (printf "%s-999.%s" (include "dnd.fullname" .) $podDomain)) 100 }}
 {{- range .Values.extraEnv }}
+{{- $advertisesName = and $advertisesName (ne .name "DND_REDIS_CLUSTER_ADVERTISE") }}
 {{- $assignsGroups = and $assignsGroups (not (has .name (list "DND_ZONE" "DND_GROUP"))) }}
 {{- end -}}
 # Tells the guard how many pods there are while no node responds, without access to the API server.
@@ -93,6 +97,12 @@ spec:
             {{- if .Values.redis.enabled }}
             - { name: DND_REDIS_PORT, value: "6379" }
             - { name: DND_REDIS_CLUSTER_PORT, value: "7379" }
+            {{- if $advertisesName }}
+            # Some clients replace their seeds with the slot map. If it had IP addresses, they would
+            # lose the cluster once all pods had new ones.
+            - name: DND_REDIS_CLUSTER_ADVERTISE
+              value: $(DND_NAME).{{ $podDomain }}
+            {{- end }}
             - { name: DND_REDIS_CONSISTENCY, value: {{ .Values.redis.consistency }} }
             {{- end }}
             # For commands such as `kubectl exec <pod> -- dnd status`.
