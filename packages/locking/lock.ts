@@ -49,7 +49,12 @@ export async function acquireLock(target: LockTarget, options: LockOptions = {})
     // The caller gets no lock, but an acquiring write may have succeeded or still be in flight.
     // Wait for it in the background and remove the key, or it would block other waiters for a TTL.
     const undo = () => record.remove();
-    void acquisition.then(undo, undo);
+    const undone = acquisition.then(undo, undo);
+    if (hasCode(error, "closed")) {
+      // A closing node waits for this call, but not for work in the background.
+      await undone;
+      throw lockClosedError(target.key, record.mayBeOwned ? "unknown" : "not-applied");
+    }
     throw error;
   }
 }

@@ -1,5 +1,5 @@
 // The key of a lock, as one would-be holder reads and writes it. See lock.ts for the protocol.
-import { type CallOptions, DndError, hasCode, type KeyValue } from "@dnd/api";
+import { type CallOptions, DndError, hasCode, type KeyValue, type WriteOutcome } from "@dnd/api";
 import { performance } from "@dnd/async";
 
 /** Shorter than the default timeout, so that a node that hangs is soon replaced by another. */
@@ -101,11 +101,11 @@ export class LockRecord {
 
   /** Deletes the lock if it is this holder's. It never rejects. */
   async remove(): Promise<void> {
-    const { key, store, closing } = this.target;
+    const { key, store } = this.target;
     const expiresAt = performance.now() + this.ttlMs;
 
     for (let attempt = 1; attempt <= MAX_REMOVE_ATTEMPTS; attempt++) {
-      if (!this.mayBeOwned || closing.aborted || performance.now() > expiresAt) {
+      if (!this.mayBeOwned || performance.now() > expiresAt) {
         return;
       }
 
@@ -116,6 +116,7 @@ export class LockRecord {
         const ifMatch = this.#version;
         if (ifMatch !== undefined) {
           await store.delete(key, { w: "quorum", ifMatch, timeoutMs: this.#timeoutMs });
+          this.#version = undefined;
         }
         return;
       } catch {
@@ -132,9 +133,9 @@ export function isTransient(error: unknown): boolean {
   );
 }
 
-export function lockClosedError(key: string): DndError {
+export function lockClosedError(key: string, outcome?: WriteOutcome): DndError {
   const message = `Cannot hold the lock ${JSON.stringify(key)}: the client or node is closed`;
-  return new DndError("closed", message);
+  return new DndError("closed", message, { outcome });
 }
 
 /** Browsers provide `crypto.randomUUID()` only over HTTPS. */
