@@ -79,10 +79,10 @@ export class Replicator {
     }
   }
 
-  /** Stops the background work. Later requests fail with the reason, by default `closed`. */
-  async close(reason?: Error): Promise<void> {
+  /** Stops the background work. Later requests fail as `closed`. */
+  async close(): Promise<void> {
     const { startupGate, clockSync, heartbeats, rpc, maintenance, hintDelivery } = this.#components;
-    startupGate.close(reason);
+    startupGate.close();
     for (const component of [clockSync, heartbeats, this.changeFeed, rpc]) {
       component.close();
     }

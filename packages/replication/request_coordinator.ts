@@ -223,11 +223,16 @@ export class RequestCoordinator {
     return this.#coordinate(() => Promise.resolve(), signal);
   }
 
-  /** Refuses all further requests as `closed`, and waits up to 10 s for those in progress. */
-  async drain(): Promise<void> {
+  /** From now on, fails the requests that would wait for this node to start. Others still run. */
+  stopAwaitingStart(reason: Error): void {
+    this.#startupGate.stopWaiting(reason);
+  }
+
+  /** Refuses all further requests as `closed`, and waits for those in progress. */
+  async drain(timeoutMs: number): Promise<void> {
     this.#startupGate.close();
 
-    const deadline = performance.now() + DEFAULT_TIMEOUT_MS;
+    const deadline = performance.now() + timeoutMs;
     while (this.#requestsInFlight > 0 && performance.now() < deadline) {
       await sleep(DRAIN_POLL_INTERVAL_MS);
     }

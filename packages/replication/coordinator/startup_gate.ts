@@ -92,6 +92,9 @@ export class StartupGate {
         cause = error;
       }
 
+      if (this.#closeReason !== undefined) {
+        throw this.#closeReason;
+      }
       await this.#nextPoll(signal);
       if (signal.aborted) {
         if (!this.#placement.hasJoined) {
@@ -125,9 +128,13 @@ export class StartupGate {
     this.#resumeAll();
   }
 
-  /** @param reason what requests fail with from now on. Default: `closed`. */
-  close(reason?: Error): void {
+  /** @param reason what requests fail with instead of waiting, and once the gate has closed */
+  stopWaiting(reason: Error): void {
     this.#closeReason = reason;
+    this.#resumeAll();
+  }
+
+  close(): void {
     this.#state = "closed";
     clearInterval(this.#pollTimer);
     this.#resumeAll();

@@ -49,11 +49,11 @@ export interface Core extends WorkContext {
   applyKeys(): Promise<void>;
   /** Rejects if {@linkcode decommission} would be refused now. */
   checkDecommission(): Promise<void>;
-  /** Hands off all partitions, leaves the cluster for good, and closes. Resolves to warnings. */
-  decommission(): Promise<string[]>;
+  /** Hands off all partitions, so that {@linkcode close} leaves for good. Resolves to warnings. */
+  decommission(signal: AbortSignal): Promise<string[]>;
   /**
-   * Withdraws from unfinished bootstraps, stops the node and unlocks its data directory. Call it
-   * after client requests have drained. May be called more than once.
+   * Finishes the operations in progress, withdraws from unfinished bootstraps, stops the node and
+   * unlocks its data directory. It is the last step of a shutdown. May be called more than once.
    */
   close(): Promise<void>;
   /** Whether the node has begun to close. */

@@ -12,6 +12,7 @@ import { DndError, type Issue, type IssueCode, type Readiness } from "@dnd/api";
 import { PARTITION_COUNT } from "@dnd/protocol";
 import type { Replicator } from "@dnd/replication";
 import type { VersionedMap } from "@dnd/store";
+import { closedError } from "../limits/call_gate.ts";
 import type { Core } from "./core.ts";
 import type { Lifecycle } from "./startup/lifecycle.ts";
 import type { NodeMembership } from "./membership/membership.ts";
@@ -91,7 +92,7 @@ export async function waitUntilReady(core: Core, signal: AbortSignal): Promise<v
     await setTimeout(POLL_INTERVAL_MS);
   }
   core.refusal.throwIfAborted();
-  throw new DndError("closed", "The node is closed", { outcome: "not-applied" });
+  throw closedError();
 }
 
 /** Logs the issues periodically while the node is not ready, and logs once when it recovers. */

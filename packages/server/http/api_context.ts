@@ -1,5 +1,6 @@
 import type { RemovalResult } from "@dnd/api";
 import type { Core } from "../core/core.ts";
+import type { CallGate } from "../limits/call_gate.ts";
 import type { Metrics } from "../metrics/metrics.ts";
 import type { ChangeLog } from "../services/watch/change_log.ts";
 import type { ResourceLimits } from "./limits/resource_limits.ts";
@@ -11,7 +12,8 @@ export interface ApiContext {
   changes: ChangeLog;
   metrics: Metrics;
   limits: ResourceLimits;
+  gate: CallGate;
   access: AccessControl;
-  /** Decommissions the node. Resolves once its partitions are handed off; the node then closes. */
+  /** Decommissions the node. Resolves once it has left its cluster; the ports then close. */
   leave: () => Promise<RemovalResult>;
 }

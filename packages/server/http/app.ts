@@ -169,7 +169,7 @@ function createRouter(
         // A client in a browser needs the CORS headers to see that its node is ready again.
         checkOrigin(settings, ctx);
       }
-      return api.limits.serve(route, ctx);
+      return api.gate.run(() => api.limits.serve(route, ctx));
     };
     router[route.method](toRouterPath(route), toMiddleware(serveRoute, route));
   }

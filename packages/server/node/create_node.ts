@@ -14,6 +14,7 @@ import { RedisApi } from "../redis/redis_api.ts";
 import { ChangeLog } from "../services/watch/change_log.ts";
 import { DndNode } from "./dnd_node.ts";
 import { findLocalExposure } from "./local_exposure.ts";
+import { Shutdown } from "./shutdown.ts";
 
 /** How long a node has to contact its cluster before it logs likely configuration mistakes. */
 const CONFIGURATION_CHECK_DELAY_MS = 5_000;
@@ -91,15 +92,17 @@ async function serve(
     waitingReads: () => core.replicator.coordinator.waitingReads,
   });
   const limits = new ResourceLimits(metrics.limits, admission);
-  const node = new DndNode({ core, changes, metrics, http, redis });
+  const shutdown = new Shutdown({ core, changes, http, redis });
+  const node = new DndNode({ core, changes, metrics, http, redis, shutdown });
 
-  const leave = async () => {
-    const result = await redis.leave(core);
-    // Awaiting this would deadlock: closing waits for open requests, including the leave request.
-    void node.close();
-    return result;
-  };
-  http.serve({ core, changes, metrics, limits, leave });
+  http.serve({
+    core,
+    changes,
+    metrics,
+    limits,
+    gate: shutdown.gate,
+    leave: () => shutdown.leave(),
+  });
   redis.serve({
     core,
     metrics: metrics.redis,

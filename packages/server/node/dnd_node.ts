@@ -2,18 +2,19 @@ import type { RequestListener } from "node:http";
 import type * as client from "@dnd/api";
 import {
   DEFAULT_TIMEOUT_MS,
-  DndError,
+  type DndError,
   encodePatch,
   encodeValue,
   guardMethods,
   hasCode,
 } from "@dnd/api";
 import { Semaphore } from "@dnd/async";
-import { acquireLock, runUpdate } from "@dnd/locking";
+import { acquireLock, type LockTarget, runUpdate } from "@dnd/locking";
 import type { Operation, ResultOf, WriteAck } from "@dnd/replication";
 import type { Core } from "../core/core.ts";
 import { waitUntilReady } from "../core/readiness.ts";
 import type { HttpApi, KoaMiddleware } from "../http/http_api.ts";
+import type { CallGate } from "../limits/call_gate.ts";
 import type { Metrics } from "../metrics/metrics.ts";
 import { hasImportFailed } from "../metrics/operation_metrics.ts";
 import { isServerFailure } from "../metrics/traffic_history.ts";
@@ -39,6 +40,7 @@ import {
   toUpdateResult,
   toWriteResult,
 } from "./client_conversions.ts";
+import type { Shutdown } from "./shutdown.ts";
 
 interface NodeComponents {
   core: Core;
@@ -46,6 +48,7 @@ interface NodeComponents {
   metrics: Metrics;
   http: HttpApi;
   redis: RedisApi;
+  shutdown: Shutdown;
 }
 
 /**
@@ -79,29 +82,39 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   readonly #metrics: Metrics;
   readonly #calls: CallRecorder;
   readonly #http: HttpApi;
-  readonly #redis: RedisApi;
+  readonly #shutdown: Shutdown;
+  readonly #gate: CallGate;
   /**
    * Runs reloads one at a time. Otherwise a slow reload could finish last, and restore the
    * credentials that a later one has revoked.
    */
   readonly #reloadQueue = new Semaphore(1);
   readonly #sharedLoading = createSharedLoading();
-  /** Aborts when the node starts to close, which ends its locks. */
-  readonly #shutdown = new AbortController();
-  #closing: Promise<void> | undefined;
-  #resolveClosed: ((reason?: DndError) => void) | undefined;
+  /** These bypass the gate, so that an accepted `update()` or `lock()` can take all its steps. */
+  readonly #steps: LockTarget["store"] = {
+    entry: async <T>(key: string, options: client.ReadOptions = {}) => {
+      const entry = await this.#execute({ op: "get", key }, options);
+      return entry && toDecodedItem<T>(entry, { raw: options.raw });
+    },
+    put: async (key, value, options = {}) => toWriteResult(await this.#write(key, value, options)),
+    delete: async (key, options = {}) => {
+      const result = await this.#execute({ ...options, op: "delete", key }, options);
+      return { ...toWriteResult(result), existed: result.existed };
+    },
+  };
 
   static {
     guardMethods(this.prototype);
   }
 
-  constructor({ core, changes, metrics, http, redis }: NodeComponents) {
+  constructor({ core, changes, metrics, http, redis, shutdown }: NodeComponents) {
     this.#core = core;
     this.#changes = changes;
     this.#metrics = metrics;
     this.#calls = new CallRecorder(metrics.operations.embedded, core.failures);
     this.#http = http;
-    this.#redis = redis;
+    this.#shutdown = shutdown;
+    this.#gate = shutdown.gate;
 
     this.id = core.id;
     this.gossipAddress = core.gossip.address;
@@ -110,22 +123,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     this.redisAddress = redis.standalone.address;
     this.redisClusterAddress = redis.cluster.address;
     this.handler = http.handler;
-    this.closed = new Promise((resolve) => {
-      this.#resolveClosed = resolve;
-    });
-
-    core.gossip.on("conflict", (message) => {
-      const remedy = "Alternatively, delete node.json in it to keep the data";
-      this.#closing ??= this.#close(new DndError("data-directory-in-use", `${message}. ${remedy}`));
-    });
-
-    const closeAsRefused = () => {
-      this.#closing ??= this.#close(core.refusal.reason as DndError);
-    };
-    if (core.refusal.aborted) {
-      closeAsRefused();
-    }
-    core.refusal.addEventListener("abort", closeAsRefused);
+    this.closed = shutdown.closed;
   }
 
   /** Returns the HTTP API as Koa middleware, for mounting in your own application. */
@@ -133,12 +131,8 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     return this.#http.routes();
   }
 
-  async put(
-    key: string,
-    value: unknown,
-    options: client.PutOptions = {},
-  ): Promise<client.WriteResult> {
-    return toWriteResult(await this.#write(key, value, options));
+  put(key: string, value: unknown, options: client.PutOptions = {}): Promise<client.WriteResult> {
+    return this.#gate.run(() => this.#steps.put(key, value, options));
   }
 
   async get<T = unknown>(key: string, options?: client.ReadOptions): Promise<T | undefined> {
@@ -146,17 +140,15 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     return item?.value;
   }
 
-  async entry<T = unknown>(
+  entry<T = unknown>(
     key: string,
     options: client.ReadOptions = {},
   ): Promise<client.Item<T> | undefined> {
-    const entry = await this.#execute({ op: "get", key }, options);
-    return entry && toDecodedItem<T>(entry, { raw: options.raw });
+    return this.#gate.run(() => this.#steps.entry<T>(key, options));
   }
 
-  async delete(key: string, options: client.WriteOptions = {}): Promise<client.DeleteResult> {
-    const result = await this.#execute({ ...options, op: "delete", key }, options);
-    return { ...toWriteResult(result), existed: result.existed };
+  delete(key: string, options: client.WriteOptions = {}): Promise<client.DeleteResult> {
+    return this.#gate.run(() => this.#steps.delete(key, options));
   }
 
   async touch(
@@ -164,7 +156,9 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     options: client.TouchOptions = {},
   ): Promise<client.WriteResult | undefined> {
     try {
-      const result = await this.#execute({ ...options, op: "touch", key }, options);
+      const result = await this.#gate.run(() =>
+        this.#execute({ ...options, op: "touch", key }, options),
+      );
       return toWriteResult(result);
     } catch (error) {
       if (hasCode(error, "not-found")) {
@@ -178,7 +172,9 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     key: string,
     options: client.IncrementOptions = {},
   ): Promise<client.UpdateResult<number>> {
-    const result = await this.#execute({ ...options, op: "increment", key }, options);
+    const result = await this.#gate.run(() =>
+      this.#execute({ ...options, op: "increment", key }, options),
+    );
     return toUpdateResult(result);
   }
 
@@ -188,7 +184,9 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     options: client.PatchOptions = {},
   ): Promise<client.UpdateResult<T>> {
     const value = encodePatch(patch);
-    const result = await this.#execute({ ...options, op: "patch", key, value }, options);
+    const result = await this.#gate.run(() =>
+      this.#execute({ ...options, op: "patch", key, value }, options),
+    );
     return toUpdateResult(result, options);
   }
 
@@ -203,20 +201,25 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     };
 
     const { timeoutMs = DEFAULT_TIMEOUT_MS } = options;
-    return runUpdate({ key, store: this, write }, fn, { ...options, timeoutMs });
+    return this.#gate.run(() =>
+      runUpdate({ key, store: this.#steps, write }, fn, { ...options, timeoutMs }),
+    );
   }
 
   lock(key: string, options?: client.LockOptions): Promise<client.Lock> {
-    return acquireLock({ key, store: this, closing: this.#shutdown.signal }, options);
+    return this.#gate.run(() =>
+      acquireLock({ key, store: this.#steps, closing: this.#gate.closing }, options),
+    );
   }
 
   /** Deletes all keys with a prefix. `timeoutMs` applies to each batch of up to 1,000 keys. */
   deletePrefix(prefix: string, options?: client.DeletePrefixOptions): Promise<number> {
-    return this.#calls.record(deletePrefix(this.#core, prefix, options), options);
+    const deletion = this.#gate.run(() => deletePrefix(this.#core, prefix, options));
+    return this.#calls.record(deletion, options);
   }
 
   async list<T = unknown>(options: client.ListOptions = {}): Promise<client.Page<T>> {
-    const listing = listPage(this.#core, this.#changes, options);
+    const listing = this.#gate.run(() => listPage(this.#core, this.#changes, options));
     const { entries, ...page } = await this.#calls.record(listing, options);
 
     const items = entries.map((entry) => toListedItem<T>(entry, options));
@@ -226,6 +229,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   async *entries<T = unknown>(
     options: client.EntriesOptions = {},
   ): AsyncGenerator<client.Item<T>, void> {
+    this.#gate.closing.throwIfAborted();
     const pages = scanEntries(this.#core, options.prefix ?? "", options);
     for await (const entries of this.#calls.recordStream(pages, options)) {
       yield* entries.map((entry) => toListedItem<T>(entry, options));
@@ -236,7 +240,8 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     operations: readonly client.BatchOperation[],
     options?: client.BatchOptions,
   ): Promise<client.BatchResult<T>[]> {
-    const results = await this.#calls.record(this.#runBatch(operations, options), {
+    const running = this.#gate.run(() => this.#runBatch(operations, options));
+    const results = await this.#calls.record(running, {
       signal: options?.signal,
       count: operations.length,
       countFailures: (all) => all.filter(({ status }) => isServerFailure(status)).length,
@@ -256,11 +261,15 @@ export class DndNode implements client.KeyValue, client.AdminApi {
    * Rejects at once with `invalid-argument`, and closes the node, if it has a `dataDir` and the
    * members of its cluster have none, or the reverse.
    */
-  ready(options?: client.CallOptions): Promise<void> {
+  async ready(options?: client.CallOptions): Promise<void> {
+    this.#gate.closing.throwIfAborted();
     return withDeadline((signal) => waitUntilReady(this.#core, signal), options);
   }
 
   readiness(options?: client.CallOptions): Promise<client.Readiness> {
+    if (this.#gate.closing.aborted) {
+      return Promise.resolve({ ready: false });
+    }
     return withDeadline(() => this.#core.readiness(), options);
   }
 
@@ -277,15 +286,16 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   }
 
   setRing(update: { replicas: number | "all" }): Promise<void> {
-    return updateRing(this.#core, update);
+    return this.#gate.run(() => updateRing(this.#core, update));
   }
 
   explain(key: string, options?: client.CallOptions): Promise<client.KeyDiagnostics> {
-    return withDeadline(() => explainKey(this.#core, key), options);
+    return this.#gate.run(() => withDeadline(() => explainKey(this.#core, key), options));
   }
 
-  export(options: client.ExportOptions = {}): AsyncGenerator<client.ExportLine, void> {
-    return this.#calls.recordStream(exportLines(this.#core, options), options);
+  async *export(options: client.ExportOptions = {}): AsyncGenerator<client.ExportLine, void> {
+    this.#gate.closing.throwIfAborted();
+    yield* this.#calls.recordStream(exportLines(this.#core, options), options);
   }
 
   /** Stores the lines of an export. `timeoutMs` applies to each batch of up to 500 lines. */
@@ -293,7 +303,8 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     lines: Iterable<client.ExportLine | string> | AsyncIterable<client.ExportLine | string>,
     options?: client.ImportOptions,
   ): Promise<client.ImportResult> {
-    return this.#calls.record(importLines(this.#core, lines, options), {
+    const importing = this.#gate.run(() => importLines(this.#core, lines, options));
+    return this.#calls.record(importing, {
       signal: options?.signal,
       countFailures: (result) => Number(hasImportFailed(result)),
     });
@@ -303,16 +314,17 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     return this.#metrics.text();
   }
 
-  init(options?: client.InitOptions): Promise<client.InitResult> {
+  async init(options?: client.InitOptions): Promise<client.InitResult> {
+    this.#gate.closing.throwIfAborted();
     return initCluster(this.#core, options);
   }
 
   join(seeds: readonly string[]): Promise<void> {
-    return joinCluster(this.#core, seeds);
+    return this.#gate.run(() => joinCluster(this.#core, seeds));
   }
 
   forget(memberId: string, options?: client.ForgetOptions): Promise<client.RemovalResult> {
-    return forgetMember(this.#core, memberId, options);
+    return this.#gate.run(() => forgetMember(this.#core, memberId, options));
   }
 
   /**
@@ -320,7 +332,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
    * directory can then be used again only with the `rejoin` option.
    */
   async leave(): Promise<client.RemovalResult> {
-    const result = await this.#redis.leave(this.#core);
+    const result = await this.#gate.run(() => this.#shutdown.leave());
     await this.close();
     return result;
   }
@@ -342,13 +354,15 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   }
 
   /**
-   * Ends all watches, finishes open requests and stops the node. A persistent node remains a member
-   * of its cluster, unless it has only just joined and no partition depends on it yet. An ephemeral
-   * node always leaves, and hands off only the partitions that it was still taking over.
+   * Refuses new calls as `closed`, ends all watches and locks, gives the calls in progress 8 s to
+   * finish, and stops the node.
+   *
+   * A persistent node remains a member of its cluster, unless it has only just joined and no
+   * partition depends on it yet. An ephemeral node always leaves, and hands off only the partitions
+   * that it was still taking over.
    */
   close(): Promise<void> {
-    this.#closing ??= this.#close();
-    return this.#closing;
+    return this.#shutdown.close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -399,13 +413,5 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   ): Promise<WriteAck> {
     const content = encodeValue(value, options.contentType);
     return this.#execute({ ...options, op: "put", key, ...content }, options);
-  }
-
-  async #close(reason?: DndError): Promise<void> {
-    this.#shutdown.abort();
-    this.#changes.close();
-    await Promise.all([this.#http.close(), this.#redis.close()]);
-    await this.#core.close();
-    this.#resolveClosed?.(reason);
   }
 }

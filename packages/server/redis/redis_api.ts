@@ -45,14 +45,14 @@ export class RedisApi {
   }
 
   /** Decommissions the node. Its cluster clients move first, and return if that fails. */
-  async leave(core: Core): Promise<RemovalResult> {
+  async leave(core: Core, signal: AbortSignal): Promise<RemovalResult> {
     if (this.cluster.hasClients) {
       await core.checkDecommission();
     }
 
     await this.#withdraw();
     try {
-      return await leaveCluster(core);
+      return await leaveCluster(core, signal);
     } catch (error) {
       if (--this.#withdrawalCount === 0) {
         this.#topology?.resume();

@@ -152,9 +152,9 @@ export async function forgetMember(
   return {};
 }
 
-/** Hands off this node's partitions, and removes it from the cluster. */
-export function leaveCluster(core: Core): Promise<RemovalResult> {
-  return removeMember(core, core.id, () => core.decommission());
+/** Hands off this node's partitions, so that it leaves the cluster when it closes. */
+export function leaveCluster(core: Core, signal: AbortSignal): Promise<RemovalResult> {
+  return removeMember(core, core.id, () => core.decommission(signal));
 }
 
 async function forgetIfSafe(

@@ -1,6 +1,6 @@
 // Decommissioning removes a running node from its cluster without losing data. The node gossips
 // that it is leaving, which reassigns its partitions. It hands them off to their new replicas, and
-// only then leaves the membership. Nodes are decommissioned one at a time.
+// leaves the membership when it shuts down. Nodes are decommissioned one at a time.
 import { DndError } from "@dnd/api";
 import { clearInterval, setInterval } from "@dnd/async";
 import type { GossipMember, GossipNode } from "@dnd/gossip";
@@ -22,20 +22,26 @@ interface LeavingNode {
 }
 
 /**
- * Hands off all partitions and leaves the cluster. If that fails, the node remains a member.
+ * Hands off all partitions and records the decommission. If that fails, the node remains a member.
  *
  * @param storeBytes the size of the local store, for which the other nodes must have disk space
+ * @param signal cancels the handoff, which then fails with the reason of the signal
  * @returns a warning for each member that has yet to receive its share, or that there is none
  * @throws {DndError} `not-ready` if no peer is alive or another node is leaving; `storage-full` if
  *   a peer lacks the disk space for its share
  */
-export async function decommission(node: LeavingNode, storeBytes: number): Promise<string[]> {
+export async function decommission(
+  node: LeavingNode,
+  storeBytes: number,
+  signal: AbortSignal,
+): Promise<string[]> {
   await checkPreconditions(node, storeBytes);
+  signal.throwIfAborted();
   const assignedBefore = countAssigned(node.replicator);
 
   await node.metadata.publish({ leaving: true });
   try {
-    await handOffPartitions(node);
+    await handOffPartitions(node, signal);
   } catch (error) {
     await node.metadata.publish({ leaving: false });
     throw error;
@@ -49,9 +55,6 @@ export async function decommission(node: LeavingNode, storeBytes: number): Promi
   // Record the decommission in node.json before leaving. In the other order, a node that crashed
   // between the two steps would rejoin the cluster when it restarts.
   await node.markDecommissioned();
-  // Peers refuse the RPCs of a former member, so a write in progress would have an unknown outcome.
-  await node.replicator.coordinator.drain();
-  await node.gossip.leave();
   return warnings;
 }
 
@@ -92,18 +95,19 @@ function countAssigned(replicator: Replicator): Map<string, number> {
 }
 
 /** Runs the handoff, and aborts it if a precondition stops holding. */
-async function handOffPartitions(node: LeavingNode): Promise<void> {
+async function handOffPartitions(node: LeavingNode, cancellation: AbortSignal): Promise<void> {
   const controller = new AbortController();
+  const signal = AbortSignal.any([controller.signal, cancellation]);
   const recheck = setInterval(() => {
     // The remaining size is unknown by now. Asking for one byte still detects a full disk.
     checkPreconditions(node, 1).catch((error: unknown) => controller.abort(error));
   }, RECHECK_INTERVAL_MS);
 
   try {
-    await node.replicator.membership.decommission(controller.signal);
+    await node.replicator.membership.decommission(signal);
   } catch (error) {
-    // A failed precondition explains more than the error that the abort caused.
-    controller.signal.throwIfAborted();
+    // The reason for an abort explains more than the error that it caused.
+    signal.throwIfAborted();
     throw error;
   } finally {
     clearInterval(recheck);

@@ -9,6 +9,7 @@ import { Pacer, TaskList } from "@dnd/async";
 import { parseHostPort } from "@dnd/gossip";
 import type { Credentials } from "../../access/credentials.ts";
 import { defaultNodeName } from "../../addresses.ts";
+import { OPERATION_DRAIN_TIMEOUT_MS } from "../../limits/client_port.ts";
 import type { Logger, NodeSettings } from "../../options.ts";
 import type { Core } from "../core.ts";
 import { DataDirectory } from "../data_directory.ts";
@@ -100,14 +101,25 @@ function createCore(
   const { settings, logger, failures, lifecycle, directory, credentials } = context;
   const { map, replicator, gossip, metadata, peerClient, peerServer, keyCheck } = components;
 
-  const closeComponents = () => lifecycle.close().finally(() => directory?.unlock());
+  let isDecommissioned = false;
   let closing: Promise<void> | undefined;
+
+  async function close(depart?: () => Promise<void>): Promise<void> {
+    try {
+      // Drain before departing. Peers refuse the RPCs of a former member, so a write in progress
+      // would have an unknown outcome.
+      await replicator.coordinator.drain(OPERATION_DRAIN_TIMEOUT_MS);
+      await depart?.();
+    } finally {
+      await lifecycle.close().finally(() => directory?.unlock());
+    }
+  }
 
   gossip.on("conflict", (message) => {
     logger.error({}, message);
-    // Another running node has the same id. Close without withdrawing from any partition, because
-    // that would change the registration of the other node.
-    closing ??= closeComponents();
+    // Another running node has the same id, so start no further operation. Do not withdraw from any
+    // partition, because that would change the registration of the other node.
+    closing ??= close();
   });
 
   return {
@@ -144,14 +156,13 @@ function createCore(
       }
     },
     checkDecommission: async () => checkPreconditions(components, await map.disk.diskUsage()),
-    async decommission() {
-      const warnings = await decommission(components, await map.disk.diskUsage());
-      closing ??= closeComponents();
-      await closing;
+    async decommission(signal) {
+      const warnings = await decommission(components, await map.disk.diskUsage(), signal);
+      isDecommissioned = true;
       return warnings;
     },
     close() {
-      closing ??= withdraw(components, logger).then(closeComponents);
+      closing ??= close(() => (isDecommissioned ? gossip.leave() : withdraw(components, logger)));
       return closing;
     },
     isClosed: () => closing !== undefined,

@@ -99,9 +99,7 @@ export async function startReplication(context: StartupContext): Promise<Replica
       }
     },
   });
-  lifecycle.onClose(() =>
-    replicator.close(membership.founding?.refusal.reason as Error | undefined),
-  );
+  lifecycle.onClose(() => replicator.close());
   if (settings.ephemeral) {
     const isHealthy = () => replicator.status.reportedHealth().health === "healthy";
     replicator.events.on("sync", () => dataLossReport.observeHealth(isHealthy));

@@ -15,9 +15,11 @@ export function respondWithError(
   const error = toDndError(thrown);
   const { requestId, routePath } = ctx.state;
   logger.debug({ code: error.code, detail: error.message, requestId }, "request rejected");
-  ctx.state.hasFailed = isServerFailure(error.status);
+  // Turning a client away during a shutdown is not a failure of the node.
+  const isShutdown = error.code === "closed";
+  ctx.state.hasFailed = !isShutdown && isServerFailure(error.status);
   failures.recordIfRefusal(error);
-  if (error.status >= 500) {
+  if (error.status >= 500 && !isShutdown) {
     failures.report("request", error, { requestId, method: ctx.method, route: routePath });
   }
 

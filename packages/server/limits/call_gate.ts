@@ -1,0 +1,52 @@
+import { DndError } from "@dnd/api";
+
+/** The refusal of a call by a node that has begun to shut down. */
+export function closedError(): DndError {
+  return new DndError("closed", "The node is closed", { outcome: "not-applied" });
+}
+
+/** Counts the embedded calls and HTTP requests in progress, and refuses new ones once closed. */
+export class CallGate {
+  readonly #controller = new AbortController();
+  /** Aborts when the gate closes, to end the calls that could wait indefinitely. */
+  readonly closing = this.#controller.signal;
+  #callCount = 0;
+  #resolveDrained: (() => void) | undefined;
+  /** Resolves once the gate has closed and the last call has ended. */
+  readonly drained = new Promise<void>((resolve) => (this.#resolveDrained = resolve));
+
+  /** Starts a call at once, or rejects with the reason for which the gate was closed. */
+  async run<T>(call: () => Promise<T>): Promise<T> {
+    this.closing.throwIfAborted();
+    this.#callCount++;
+    try {
+      return await call();
+    } finally {
+      this.#endCall();
+    }
+  }
+
+  /** Lets a call in progress wait for the shutdown, which would otherwise wait for that call. */
+  async exempt<T>(wait: Promise<T>): Promise<T> {
+    this.#endCall();
+    try {
+      return await wait;
+    } finally {
+      this.#callCount++;
+    }
+  }
+
+  /** Refuses all further calls with this error. */
+  close(reason: Error): void {
+    this.#controller.abort(reason);
+    if (this.#callCount === 0) {
+      this.#resolveDrained?.();
+    }
+  }
+
+  #endCall(): void {
+    if (--this.#callCount === 0 && this.closing.aborted) {
+      this.#resolveDrained?.();
+    }
+  }
+}
