@@ -145,20 +145,12 @@ describe("HttpApi in another server", () => {
       expect(findLine()?.level).to.equal("debug");
     });
 
-    it("logs the cause of failed requests and batch operations, but not for each", async () => {
+    it("does not log the requests that a closed node turns away", async () => {
       serve(node.handler);
       await node.close();
-      const batch = JSON.stringify({ ops: [{ op: "get", key: "a" }] });
 
-      for (let count = 0; count < 5; count++) {
-        expect((await request("GET /kv/a")).status).to.equal(503);
-        expect((await request("POST /batch", batch)).body).to.include('"status":503');
-      }
-
-      const warnings = logged.filter(({ level }) => level === "warn");
-      expect(warnings.map(({ message }) => message).join("\n")).to.match(
-        /^request failed: .+\nbatch operation failed: .+$/,
-      );
+      expect(await request("GET /kv/a")).to.include({ status: 503, code: "not-ready" });
+      expect(logged.filter(({ level }) => level === "warn")).to.deep.equal([]);
     });
 
     it("reports a body that was consumed before it ran", async () => {

@@ -56,6 +56,21 @@ describe("What an operator sees of failed operations", function () {
     return (await fetch(`http://${fixture.node.httpAddress}${path}`, body && post)).text();
   }
 
+  it("logs the cause of failed requests and batch operations, but not for each", async () => {
+    await loseQuorum();
+    const batch = { ops: [{ op: "get", key: "a" }] };
+
+    for (let count = 0; count < 5; count++) {
+      expect(await request("/kv/a?r=quorum")).to.include('"status":503');
+      expect(await request("/batch?r=quorum", batch)).to.include('"status":503');
+    }
+
+    expect(log.match(/(request|batch operation) failed: /g)).to.deep.equal([
+      "request failed: ",
+      "batch operation failed: ",
+    ]);
+  });
+
   it("counts no mistake of a client as a failure", async () => {
     const { node, connect } = fixture;
     const redis = connect();
