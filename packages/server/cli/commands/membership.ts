@@ -4,7 +4,7 @@ import { addClientCommand, type ClientFlags, createClientFromFlags } from "../cl
 import { showLeaveProgress } from "../leave_progress.ts";
 import { type Cell, printJson, printTable, printWarning } from "../output.ts";
 
-/** Tables abbreviate ids, as Git does. `dnd forget` accepts a prefix, and `--json` has full ids. */
+/** Tables abbreviate ids, as Git does. `dnd forget` accepts that form, and `--json` has full ids. */
 const SHORT_ID_LENGTH = 8;
 
 type Candidate = Pick<Member, "id" | "name" | "state">;
@@ -26,8 +26,8 @@ export function register(program: Command): void {
   addClientCommand(program, "forget <node>")
     .summary("remove a dead, stopped or replaced member")
     .description(
-      "remove a dead, stopped or replaced member, given its name, its id or a prefix of either, " +
-        "and stop keeping tombstones for it",
+      "remove a dead, stopped or replaced member, given its exact name or its id as " +
+        "`dnd members` prints it, and stop keeping tombstones for it",
     )
     .option("--force", "remove it even if it may be the last replica of some keys")
     .addHelpText("after", "\nExample: dnd forget db3")
@@ -81,29 +81,28 @@ async function forget(nameOrId: string, flags: ClientFlags & { force?: boolean }
 }
 
 /**
- * Finds a member by its name, its id, or a unique prefix of either.
+ * Finds a member by its exact name, its id, or its abbreviated id.
  *
- * Members that are down take precedence. A node that lost its disk rejoins with the same name and a
- * new id, and it is the old member that the operator wants to remove.
+ * Among namesakes, those that are down take precedence. A node that lost its disk rejoins with the
+ * same name and a new id, and it is the old member that the operator wants to remove.
  *
  * @throws {DndError} `not-found` unless exactly one member matches
  */
 function findMember(members: readonly Candidate[], query: string): Candidate {
-  const exactMatches = members.filter(({ id, name }) => id === query || name === query);
-  const prefixMatches = members.filter(
-    ({ id, name }) => id.startsWith(query) || name.startsWith(query),
+  const matches = members.filter(({ id, name }) =>
+    [name, id, id.slice(0, SHORT_ID_LENGTH)].includes(query),
   );
-  const matches = exactMatches.length > 0 ? exactMatches : prefixMatches;
+  const areNamesakes = matches.every(({ name }) => name === query);
   const downMatches = matches.filter(({ state }) => state === "dead" || state === "stopped");
-  const candidates = downMatches.length > 0 ? downMatches : matches;
+  const candidates = areNamesakes && downMatches.length > 0 ? downMatches : matches;
 
   const [member] = candidates;
   if (member === undefined) {
-    const message = `No member matches "${query}". The members are ${formatMembers(members)}`;
+    const message = `No member has the name or id "${query}". The members are ${formatMembers(members)}`;
     throw new DndError("not-found", message, { status: 404 });
   }
   if (candidates.length > 1) {
-    const message = `"${query}" is ambiguous: it matches ${formatMembers(candidates)}. Use an id`;
+    const message = `"${query}" is ambiguous: it matches ${formatMembers(candidates)}. Use a full id`;
     throw new DndError("not-found", message, { status: 404 });
   }
   return member;
