@@ -19,9 +19,16 @@ import type { Metrics } from "../metrics/metrics.ts";
 import { hasImportFailed } from "../metrics/operation_metrics.ts";
 import { isServerFailure } from "../metrics/traffic_history.ts";
 import type { RedisApi } from "../redis/redis_api.ts";
+import { EMBEDDED_CALLER } from "../services/audit.ts";
 import { exportLines, importLines } from "../services/backup.ts";
 import { createSharedLoading, type OperationResult, runBatch } from "../services/batch.ts";
-import { describeCluster, forgetMember, initCluster, joinCluster } from "../services/cluster.ts";
+import {
+  describeCluster,
+  forgetMember,
+  initCluster,
+  joinCluster,
+  recordLeaveRequest,
+} from "../services/cluster.ts";
 import { execute, requireCluster, withDeadline } from "../services/execute.ts";
 import { explainKey } from "../services/explain.ts";
 import { describeHistory } from "../services/history.ts";
@@ -286,7 +293,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   }
 
   setRing(update: { replicas: number | "all" }): Promise<void> {
-    return this.#gate.run(() => updateRing(this.#core, update));
+    return this.#gate.run(() => updateRing(this.#core, update, EMBEDDED_CALLER));
   }
 
   explain(key: string, options?: client.CallOptions): Promise<client.KeyDiagnostics> {
@@ -324,7 +331,9 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   }
 
   forget(memberId: string, options?: client.ForgetOptions): Promise<client.RemovalResult> {
-    return this.#gate.run(() => forgetMember(this.#core, memberId, options));
+    return this.#gate.run(() =>
+      forgetMember(this.#core, memberId, { ...options, caller: EMBEDDED_CALLER }),
+    );
   }
 
   /**
@@ -332,7 +341,10 @@ export class DndNode implements client.KeyValue, client.AdminApi {
    * directory can then be used again only with the `rejoin` option.
    */
   async leave(): Promise<client.RemovalResult> {
-    const result = await this.#gate.run(() => this.#shutdown.leave());
+    const result = await this.#gate.run(() => {
+      recordLeaveRequest(this.#core, EMBEDDED_CALLER);
+      return this.#shutdown.leave();
+    });
     await this.close();
     return result;
   }

@@ -20,6 +20,7 @@ import { readMetadata } from "../core/membership/metadata.ts";
 import { assertNotMixed } from "../core/membership/mixed_cluster.ts";
 import { pingAll } from "../core/membership/seed_poll.ts";
 import { VERSION } from "../version.ts";
+import { recordChange } from "./audit.ts";
 import { withDeadline } from "./execute.ts";
 import { removeMember } from "./removal.ts";
 
@@ -137,19 +138,23 @@ export async function joinCluster(
 export async function forgetMember(
   core: Core,
   id: string,
-  { force }: Pick<ForgetOptions, "force"> = {},
+  { force, caller }: Pick<ForgetOptions, "force"> & { caller: string },
 ): Promise<RemovalResult> {
-  const { gossip, replicator, logger, events } = core;
+  const { gossip, replicator } = core;
   const replaced = replicator.membership.replacedMembers.find((member) => member.id === id);
   if (replaced === undefined || gossip.members().some((member) => member.id === id)) {
-    return removeMember(core, id, () => forgetIfSafe(core, id, { force }));
+    return removeMember(core, id, () => forgetIfSafe(core, id, { force, caller }));
   }
 
   await replicator.membership.releaseHorizon(id);
-  const message = `${replaced.name} was forgotten, and no longer holds the purge horizon`;
-  logger.info({ member: id }, message);
-  events.record("info", message);
+  const change = `${replaced.name} was forgotten, and no longer holds the purge horizon`;
+  recordChange(core, change, caller);
   return {};
+}
+
+/** Records a request to leave in advance, because the node stops once it has succeeded. */
+export function recordLeaveRequest(core: Core, caller: string): void {
+  recordChange(core, `${core.name} is trying to leave the cluster`, caller);
 }
 
 /** Hands off this node's partitions, so that it leaves the cluster when it closes. */
@@ -158,13 +163,17 @@ export function leaveCluster(core: Core, signal: AbortSignal): Promise<RemovalRe
 }
 
 async function forgetIfSafe(
-  { gossip, replicator }: Core,
+  core: Core,
   id: string,
-  { force }: Pick<ForgetOptions, "force">,
+  { force, caller }: Pick<ForgetOptions, "force"> & { caller: string },
 ): Promise<void> {
+  const { gossip, replicator } = core;
   const member = gossip.members().find((candidate) => candidate.id === id);
   if (member === undefined) {
-    throw new DndError("not-found", `Member ${JSON.stringify(id)} not found`);
+    const known = [...gossip.members(), ...replicator.membership.replacedMembers];
+    const list = [...new Set(known.map((each) => `${each.name} (${each.id})`))].join(", ");
+    const message = `No member has the id ${JSON.stringify(id)}. The members are ${list}`;
+    throw new DndError("not-found", message);
   }
   if (member.state !== "dead" && member.state !== "stopped") {
     throw invalidArgument(
@@ -190,6 +199,9 @@ async function forgetIfSafe(
   }
 
   await gossip.forget(id).catch(rethrowAsInvalidArgument);
+  const manner = force === true ? " with force" : "";
+  recordChange(core, `${member.name} (${id}) was forgotten${manner}`, caller);
+
   // The member may have a hold from an earlier replacement, or from one that is under way.
   await replicator.membership.releaseHorizon(id);
 }

@@ -8,6 +8,7 @@ import { z } from "zod";
 import type { Core } from "../core/core.ts";
 import { readMetadata } from "../core/membership/metadata.ts";
 import { replicationFactorSchema } from "../options_schema.ts";
+import { recordChange } from "./audit.ts";
 import { validate } from "./validation.ts";
 
 /** The placement settings that can be changed while the cluster runs. */
@@ -18,9 +19,14 @@ export const ringUpdateSchema = z.strictObject({ replicas: replicationFactorSche
  *
  * @throws {DndError} `invalid-argument` if the update does not match {@linkcode ringUpdateSchema}
  */
-export async function updateRing({ replicator }: Core, update: unknown): Promise<void> {
+export async function updateRing(core: Core, update: unknown, caller: string): Promise<void> {
   const { replicas } = validate(ringUpdateSchema, update);
-  await replicator.membership.setReplicationFactor(replicas);
+  const { membership } = core.replicator;
+  const previous = membership.replicationFactor ?? "all";
+  await membership.setReplicationFactor(replicas);
+  if (replicas !== previous) {
+    recordChange(core, `The replication factor was set from ${previous} to ${replicas}`, caller);
+  }
 }
 
 /** Describes the cluster's health, the assignment of partitions, and the state of each member. */

@@ -2,7 +2,14 @@
 import { type ClusterInfo, type History, type InitResult, invalidArgument } from "@dnd/api";
 import { z } from "zod";
 import { hostPortSchema } from "../../options_schema.ts";
-import { describeCluster, forgetMember, initCluster, joinCluster } from "../../services/cluster.ts";
+import { callerOf } from "../../services/audit.ts";
+import {
+  describeCluster,
+  forgetMember,
+  initCluster,
+  joinCluster,
+  recordLeaveRequest,
+} from "../../services/cluster.ts";
 import { withDeadline } from "../../services/execute.ts";
 import { describeHistory } from "../../services/history.ts";
 import type { ApiContext } from "../api_context.ts";
@@ -224,7 +231,8 @@ export function clusterRoutes({ core, metrics, leave }: ApiContext): Route[] {
       body: forgetSchema,
       responses: { 200: jsonResponse("The member was removed", removalSchema) },
       async handle(ctx, { body }) {
-        ctx.body = { ok: true, ...(await forgetMember(core, body.node, body)) };
+        const options = { force: body.force, caller: callerOf(ctx.socket) };
+        ctx.body = { ok: true, ...(await forgetMember(core, body.node, options)) };
       },
     }),
 
@@ -240,6 +248,7 @@ export function clusterRoutes({ core, metrics, leave }: ApiContext): Route[] {
       body: z.strictObject({}).optional(),
       responses: { 200: jsonResponse("The node has left the cluster", removalSchema) },
       async handle(ctx) {
+        recordLeaveRequest(core, callerOf(ctx.socket));
         ctx.body = { ok: true, ...(await leave()) };
       },
     }),

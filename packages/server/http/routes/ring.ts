@@ -2,6 +2,7 @@
 import { type KeyDiagnostics, MAX_KEY_BYTES, type Ring, type WirePartitions } from "@dnd/api";
 import { z } from "zod";
 import { replicationFactorSchema } from "../../options_schema.ts";
+import { callerOf } from "../../services/audit.ts";
 import { withDeadline } from "../../services/execute.ts";
 import { explainKey } from "../../services/explain.ts";
 import { describeRing, ringUpdateSchema, updateRing } from "../../services/ring.ts";
@@ -156,7 +157,7 @@ export function ringRoutes({ core }: ApiContext): Route[] {
       body: ringUpdateSchema,
       responses: { 200: jsonResponse("The replication factor was changed", okSchema) },
       async handle(ctx, { body }) {
-        await updateRing(core, body);
+        await updateRing(core, body, callerOf(ctx.socket));
         ctx.body = { ok: true };
       },
     }),
