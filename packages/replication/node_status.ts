@@ -10,6 +10,7 @@ import {
 } from "./diagnostics.ts";
 import { DiskSampler } from "./disk_sampler.ts";
 import { type ClusterHealth, memoizeHealth } from "./health.ts";
+import type { ReachOptions } from "./heartbeat/heartbeats.ts";
 import { PartitionSet } from "./placement/partition_set.ts";
 import type { RequestCoordinator } from "./request_coordinator.ts";
 
@@ -101,17 +102,17 @@ export class NodeStatus {
    * The health of the cluster according to what the members have reported in their heartbeats. It
    * costs no RPC, but may be a few seconds older than that of {@linkcode clusterStatus}.
    */
-  reportedHealth(): ClusterHealth {
-    return this.#assessHealth(this.#context.heartbeats.reachableMembers());
+  reportedHealth(options?: ReachOptions): ClusterHealth {
+    return this.#assessHealth(this.#context.heartbeats.reachableMembers(options));
   }
 
   /**
    * The ids of the members that this node reaches according to its heartbeats, including its own,
    * with the partitions for which each is in sync and can store writes.
    */
-  reachableReplicas(): Map<string, PartitionSet> {
+  reachableReplicas(options?: ReachOptions): Map<string, PartitionSet> {
     const replicas = new Map<string, PartitionSet>();
-    for (const [id, { inSync, isWritable }] of this.#context.heartbeats.reachableMembers()) {
+    for (const [id, { inSync, isWritable }] of this.#context.heartbeats.reachableMembers(options)) {
       replicas.set(id, isWritable ? inSync : PartitionSet.of([]));
     }
     return replicas;

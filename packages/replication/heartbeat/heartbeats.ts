@@ -37,6 +37,11 @@ export interface HeartbeatResult {
   cleanAt: number;
 }
 
+export interface ReachOptions {
+  /** Also leaves out a peer that has been silent for longer, although no RPC has failed yet. */
+  maxSilenceMs?: number | undefined;
+}
+
 interface HeartbeatEvents {
   response: [result: HeartbeatResult];
   failure: [peer: Peer];
@@ -71,12 +76,14 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
   }
 
   /** What this node and the peers that it reaches have reported, by member id. It costs no RPC. */
-  reachableMembers(): Map<string, MemberReplicas> {
-    const { placement } = this.#context;
+  reachableMembers({ maxSilenceMs = Infinity }: ReachOptions = {}): Map<string, MemberReplicas> {
+    const { placement, rpc } = this.#context;
     this.#updateOwnReport();
 
     const reachable = new Map<string, MemberReplicas>();
-    const reachablePeers = placement.peers.filter((peer) => !this.#isUnreachable(peer));
+    const reachablePeers = placement.peers.filter(
+      (peer) => !this.#isUnreachable(peer) && rpc.to(peer).link.silenceMs <= maxSilenceMs,
+    );
     for (const { id } of [placement.self, ...reachablePeers]) {
       const report = this.#reports.get(id);
       if (report !== undefined) {

@@ -62,10 +62,12 @@ export class CircuitBreaker {
 
   /** Whether the circuit is closed and the peer is not silent. */
   get isResponsive(): boolean {
-    const isSilent =
-      this.#fastRequestsInFlight > 0 &&
-      performance.now() - this.#silentSince > SILENCE_THRESHOLD_MS;
-    return this.#failure === undefined && !isSilent;
+    return this.#failure === undefined && this.silenceMs <= SILENCE_THRESHOLD_MS;
+  }
+
+  /** How long the peer has owed a fast response without any sign of life. */
+  get silenceMs(): number {
+    return this.#fastRequestsInFlight > 0 ? performance.now() - this.#silentSince : 0;
   }
 
   /**

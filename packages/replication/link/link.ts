@@ -98,6 +98,11 @@ export class Link {
     return this.#breaker.failure;
   }
 
+  /** How long the peer has owed a fast response without any sign of life. */
+  get silenceMs(): number {
+    return this.#breaker.silenceMs;
+  }
+
   /** What the responses have shown of the peer's distance and load. */
   get latency(): Readonly<Pick<LatencyTracker, "averageMs" | "transitMs" | "staysSlow">> {
     return this.#latency;

@@ -26,6 +26,12 @@ const LOG_INTERVAL_MS = 10_000;
  */
 const MAX_SHARE_WITHOUT_QUORUM = { inMinority: 0.4, otherwise: 0.8 };
 
+/**
+ * The quorum check does not count a peer that has been silent for longer. Waiting for gossip or the
+ * timeout of an RPC would keep clients on a node that is cut off for several more seconds.
+ */
+const MAX_PEER_SILENCE_MS = 2_000;
+
 const UNREADY_CODES: readonly IssueCode[] = [
   "awaiting-cluster",
   "catching-up",
@@ -57,8 +63,9 @@ export async function checkReadiness(
     issues.unshift(catchingUpIssue(replicator.status.partitionsBehind, map.recordCount));
   }
   if (quorum) {
-    const { partitionsWithoutQuorum } = replicator.status.reportedHealth();
-    if (lacksQuorums(sources, partitionsWithoutQuorum)) {
+    const reach = { maxSilenceMs: MAX_PEER_SILENCE_MS };
+    const { partitionsWithoutQuorum } = replicator.status.reportedHealth(reach);
+    if (lacksQuorums(sources, partitionsWithoutQuorum, reach)) {
       issues.unshift(noQuorumIssue(partitionsWithoutQuorum));
     }
   }
@@ -111,7 +118,7 @@ export function logReadiness(core: Core, lifecycle: Lifecycle): void {
   lifecycle.repeat(logStatus, { name: "log-readiness", intervalMs: LOG_INTERVAL_MS });
 }
 
-/** Whether the node fails the quorum check, and not merely because disks are full or stalled. */
+/** Whether the node lacks quorums because peers have failed. Silence or a bad disk is not enough. */
 export function isCutOff(sources: ReadinessSources): boolean {
   const { status } = sources.replicator;
   const reachesAll = status.reachableReplicas().size > sources.membership.peers.length;
@@ -121,9 +128,10 @@ export function isCutOff(sources: ReadinessSources): boolean {
 function lacksQuorums(
   { replicator, membership }: ReadinessSources,
   partitionsWithoutQuorum: number,
+  reach?: { maxSilenceMs: number },
 ): boolean {
   const isInMinority =
-    replicator.status.reachableReplicas().size < (membership.peers.length + 1) / 2;
+    replicator.status.reachableReplicas(reach).size < (membership.peers.length + 1) / 2;
   const { inMinority, otherwise } = MAX_SHARE_WITHOUT_QUORUM;
   return partitionsWithoutQuorum / PARTITION_COUNT > (isInMinority ? inMinority : otherwise);
 }
