@@ -186,7 +186,8 @@ export class AutoBatcher {
     }
   }
 
-  #windowOf({ level, request, isUpdate }: KeyCall<unknown>, sizeBytes: number): Window {
+  #windowOf({ level, request }: KeyCall<unknown>, sizeBytes: number): Window {
+    const { isUpdate = false } = request;
     // An explicit `one` is the default for a read or an unconditional write, so it is dropped to
     // let those calls share batches. An update keeps it, because the default for an update is a
     // majority.

@@ -109,6 +109,7 @@ export function batchRequest(
     headers: { "content-type": "application/json", ...options.headers },
     body: JSON.stringify({ ops: operations }),
     isWrite: operations.some((operation) => kindOf(operation) !== "read"),
+    isUpdate: operations.some((operation) => kindOf(operation) === "update"),
     signal: options.signal,
     timeoutMs: options.timeoutMs,
     overloadTimeoutMs: options.overloadTimeoutMs,

@@ -7,6 +7,7 @@ import {
   type WriteOptions,
 } from "@dnd/api";
 import type { Query } from "./paths.ts";
+import type { ApiRequest } from "./request.ts";
 
 const MAX_NODE_TIMEOUT_MS = 86_400_000;
 
@@ -43,9 +44,18 @@ export function withNodeTimeout(path: string, remainingMs: number): string {
 
 /** Whether a single hung replica can make the request with this path time out on every node. */
 export function mayNeedAllReplicas(path: string): boolean {
+  return levelsOf(path).some((level) => level === "all" || Number(level) > 1);
+}
+
+/** Whether a node that is cut off from its peers cannot serve a request. */
+export function needsPeers({ path, isUpdate = false }: ApiRequest): boolean {
+  const levels = levelsOf(path);
+  return levels.length === 0 ? isUpdate : levels.some((level) => level !== "one" && level !== "1");
+}
+
+function levelsOf(path: string): string[] {
   const parameters = new URLSearchParams(path.split("?")[1]);
-  const levels = [...parameters.getAll("r"), ...parameters.getAll("w")];
-  return levels.some((level) => level === "all" || Number(level) > 1);
+  return [...parameters.getAll("r"), ...parameters.getAll("w")];
 }
 
 /** Returns the level that may wait for the most replicas. A number may mean all of them. */

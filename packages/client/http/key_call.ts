@@ -71,8 +71,6 @@ export interface KeyCall<T> {
   decodeResponse(response: ApiResponse): T;
   /** Encodes the call for a batch. Undefined if it must not share one. */
   toOperation: (() => WireOperation) | undefined;
-  /** Whether the call is a write that depends on the stored value. */
-  isUpdate: boolean;
   decodeResult(result: WireResult): T;
 }
 
@@ -206,7 +204,6 @@ export function operationCall<T>(
     key: operation.key,
     level: kindOf(operation) === "read" ? r : w,
     sizeBytes: request.body.length,
-    isUpdate: kindOf(operation) === "update",
     request,
     decodeResponse(response) {
       const [result] = decodeResults(response);
@@ -236,7 +233,6 @@ export function batchCall(
     level: strictestOf(kinds.map((kind) => (kind === "read" ? options.r : options.w))),
     sizeBytes: request.body.length,
     operationCount: operations.length,
-    isUpdate: kinds.includes("update"),
     request,
     decodeResponse: decodeResults,
     toOperation: undefined,
@@ -272,8 +268,17 @@ function routeCall<T>(
     key,
     level: isWrite ? w : r,
     sizeBytes: key.length + (body?.bytes.length ?? 0),
-    isUpdate: kind === "update",
-    request: { action, method, path, headers, body: body?.bytes, isWrite, signal, timeoutMs },
+    request: {
+      action,
+      method,
+      path,
+      headers,
+      body: body?.bytes,
+      isWrite,
+      isUpdate: kind === "update",
+      signal,
+      timeoutMs,
+    },
     decodeResponse,
     toOperation,
     decodeResult,

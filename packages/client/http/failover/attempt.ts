@@ -1,5 +1,6 @@
 import { DndError, TIMEOUT_ADVICE } from "@dnd/api";
 import { clearTimeout, Deadline, MAX_TIMEOUT_MS, performance, setTimeout } from "@dnd/async";
+import { needsPeers } from "../consistency.ts";
 import type { ApiRequest } from "../request.ts";
 import { requestError, unreachableError } from "../request_errors.ts";
 import { judgeNode, type Verdict } from "./decide.ts";
@@ -11,7 +12,7 @@ const NODE_SILENT = new Error("it has stopped responding");
 
 /**
  * One try of a request. While it waits, it has its node checked. A read ends early if the node is
- * silent. A write cannot be repeated once it was sent, so it gets all its time.
+ * silent, or unready for a quorum. A write cannot be repeated once sent, so it gets all its time.
  */
 export class RequestAttempt {
   readonly deadline: Deadline;
@@ -114,7 +115,9 @@ export class RequestAttempt {
   /** Checks the node until the client leaves it for a healthier one. A read then moves along. */
   #scheduleCheck(url: string): void {
     const check = async () => {
-      const standIn = await this.#nodes.leaveIfUnhealthy(url, { mustBeReady: false });
+      // A node that is cut off answers its checks, but holds a quorum call until its RPCs time out.
+      const mustBeReady = !this.hasResponse && needsPeers(this.#request);
+      const standIn = await this.#nodes.leaveIfUnhealthy(url, { mustBeReady });
       if (this.#checkTimer !== timer) {
         return;
       }
