@@ -17,6 +17,7 @@ export class ScriptedNode {
   readonly #handlers = new Map<string | undefined, RequestListener>();
   readonly #server = createServer((request, response) => {
     this.requests.push(`${request.method} ${request.url}`);
+    response.setHeader("dnd-node", "scripted");
     const handler = this.#handlers.get(request.method) ?? this.#handlers.get(undefined);
     (handler ?? respondByDefault)(request, response);
   });
@@ -69,9 +70,20 @@ export function sendProblem(
 
 /** Returns a JSON response for a `fetch` that works in virtual time. */
 export function respond(status: number, body: object): FetchResponse {
-  const headers = new Headers({ "content-type": "application/json", etag: '"1"' });
+  const headers = new Headers({
+    "content-type": "application/json",
+    etag: '"1"',
+    "dnd-node": "scripted",
+  });
   const { buffer } = new TextEncoder().encode(JSON.stringify(body));
   return { status, headers, body: null, arrayBuffer: () => Promise.resolve(buffer) };
+}
+
+/** Like `Response.json`, with the header that identifies a node. */
+export function nodeResponse(body: unknown, init?: ResponseInit): Response {
+  const response = Response.json(body, init);
+  response.headers.set("dnd-node", "scripted");
+  return response;
 }
 
 /** Gives each test of the enclosing suite a new node, and a client that is connected to it. */

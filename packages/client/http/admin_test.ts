@@ -2,12 +2,13 @@ import assert from "node:assert/strict";
 import { setTimerSource, sleep } from "@dnd/async";
 import FakeTimers from "@sinonjs/fake-timers";
 import { expect } from "chai";
+import { nodeResponse } from "../_test_utils.ts";
 import { createClient } from "../create_client.ts";
 
 describe("readiness", () => {
   it("reports a node that refuses every request as not ready", async () => {
     const problem = { status: 503, code: "not-ready", detail: "The node is still starting" };
-    const fetch = () => Promise.resolve(Response.json(problem, { status: 503 }));
+    const fetch = () => Promise.resolve(nodeResponse(problem, { status: 503 }));
     const client = createClient({ urls: ["http://node"], fetch });
 
     expect(await client.readiness()).to.deep.equal({ ready: false });
@@ -18,7 +19,7 @@ describe("readiness", () => {
     const clock = FakeTimers.install({ toFake: ["performance"] });
     const fetch = async () => {
       clock.tick(59_950);
-      return Response.json({ ready: false }, { status: 503 });
+      return nodeResponse({ ready: false }, { status: 503 });
     };
     const client = createClient({ urls: ["http://node"], fetch });
     const ready = client.ready({ timeoutMs: 60_000 }).finally(() => clock.uninstall());
@@ -37,7 +38,7 @@ describe("init", () => {
       const fetch = async () => {
         requestCount++;
         await sleep(50);
-        return Response.json({ code: "timeout", detail: "db3", outcome }, { status: 504 });
+        return nodeResponse({ code: "timeout", detail: "db3", outcome }, { status: 504 });
       };
 
       const init = createClient({ urls, fetch }).init({ timeoutMs: 10 });
@@ -64,7 +65,7 @@ describe("leave", () => {
     const fetch = async (_url: unknown, init?: RequestInit) => {
       await sleep(50);
       init?.signal?.throwIfAborted();
-      return Response.json({ ok: true });
+      return nodeResponse({ ok: true });
     };
     const client = createClient({ urls: ["http://node"], fetch, timeoutMs: 10 });
 

@@ -63,9 +63,6 @@ const NODE_GRACE_MS = 300;
 /** A write with less time left skips the pause before a return, which could make it time out. */
 const MIN_PAUSABLE_MS = 500;
 
-/** A proxy answers with these statuses instead of forwarding a request. */
-const PROXY_REFUSALS = new Set([403, 404, 405, 413]);
-
 interface BatcherOptions {
   /** If false, each call is a request of its own, and does not wait for others on its key. */
   autoBatch: boolean;
@@ -438,8 +435,9 @@ export class AutoBatcher {
     const error = errorFor(request, cause);
     const isRefused = error.status < 500 && error.status !== 429;
     const hadNoEffect = !request.isWrite || error.outcome === "not-applied";
-    const isRefusedByProxy = error.code === "invalid-response" && PROXY_REFUSALS.has(error.status);
-    if (isRefusedByProxy || (isRefused && hadNoEffect)) {
+    // A proxy that refuses the size of a body has not forwarded all of it, so no call has run.
+    const isTooLargeForProxy = error.code === "invalid-response" && error.status === 413;
+    if (isTooLargeForProxy || (isRefused && hadNoEffect)) {
       this.#resendAlone(member);
     } else {
       member.reject(error);

@@ -257,17 +257,15 @@ describe("AutoBatcher", () => {
     expect(requestsOf(node)).to.deep.equal(["POST /batch", "PUT /kv/a", "DELETE /kv/a"]);
   });
 
-  for (const status of [403, 404, 405, 413]) {
-    it(`sends each call alone if a proxy refuses the batch with ${status}`, async () => {
-      const { node, client } = fixture;
-      const calls = Promise.all([client.put("a", 1), client.delete("a")]);
+  it("sends each call alone if a proxy refuses the batch as too large", async () => {
+    const { node, client } = fixture;
+    const calls = Promise.all([client.put("a", 1), client.delete("a")]);
 
-      (await nextBatch(node)).response.writeHead(status).end("Refused");
-      await calls;
+    (await nextBatch(node)).response.writeHead(413).end("Refused");
+    await calls;
 
-      expect(requestsOf(node)).to.deep.equal(["POST /batch", "PUT /kv/a", "DELETE /kv/a"]);
-    });
-  }
+    expect(requestsOf(node)).to.deep.equal(["POST /batch", "PUT /kv/a", "DELETE /kv/a"]);
+  });
 
   it("holds a call back while a batch may still run an aborted write of its key", async () => {
     const { node, client } = fixture;

@@ -17,6 +17,14 @@ export interface HttpResponse {
   chunks(): AsyncIterator<Uint8Array, void> & AsyncIterable<Uint8Array>;
 }
 
+/**
+ * Whether a node has produced a response, rather than a proxy or another service. The status and
+ * the body cannot show that: the default page of a web server looks just like a stored value.
+ */
+export function isFromNode({ headers }: HttpResponse): boolean {
+  return headers.get("dnd-node") !== null;
+}
+
 /** The HTTP implementation of a runtime. It neither follows redirects nor uses a cache. */
 export interface HttpClient {
   request(url: string, request: HttpRequest): Promise<HttpResponse>;

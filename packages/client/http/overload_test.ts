@@ -1,13 +1,13 @@
 import type { WireOperation } from "@dnd/api";
 import { expect } from "chai";
-import { rejectionOf } from "../_test_utils.ts";
+import { nodeResponse, rejectionOf } from "../_test_utils.ts";
 import { type Client, createClient } from "../create_client.ts";
 
 const REJECTED = { status: 429, code: "too-many-requests", detail: "", outcome: "not-applied" };
 const STORED = { status: 200, etag: '"1"' };
 
 function rejection(retryAfter = "0"): Response {
-  return Response.json(REJECTED, { status: 429, headers: { "retry-after": retryAfter } });
+  return nodeResponse(REJECTED, { status: 429, headers: { "retry-after": retryAfter } });
 }
 
 /** Creates a client that gets the given responses in order, and records its request bodies. */
@@ -25,7 +25,7 @@ function scriptedClient(
 
 describe("a client of an overloaded node", () => {
   it("retries for more rotations than after a failure", async () => {
-    const stored = new Response(null, { headers: { etag: '"1"' } });
+    const stored = nodeResponse(null, { headers: { etag: '"1"' } });
     const { client } = scriptedClient([rejection(), rejection(), rejection(), stored]);
 
     expect(await client.put("k", 1)).to.include({ version: "1" });
@@ -42,8 +42,8 @@ describe("a client of an overloaded node", () => {
 
   it("retries the rejected operations of a batch", async () => {
     const { client, bodies } = scriptedClient([
-      Response.json({ results: [STORED, STORED, REJECTED, REJECTED] }),
-      Response.json({ results: [STORED, STORED] }),
+      nodeResponse({ results: [STORED, STORED, REJECTED, REJECTED] }),
+      nodeResponse({ results: [STORED, STORED] }),
     ]);
 
     const keys = ["a", "a", "b", "b"];
@@ -57,8 +57,8 @@ describe("a client of an overloaded node", () => {
   it("imports rejected lines again, but not over a later line with the same key", async () => {
     const failed = [1, 3].map((line) => ({ line, ...REJECTED }));
     const { client, bodies } = scriptedClient([
-      Response.json({ imported: 1, failed }),
-      Response.json({ imported: 1, failed: [] }),
+      nodeResponse({ imported: 1, failed }),
+      nodeResponse({ imported: 1, failed: [] }),
     ]);
     const lines = ["a", "a", "b"].map((key) => JSON.stringify({ key, value: "1" }));
 
@@ -67,7 +67,7 @@ describe("a client of an overloaded node", () => {
   });
 
   it("waits beyond its default timeout in a prefix delete", async () => {
-    const { client } = scriptedClient([rejection("0.3"), Response.json({ items: [] })], 200);
+    const { client } = scriptedClient([rejection("0.3"), nodeResponse({ items: [] })], 200);
 
     expect(await client.deletePrefix("a")).to.equal(0);
   });

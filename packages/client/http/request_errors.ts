@@ -3,7 +3,7 @@
 // would give it a new version, which could overwrite a later write by another client. Whenever
 // there is doubt, the outcome is therefore `unknown`.
 import { DndError, type DndErrorCode, isError, type WireResult, type WriteOutcome } from "@dnd/api";
-import type { HttpResponse } from "./http_client.ts";
+import { type HttpResponse, isFromNode } from "./http_client.ts";
 import type { ApiRequest } from "./request.ts";
 
 /** Node.js and Bun use these codes only before a connection is established. */
@@ -19,11 +19,14 @@ const CERTIFICATE_ERROR_CODE = /CERT|^UNABLE_TO_VERIFY/;
 /** With this type, the port for RPCs between nodes refuses any other request. */
 const PEER_CONTENT_TYPE = "application/protobuf";
 
+const BAD_GATEWAY = 502;
+
 /** How much of an unexpected response body an error message quotes. */
 const MAX_EXCERPT_LENGTH = 100;
 
 /** The body of an error response (RFC 9457), with dnd's extension members. */
 interface ProblemDocument {
+  type?: string;
   code: DndErrorCode;
   detail?: string;
   outcome?: WriteOutcome;
@@ -69,16 +72,20 @@ export function unreachableError(
   return requestError(request, { code: "unreachable", reason, outcome, cause });
 }
 
-/** Reads the body of an error response and creates the error that it describes. */
+/** Reads the body of a failed or foreign response, and creates the error that it describes. */
 export async function responseError(
   request: ApiRequest,
   { url, response }: { url: string; response: HttpResponse },
 ): Promise<DndError> {
   const { status, headers } = response;
   const body = new TextDecoder().decode(await response.bytes());
-  const problem = parseProblem(body);
+  const parsed = parseProblem(body);
+  // A starting node has no id yet, and a proxy may drop its empty header, so the type counts too.
+  const isOurs = isFromNode(response) || String(parsed?.type).startsWith("urn:dnd:error:");
+  const problem = isOurs ? parsed : undefined;
   const details = {
-    status,
+    // An error must not have the status of a success, because a batch reports it as a result.
+    status: status < 300 ? BAD_GATEWAY : status,
     outcome: request.isWrite ? outcomeOf(status, problem) : undefined,
     requestId: headers.get("x-request-id") ?? undefined,
     retryAfterMs: parseRetryAfter(headers.get("retry-after")),
@@ -91,7 +98,8 @@ export async function responseError(
   if (problem === undefined) {
     const text = body.slice(0, MAX_EXCERPT_LENGTH).replace(/[\p{Cc}\s\ufffd]+/gu, " ");
     const excerpt = text.trim() || "empty body";
-    const reason = `${url} returned status ${status} without a dnd error document (${excerpt})`;
+    const missing = isOurs ? "a dnd error document" : "a dnd node's header Dnd-Node";
+    const reason = `${url} returned status ${status} without ${missing} (${excerpt})`;
     return new DndError("invalid-response", `Cannot ${request.action}: ${reason}`, details);
   }
 

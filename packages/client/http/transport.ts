@@ -8,7 +8,7 @@ import { type Decision, decideRetry, FIRST_ATTEMPT, type RetryState } from "./fa
 import { HealthProber } from "./failover/health_prober.ts";
 import { NodeSelector } from "./failover/node_selector.ts";
 import { PartitionMap } from "./failover/partition_map.ts";
-import type { HttpClient, HttpResponse } from "./http_client.ts";
+import { type HttpClient, type HttpResponse, isFromNode } from "./http_client.ts";
 import type { ApiRequest, ApiResponse } from "./request.ts";
 import { requestError, responseError } from "./request_errors.ts";
 
@@ -192,7 +192,7 @@ export class Transport {
   }
 
   /**
-   * Sends a request once, and throws if the response has an error status.
+   * Sends a request once, and throws if the response has an error status or is not from a node.
    *
    * @param attempt for a batch, that of its first call
    * @param signal aborts the request. Default: that of the attempt.
@@ -219,7 +219,7 @@ export class Transport {
     attempt.hasResponse = true;
 
     const isSuccess = response.status >= 200 && response.status < 300;
-    if (!isSuccess && response.status !== acceptedStatus) {
+    if ((!isSuccess && response.status !== acceptedStatus) || !isFromNode(response)) {
       throw await responseError(request, { url, response });
     }
     return response;

@@ -91,7 +91,10 @@ function watchRequest(options: WatchOptions, lastEventId: string): ApiRequest {
 }
 
 function isTransient(error: unknown): boolean {
-  return error instanceof DndError && (error.status === 0 || error.status >= 429);
+  return (
+    error instanceof DndError &&
+    (error.code === "invalid-response" || error.status === 0 || error.status >= 429)
+  );
 }
 
 /** Returns undefined for a heartbeat, and for event types that a later release may add. */

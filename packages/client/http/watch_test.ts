@@ -58,6 +58,20 @@ describe("watchChanges()", () => {
     await Promise.all([first.stop(), second.stop()]);
   });
 
+  it("keeps reconnecting while only proxies answer", async () => {
+    second.respond((_, response) => response.writeHead(404).end("404 page not found"));
+    first.respond((_, response) => {
+      const count = first.requests.length;
+      if (count > 1 && count < 6) {
+        response.writeHead(404).end("404 page not found");
+      } else {
+        response.end(FAST_RETRY + deleteEvent(`k${count}`));
+      }
+    });
+
+    expect(await take(watchChanges(transport, {}), 2)).to.have.length(2);
+  });
+
   it("resumes after the last event on the same node when the stream ends", async () => {
     const receivedIds: (string | undefined)[] = [];
     serveEvents(first, (response, lastEventId) => {

@@ -74,7 +74,9 @@ export interface StubServer extends AsyncDisposable {
 
 /** Starts an HTTP server on a free loopback port. */
 export async function startStubServer(listener: RequestListener): Promise<StubServer> {
-  const server = createServer(listener).listen(0, "127.0.0.1");
+  const server = createServer((request, response) =>
+    listener(request, response.setHeader("Dnd-Node", "stub")),
+  ).listen(0, "127.0.0.1");
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;
 

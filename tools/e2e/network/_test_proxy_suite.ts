@@ -174,7 +174,7 @@ export function describeProxy(program: ProxyProgram): void {
 
       it("spreads the clients of one host, and keeps each on one node", async () => {
         const servers = [0, 1, 2].map((index) =>
-          createServer((_, response) => response.end(String(index))),
+          createServer((_, response) => response.setHeader("Dnd-Node", index).end(String(index))),
         );
         await Promise.all(
           servers.map((server) => once(server.listen(0, "127.0.0.1"), "listening")),

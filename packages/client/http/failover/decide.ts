@@ -18,6 +18,9 @@ const MAX_FAILED_ROTATIONS = 3;
 /** The timeout of a larger write may be due to its transfer, and says little about the node. */
 const SMALL_BODY_BYTES = 16 * 1024;
 
+/** With these, a proxy refuses the size of one request, although its node may be working. */
+const TOO_LARGE_STATUSES = new Set([413, 414, 431]);
+
 /**
  * What an attempt has shown about its node:
  *
@@ -48,6 +51,9 @@ export function judgeNode(
   }
   if (error !== undefined && isFinal(error)) {
     return "served";
+  }
+  if (error !== undefined && TOO_LARGE_STATUSES.has(error.status)) {
+    return "suspect";
   }
   if (error !== undefined && isNodeDown(error)) {
     return "failed";
@@ -140,7 +146,9 @@ export function decideRetry(state: RetryState, outcome: Outcome): Decision {
 
 /** Whether another attempt would fail in the same way. */
 function isFinal({ code, status }: DndError): boolean {
-  return code === "closed" || (status > 0 && status < 500 && status !== 429);
+  // The status of a proxy's own response says nothing about what a node would answer.
+  const isNodeAnswer = status > 0 && code !== "invalid-response";
+  return code === "closed" || (isNodeAnswer && status < 500 && status !== 429);
 }
 
 /** Whether no dnd node is listening at a URL, even if a proxy is. */

@@ -23,6 +23,7 @@ const write: ApiRequest = { ...read, action: "a write", method: "PUT", isWrite: 
 
 describe("judgeNode", () => {
   const large = { ...write, action: "a large write", body: "x".repeat(100_000) };
+  const tooLarge = new DndError("invalid-response", "too large", { status: 413 });
   const toAll = { ...write, action: "a write at w=all", path: "/kv/k?w=all" };
   const cases: [ApiRequest, string, Partial<Failure>, Verdict][] = [
     [write, "fails its condition", { error: conflict }, "served"],
@@ -31,6 +32,7 @@ describe("judgeNode", () => {
     [toAll, "is abandoned late", {}, "suspect"],
     [toAll, "gets no connection", { error: refused }, "failed"],
     [read, "reaches only a proxy", { error: proxy }, "failed"],
+    [write, "is too large for a proxy", { error: tooLarge }, "suspect"],
     [write, "lacks a quorum", { error: noQuorum }, "suspect"],
     [write, "meets an overload", { error: busy }, "failed-key"],
     [write, "soon times out", { error: timeout, waitedMs: 100 }, "failed"],

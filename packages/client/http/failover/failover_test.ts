@@ -410,7 +410,7 @@ describe("A client whose process was blocked", () => {
   /** Closes each connection soon after its response, without announcing that. */
   const SERVER = `
     const server = require("node:http").createServer((request, response) => {
-      const headers = { etag: '"1"', "keep-alive": "timeout=60" };
+      const headers = { etag: '"1"', "keep-alive": "timeout=60", "dnd-node": "a" };
       response.writeHead(200, headers).end(() => setTimeout(() => request.socket.destroy(), 100));
     });
     server.listen(0, "127.0.0.1", () => console.log(server.address().port));`;

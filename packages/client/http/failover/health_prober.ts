@@ -1,5 +1,5 @@
 import { performance, resultWithin, withTimeout } from "@dnd/async";
-import type { HttpResponse } from "../http_client.ts";
+import { type HttpResponse, isFromNode } from "../http_client.ts";
 
 /** Without `quorum`, a node that is cut off from its peers would count as ready. */
 const READINESS_PATH = "/health/ready?quorum=true";
@@ -96,10 +96,9 @@ export class HealthProber {
   async #ask(url: string, signal: AbortSignal): Promise<Health> {
     const response = await this.#get(url + READINESS_PATH, signal);
     await response.bytes();
-    if (response.status === 200) {
-      return "ready";
+    if (!isFromNode(response)) {
+      return "silent";
     }
-    // A refusal that is not JSON is from a proxy that has not reached the node.
-    return response.headers.get("content-type")?.includes("json") === true ? "unready" : "silent";
+    return response.status === 200 ? "ready" : "unready";
   }
 }

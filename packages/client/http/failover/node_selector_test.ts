@@ -6,13 +6,19 @@ import { promisify } from "node:util";
 import { setTimerSource } from "@dnd/async";
 import { type Clock, install } from "@sinonjs/fake-timers";
 import { expect } from "chai";
-import { ScriptedNode } from "../../_test_utils.ts";
+import { nodeResponse, ScriptedNode } from "../../_test_utils.ts";
 import { type Client, type ClientOptions, createClient } from "../../create_client.ts";
 
 const urls = ["http://a", "http://b", "http://c"];
 
 type Fault =
-  "refusing" | "silent" | "not-ready" | "slowly not-ready" | "failing calls" | "failing checks";
+  | "refusing"
+  | "silent"
+  | "not-ready"
+  | "slowly not-ready"
+  | "failing calls"
+  | "failing checks"
+  | "cut off";
 
 describe("NodeSelector", () => {
   let clock: Clock;
@@ -43,17 +49,21 @@ describe("NodeSelector", () => {
     if (fault === "refusing" || (fault === "failing calls" && !isCheck)) {
       throw Object.assign(new Error("refused"), { code: "ECONNREFUSED" });
     }
-    if (fault === "silent") {
+    if (fault === "silent" || (fault === "cut off" && !isCheck)) {
       return new Promise(() => {});
     }
     if (fault === "slowly not-ready") {
       await new Promise((resolve) => setTimeout(resolve, 20_000));
     }
-    if (fault?.endsWith("not-ready") || (fault === "failing checks" && isCheck)) {
-      return Response.json({ code: "not-ready", outcome: "not-applied" }, { status: 503 });
+    if (
+      fault?.endsWith("not-ready") ||
+      fault === "cut off" ||
+      (fault === "failing checks" && isCheck)
+    ) {
+      return nodeResponse({ code: "not-ready", outcome: "not-applied" }, { status: 503 });
     }
     if (isCheck) {
-      return Response.json({ ready: true });
+      return nodeResponse({ ready: true });
     }
     const { ops = [] } = JSON.parse(typeof body === "string" ? body : "{}") as {
       ops?: { op: string }[];
@@ -61,7 +71,7 @@ describe("NodeSelector", () => {
     const results = ops.map(({ op }) =>
       op === "get" ? { status: 404, code: "not-found" } : { status: 200, etag: '"1"' },
     );
-    return Response.json({ items: [], results }, { headers: { etag: '"1"' } });
+    return nodeResponse({ items: [], results }, { headers: { etag: '"1"' } });
   }
 
   function connect(options: Partial<ClientOptions> = {}): Client {
@@ -129,6 +139,25 @@ describe("NodeSelector", () => {
       faults.clear();
       await clock.tickAsync(5_000);
       expect(await hostsOf(() => client.get("k"))).to.equal("a");
+    });
+  }
+
+  const waitingCalls: [string, (client: Client) => Promise<unknown>, string][] = [
+    ["a quorum write", (client) => client.put("k", 1, { w: "quorum" }), "b"],
+    ["a quorum list", (client) => client.list({ r: "quorum" }), "b"],
+    ["an update", (client) => client.increment("k"), "b"],
+    ["a write at w=one", (client) => client.put("k", 1), "a"],
+  ];
+  for (const [name, call, host] of waitingCalls) {
+    it(`${host === "a" ? "keeps" : "leaves"} a cut-off home while ${name} waits`, async () => {
+      await using client = connect({ inOrder: true, autoBatch: false });
+      faults.set("a", "cut off");
+      void Promise.allSettled([call(client)]);
+      await new Promise(setImmediate);
+      await clock.tickAsync(600);
+      faults.clear();
+
+      expect(await hostsOf(() => client.list())).to.equal(host);
     });
   }
 
@@ -278,7 +307,9 @@ describe("NodeSelector", () => {
 
 describe("The header Dnd-Client", () => {
   it("is omitted with inOrder, so that a proxy keeps successive commands on one node", async () => {
-    const server = createServer(({ headers }, response) => response.end(headers["dnd-client"]));
+    const server = createServer(({ headers }, response) =>
+      response.setHeader("dnd-node", "a").end(headers["dnd-client"]),
+    );
     await once(server.listen(0, "127.0.0.1"), "listening");
     const urls = [`http://127.0.0.1:${(server.address() as AddressInfo).port}`];
     await using command = createClient({ urls, inOrder: true });

@@ -36,6 +36,7 @@ async function failures(address: string, options: Partial<CheckOptions> = {}): P
 /** Starts a peer port that rejects every RPC with `code`. A healthy node says `wrong-node`. */
 function startPeerPort(code: RpcErrorCode): Promise<StubServer> {
   return startStubServer((_request, response) => {
+    response.removeHeader("Dnd-Node");
     response.writeHead(RPC_ERROR_STATUS[code], {
       "Content-Type": RPC_CONTENT_TYPE,
       "Dnd-Revision": PROTOCOL_REVISION,
@@ -135,6 +136,7 @@ describe("diagnose()", () => {
 
   it("reports a server that is not a dnd node", async () => {
     await using server = await startStubServer((_request, response) => {
+      response.removeHeader("Dnd-Node");
       response.writeHead(404).end("<h1>Not Found</h1>");
     });
 
