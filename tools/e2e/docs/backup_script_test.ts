@@ -80,7 +80,7 @@ describe("The backup script", function () {
   });
 
   it("keeps the newest backup from before most keys were deleted, however often it runs", async () => {
-    await writeFile(join(directory, OLDER), '{"dnd":"end","entries":900}\n');
+    await writeFile(join(directory, OLDER), '{"dnd":"end","entries":6}\n');
     await writeFile(join(directory, NEWER), '{"dnd":"end","entries":3,"checksum":"0a1b2c3d"}\n');
 
     const first = await backUp(1);
@@ -88,6 +88,15 @@ describe("The backup script", function () {
     const second = await backUp(1);
 
     expect(await listFiles()).to.have.members([NEWER, second]);
+  });
+
+  it("keeps that backup when the few remaining keys shrink again", async () => {
+    await writeFile(join(directory, OLDER), '{"dnd":"end","entries":900}\n');
+    await writeFile(join(directory, NEWER), '{"dnd":"end","entries":3}\n');
+
+    const created = await backUp(1);
+
+    expect(await listFiles()).to.have.members([OLDER, NEWER, created]);
   });
 
   it("refuses to keep no backup", async () => {

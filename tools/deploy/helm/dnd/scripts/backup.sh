@@ -45,12 +45,13 @@ echo "Created $file"
 
 # Of the backups that are due, keep the newest that is much larger than the new one. After an
 # accidental FLUSHALL, the schedule would otherwise replace every backup that has the keys.
+# Repeat the rule from each kept backup, or a later drop from 3 keys to 1 would delete the good one.
 delete_due_backups() {
-  local backup backup_entries has_kept_one=false
+  local backup backup_entries kept_entries=$entries
   while IFS= read -r -d '' backup; do
     backup_entries=$(count_entries "$backup")
-    if ! $has_kept_one && ((backup_entries > 2 * entries)); then
-      has_kept_one=true
+    if ((backup_entries > 2 * kept_entries)); then
+      kept_entries=$backup_entries
       echo "Warning: keeping $backup, which has $backup_entries entries, because the new backup" \
         "has only $entries. If the keys were deleted on purpose, remove that file" >&2
     else
