@@ -2,8 +2,8 @@ import { DndError, hasCode, invalidArgument, parseDuration } from "@dnd/api";
 import type { CommandReport, FlushRecord, Host, Keyspace, Permissions, Refusal } from "@dnd/resp";
 import { ALL_GRANTS, type Grants } from "../access/grants.ts";
 import type { Tokens } from "../access/tokens.ts";
-import { startBulkDelete } from "../core/bulk_delete_log.ts";
 import { isServerFailure } from "../metrics/traffic_history.ts";
+import { startBulkDelete } from "../services/audit.ts";
 import { VERSION } from "../version.ts";
 import type { RedisContext } from "./context.ts";
 

@@ -8,7 +8,6 @@ import tls, { type SecureContextOptions } from "node:tls";
 import { clearInterval, clearTimeout, performance, setInterval, setTimeout } from "@dnd/async";
 import { Connection, type Keyspace, Session } from "@dnd/resp";
 import { type Credentials, EXPIRY_CHECK_INTERVAL_MS } from "../access/credentials.ts";
-import { callerOf } from "../core/bulk_delete_log.ts";
 import { REJECTIONS } from "../limits/admission.ts";
 import {
   CLIENT_DRAIN_TIMEOUT_MS,
@@ -19,6 +18,7 @@ import {
   STALL_TIMEOUT_MS,
   TOO_MANY_CONNECTIONS,
 } from "../limits/client_port.ts";
+import { callerOf } from "../services/audit.ts";
 import type { RedisContext } from "./context.ts";
 import { ConnectionHost } from "./host.ts";
 

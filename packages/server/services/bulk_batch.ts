@@ -1,10 +1,10 @@
 import { type BatchOptions, DndError, PACED_TIMEOUT_MS } from "@dnd/api";
 import { Backoff, sleep, SLICE_ENTRIES } from "@dnd/async";
 import type { Operation } from "@dnd/replication";
-import { startBulkDelete } from "../core/bulk_delete_log.ts";
 import type { Core } from "../core/core.ts";
 import { namespaceOf } from "../core/redaction.ts";
 import { REJECTIONS } from "../limits/admission.ts";
+import { startBulkDelete } from "./audit.ts";
 import { type ClientLimits, type OperationResult, runBatch } from "./batch.ts";
 
 interface Options extends BatchOptions {

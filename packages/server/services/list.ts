@@ -20,8 +20,8 @@ import {
 import { performance, type Priority } from "@dnd/async";
 import type { ListedEntry, Operation } from "@dnd/replication";
 import { versionTime } from "@dnd/store/replica";
-import { startBulkDelete } from "../core/bulk_delete_log.ts";
 import type { Core } from "../core/core.ts";
+import { EMBEDDED_CALLER, startBulkDelete } from "./audit.ts";
 import { runBulkBatch } from "./bulk_batch.ts";
 import { withTimeoutAdvice } from "./errors.ts";
 import { withDeadline } from "./execute.ts";
@@ -293,7 +293,7 @@ export async function* scanAsTask(
 export async function deletePrefix(
   core: Core,
   prefix: string,
-  { caller = "this process", ...options }: DeletePrefixOptions & { caller?: string } = {},
+  { caller = EMBEDDED_CALLER, ...options }: DeletePrefixOptions & { caller?: string } = {},
 ): Promise<number> {
   // A JavaScript caller may pass undefined by mistake, which must not delete every key.
   if (typeof prefix !== "string" || prefix === "") {

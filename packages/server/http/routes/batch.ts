@@ -19,10 +19,10 @@ import {
 } from "@dnd/api";
 import { checkValueSize, type Operation } from "@dnd/replication";
 import { z } from "zod";
-import { callerOf } from "../../core/bulk_delete_log.ts";
 import type { Core } from "../../core/core.ts";
 import { LARGE_REQUEST_BYTES, REJECTIONS } from "../../limits/admission.ts";
 import { isServerFailure } from "../../metrics/traffic_history.ts";
+import { callerOf } from "../../services/audit.ts";
 import { MAX_OPERATIONS, type OperationResult, runBatch } from "../../services/batch.ts";
 import { runDeleteBatch } from "../../services/bulk_batch.ts";
 import { requireCluster } from "../../services/execute.ts";

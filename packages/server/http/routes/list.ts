@@ -1,7 +1,7 @@
 // `/kv`: operations on all keys that share a prefix.
 import { z } from "zod";
-import { callerOf } from "../../core/bulk_delete_log.ts";
 import { SLOTS_PER_QUEUE } from "../../limits/admission.ts";
+import { callerOf } from "../../services/audit.ts";
 import { toItem, toWireItem } from "../../services/item.ts";
 import { deletePrefix, listPage } from "../../services/list.ts";
 import type { ApiContext } from "../api_context.ts";
