@@ -25,10 +25,15 @@ export function callerOf({ remoteAddress, remotePort }: Socket): string {
 }
 
 /** Records a destructive change of the cluster in the log and in the events. */
-export function recordChange({ logger, events }: Core, change: string, caller: string): void {
+export function recordChange(
+  { logger, events }: Core,
+  change: string,
+  caller: string,
+  options?: { series: string },
+): void {
   const message = `${change}, on a request from ${caller}`;
   logger.info({ caller }, message);
-  events.record("info", message);
+  events.record("info", message, options);
 }
 
 /** Logs the start of a bulk delete, which even a crash leaves behind. The record must be ended. */

@@ -59,6 +59,19 @@ for (const caller of ["127.0.0.1", "this process"]) {
       await expectRecord(/from 3 to 1/);
     });
 
+    it("is not displaced by refused requests to leave", async () => {
+      const seeds = [node.gossipAddress];
+      const peer = await createNode({ name: "db2", dataDir: newDataDir(), seeds });
+      await peer.ready().finally(() => peer.close());
+      await api.setRing({ replicas: 2 });
+
+      for (let count = 0; count < 100; count++) {
+        expect(await node.leave().catch(String)).to.include("Cannot leave");
+      }
+
+      await expectRecord(/from 3 to 2/);
+    });
+
     it("precedes a decommission", async () => {
       await api.leave();
 

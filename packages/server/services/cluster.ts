@@ -154,7 +154,8 @@ export async function forgetMember(
 
 /** Records a request to leave in advance, because the node stops once it has succeeded. */
 export function recordLeaveRequest(core: Core, caller: string): void {
-  recordChange(core, `${core.name} is trying to leave the cluster`, caller);
+  // Make it a series, or a script that retries a refused request would displace all other events.
+  recordChange(core, `${core.name} is trying to leave the cluster`, caller, { series: "leave" });
 }
 
 /** Hands off this node's partitions, so that it leaves the cluster when it closes. */
