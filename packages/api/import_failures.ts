@@ -16,7 +16,7 @@ export function addImportFailure(
   }
 }
 
-/** Adds what an import has stored to an error about its input. Other errors are left as they are. */
+/** Adds what an import has stored to an error about its input. Other errors are unchanged. */
 export function withImportProgress(error: unknown, { imported }: ImportResult): unknown {
   if (!(error instanceof DndError) || error.code !== "invalid-argument") {
     return error;

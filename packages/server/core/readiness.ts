@@ -12,7 +12,6 @@ import { DndError, type Issue, type IssueCode, type Readiness } from "@dnd/api";
 import { PARTITION_COUNT } from "@dnd/protocol";
 import type { Replicator } from "@dnd/replication";
 import type { VersionedMap } from "@dnd/store";
-import { closedError } from "../limits/call_gate.ts";
 import type { Core } from "./core.ts";
 import type { Lifecycle } from "./startup/lifecycle.ts";
 import type { NodeMembership } from "./membership/membership.ts";
@@ -118,7 +117,7 @@ export function logReadiness(core: Core, lifecycle: Lifecycle): void {
   lifecycle.repeat(logStatus, { name: "log-readiness", intervalMs: LOG_INTERVAL_MS });
 }
 
-/** Whether the node lacks quorums because peers have failed. Silence or a bad disk is not enough. */
+/** Whether the node lacks quorums because of failed peers. Silence or a bad disk is not enough. */
 export function isCutOff(sources: ReadinessSources): boolean {
   const { status } = sources.replicator;
   const reachesAll = status.reachableReplicas().size > sources.membership.peers.length;
@@ -157,4 +156,9 @@ function noQuorumIssue(partitionCount: number): Issue {
 
 function joinMessages(issues: readonly Issue[]): string {
   return issues.map(({ message }) => message).join("; ");
+}
+
+/** The refusal of a call by a node that has begun to shut down. */
+export function closedError(): DndError {
+  return new DndError("closed", "The node is closed", { outcome: "not-applied" });
 }

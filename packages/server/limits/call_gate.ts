@@ -1,10 +1,3 @@
-import { DndError } from "@dnd/api";
-
-/** The refusal of a call by a node that has begun to shut down. */
-export function closedError(): DndError {
-  return new DndError("closed", "The node is closed", { outcome: "not-applied" });
-}
-
 /** Counts the embedded calls and HTTP requests in progress, and refuses new ones once closed. */
 export class CallGate {
   readonly #controller = new AbortController();

@@ -221,7 +221,9 @@ export class DndNode implements client.KeyValue, client.AdminApi {
 
   /** Deletes all keys with a prefix. `timeoutMs` applies to each batch of up to 1,000 keys. */
   deletePrefix(prefix: string, options?: client.DeletePrefixOptions): Promise<number> {
-    const deletion = this.#gate.run(() => deletePrefix(this.#core, prefix, options));
+    const deletion = this.#gate.run(() =>
+      deletePrefix(this.#core, prefix, { ...options, caller: EMBEDDED_CALLER }),
+    );
     return this.#calls.record(deletion, options);
   }
 

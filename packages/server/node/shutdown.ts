@@ -11,8 +11,9 @@
 import { DndError, type RemovalResult } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import type { Core } from "../core/core.ts";
+import { closedError } from "../core/readiness.ts";
 import type { HttpApi } from "../http/http_api.ts";
-import { CallGate, closedError } from "../limits/call_gate.ts";
+import { CallGate } from "../limits/call_gate.ts";
 import { DRAIN_TIMEOUT_MS, OPERATION_DRAIN_TIMEOUT_MS } from "../limits/client_port.ts";
 import type { RedisApi } from "../redis/redis_api.ts";
 import type { ChangeLog } from "../services/watch/change_log.ts";

@@ -21,7 +21,7 @@ import { performance, type Priority } from "@dnd/async";
 import type { ListedEntry, Operation } from "@dnd/replication";
 import { versionTime } from "@dnd/store/replica";
 import type { Core } from "../core/core.ts";
-import { EMBEDDED_CALLER, startBulkDelete } from "./audit.ts";
+import { startBulkDelete } from "./audit.ts";
 import { runBulkBatch } from "./bulk_batch.ts";
 import { withTimeoutAdvice } from "./errors.ts";
 import { withDeadline } from "./execute.ts";
@@ -293,7 +293,7 @@ export async function* scanAsTask(
 export async function deletePrefix(
   core: Core,
   prefix: string,
-  { caller = EMBEDDED_CALLER, ...options }: DeletePrefixOptions & { caller?: string } = {},
+  { caller, ...options }: DeletePrefixOptions & { caller: string },
 ): Promise<number> {
   // A JavaScript caller may pass undefined by mistake, which must not delete every key.
   if (typeof prefix !== "string" || prefix === "") {

@@ -4,7 +4,7 @@ import { addClientCommand, type ClientFlags, createClientFromFlags } from "../cl
 import { showLeaveProgress } from "../leave_progress.ts";
 import { type Cell, printJson, printTable, printWarning } from "../output.ts";
 
-/** Tables abbreviate ids, as Git does. `dnd forget` accepts that form, and `--json` has full ids. */
+/** Tables abbreviate ids, as Git does. `dnd forget` takes that form, and `--json` has full ids. */
 const SHORT_ID_LENGTH = 8;
 
 type Candidate = Pick<Member, "id" | "name" | "state">;
