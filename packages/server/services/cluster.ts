@@ -170,16 +170,16 @@ async function forgetIfSafe(
 ): Promise<void> {
   const { gossip, replicator } = core;
   const member = gossip.members().find((candidate) => candidate.id === id);
+  const known = [...gossip.members(), ...replicator.membership.replacedMembers];
+  const list = [...new Set(known.map((each) => `${each.name} (${each.id})`))].join(", ");
   if (member === undefined) {
-    const known = [...gossip.members(), ...replicator.membership.replacedMembers];
-    const list = [...new Set(known.map((each) => `${each.name} (${each.id})`))].join(", ");
     const message = `No member has the id ${JSON.stringify(id)}. The members are ${list}`;
     throw new DndError("not-found", message);
   }
   if (member.state !== "dead" && member.state !== "stopped") {
     throw invalidArgument(
       `Cannot forget ${member.name}: it is ${member.state}, not dead or stopped. ` +
-        "Use `dnd leave` to remove a running node",
+        `The members are ${list}. If you do mean the running node, use \`dnd leave\``,
     );
   }
 

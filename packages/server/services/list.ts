@@ -54,7 +54,7 @@ const MAX_GROWTH_FACTOR = 2;
 const GROWTH_MARGIN_KEYS = 10_000;
 
 const REMEDIES_FOR_GROWTH = {
-  export: "Export to a local file, export the other prefixes separately, or pause the writer",
+  export: "Read the export faster, export the other prefixes separately, or pause the writer",
   delete: "Stop the writer, and delete again",
 };
 

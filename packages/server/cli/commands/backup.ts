@@ -20,7 +20,7 @@ import {
 } from "../client_options.ts";
 import { ExitCode } from "../exit_code.ts";
 import { checkEntries, readEntryLines } from "../import_input.ts";
-import { formatCount, print, printJson } from "../output.ts";
+import { formatCount, print, printJson, printWarning } from "../output.ts";
 import { Progress } from "../progress.ts";
 
 /** `--json` reports up to 1,000 failed lines; the text output stops after this many. */
@@ -136,6 +136,9 @@ async function importEntries(
 
   if (failedCount > 0) {
     process.exitCode = ExitCode.failure;
+  }
+  if (prefix !== undefined && imported + skipped + failedCount === 0) {
+    printWarning({ warning: `No key of the input starts with ${JSON.stringify(prefix)}` });
   }
   if (flags.json) {
     await printJson({ ...result, dryRun });
