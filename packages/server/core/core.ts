@@ -12,6 +12,9 @@ import type { KeyCheck } from "./membership/key_check.ts";
 import type { MemberLog } from "./membership/member_log.ts";
 import type { NodeMetadata } from "./membership/metadata.ts";
 
+/** How long a closing core waits for the operations that it has begun. */
+export const OPERATION_DRAIN_TIMEOUT_MS = 2_500;
+
 /** A running node without its client APIs: storage, replication and membership. */
 export interface Core extends WorkContext {
   readonly settings: NodeSettings;

@@ -24,9 +24,6 @@ export const CLIENT_DRAIN_TIMEOUT_MS = 3_000;
  */
 export const DRAIN_TIMEOUT_MS = DEFAULT_TIMEOUT_MS + 500;
 
-/** The last part of that time, in which the node only finishes the operations that it has begun. */
-export const OPERATION_DRAIN_TIMEOUT_MS = 2_500;
-
 /**
  * How long a rejected socket stays open for the client to read the error. Closing a socket that has
  * unread input resets the connection, which could discard the error.

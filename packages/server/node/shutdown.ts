@@ -10,11 +10,11 @@
 // A node that leaves its cluster hands off its partitions beforehand, while it still serves.
 import { DndError, type RemovalResult } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
-import type { Core } from "../core/core.ts";
+import { type Core, OPERATION_DRAIN_TIMEOUT_MS } from "../core/core.ts";
 import { closedError } from "../core/readiness.ts";
 import type { HttpApi } from "../http/http_api.ts";
 import { CallGate } from "../limits/call_gate.ts";
-import { DRAIN_TIMEOUT_MS, OPERATION_DRAIN_TIMEOUT_MS } from "../limits/client_port.ts";
+import { DRAIN_TIMEOUT_MS } from "../limits/client_port.ts";
 import type { RedisApi } from "../redis/redis_api.ts";
 import type { ChangeLog } from "../services/watch/change_log.ts";
 
