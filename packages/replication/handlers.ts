@@ -171,11 +171,11 @@ async function serve(
   ) => Promise<RpcResponse<RpcName>>;
 
   // The response states the time from before its read, in case a quarantine ends meanwhile.
-  const { cleanAt } = quarantine;
+  const { repairedAt } = quarantine;
   const response = await handler(context, request);
   const { status } = response as { status?: ReplicaStatus };
   if (status !== undefined) {
-    status.cleanAtMs = cleanAt;
+    status.cleanAtMs = repairedAt;
   }
   return encode(`${name}Response`, response);
 }

@@ -266,7 +266,7 @@ export class MaintenanceLoop {
     }
 
     // A sweep or a request may have read an old entry, which the peers would accept after the
-    // quarantine. One that is already in a send queue keeps the old `cleanAt`, and is refused.
+    // quarantine. One that is already in a send queue keeps the old `repairedAt`, and is refused.
     await this.#sweeper.idle();
     await quarantine.awaitReaders(signal);
 

@@ -7,7 +7,7 @@ import { notJoinedError } from "./coordinator/startup_gate.ts";
 import type { MaintenanceOptions } from "./maintenance.ts";
 import type { Peer } from "./peer.ts";
 import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
-import { requiredCleanAt } from "./placement/horizon_state.ts";
+import { requiredRepairedAt } from "./placement/horizon_state.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 import { decommission, handoffShares } from "./rebalance/decommission.ts";
 import { partitionsAtRisk } from "./rebalance/last_replica.ts";
@@ -101,13 +101,13 @@ export class Membership {
     const { map } = this.#context;
     // The horizon may advance before the members know this node, and must not pass the entries that
     // it brings. A time in the future counts as no pass, and the first pass replaces it.
-    const required = requiredCleanAt(table.horizon?.timeMs ?? 0);
+    const required = requiredRepairedAt(table.horizon?.timeMs ?? 0);
     const hour = Math.floor(map.clock.now() / HOUR_MS) * HOUR_MS;
-    const cleanAt = map.size > 0 ? Math.max(hour, required) + TOMBSTONE_GRACE_MS : required;
-    const isNew = map.cleanAt === 0 && map.size === 0;
+    const repairedAt = map.size > 0 ? Math.max(hour, required) + TOMBSTONE_GRACE_MS : required;
+    const isNew = map.repairedAt === 0 && map.size === 0;
     const makesPasses = this.#options.isEphemeral !== true;
-    if (makesPasses && (isNew || isMoving) && map.cleanAt !== cleanAt) {
-      await map.saveCleanAt(cleanAt);
+    if (makesPasses && (isNew || isMoving) && map.repairedAt !== repairedAt) {
+      await map.saveRepairedAt(repairedAt);
     }
 
     if (isMoving) {

@@ -35,7 +35,7 @@ export type AreNeighbors = (rowName: string, nextRowName: string) => boolean;
 /** Estimates of what a write adds, and of the rows that it overwrites or deletes. */
 export type WriteSizes = Record<"addedBytes" | "obsoleteBytes", number>;
 
-export interface SnapshotOptions {
+export interface SnapshotScanOptions {
   /**
    * Whether the caller uses no row before the scan has ended without an error. The pages then need
    * no check of their own, and the event loop is never blocked.
@@ -57,12 +57,14 @@ export interface Database {
      * Records that a numbered snapshot of the caller's own state is durable, so that the caller can
      * recognize an older one by `position.snapshot`. Never rejects.
      */
-    recordSnapshot(snapshot: number): Promise<void>;
+    recordSequence(snapshot: number): Promise<void>;
   };
   /** Called with every I/O error, before it is thrown. */
   onError: ((error: DndError) => void) | undefined;
-  /** The checkpoint that the previous `close()` saved, provided that it still matches the data. */
-  readonly checkpoint: Uint8Array | undefined;
+  /**
+   * The digest cache that the previous `close()` saved, provided that it still matches the data.
+   */
+  readonly digestCache: Uint8Array | undefined;
   /** Reads one row, blocking the event loop while it does. */
   getSync(rowName: string): Buffer | undefined;
   /** Reads rows without blocking the event loop. Each may be from a different moment. */
@@ -72,7 +74,7 @@ export interface Database {
   /** Yields the rows of a range in pages. A write during the scan may or may not be seen. */
   scan(range: ScanRange): AsyncGenerator<Row[]>;
   /** Yields the rows of a range in pages, from a snapshot taken by the first `next()` call. */
-  scanSnapshot(range: RowRange, options: SnapshotOptions): AsyncGenerator<Row[]>;
+  scanSnapshot(range: RowRange, options: SnapshotScanOptions): AsyncGenerator<Row[]>;
   /** Writes an atomic batch. After a failure, `recoverIfNeeded()` must precede the next write. */
   write(rowWrites: RowWrite[], sizes: WriteSizes): Promise<void>;
   /**
@@ -106,8 +108,8 @@ export interface Database {
   reclaimSpace(context: WorkContext): Promise<void>;
   /** Verifies the checksums of the files in short steps, and records any corruption. */
   verifyFiles(tasks: TaskList): AsyncGenerator<void>;
-  /** Closes the database and releases its directory. Saves `checkpoint` only if it is healthy. */
-  close(checkpoint?: Uint8Array): Promise<void>;
+  /** Closes the database and releases its directory. Saves `digestCache` only if it is healthy. */
+  close(digestCache?: Uint8Array): Promise<void>;
 }
 
 /** The health of a database. */

@@ -24,7 +24,7 @@ export async function sloppyWrite(
   const { map, placement, rpc, hints } = context;
   // An isolated node with a slow clock may date a delete before the purge horizon, and would purge
   // it before any peer has it. The time of its last pass is known to have come.
-  const entry = map.clock.isUnsupported ? restartGraceIfLate(written, map.cleanAt) : written;
+  const entry = map.clock.isUnsupported ? restartGraceIfLate(written, map.repairedAt) : written;
   const partition = partitionOf(entry.key);
   const isReplica = placement.states.acceptsWrites(partition);
   hints.addForDownReplicas(entry.key);

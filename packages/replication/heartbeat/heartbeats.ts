@@ -34,7 +34,7 @@ export interface HeartbeatResult {
   /** The partitions for which the peer is in sync. */
   inSync: PartitionSet;
   /** The hour of the peer's last pass, or 0. */
-  cleanAt: number;
+  repairedAt: number;
 }
 
 export interface ReachOptions {
@@ -194,7 +194,7 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
       isIdentical: isSameDigest || shared.isEmpty,
       shared,
       inSync: inSyncPartitionsOf(response),
-      cleanAt: response.status?.cleanAtMs ?? 0,
+      repairedAt: response.status?.cleanAtMs ?? 0,
     });
   }
 

@@ -2,8 +2,8 @@
 // `tombstone_gc = repair`. A fixed grace period cannot know that: a short one undoes deletes after
 // an outage, and a long one buries the live keys under a week of tombstones.
 //
-// Each member makes one pass an hour (pass.ts), saves that hour in its store as `cleanAt`, and
-// states it in every response. The *purge horizon* is an hour before the lowest `cleanAt` of all
+// Each member makes one pass an hour (pass.ts), saves that hour in its store as `repairedAt`, and
+// states it in every response. The *purge horizon* is an hour before the lowest `repairedAt` of all
 // members, which leaves time for writes in flight and for clocks that disagree. Any node that has
 // heard from all members advances it, and the routing table spreads it.
 //
@@ -22,7 +22,7 @@ import { displayName } from "../peer.ts";
 import {
   HORIZON_MARGIN_MS,
   type HorizonHold,
-  requiredCleanAt,
+  requiredRepairedAt,
 } from "../placement/horizon_state.ts";
 import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
 import { mayHaveData } from "../replica/digests.ts";
@@ -64,7 +64,7 @@ export class PurgeHorizon {
   ) {
     this.#context = context;
     this.#isEphemeral = isEphemeral;
-    this.#isNewStore = context.map.cleanAt === 0 && context.map.size === 0;
+    this.#isNewStore = context.map.repairedAt === 0 && context.map.size === 0;
     heartbeats.on("response", (result) => this.#recordHeartbeat(result));
     heartbeats.on("failure", ({ id }) => this.#heartbeats.delete(id));
   }
@@ -149,13 +149,15 @@ export class PurgeHorizon {
   findRestorable(): PartitionSet | undefined {
     const { map, placement } = this.#context;
     const { routingTable, self } = placement;
-    const required = requiredCleanAt(purgeHorizonOf(this.#context));
+    const required = requiredRepairedAt(purgeHorizonOf(this.#context));
     const restorable: number[] = [];
 
     for (const partition of ALL_PARTITIONS) {
       const otherIds = routingTable.replicasOf(partition).filter((id) => id !== self.id);
       const responses = otherIds.flatMap((id) => this.#heartbeats.get(id) ?? []);
-      if (responses.some(({ inSync, cleanAt }) => inSync.has(partition) && cleanAt >= required)) {
+      if (
+        responses.some(({ inSync, repairedAt }) => inSync.has(partition) && repairedAt >= required)
+      ) {
         restorable.push(partition);
       } else if (responses.length < otherIds.length && mayHaveData(map, partition)) {
         return undefined;
@@ -186,20 +188,22 @@ export class PurgeHorizon {
 
     this.#obstacle = this.#pass?.findObstacle(sweptUpTo);
     if (this.#pass !== undefined && this.#obstacle === undefined) {
-      await map.saveCleanAt(this.#pass.hour);
+      await map.saveRepairedAt(this.#pass.hour);
       this.#pass = undefined;
     }
   }
 
-  /** A `cleanAt` from the future is replaced too, once that would not make the store outdated. */
+  /**
+   * A `repairedAt` from the future is replaced too, once that would not make the store outdated.
+   */
   #needsPass(hour: number): boolean {
     const { map, placement } = this.#context;
     if (this.#mayBeCopyOfFounder) {
       return false;
     }
 
-    const mayFall = hour >= requiredCleanAt(placement.routingTable.horizon.time);
-    return hour > map.cleanAt || (isClearlyAhead(map.cleanAt, map.clock) && mayFall);
+    const mayFall = hour >= requiredRepairedAt(placement.routingTable.horizon.time);
+    return hour > map.repairedAt || (isClearlyAhead(map.repairedAt, map.clock) && mayFall);
   }
 
   /**
@@ -228,16 +232,16 @@ export class PurgeHorizon {
     }
 
     const memberIds = [self.id, ...peers.map(({ id }) => id), ...routingTable.memberIds];
-    const cleanTimes = memberIds
-      .map((id) => (id === self.id ? map.cleanAt : (this.#heartbeats.get(id)?.cleanAt ?? 0)))
-      .map((cleanAt) => (isClearlyAhead(cleanAt, map.clock) ? 0 : cleanAt));
+    const repairTimes = memberIds
+      .map((id) => (id === self.id ? map.repairedAt : (this.#heartbeats.get(id)?.repairedAt ?? 0)))
+      .map((repairedAt) => (isClearlyAhead(repairedAt, map.clock) ? 0 : repairedAt));
     // Since its last pass, a new replica may have received an old value without its tombstone.
     const isBootstrapping = (id: string) => {
       const registered = routingTable.partitionsOf(id);
       const inSync = id === self.id ? placement.states.inSync : this.#heartbeats.get(id)?.inSync;
       return inSync !== undefined && registered.intersection(inSync).size < registered.size;
     };
-    const timeMs = Math.min(...cleanTimes) - HORIZON_MARGIN_MS;
+    const timeMs = Math.min(...repairTimes) - HORIZON_MARGIN_MS;
     if (timeMs > time && this.holds.length === 0 && !memberIds.some(isBootstrapping)) {
       await placement.mergeHorizon({ generation, timeMs });
     }

@@ -125,7 +125,7 @@ export class RemoteReplica {
     const { signal } = options;
     quarantine.checkRpc(name);
     // Only the requests that carry entries have this field.
-    const message = Object.assign({ cleanAtMs: quarantine.cleanAt }, request);
+    const message = Object.assign({ cleanAtMs: quarantine.repairedAt }, request);
     const response = await this.#link.call<Name>(name, message, options);
 
     // A peer that has not understood a request responds as if it had none of the keys.
@@ -186,8 +186,8 @@ export class RemoteReplica {
     }
 
     const routingDigest = this.#routingDigestFor(entry);
-    const { cleanAt } = this.#node.quarantine;
-    return this.#writes.add({ entry, priority, routingDigest, cleanAt });
+    const { repairedAt } = this.#node.quarantine;
+    return this.#writes.add({ entry, priority, routingDigest, repairedAt });
   }
 
   /**
@@ -265,7 +265,7 @@ export class RemoteReplica {
         priority: batchPriority(writes),
         routingDigest,
         // Behind slow transfers, a write can wait until its key has been deleted and purged.
-        cleanAtMs: Math.min(...writes.map(({ cleanAt }) => cleanAt)),
+        cleanAtMs: Math.min(...writes.map(({ repairedAt }) => repairedAt)),
       });
       if (response.status === undefined) {
         throw new Error(

@@ -18,8 +18,8 @@ export interface Write {
   priority: Priority;
   /** The routing table to all of whose replicas the write was sent, if there is one. */
   routingDigest: number | undefined;
-  /** The store's `cleanAt` when the write was queued. */
-  cleanAt: number;
+  /** The store's `repairedAt` when the write was queued. */
+  repairedAt: number;
 }
 
 type SendWrites = (writes: Write[]) => Promise<(ReplicaResponse | Error)[]>;
@@ -96,7 +96,7 @@ export class WriteQueue {
   }
 
   /** Queues a write. The caller has checked {@linkcode hasRoomFor}. */
-  add({ entry, priority, routingDigest, cleanAt }: Write): Promise<ReplicaResponse> {
+  add({ entry, priority, routingDigest, repairedAt }: Write): Promise<ReplicaResponse> {
     // While a value is on its way, every read of its key would repair the peer with another copy.
     const latest = this.#latest.get(entry.key);
     if (latest?.response !== undefined && isSameValue(latest.entry, entry)) {
@@ -109,7 +109,7 @@ export class WriteQueue {
       entry,
       priority,
       routingDigest,
-      cleanAt,
+      repairedAt,
       queuedAt: performance.now(),
       lane,
       predecessor: latest?.lane === lane ? undefined : latest?.response,

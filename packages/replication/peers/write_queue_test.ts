@@ -22,7 +22,9 @@ function createQueue(transitMs?: number) {
   let version = 0;
   const add = (key: string, bytes = 1, priority: Priority = "client") => {
     const entry = { key, version: String(++version), value: new Uint8Array(bytes) };
-    void Promise.allSettled([queue.add({ entry, priority, routingDigest: undefined, cleanAt: 0 })]);
+    void Promise.allSettled([
+      queue.add({ entry, priority, routingDigest: undefined, repairedAt: 0 }),
+    ]);
   };
   const sent = async (count: number) => {
     await until(`${count} batches are sent`, () => batches.length >= count);

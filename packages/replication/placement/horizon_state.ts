@@ -10,11 +10,11 @@ export type HorizonHold = Messages["HorizonHold"];
 /** Beyond this, the oldest holds are dropped, and their members are quarantined if they return. */
 const MAX_HOLDS = 256;
 
-/** The horizon trails each `cleanAt` by this, for writes in flight and clocks that disagree. */
+/** The horizon trails each `repairedAt` by this, for writes in flight and clocks that disagree. */
 export const HORIZON_MARGIN_MS: number = HOUR_MS;
 
-/** The lowest `cleanAt` of a store that is not outdated. A horizon of 0 stands for none. */
-export function requiredCleanAt(horizon: number): number {
+/** The lowest `repairedAt` of a store that is not outdated. A horizon of 0 stands for none. */
+export function requiredRepairedAt(horizon: number): number {
   return horizon === 0 ? 0 : horizon + HORIZON_MARGIN_MS;
 }
 

@@ -134,7 +134,7 @@ export class SnapshotSeal {
 
     await this.#options.saveSnapshot(prependChecksum(sealed));
     this.storeId = storeId;
-    await witness.recordSnapshot(sequence);
+    await witness.recordSequence(sequence);
   }
 }
 

@@ -6,12 +6,14 @@
 // merged. Afterwards, a deleted value looks like a write that the others missed, so the old entries
 // are moved to a quarantine directory. Tombstones go in two ways, and so there are two checks:
 //
-// - A store is *outdated* once the purge horizon has reached its `cleanAt`. It may not know that
-//   horizon yet, so every push and every response states `cleanAt`, and the other side refuses it.
+// - A store is *outdated* once the purge horizon has reached its `repairedAt`. It may not know that
+//   horizon yet, so every push and every response states `repairedAt`, and the other side refuses
+//   it.
 // - A forgotten member may have been absent for the whole grace period. Until it has measured its
 //   absence, in confirmed time, the members refuse its RPCs, and it refuses theirs. The first check
-//   does not cover this: tombstones also go after a week while the horizon is held, and `cleanAt`
-//   cannot measure the absence, because it stands still on a running member whose pass is blocked.
+//   does not cover this: tombstones also go after a week while the horizon is held, and
+//   `repairedAt` cannot measure the absence, because it stands still on a running member whose pass
+//   is blocked.
 import { DndError } from "@dnd/api";
 import {
   performance,
@@ -34,7 +36,7 @@ import { hasValue, TOMBSTONE_GRACE_MS, tombstoneOf } from "@dnd/store/replica";
 import type { ReplicationEmitter } from "../events.ts";
 import { originTime } from "../paxos/registers.ts";
 import type { Peer } from "../peer.ts";
-import { requiredCleanAt } from "../placement/horizon_state.ts";
+import { requiredRepairedAt } from "../placement/horizon_state.ts";
 import type { PartitionSet } from "../placement/partition_set.ts";
 import { carriesEntries, RPCS } from "../rpc/catalog.ts";
 import { purgeHorizonOf, type ReplicaContext } from "./replica.ts";
@@ -91,12 +93,12 @@ export class Quarantine {
   }
 
   /** What this node states in its pushes and responses. */
-  get cleanAt(): number {
-    return this.#map.cleanAt;
+  get repairedAt(): number {
+    return this.#map.repairedAt;
   }
 
   get isOutdated(): boolean {
-    return this.#precedesHorizon(this.cleanAt);
+    return this.#precedesHorizon(this.repairedAt);
   }
 
   /**
@@ -163,12 +165,12 @@ export class Quarantine {
   }
 
   /**
-   * Checks the `cleanAt` that a request or a response states, if any.
+   * Checks the `repairedAt` that a request or a response states, if any.
    *
    * @throws {DndError} `unavailable` if its entries come from an outdated store
    */
-  checkSource(name: RpcName, cleanAt: number | undefined): void {
-    if (cleanAt !== undefined && this.#precedesHorizon(cleanAt) && carriesEntries(name)) {
+  checkSource(name: RpcName, repairedAt: number | undefined): void {
+    if (repairedAt !== undefined && this.#precedesHorizon(repairedAt) && carriesEntries(name)) {
       const message =
         "A replica is older than the purge horizon, and must quarantine its data first";
       throw new DndError("unavailable", message);
@@ -218,7 +220,7 @@ export class Quarantine {
   async moveOutdated(restorable: PartitionSet, signal: AbortSignal): Promise<void> {
     const horizon = purgeHorizonOf(this.#replica);
     await this.#moveEntriesBefore(horizon, { partitions: restorable, signal });
-    await this.#map.saveCleanAt(requiredCleanAt(horizon));
+    await this.#map.saveRepairedAt(requiredRepairedAt(horizon));
   }
 
   /** Quarantines values that damage has revealed. See suspect_values.ts. */
@@ -261,10 +263,10 @@ export class Quarantine {
     return VersionedMap.open(this.#options.quarantineLocation?.(cutoff), { sync: true });
   }
 
-  #precedesHorizon(cleanAt: number): boolean {
+  #precedesHorizon(repairedAt: number): boolean {
     // Every request comes here, and the first comparison spares it a reading of the clock.
     const { time } = this.#replica.placement.routingTable.horizon;
-    return cleanAt < requiredCleanAt(time) && purgeHorizonOf(this.#replica) > 0;
+    return repairedAt < requiredRepairedAt(time) && purgeHorizonOf(this.#replica) > 0;
   }
 
   /**

@@ -101,7 +101,7 @@ export function purgeHorizonOf({
   return time + HOUR_MS / 2 <= map.clock.now() ? time : 0;
 }
 
-/** The RPC handler adds the store's `cleanAt`. */
+/** The RPC handler adds the store's `repairedAt`. */
 export function replicaStatus(
   { states, routingTable }: Placement,
   inSync: PartitionSet = states.inSync,

@@ -48,10 +48,10 @@ export function trackSuspects(context: Context): SuspectTest {
 /** Whether a record is a value so old that a later tombstone of its key may have been purged. */
 export function mayHaveOutlivedTombstone(context: Context, record: Entry | EntryHeader): boolean {
   // While this node was down, the horizon may have advanced to an hour before its last pass.
-  const { cleanAt, clock } = context.map;
+  const { repairedAt, clock } = context.map;
   const horizon = Math.max(
     purgeHorizonOf(context),
-    Math.min(cleanAt, clock.now()) - HORIZON_MARGIN_MS,
+    Math.min(repairedAt, clock.now()) - HORIZON_MARGIN_MS,
   );
 
   // A delete also overrules later updates by replicas that had missed it, until their next pass.

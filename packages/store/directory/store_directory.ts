@@ -3,7 +3,7 @@
 //     FORMAT      the on-disk format version          format_version.ts
 //     dnd.lock    the lock against a second open      directory_lock.ts
 //     witness     the store's id and last commit      ../leveldb/recovery/witness.ts
-//     checkpoint  the digests, while it is closed     checkpoint.ts
+//     checkpoint  the digests, while it is closed     digest_cache.ts
 //     scrub       the progress of the scrub           ../storage/scrubber.ts
 //     reserve     space to give up on a full disk     ../leveldb/disk_space.ts
 //     *.log.held  the logs, while it is being opened  ../leveldb/recovery/held_logs.ts

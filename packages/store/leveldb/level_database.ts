@@ -10,10 +10,10 @@ import type {
   RowRange,
   RowWrite,
   ScanRange,
-  SnapshotOptions,
+  SnapshotScanOptions,
   WriteSizes,
 } from "../database.ts";
-import { consumeCheckpoint, saveCheckpoint } from "../directory/checkpoint.ts";
+import { consumeDigestCache, saveDigestCache } from "../directory/digest_cache.ts";
 import { directorySize } from "../directory/directory_size.ts";
 import type { StoreDirectory } from "../directory/store_directory.ts";
 import type { TemporaryDirectory } from "../directory/temporary_directory.ts";
@@ -73,7 +73,7 @@ export class LevelDatabase implements Database {
   readonly recovery: DatabaseRecovery;
   onError: ((error: DndError) => void) | undefined;
   readonly witness: Witness;
-  checkpoint: Uint8Array | undefined;
+  digestCache: Uint8Array | undefined;
   readonly #compactions = new CompactionScheduler(this);
   readonly #level: Level;
   readonly #location: DatabaseLocation;
@@ -128,7 +128,7 @@ export class LevelDatabase implements Database {
     await this.#compactions.load();
     await this.#measureData({ isLogEmpty: true });
     if (this.#directory !== undefined) {
-      this.checkpoint = await consumeCheckpoint(this.#directory.path, this.witness.position);
+      this.digestCache = await consumeDigestCache(this.#directory.path, this.witness.position);
     }
   }
 
@@ -158,7 +158,7 @@ export class LevelDatabase implements Database {
     }
   }
 
-  async *scanSnapshot(range: RowRange, options: SnapshotOptions): AsyncGenerator<Row[]> {
+  async *scanSnapshot(range: RowRange, options: SnapshotScanOptions): AsyncGenerator<Row[]> {
     let onClosed = () => {};
     const closed = new Promise<void>((resolve) => (onClosed = resolve));
     this.#openScans.add(closed);
@@ -306,7 +306,7 @@ export class LevelDatabase implements Database {
     }
   }
 
-  async close(checkpoint?: Uint8Array): Promise<void> {
+  async close(digestCache?: Uint8Array): Promise<void> {
     // A second call must not touch the files, because another store may have opened them since.
     if (this.#isClosed) {
       return;
@@ -317,7 +317,7 @@ export class LevelDatabase implements Database {
     const isHealthy = !this.recovery.isNeeded && !this.recovery.isUnrecoverable;
     await this.#level.close();
 
-    await this.#recordCleanShutdown(isHealthy ? checkpoint : undefined);
+    await this.#recordCleanShutdown(isHealthy ? digestCache : undefined);
     await this.#directory?.close();
     if (this.#location.type === "temporary") {
       await this.#location.directory.remove();
@@ -343,8 +343,8 @@ export class LevelDatabase implements Database {
     await this.#logTracker?.release();
   }
 
-  /** Flushes the logs, then saves the witness and the checkpoint. Never rejects. */
-  async #recordCleanShutdown(checkpoint: Uint8Array | undefined): Promise<void> {
+  /** Flushes the logs, then saves the witness and the digest cache. Never rejects. */
+  async #recordCleanShutdown(digestCache: Uint8Array | undefined): Promise<void> {
     try {
       await this.#logTracker?.syncAll();
       await this.witness.stop();
@@ -353,8 +353,8 @@ export class LevelDatabase implements Database {
       return;
     }
 
-    if (this.#directory !== undefined && checkpoint !== undefined) {
-      await saveCheckpoint(this.#directory.path, this.witness.position, checkpoint);
+    if (this.#directory !== undefined && digestCache !== undefined) {
+      await saveDigestCache(this.#directory.path, this.witness.position, digestCache);
     }
   }
 

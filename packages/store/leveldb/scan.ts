@@ -16,7 +16,7 @@ import {
   type Row,
   type RowRange,
   type ScanRange,
-  type SnapshotOptions,
+  type SnapshotScanOptions,
   sortsBefore,
   successorOf,
 } from "../database.ts";
@@ -110,7 +110,7 @@ async function readCheckedPage(
 export async function* scanSnapshot(
   level: Level,
   { gte, lt }: RowRange,
-  { isReadToEnd }: SnapshotOptions,
+  { isReadToEnd }: SnapshotScanOptions,
 ): AsyncGenerator<Row[]> {
   if (isReadToEnd) {
     yield* scanAhead(level, { gte, lt });

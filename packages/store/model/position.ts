@@ -29,7 +29,7 @@ export interface StorePosition {
   id: string;
   /** The number of the last commit. */
   commit: number;
-  /** The highest number passed to `recordSnapshot`, or 0. A power failure can lower it. */
+  /** The highest number passed to `recordSequence`, or 0. A power failure can lower it. */
   snapshot: number;
 }
 

@@ -1,6 +1,6 @@
 // Keeps the digests equal to what is on disk. They are too large to write with every commit, so
-// they live in memory. They are restored from a checkpoint after a clean shutdown, and rebuilt by a
-// background scan of the index after a crash, a failed write or the loss of an index row.
+// they live in memory. They are restored from a digest cache after a clean shutdown, and rebuilt by
+// a background scan of the index after a crash, a failed write or the loss of an index row.
 //
 // Digests are either complete or unavailable. Partial ones would make a partition look empty, or
 // identical to that of a peer, and its only copy could then be deleted. For the same reason, what a
@@ -88,9 +88,9 @@ export class DigestTracker {
     }
   }
 
-  restoreCheckpoint(checkpoint: Uint8Array): void {
+  restore(digestCache: Uint8Array): void {
     this.#tracked = new Digests();
-    this.#tracked.restore(checkpoint);
+    this.#tracked.restore(digestCache);
     this.#complete(this.#tracked);
   }
 

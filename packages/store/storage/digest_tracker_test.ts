@@ -49,7 +49,7 @@ describe("The digests and size of a reopened map", () => {
   });
 
   it("are correct after a crash, even if the first rebuild is interrupted", async () => {
-    // Start from a checkpoint, which the delete then makes obsolete.
+    // Start from a digest cache, which the delete then makes obsolete.
     const directory = createDirectory();
     const populated = await openPopulatedMap(directory);
     await populated.close();

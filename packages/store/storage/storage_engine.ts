@@ -121,14 +121,14 @@ export class StorageEngine {
   /** Loads the size, restores the digests or starts rebuilding them, and schedules maintenance. */
   async start(): Promise<void> {
     await this.keyCounter.load();
-    await this.writer.loadCleanAt();
+    await this.writer.loadRepairedAt();
     await this.#scrubber.load();
 
-    const { checkpoint } = this.database;
-    if (checkpoint === undefined) {
+    const { digestCache } = this.database;
+    if (digestCache === undefined) {
       this.digestTracker.clear({ mayHaveLostRows: this.database.recovery.mayHaveLostRows });
     } else {
-      this.digestTracker.restoreCheckpoint(checkpoint);
+      this.digestTracker.restore(digestCache);
     }
 
     this.#maintenanceTimer = setInterval(() => {

@@ -13,7 +13,7 @@ const CLOCK_STEPS_MS = [20 * MINUTE_MS, 5 * HOUR_MS, 8 * DAY_MS, YEAR_MS];
 
 interface Backup {
   node: SimulatedNode;
-  cleanAt: number;
+  repairedAt: number;
   restore: ReturnType<SimulatedNode["backUp"]>;
 }
 
@@ -47,7 +47,7 @@ export class Outages {
     const node = pick(nodes);
     node.disk.keys.forEach((key) => this.#keys.add(key));
     if (node.isUp && node.hasClusterId) {
-      this.#backups.push({ node, cleanAt: node.map.cleanAt, restore: node.backUp() });
+      this.#backups.push({ node, repairedAt: node.map.repairedAt, restore: node.backUp() });
     }
 
     const faults: (() => void | Promise<void>)[] = [
@@ -111,9 +111,9 @@ export class Outages {
   }
 
   /** The operator deletes the placement as documented, unless the horizon has passed the copy. */
-  async #restore({ node, cleanAt, restore }: Backup): Promise<void> {
+  async #restore({ node, repairedAt, restore }: Backup): Promise<void> {
     const keepsPlacement = this.#cluster.nodes.every(
-      (other) => other.isUp && (other.replicator.status.purgeHorizon ?? -1) >= cleanAt,
+      (other) => other.isUp && (other.replicator.status.purgeHorizon ?? -1) >= repairedAt,
     );
     if (this.#tryToSacrifice(node)) {
       this.#beforeLoss(node.disk);

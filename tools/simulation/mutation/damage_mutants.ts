@@ -82,7 +82,7 @@ export const DAMAGE_MUTANTS: Record<string, Mutant> = {
   },
   "a damaged node relies on the horizon that it knows": {
     file: "replication/replica/suspect_values.ts",
-    original: "Math.min(cleanAt, clock.now()) - HORIZON_MARGIN_MS",
+    original: "Math.min(repairedAt, clock.now()) - HORIZON_MARGIN_MS",
     replacement: "0",
     caughtBy: "revealed-before-horizon-is-known",
   },

@@ -83,7 +83,7 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
   },
   "horizon: a restart forgets the last pass": {
     file: "store/storage/storage_engine.ts",
-    original: "await this.writer.loadCleanAt();",
+    original: "await this.writer.loadRepairedAt();",
     replacement: "",
     caughtBy: "replaced-member-holds-horizon",
   },
@@ -91,14 +91,14 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
   // Advancing and purging
   "horizon: the latest pass of any member counts": {
     file: "replication/horizon/purge_horizon.ts",
-    original: "Math.min(...cleanTimes)",
-    replacement: "Math.max(...cleanTimes)",
+    original: "Math.min(...repairTimes)",
+    replacement: "Math.max(...repairTimes)",
     caughtBy: "horizon-awaits-fallback",
   },
   "horizon: a member that has not reported is left out": {
     file: "replication/horizon/purge_horizon.ts",
-    original: "?.cleanAt ?? 0",
-    replacement: "?.cleanAt ?? map.cleanAt",
+    original: "?.repairedAt ?? 0",
+    replacement: "?.repairedAt ?? map.repairedAt",
     caughtBy: "horizon-awaits-fallback",
   },
   "horizon: there is no margin": {
@@ -169,7 +169,7 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
   },
   "horizon: a pass from the future counts": {
     file: "replication/horizon/purge_horizon.ts",
-    original: "isClearlyAhead(cleanAt, map.clock)",
+    original: "isClearlyAhead(repairedAt, map.clock)",
     replacement: "false",
     caughtBy: "passes-in-future",
   },
@@ -264,8 +264,8 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
   // Outdated stores
   "horizon: a store at the horizon is not outdated": {
     file: "replication/replica/quarantine.ts",
-    original: "cleanAt < requiredCleanAt(time)",
-    replacement: "cleanAt < time",
+    original: "repairedAt < requiredRepairedAt(time)",
+    replacement: "repairedAt < time",
     caughtBy: "snapshot-at-horizon",
   },
   "horizon: an outdated push is accepted": {
@@ -282,8 +282,8 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
   },
   "horizon: a queued write counts as clean after a quarantine": {
     file: "replication/peers/remote_replica.ts",
-    original: "Math.min(...writes.map(({ cleanAt }) => cleanAt))",
-    replacement: "this.#node.quarantine.cleanAt",
+    original: "Math.min(...writes.map(({ repairedAt }) => repairedAt))",
+    replacement: "this.#node.quarantine.repairedAt",
     caughtBy: "write-outlasts-quarantine",
   },
   "horizon: a read that learns the horizon returns the local value": {

@@ -46,8 +46,8 @@ export const LINK_MUTANTS: Record<string, Mutant> = {
   },
   "a queued write counts as fresh when it is sent": {
     file: "replication/peers/remote_replica.ts",
-    original: "({ cleanAt }) => cleanAt",
-    replacement: "() => this.#node.quarantine.cleanAt",
+    original: "({ repairedAt }) => repairedAt",
+    replacement: "() => this.#node.quarantine.repairedAt",
     caughtBy: "write-queued-past-horizon",
   },
   "a sweep allows no time for a large proposal": {

@@ -83,7 +83,8 @@ export const DATA_LOSS_SCENARIOS: readonly Scenario[] = [
     size: 3,
     async run(cluster, nodes) {
       const [first, second, survivor] = rankNodes(cluster, KEY);
-      // The nodes have saved `cleanAt` a different number of times, so their logs differ in length.
+      // The nodes have saved `repairedAt` a different number of times, so their logs differ in
+      // length.
       const starts = nodes.map(({ disk }) => disk.batchCount);
       const entry = await put(first, { key: KEY, w: "all" });
       await put(first, { key: "lost everywhere", w: "all" });

@@ -113,7 +113,7 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
 
       const empty = cluster.addNode();
       await empty.start();
-      invariant(Date.now() - empty.map.cleanAt < HOUR_MS, "The new node is outdated");
+      invariant(Date.now() - empty.map.repairedAt < HOUR_MS, "The new node is outdated");
 
       const moving = Object.assign(cluster.addNode(), { disk, isMoving: true });
       await moving.start();
@@ -255,7 +255,7 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
       await peer.map.merge([{ key: KEY, version: nextVersion(Date.now()) }]);
       await sleep(5 * SECOND_MS);
       await skipToSweep();
-      invariant(node.map.cleanAt < hour, `${node.id} has made a pass that missed a delete`);
+      invariant(node.map.repairedAt < hour, `${node.id} has made a pass that missed a delete`);
     },
   },
   {
@@ -271,8 +271,8 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
       await damaged.findCorruption();
       await sleep(20 * SECOND_MS);
       await skipToSweep();
-      invariant(intact.map.cleanAt === hour, `${intact.id} has not finished its pass`);
-      invariant(damaged.map.cleanAt < hour, `${damaged.id} has finished a void pass`);
+      invariant(intact.map.repairedAt === hour, `${intact.id} has not finished its pass`);
+      invariant(damaged.map.repairedAt < hour, `${damaged.id} has finished a void pass`);
     },
   },
   {

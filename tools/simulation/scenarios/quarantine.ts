@@ -113,7 +113,7 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
       const { version } = await put(node, { key: KEY, w: "all" });
       await passHours(1);
       const restore = restored.backUp();
-      await node.map.merge([{ key: KEY, version: nextVersion(node.map.cleanAt - 1, version) }]);
+      await node.map.merge([{ key: KEY, version: nextVersion(node.map.repairedAt - 1, version) }]);
       await sleep(5 * SECOND_MS);
       await passHours(1);
       assertPurged(cluster.nodes);
@@ -140,7 +140,7 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
         table: restored.replicator.membership.routingTable,
       });
       await node.replicator.handleRpc("SyncRoutingTable", table);
-      const push = { update: { entries: [entry] }, cleanAtMs: restored.map.cleanAt };
+      const push = { update: { entries: [entry] }, cleanAtMs: restored.map.repairedAt };
       const body = encode("RepairRequest", push);
       await assertFails(node.replicator.handleRpc("Repair", body), "unavailable");
       await assertNotRead(node, "quorum");

@@ -171,11 +171,11 @@ export const TOMBSTONE_TRANSFER_SCENARIOS: readonly Scenario[] = [
       await node.stop();
       await node.start();
       await skipHours(1);
-      const { cleanAt } = node.map;
+      const { repairedAt } = node.map;
 
       network.heal();
       await sleep(20 * SECOND_MS);
-      const isJustified = node.map.cleanAt === cleanAt || node.disk.has(KEY);
+      const isJustified = node.map.repairedAt === repairedAt || node.disk.has(KEY);
       invariant(isJustified, `${node.id} has finished a pass without the tombstone`);
     },
   },

@@ -153,7 +153,7 @@ export class Witness {
     this.#saveTimer ??= setTimeout(() => void this.touch(), SAVE_DELAY_MS).unref();
   }
 
-  recordSnapshot(snapshot: number): Promise<void> {
+  recordSequence(snapshot: number): Promise<void> {
     this.#record.snapshot = Math.max(this.#record.snapshot, snapshot);
     return this.touch();
   }

@@ -1,36 +1,36 @@
-// A clean shutdown saves the digests in a checkpoint, so that the next open need not scan the
+// A clean shutdown saves the digests in a cache, so that the next open need not scan the
 // index. Digests that include keys which the database has lost would hide the loss from
-// anti-entropy. A checkpoint is therefore used only once, and only at the position it describes.
+// anti-entropy. A digest cache is therefore used only once, and only at the position it describes.
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { prependChecksum, verifyChecksum } from "../checksum.ts";
 import type { StorePosition } from "../model/position.ts";
 
-const CHECKPOINT_FILE = "checkpoint";
+const DIGEST_CACHE_FILE = "checkpoint";
 
-/** A checkpoint with another layout is ignored, which only costs a scan. */
+/** A digest cache with another layout is ignored, which only costs a scan. */
 const LAYOUT_VERSION = 3;
 
-/** Saves a checkpoint beside a closed database. Never rejects. */
-export async function saveCheckpoint(
+/** Saves a digest cache beside a closed database. Never rejects. */
+export async function saveDigestCache(
   directory: string,
   position: StorePosition,
   content: Uint8Array,
 ): Promise<void> {
   try {
     const payload = Buffer.concat([headerOf(position), content]);
-    await writeFile(join(directory, CHECKPOINT_FILE), prependChecksum(payload));
+    await writeFile(join(directory, DIGEST_CACHE_FILE), prependChecksum(payload));
   } catch {
-    // The disk may be full. A missing or torn checkpoint only costs a scan.
+    // The disk may be full. A missing or torn digest cache only costs a scan.
   }
 }
 
-/** Deletes the checkpoint of a database that has just been opened, and returns it if valid. */
-export async function consumeCheckpoint(
+/** Deletes the digest cache of a database that has just been opened, and returns it if valid. */
+export async function consumeDigestCache(
   directory: string,
   position: StorePosition,
 ): Promise<Uint8Array | undefined> {
-  const file = join(directory, CHECKPOINT_FILE);
+  const file = join(directory, DIGEST_CACHE_FILE);
 
   try {
     const payload = verifyChecksum(await readFile(file));
@@ -40,7 +40,7 @@ export async function consumeCheckpoint(
     const isCurrent = payload?.subarray(0, header.length).equals(header) === true;
     return isCurrent ? payload.subarray(header.length) : undefined;
   } catch {
-    // There is no checkpoint after a crash. The caller scans the index instead.
+    // There is no digest cache after a crash. The caller scans the index instead.
     return undefined;
   }
 }
