@@ -3,6 +3,7 @@
 import type { DndError } from "@dnd/api";
 import type { TaskList, WorkContext } from "@dnd/async";
 import { prependChecksum, verifyChecksum } from "./checksum.ts";
+import type { Health } from "./model/health.ts";
 import type { DataLoss, StorePosition } from "./model/position.ts";
 
 /** A key-value pair of the engine. See `storage/row_layout.ts`. */
@@ -45,6 +46,8 @@ export interface SnapshotScanOptions {
 
 export interface Database {
   readonly recovery: Recovery;
+  /** Whether the open ran out of time, and has left some files to `verifyFiles`. */
+  readonly hasUncheckedFiles: boolean;
   /** Where the caller may keep small files of its own. Only a persistent store has one. */
   readonly path: string | undefined;
   readonly witness: {
@@ -54,10 +57,10 @@ export interface Database {
      */
     readonly position: StorePosition;
     /**
-     * Records that a numbered snapshot of the caller's own state is durable, so that the caller can
+     * Records that a numbered version of the caller's own state is durable, so that the caller can
      * recognize an older one by `position.snapshot`. Never rejects.
      */
-    recordSequence(snapshot: number): Promise<void>;
+    recordSequence(sequence: number): Promise<void>;
   };
   /** Called with every I/O error, before it is thrown. */
   onError: ((error: DndError) => void) | undefined;
@@ -116,17 +119,10 @@ export interface Database {
 export interface Recovery {
   /** Called when a reopened database has lost data, in the tick in which it takes its new id. */
   onCorruption: () => void;
-  /** Whether `recoverIfNeeded` must run before the next write. */
-  readonly isNeeded: boolean;
-  /** The latest loss that an open has detected. */
+  readonly health: Health;
+  /** The latest loss that an open has detected. It stays after the database has recovered. */
   readonly dataLoss: DataLoss | undefined;
-  /** Whether corruption was found when the database was last opened. */
-  readonly mayHaveLostRows: boolean;
-  /** Whether the files have corruption that only a reset removes. */
-  isUnrecoverable: boolean;
-  /** Whether the open ran out of time, and has left some files to `verifyFiles`. */
-  readonly hasUncheckedFiles: boolean;
-  scheduleReset(): void;
+  record(event: "row-vanished" | "scrubbed" | "reset-requested"): void;
 }
 
 /** Returns the smallest string that sorts after `name`, for resuming a scan. */

@@ -14,6 +14,7 @@ import {
   type RowWrite,
   type WriteSizes,
 } from "../database.ts";
+import { needsRecovery } from "../model/health.ts";
 
 const DEBT_ROW = "c/debt";
 
@@ -72,7 +73,8 @@ export class CompactionScheduler {
 
   /** Compacts the database, unless that is already happening or is not worthwhile. */
   async runIfDue(context: WorkContext): Promise<void> {
-    const isPaused = performance.now() < this.#pausedUntil || this.#database.recovery.isNeeded;
+    const isPaused =
+      performance.now() < this.#pausedUntil || needsRecovery(this.#database.recovery.health);
     if (this.#isRunning || isPaused) {
       return;
     }

@@ -17,6 +17,7 @@ import { consumeDigestCache, saveDigestCache } from "../directory/digest_cache.t
 import { directorySize } from "../directory/directory_size.ts";
 import type { StoreDirectory } from "../directory/store_directory.ts";
 import type { TemporaryDirectory } from "../directory/temporary_directory.ts";
+import { hasSoundFiles, needsRecovery } from "../model/health.ts";
 import type { WitnessStorage } from "../model/position.ts";
 import { closedError } from "../store_error.ts";
 import { CompactionScheduler } from "./compaction_scheduler.ts";
@@ -74,6 +75,7 @@ export class LevelDatabase implements Database {
   onError: ((error: DndError) => void) | undefined;
   readonly witness: Witness;
   digestCache: Uint8Array | undefined;
+  hasUncheckedFiles = false;
   readonly #compactions = new CompactionScheduler(this);
   readonly #level: Level;
   readonly #location: DatabaseLocation;
@@ -124,7 +126,7 @@ export class LevelDatabase implements Database {
 
   /** Checks the database, repairs it if necessary, and opens it. */
   async open(): Promise<void> {
-    await this.recovery.open();
+    this.hasUncheckedFiles = (await this.recovery.open()).hasUncheckedFiles;
     await this.#compactions.load();
     await this.#measureData({ isLogEmpty: true });
     if (this.#directory !== undefined) {
@@ -194,7 +196,7 @@ export class LevelDatabase implements Database {
       this.witness.recordCommit();
       this.#lastCommitAt = performance.now();
     } catch (error) {
-      this.recovery.recordWriteFailure();
+      this.recovery.record("write-failed");
       this.#fail(error);
     }
   }
@@ -205,14 +207,14 @@ export class LevelDatabase implements Database {
 
   async recoverIfNeeded(): Promise<boolean> {
     this.#assertOpen();
-    if (!this.recovery.isNeeded) {
+    if (!needsRecovery(this.recovery.health)) {
       await this.#verifyLog();
     }
-    if (!this.recovery.isNeeded && this.#compactions.hasUnsavedDebt) {
+    if (!needsRecovery(this.recovery.health) && this.#compactions.hasUnsavedDebt) {
       // A failure has been reported, and makes the database reopen below.
       await this.write([], { addedBytes: 0, obsoleteBytes: 0 }).catch(() => undefined);
     }
-    if (!this.recovery.isNeeded) {
+    if (!needsRecovery(this.recovery.health)) {
       return false;
     }
 
@@ -283,10 +285,10 @@ export class LevelDatabase implements Database {
       return isComplete;
     } catch (error) {
       // Closing or reopening the database interrupts a step, which is not a new failure.
-      if (this.#isClosed || this.recovery.isNeeded) {
+      if (this.#isClosed || needsRecovery(this.recovery.health)) {
         return false;
       }
-      this.recovery.recordWriteFailure();
+      this.recovery.record("write-failed");
       this.#fail(error);
     }
   }
@@ -299,7 +301,7 @@ export class LevelDatabase implements Database {
     for await (const isIntact of verifyTables(this.#directory.path, tasks)) {
       this.#assertOpen();
       if (!isIntact) {
-        this.recovery.recordCorruption();
+        this.recovery.record("corruption-found");
         return;
       }
       yield;
@@ -314,7 +316,7 @@ export class LevelDatabase implements Database {
 
     this.#isClosed = true;
     await this.#releaseLog();
-    const isHealthy = !this.recovery.isNeeded && !this.recovery.isUnrecoverable;
+    const isHealthy = hasSoundFiles(this.recovery.health);
     await this.#level.close();
 
     await this.#recordCleanShutdown(isHealthy ? digestCache : undefined);
@@ -330,7 +332,7 @@ export class LevelDatabase implements Database {
    */
   async #verifyLog(): Promise<void> {
     await this.#logTracker?.verify([]).catch((cause: unknown) => {
-      this.recovery.recordWriteFailure();
+      this.recovery.record("write-failed");
       this.#report(cause);
     });
   }
@@ -395,7 +397,7 @@ export class LevelDatabase implements Database {
 
   async #canCompact(level: ClassicLevel): Promise<boolean> {
     const hasSpace = this.#isClosed ? false : await this.#diskSpace?.freeSpaceForCompaction();
-    const isHealthy = !this.recovery.isNeeded && !this.recovery.isUnrecoverable;
+    const isHealthy = hasSoundFiles(this.recovery.health);
     if (this.#isClosed || !isHealthy) {
       return false;
     }
@@ -421,7 +423,7 @@ export class LevelDatabase implements Database {
     this.#assertOpen();
 
     if (isCorruptionError(cause)) {
-      this.recovery.recordCorruption();
+      this.recovery.record("corruption-found");
     }
     throw this.#report(cause);
   }

@@ -1,5 +1,6 @@
 import { counterRowWrite, type Database, decodeCounter, type RowWrite } from "../database.ts";
 import { kindOf, type RecordCounts } from "../model/header.ts";
+import { mayHaveLostRows } from "../model/health.ts";
 import { decodeValueRow, type KeyChange, SIZE_ROW, valueRange, valueRow } from "./row_layout.ts";
 
 /**
@@ -27,7 +28,8 @@ export class KeyCounter {
       const storedCount = decodeCounter(content);
 
       // A repair may have dropped rows that the stored count includes.
-      const isReliable = storedCount !== undefined && !this.#database.recovery.mayHaveLostRows;
+      const isReliable =
+        storedCount !== undefined && !mayHaveLostRows(this.#database.recovery.health);
       this.counts = {
         values: isReliable ? storedCount : await this.#countValueRows(),
         tombstones: decodeCounter(content, 1) ?? 0,

@@ -42,13 +42,11 @@ export async function repairKey(key: string, context: KeyRepairContext): Promise
     writer.reportCorruption(key, { isIndexRowLost });
 
     // A bad checksum affects only one row, but a missing row may still exist under a corrupted
-    // name. That breaks LevelDB's sort order and can hide any number of other rows, so the database
-    // is unrecoverable. The exception is a database that has just been repaired: it is expected to
-    // lack rows, and its tables have been verified.
+    // name. That breaks LevelDB's sort order and can hide any number of other rows.
     const isIndexRowMissing = valueContent !== undefined && indexContent === undefined;
     const isValueRowMissing = valueContent === undefined && hasValue(current);
-    if ((isIndexRowMissing || isValueRowMissing) && !database.recovery.mayHaveLostRows) {
-      database.recovery.isUnrecoverable = true;
+    if (isIndexRowMissing || isValueRowMissing) {
+      database.recovery.record("row-vanished");
     }
 
     return chooseSurvivor(current, stored);

@@ -15,6 +15,8 @@ import { prependChecksum, verifyChecksum } from "../checksum.ts";
 import { type Database, type Row, successorOf } from "../database.ts";
 import { AGREEMENT_MS, type Clock } from "../model/clock.ts";
 import { hasValue } from "../model/header.ts";
+import { isUnrecoverable } from "../model/health.ts";
+import { assertInvariant } from "../model/invariant.ts";
 import type { StorePosition } from "../model/position.ts";
 import { hasExpiredEarly, HOUR_MS, isClearlyAhead } from "../model/tombstone.ts";
 import type { GroupCommit } from "./group_commit.ts";
@@ -87,6 +89,7 @@ export class Scrubber {
   #steps: Steps | undefined;
   #periodicComparison: RowComparison | undefined;
   #immediateComparison: RowComparison | undefined;
+  #mustRestart = false;
 
   constructor(database: Database, options: ScrubberOptions) {
     this.#database = database;
@@ -95,7 +98,7 @@ export class Scrubber {
 
   /** Continues from the previous run. No commit may have happened yet. */
   async load(): Promise<void> {
-    this.priority = this.#database.recovery.hasUncheckedFiles ? "paced" : "housekeeping";
+    this.priority = this.#database.hasUncheckedFiles ? "paced" : "housekeeping";
 
     // A missing or damaged file only costs a scrub.
     const file = this.#progressFile;
@@ -110,7 +113,7 @@ export class Scrubber {
       if (saved.comparison !== undefined && saved.commit === commit) {
         this.#periodicComparison = new RowComparison(saved.comparison);
       }
-      if (this.#database.recovery.hasUncheckedFiles) {
+      if (this.#database.hasUncheckedFiles) {
         this.#steps = this.#database.verifyFiles(this.#options.tasks);
       }
     }
@@ -120,7 +123,7 @@ export class Scrubber {
   async close(): Promise<void> {
     await this.#lastSlice;
     await this.#abandonSteps();
-    await this.#save(this.#periodicComparison?.save());
+    await this.#save(this.#mustRestart ? undefined : this.#periodicComparison?.save());
   }
 
   recordChanges(changes: readonly KeyChange[]): void {
@@ -131,8 +134,14 @@ export class Scrubber {
     }
   }
 
+  /** Makes the next slice begin a new periodic scrub, because the results so far are void. */
+  restart(): void {
+    this.#mustRestart = true;
+  }
+
   /** Checks every key without pauses, beside the periodic scrub. Calls must not overlap. */
   async scrubAll(): Promise<void> {
+    assertInvariant(this.#immediateComparison === undefined, "one immediate scrub runs at a time");
     // If this is interrupted, the next run must scrub the store.
     this.#progress.endedAt = undefined;
     this.#immediateComparison = new RowComparison();
@@ -159,14 +168,19 @@ export class Scrubber {
     const { clock, writer, pacer, signal } = this.#options;
     if (isClearlyAhead(this.#progress.latestExpiry, clock)) {
       this.priority = "paced";
-      this.#progress = { latestExpiry: 0 };
+      this.#progress.latestExpiry = 0;
+      this.restart();
+    }
+    if (this.#mustRestart) {
+      this.#mustRestart = false;
+      this.#progress.endedAt = undefined;
       this.#periodicComparison = undefined;
       await this.#abandonSteps();
     }
 
     const isDue = Math.abs(clock.now() - (this.#progress.endedAt ?? Infinity)) >= SCRUB_INTERVAL_MS;
     const hasWork =
-      (isDue || this.#steps !== undefined) && !this.#database.recovery.isUnrecoverable;
+      (isDue || this.#steps !== undefined) && !isUnrecoverable(this.#database.recovery.health);
     if (hasWork) {
       await pacer.run(() => this.#runStep(), { priority: this.priority, signal });
     } else {
@@ -211,7 +225,10 @@ export class Scrubber {
 
     yield* this.#checkRows(this.#periodicComparison);
     this.#periodicComparison = undefined;
-    this.#progress.endedAt = this.#options.clock.now();
+    if (!this.#mustRestart) {
+      this.#progress.endedAt = this.#options.clock.now();
+      this.#database.recovery.record("scrubbed");
+    }
   }
 
   async *#checkRows(comparison: RowComparison): Steps {

@@ -19,10 +19,12 @@ import {
 import { partitionOf } from "@dnd/protocol";
 import type { Database } from "../database.ts";
 import type { Clock } from "../model/clock.ts";
+import { mayHaveLostRows, needsRecovery } from "../model/health.ts";
 import { closedError } from "../store_error.ts";
 import { DigestTracker } from "./digest_tracker.ts";
 import { GarbageCollector } from "./garbage_collector.ts";
 import { GroupCommit } from "./group_commit.ts";
+import { IndexLookup } from "./index_lookup.ts";
 import { KeyCounter } from "./key_counter.ts";
 import { repairKey } from "./key_repair.ts";
 import type { BackgroundTask, MapEvents } from "./map_events.ts";
@@ -42,6 +44,7 @@ export class StorageEngine {
   readonly keyCounter: KeyCounter;
   readonly digestTracker: DigestTracker;
   readonly #cache = new RecordCache();
+  readonly #index: IndexLookup;
   readonly #garbageCollector: GarbageCollector;
   readonly #scrubber: Scrubber;
   readonly #events: EventEmitter<MapEvents>;
@@ -67,6 +70,7 @@ export class StorageEngine {
     this.database = database;
     database.onError = (error) => events.emit("storageError", error);
     this.reader = new RecordReader(database, { cache, pacer: work.pacer, repairKey: repair });
+    this.#index = new IndexLookup(database);
     this.keyCounter = new KeyCounter(database);
 
     this.digestTracker = new DigestTracker({
@@ -86,6 +90,11 @@ export class StorageEngine {
       keyCounter: this.keyCounter,
       digestTracker: this.digestTracker,
       clock,
+      index: this.#index,
+      onReopened: () => {
+        this.#discardDerivedState({ mayHaveLostRows: false });
+        return this.keyCounter.load();
+      },
       onWritten: (changes) => this.#scrubber.recordChanges(changes),
       onChange: (entries) => events.emit("change", entries),
       onCommit: (commit) => {
@@ -126,7 +135,7 @@ export class StorageEngine {
 
     const { digestCache } = this.database;
     if (digestCache === undefined) {
-      this.digestTracker.clear({ mayHaveLostRows: this.database.recovery.mayHaveLostRows });
+      this.digestTracker.clear({ mayHaveLostRows: mayHaveLostRows(this.database.recovery.health) });
     } else {
       this.digestTracker.restore(digestCache);
     }
@@ -148,10 +157,10 @@ export class StorageEngine {
 
     this.database.recovery.onCorruption = () => {
       // The listeners must not compare the old digests, which include the lost entries.
-      this.digestTracker.clear({ mayHaveLostRows: true });
+      this.#discardDerivedState({ mayHaveLostRows: true });
       this.#reportCorruption();
     };
-    if (this.database.recovery.mayHaveLostRows) {
+    if (mayHaveLostRows(this.database.recovery.health)) {
       // Deferred, so that the caller of `open()` can add a listener first.
       setImmediate(() => this.#reportCorruption());
     }
@@ -172,6 +181,16 @@ export class StorageEngine {
   close(): Promise<void> {
     this.#closed ??= this.#close();
     return this.#closed;
+  }
+
+  /** Discards all that memory holds about the rows, because they have changed outside a commit. */
+  #discardDerivedState(change: { mayHaveLostRows: boolean }): void {
+    this.#cache.clear();
+    this.#index.dropFilter();
+    this.digestTracker.clear(change);
+    if (change.mayHaveLostRows) {
+      this.#scrubber.restart();
+    }
   }
 
   async #checkRecentWrites(): Promise<void> {
@@ -197,7 +216,7 @@ export class StorageEngine {
     this.#lastCollection[step] = previousRun.then(async () => {
       // Recovery runs at the start of a commit. A node that is not ready receives no writes, so
       // without this empty commit it would never recover.
-      if (this.database.recovery.isNeeded) {
+      if (needsRecovery(this.database.recovery.health)) {
         await this.#runTask("recovery", () => this.writer.flush());
       }
       await this.#runTask("garbage-collection", () => this.#garbageCollector[step]());
@@ -207,7 +226,8 @@ export class StorageEngine {
 
   async #scrubInBackground(): Promise<void> {
     // The node is not ready until it has recovered, and the scrub would compete with that.
-    const isRecovering = () => this.digestTracker.isRebuilding || this.database.recovery.isNeeded;
+    const isRecovering = () =>
+      this.digestTracker.isRebuilding || needsRecovery(this.database.recovery.health);
     const startedAt = performance.now();
     try {
       while (!isRecovering() && (await this.#scrubber.runSliceIfDue())) {

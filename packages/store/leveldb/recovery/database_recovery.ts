@@ -1,20 +1,19 @@
 // Opens and recovers the database as a whole. Every open checks the files first (`file_check.ts`)
 // and the commits afterwards (`witness.ts`), and reports any loss.
 //
-// Later failures are only recorded when they happen. The next group commit carries out the
-// recovery, when no write can be in flight. There are three levels:
-//
-// - Reopen, after any failed write. LevelDB would accept further writes and then lose them in a
-//   crash, because its log now ends in a torn record. Reopening needs disk space, and until there
-//   is some the database stays open for reads.
-// - Repair, after corruption. It salvages what it can, so rows may be lost. If corruption appears
-//   again after that, the database is *unrecoverable*. It stays in use, because this may be the
-//   last replica of the keys that are still readable.
-// - Reset, on request from the replication layer, which knows whether other replicas have the data.
-//   The files are set aside and the database starts empty.
+// After a later failure, the database is reopened, repaired or reset, as its health requires
+// (`model/health.ts`). That needs disk space, and until there is some it stays open for reads.
 import { performance } from "@dnd/async";
 import { ClassicLevel } from "classic-level";
 import type { Recovery } from "../../database.ts";
+import {
+  type Health,
+  type HealthEvent,
+  HEALTHY,
+  needsRecovery,
+  nextHealth,
+} from "../../model/health.ts";
+import { assertInvariant } from "../../model/invariant.ts";
 import type { DataLoss } from "../../model/position.ts";
 import type { DiskSpace } from "../disk_space.ts";
 import {
@@ -52,43 +51,28 @@ export class DatabaseRecovery implements Recovery {
   onCorruption: () => void = () => {};
   readonly #level: Level;
   readonly #options: DatabaseRecoveryOptions;
-  #needsReopen = false;
-  /** What to do with the files between closing and reopening the database. */
-  #pendingAction: "repair" | "reset" | undefined;
-  dataLoss: DataLoss | undefined;
-  mayHaveLostRows = false;
-  isUnrecoverable = false;
-  hasUncheckedFiles = false;
+  #health = HEALTHY;
+  #dataLoss: DataLoss | undefined;
 
   constructor(level: Level, options: DatabaseRecoveryOptions) {
     this.#level = level;
     this.#options = options;
   }
 
-  get isNeeded(): boolean {
-    return this.#needsReopen || this.#pendingAction !== undefined;
+  get health(): Health {
+    return this.#health;
   }
 
-  recordWriteFailure(): void {
-    this.#needsReopen = true;
+  get dataLoss(): DataLoss | undefined {
+    return this.#dataLoss;
   }
 
-  /** Schedules a repair, unless one has already failed to remove the corruption. */
-  recordCorruption(): void {
-    if (this.mayHaveLostRows) {
-      this.isUnrecoverable = true;
-    } else {
-      // A pending reset takes precedence.
-      this.#pendingAction ??= "repair";
-    }
-  }
-
-  scheduleReset(): void {
-    this.#pendingAction = "reset";
+  record(event: HealthEvent): void {
+    this.#health = nextHealth(this.#health, event);
   }
 
   /** Opens the database for the first time. In a directory, LevelDB must still be closed. */
-  async open(): Promise<void> {
+  async open(): Promise<{ hasUncheckedFiles: boolean }> {
     const { witness, directory } = this.#options;
     if (directory !== undefined && (await isBlank(directory))) {
       // LevelDB does not flush its first manifest, so a power failure during creation can leave a
@@ -99,35 +83,37 @@ export class DatabaseRecovery implements Recovery {
     await witness.load();
     const startedAt = performance.now();
     const damage = await this.#findFileDamage(TABLE_CHECK_TIME_LIMIT_MS);
-    this.hasUncheckedFiles = performance.now() - startedAt >= TABLE_CHECK_TIME_LIMIT_MS;
+    const hasUncheckedFiles = performance.now() - startedAt >= TABLE_CHECK_TIME_LIMIT_MS;
     await this.#open(damage);
+    return { hasUncheckedFiles };
   }
 
   /**
-   * Closes the database, carries out the pending action, and reopens it.
+   * Closes the database, repairs or resets it if necessary, and reopens it.
    *
    * @throws {DndError} `storage-full` if there is no space to reopen it; also LevelDB's errors
    */
   async recover(): Promise<void> {
     const { directory, diskSpace } = this.#options;
-    const action = this.#pendingAction;
+    const { state } = this.#health;
+    assertInvariant(needsRecovery(this.#health), "a working database is not closed for recovery");
 
-    // If any step below fails, the next commit tries again.
-    this.#needsReopen = true;
+    // Assume a failure until the database is open again, so that the next commit retries any step.
+    this.record("write-failed");
 
     // Space is checked before closing, so that a database that cannot be reopened stays readable.
     await diskSpace?.freeSpaceForOpen();
     await this.#level.close();
 
-    if (action === "reset") {
+    let knownDamage = state === "needs-repair" ? FOUND_WHILE_RUNNING : undefined;
+    if (state === "needs-reset") {
       if (directory !== undefined) {
         await setAsideDatabase(directory);
       }
-      this.isUnrecoverable = false;
+      this.record("set-aside");
+      knownDamage = RESET;
     }
 
-    this.#pendingAction = undefined;
-    const knownDamage = action && { repair: FOUND_WHILE_RUNNING, reset: RESET }[action];
     await this.#open((await this.#findFileDamage(0)) ?? knownDamage);
   }
 
@@ -200,13 +186,14 @@ export class DatabaseRecovery implements Recovery {
     const { witness, sync, directory } = this.#options;
     const idRows = loss !== undefined || witness.position.id === "" ? witness.renew(loss) : [];
 
-    this.dataLoss = loss ?? this.dataLoss;
-    this.mayHaveLostRows = loss?.cause === "corruption";
-    if (this.mayHaveLostRows) {
+    this.#dataLoss = loss ?? this.#dataLoss;
+    const isSalvaged = loss?.cause === "corruption";
+    if (isSalvaged) {
+      this.record("salvaged");
       this.onCorruption();
     }
     if (directory !== undefined) {
-      await releaseLogs(directory, { keep: this.mayHaveLostRows || loss?.lacksCommits === true });
+      await releaseLogs(directory, { keep: isSalvaged || loss?.lacksCommits === true });
     }
 
     try {
@@ -214,10 +201,10 @@ export class DatabaseRecovery implements Recovery {
         await writeBatch(this.#level, idRows, { sync: true, rowOptions: ROW_ENCODING });
       }
       await witness.start({ isFlushed: sync });
-      this.#needsReopen = false;
+      this.record("reopened");
     } catch {
       // The disk is probably full. Reads work, and the next commit tries again.
-      this.#needsReopen = true;
+      this.record("write-failed");
     }
   }
 }

@@ -14,7 +14,7 @@ import {
   type PopulatedStore,
   watchCorruption,
 } from "../../_test_damage.ts";
-import { collectKeys, openWithoutMaintenance } from "../../_test_utils.ts";
+import { collectKeys, DAY_MS, openWithoutMaintenance } from "../../_test_utils.ts";
 import { indexRow, valueRow } from "../../storage/row_layout.ts";
 import { VersionedMap } from "../../versioned_map.ts";
 
@@ -113,6 +113,24 @@ describeWithBothReadPaths("Database recovery", () => {
     await using map = await VersionedMap.open(level);
     expect(() => map.get("key0")).to.throw(DndError, "I/O error");
 
+    await expectRestoredByMerge(map, store.entries);
+  });
+
+  it("repairs a second bad block that appears days after the first", async () => {
+    let now = Date.now();
+    await using map = await openWithoutMaintenance(store.directory, { now: () => now });
+    watchCorruption(map);
+
+    for (const offset of [100_000, 900_000]) {
+      const { id } = map.witness.position;
+      editFile(store.tableFile, (bytes) => bytes.writeUInt8(bytes.readUInt8(offset) ^ 1, offset));
+      now += 2 * DAY_MS;
+      await map.collectGarbage();
+      await map.digestsReady;
+
+      expect(map.isUnrecoverable).to.equal(false);
+      expect(map.witness.position.id).not.to.equal(id);
+    }
     await expectRestoredByMerge(map, store.entries);
   });
 

@@ -153,8 +153,8 @@ export class Witness {
     this.#saveTimer ??= setTimeout(() => void this.touch(), SAVE_DELAY_MS).unref();
   }
 
-  recordSequence(snapshot: number): Promise<void> {
-    this.#record.snapshot = Math.max(this.#record.snapshot, snapshot);
+  recordSequence(sequence: number): Promise<void> {
+    this.#record.snapshot = Math.max(this.#record.snapshot, sequence);
     return this.touch();
   }
 
