@@ -29,5 +29,5 @@ export {
 } from "./node/member.ts";
 export type { GossipOptions } from "./node/options.ts";
 export type { ClusterOffer, ForeignNode } from "./swim/environment.ts";
-export type { MembershipSnapshot } from "./swim/snapshot.ts";
+export type { SavedMembership } from "./swim/saved_membership.ts";
 export type { Profile } from "./swim/timing.ts";

@@ -170,7 +170,7 @@ export class StaticCluster {
     const placement = new Placement({
       self: { id },
       peers: () => network.peersOf(id),
-      saveSnapshot: async () => {},
+      savePlacement: async () => {},
     });
     const events: ReplicationEmitter = new EventEmitter();
     const transport = network.transportOf(id);
@@ -244,14 +244,14 @@ export interface LiveNode extends WorkContext {
   readonly group: string | undefined;
   readonly map: VersionedMap;
   replicator: Replicator;
-  snapshot?: Uint8Array;
+  savedPlacement?: Uint8Array;
 }
 
 /** A cluster of complete replicators, which sync and rebalance in the background. */
 export class LiveCluster {
   readonly network: TestNetwork = new TestNetwork();
   readonly nodes: LiveNode[] = [];
-  /** Runs whenever a node has saved its placement snapshot. */
+  /** Runs whenever a node has saved its placement. */
   onSave: (node: LiveNode) => void = () => {};
   readonly #replicationFactor: ReplicationFactor;
   readonly #stopVirtualTime = startVirtualTime();
@@ -303,7 +303,7 @@ export class LiveCluster {
     return added;
   }
 
-  /** Starts a node's replicator from its last snapshot. */
+  /** Starts a node's replicator from its last saved placement. */
   start(node: LiveNode): void {
     const { id, group } = node;
     const replicator = new Replicator({
@@ -312,8 +312,8 @@ export class LiveCluster {
       replicationFactor: this.#replicationFactor,
       peers: () => this.network.peersOf(id),
       transport: this.network.transportOf(id),
-      saveSnapshot: async (bytes) => {
-        node.snapshot = bytes;
+      savePlacement: async (bytes) => {
+        node.savedPlacement = bytes;
         this.onSave(node);
       },
     });

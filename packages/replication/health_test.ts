@@ -206,7 +206,7 @@ describe("failureTolerance", () => {
     const placement = new Placement({
       self: { id: "alone" },
       peers: () => [],
-      saveSnapshot: async () => {},
+      savePlacement: async () => {},
     });
     const reachable = new Map([
       ["alone", { inSync: placement.states.inSync, isWritable: true, unreachableIds: [] }],

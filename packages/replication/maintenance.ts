@@ -230,7 +230,7 @@ export class MaintenanceLoop {
     const comparedAt = performance.now();
     const { sessions, reconciled, hasBacklog } = await this.#antiEntropy.runCycle(plan);
     for (const [peerId, partitions] of reconciled) {
-      this.horizon.pass?.recordReconciled(peerId, partitions, comparedAt);
+      this.horizon.repairPass?.recordReconciled(peerId, partitions, comparedAt);
     }
 
     if (this.#discovery.isComplete) {

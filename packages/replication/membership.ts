@@ -100,13 +100,14 @@ export class Membership {
   ): Promise<void> {
     const { map } = this.#context;
     // The horizon may advance before the members know this node, and must not pass the entries that
-    // it brings. A time in the future counts as no pass, and the first pass replaces it.
+    // it brings. A time in the future counts as no repair pass, and the first repair pass replaces
+    // it.
     const required = requiredRepairedAt(table.horizon?.timeMs ?? 0);
     const hour = Math.floor(map.clock.now() / HOUR_MS) * HOUR_MS;
     const repairedAt = map.size > 0 ? Math.max(hour, required) + TOMBSTONE_GRACE_MS : required;
     const isNew = map.repairedAt === 0 && map.size === 0;
-    const makesPasses = this.#options.isEphemeral !== true;
-    if (makesPasses && (isNew || isMoving) && map.repairedAt !== repairedAt) {
+    const makesRepairPasses = this.#options.isEphemeral !== true;
+    if (makesRepairPasses && (isNew || isMoving) && map.repairedAt !== repairedAt) {
       await map.saveRepairedAt(repairedAt);
     }
 

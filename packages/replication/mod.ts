@@ -19,7 +19,7 @@
  *       [...nodes.keys()]
  *         .filter((peerId) => peerId !== id)
  *         .map((peerId) => ({ id: peerId, address: peerId, isAlive: true })),
- *     saveSnapshot: async () => {},
+ *     savePlacement: async () => {},
  *     transport: (peer, { name, body }) => nodes.get(peer.id)!.handleRpc(name, body),
  *   });
  *   const { membership } = replicator;
@@ -80,7 +80,7 @@ export type { Membership } from "./membership.ts";
 export type { NodeStatus } from "./node_status.ts";
 export type { Peer, PlacementMember } from "./peer.ts";
 export { unreachableMembers } from "./peers/peer_status.ts";
-export type { SnapshotProblem } from "./placement/snapshot_seal.ts";
+export type { SealProblem } from "./placement/placement_seal.ts";
 export {
   ownScoreOf,
   preferenceList,

@@ -70,8 +70,8 @@ export class NodeStatus {
 
   /**
    * Tombstones from before this time are purged, in milliseconds since the Unix epoch. In a healthy
-   * cluster it is one to three hours old. Undefined until all members have made their first pass,
-   * and in an ephemeral cluster.
+   * cluster it is one to three hours old. Undefined until all members have made their first repair
+   * pass, and in an ephemeral cluster.
    */
   get purgeHorizon(): number | undefined {
     const { time } = this.#context.placement.routingTable.horizon;

@@ -13,7 +13,7 @@ import type { MaintenanceOptions } from "./maintenance.ts";
 import { Membership } from "./membership.ts";
 import { NodeStatus, type StatusOptions } from "./node_status.ts";
 import { Placement } from "./placement/placement.ts";
-import { type SealOptions, SnapshotSeal } from "./placement/snapshot_seal.ts";
+import { type SealOptions, PlacementSeal } from "./placement/placement_seal.ts";
 import type { Quarantine } from "./replica/quarantine.ts";
 import { RequestCoordinator } from "./request_coordinator.ts";
 import type { RpcHandler } from "./rpc/transport.ts";
@@ -48,13 +48,13 @@ export class Replicator {
   readonly handleRpc: RpcHandler;
   /** Measures this node's absence from its cluster, for {@linkcode Membership.rejoin}. */
   readonly quarantine: Pick<Quarantine, "isOutdated" | "lastInMajorityAt" | "observePeers">;
-  /** What this node has found in its snapshot, and what the caller must keep beside it. */
-  readonly seal: Readonly<Pick<SnapshotSeal, "problem" | "storeId" | "expectsPeers">>;
+  /** What this node has found in its saved placement, and what the caller must keep beside it. */
+  readonly seal: Readonly<Pick<PlacementSeal, "problem" | "storeId" | "expectsPeers">>;
   readonly #components: RunningComponents;
 
   constructor(options: ReplicatorOptions) {
     const { map, founding, pacer = new Pacer(), tasks = new TaskList() } = options;
-    const seal = new SnapshotSeal(map, options);
+    const seal = new PlacementSeal(map, options);
     const placement = new Placement(seal.placementOptions);
     placement.states.markComplete(seal.unconfirmedPartitions);
     const isNewcomer = placement.states.registered.size === 0 && seal.problem !== "corrupted";
@@ -73,8 +73,9 @@ export class Replicator {
 
     if (seal.problem !== undefined) {
       // Save the downgraded placement at once. If the store is an older copy, new writes would soon
-      // raise its commit number to that of the old snapshot, and the next start would trust that
-      // snapshot. Ignoring a failure is safe, because the maintenance loop retries the save.
+      // raise its commit number to that of the old saved placement, and the next start would trust
+      // that saved placement. Ignoring a failure is safe, because the maintenance loop retries the
+      // save.
       placement.save().catch(() => undefined);
     }
   }
@@ -88,7 +89,7 @@ export class Replicator {
     }
     await Promise.all([maintenance.close(), hintDelivery.close()]);
     // This save only updates the store's commit number in the seal. Ignoring a failure is safe,
-    // because the previous snapshot remains valid.
+    // because the previous saved placement remains valid.
     await this.#components.placement.save().catch(() => undefined);
   }
 }

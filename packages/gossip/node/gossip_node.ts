@@ -5,7 +5,7 @@ import { parseHostPort } from "../net/host_port.ts";
 import { initialClusterId } from "../swim/discovery/cluster_identity.ts";
 import type { ClusterOffer, ForeignNode } from "../swim/environment.ts";
 import type { ShutdownState } from "../swim/membership/graceful_leave.ts";
-import type { MembershipSnapshot } from "../swim/snapshot.ts";
+import type { SavedMembership } from "../swim/saved_membership.ts";
 import { ApplicationHooks } from "./application_hooks.ts";
 import type { EngineEvent } from "./engine/engine.ts";
 import { monotonicMs } from "./engine/monotonic_clock.ts";
@@ -29,8 +29,8 @@ export interface GossipEvents {
   /** An older process has this node's id. This node is no longer a member and should be stopped. */
   conflict: [message: string];
 
-  /** The seeds or the cluster id have changed, so `snapshot()` should be saved again. */
-  snapshot: [];
+  /** The seeds or the cluster id have changed, so `savedMembership()` should be saved again. */
+  saveNeeded: [];
 
   /** A node has been added to {@linkcode GossipNode.foreignNodes}. */
   foreign: [node: ForeignNode];
@@ -90,7 +90,7 @@ export class GossipNode extends EventEmitter<GossipEvents> {
     this.#logger = safeLogger(options.logger);
     this.#cache = new MemberCache(this.id, initialClusterId(options));
     this.#hooks = new ApplicationHooks(options, this.#engine, this.#logger);
-    this.#uptimeOriginMs = monotonicMs() - (options.snapshot?.uptimeMs ?? 0);
+    this.#uptimeOriginMs = monotonicMs() - (options.savedMembership?.uptimeMs ?? 0);
   }
 
   /** The advertised `host:port`. Empty until the node has started. */
@@ -134,9 +134,9 @@ export class GossipNode extends EventEmitter<GossipEvents> {
     return [...this.#seeds.values()];
   }
 
-  /** Returns the state to persist and to pass as the `snapshot` option after a restart. */
-  snapshot(): MembershipSnapshot {
-    return this.#cache.snapshot(monotonicMs() - this.#uptimeOriginMs);
+  /** Returns the state to persist and to pass as the `savedMembership` option after a restart. */
+  savedMembership(): SavedMembership {
+    return this.#cache.savedMembership(monotonicMs() - this.#uptimeOriginMs);
   }
 
   /**
@@ -303,10 +303,10 @@ export class GossipNode extends EventEmitter<GossipEvents> {
       }
       case "addresses-changed":
         this.#setSeeds(event.seeds);
-        this.#emitSafely("snapshot");
+        this.#emitSafely("saveNeeded");
         return;
       case "cluster-changed":
-        this.#emitSafely("snapshot");
+        this.#emitSafely("saveNeeded");
         return;
       case "cluster-offered":
         this.#emitSafely("offer", event.offer);

@@ -85,15 +85,15 @@ describe("GossipNode", () => {
     expect(a.members().map(({ name }) => name)).to.deep.equal(["a"]);
   });
 
-  it("keeps the state of a forgotten member in its snapshot", async () => {
+  it("keeps the state of a forgotten member in its saved membership", async () => {
     const [a, b] = await startPair();
 
     await stopAndForget(b, a);
 
-    expect([...memberStates(a.snapshot())]).to.deep.equal([[b.id, "forgotten"]]);
+    expect([...memberStates(a.savedMembership())]).to.deep.equal([[b.id, "forgotten"]]);
   });
 
-  it("recognises a member that restarts with a new port and no snapshot", async () => {
+  it("recognises a member that restarts with a new port and no saved membership", async () => {
     const [a, b] = await startPair();
     await b.stop();
     await waitUntil(() => stateOf(a, "b") === "stopped");
@@ -111,12 +111,14 @@ describe("GossipNode", () => {
     const restarted = await cluster.start({
       id: b.id,
       name: "b",
-      snapshot: b.snapshot(),
+      savedMembership: b.savedMembership(),
       async onForgotten() {
         statesDuringCallback.push(stateOf(a, "b"));
       },
     });
-    await waitUntil(() => stateOf(a, "b") === "alive" && restarted.snapshot().generation === 1);
+    await waitUntil(
+      () => stateOf(a, "b") === "alive" && restarted.savedMembership().generation === 1,
+    );
 
     expect(statesDuringCallback).to.deep.equal([undefined]);
   });
@@ -128,7 +130,7 @@ describe("GossipNode", () => {
     let callCount = 0;
 
     const onForgotten = () => Promise.resolve(void callCount++);
-    await cluster.start({ id: b.id, name: "b", snapshot: b.snapshot(), onForgotten });
+    await cluster.start({ id: b.id, name: "b", savedMembership: b.savedMembership(), onForgotten });
     await waitUntil(() => stateOf(a, "b") === "alive");
 
     expect(callCount).to.equal(1);
@@ -142,7 +144,7 @@ describe("GossipNode", () => {
     const onForgotten = () => new Promise<void>((resolve) => (finishCallback = resolve));
     const restarted = await cluster.start({
       id: b.id,
-      snapshot: b.snapshot(),
+      savedMembership: b.savedMembership(),
       onForgotten,
       logger,
     });
@@ -162,13 +164,13 @@ describe("GossipNode", () => {
     await b.stop();
     await waitUntil(() => stateOf(c, "b") === "stopped");
     await c.stop();
-    const snapshot = c.snapshot();
+    const savedMembership = c.savedMembership();
     let refusalCount = 0;
 
     const restarted = await cluster.start({
       id: c.id,
       name: "c",
-      snapshot: { ...snapshot, uptimeMs: snapshot.uptimeMs + 7 * 86_400_000 },
+      savedMembership: { ...savedMembership, uptimeMs: savedMembership.uptimeMs + 7 * 86_400_000 },
       mayForget() {
         refusalCount++;
         return Promise.resolve(false);

@@ -1,6 +1,6 @@
 import { MemberState } from "@dnd/protocol";
 import type { MemberRecord } from "../swim/membership/member_record.ts";
-import type { MembershipSnapshot } from "../swim/snapshot.ts";
+import type { SavedMembership } from "../swim/saved_membership.ts";
 
 /** Application data that a member gossips about itself: a JSON object of at most 512 bytes. */
 export interface Metadata {
@@ -72,11 +72,12 @@ export interface Seed {
 const STATE_NAMES = ["alive", "suspect", "dead", "stopped", "left", "forgotten"] as const;
 
 /**
- * Returns the state of every other member in a snapshot, by id. Unlike `GossipNode.members()`, the
- * result includes the members that have left or were forgotten, and it needs no running node.
+ * Returns the state of every other member in a saved membership, by id. Unlike
+ * `GossipNode.members()`, the result includes the members that have left or were forgotten, and it
+ * needs no running node.
  */
-export function memberStates(snapshot: MembershipSnapshot): Map<string, MemberStateName> {
-  return new Map(snapshot.members.map(({ update }) => [update.id, stateName(update.state)]));
+export function memberStates(savedMembership: SavedMembership): Map<string, MemberStateName> {
+  return new Map(savedMembership.members.map(({ update }) => [update.id, stateName(update.state)]));
 }
 
 /** Converts the protocol's record of a member to its public form. */
@@ -100,7 +101,10 @@ export function isCurrentMember(member: GossipMember | DepartedMember): member i
   return member.state !== "left" && member.state !== "forgotten";
 }
 
-/** The protocol ignores updates with an invalid state, so only an edited snapshot can have one. */
+/**
+ * The protocol ignores updates with an invalid state, so only an edited saved membership can have
+ * one.
+ */
 function stateName(state: MemberState): MemberStateName {
   return STATE_NAMES.find((name) => MemberState[name] === state) ?? "dead";
 }

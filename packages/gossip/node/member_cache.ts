@@ -1,14 +1,14 @@
 import { isDeepStrictEqual } from "node:util";
 import type { SwimEvent } from "../swim/environment.ts";
 import type { MemberRecord } from "../swim/membership/member_record.ts";
-import type { MembershipSnapshot, SnapshotMember } from "../swim/snapshot.ts";
+import type { SavedMembership, SavedMember } from "../swim/saved_membership.ts";
 import { type DepartedMember, type GossipMember, isCurrentMember, toMember } from "./member.ts";
 
-type SnapshotAddresses = Pick<MembershipSnapshot, "seeds" | "memberSeeds" | "ownAddresses">;
+type SavedAddresses = Pick<SavedMembership, "seeds" | "memberSeeds" | "ownAddresses">;
 
 /**
  * A copy of the member table, kept up to date from the protocol's events. The table itself lives on
- * the worker thread; this copy lets the main thread read members and take snapshots synchronously.
+ * the worker thread; this copy lets the main thread read and save the members synchronously.
  */
 export class MemberCache {
   /** Undefined while the node is waiting for one. */
@@ -19,7 +19,7 @@ export class MemberCache {
 
   /** The members that have left or were forgotten, except ephemeral ones, which never return. */
   readonly #tombstones = new Map<string, MemberRecord>();
-  #addresses: SnapshotAddresses = { seeds: [], memberSeeds: [], ownAddresses: [] };
+  #addresses: SavedAddresses = { seeds: [], memberSeeds: [], ownAddresses: [] };
 
   /** @param clusterId the cluster that the node is in when it starts, if any */
   constructor(selfId: string, clusterId: string | undefined) {
@@ -83,7 +83,7 @@ export class MemberCache {
     return member.self || isUnchanged ? undefined : member;
   }
 
-  snapshot(uptimeMs: number): MembershipSnapshot {
+  savedMembership(uptimeMs: number): SavedMembership {
     const others = [...this.#records.values()].filter(({ update }) => update.id !== this.#selfId);
     const self = this.#records.get(this.#selfId)?.update;
 
@@ -92,12 +92,12 @@ export class MemberCache {
       generation: self?.generation ?? 0,
       incarnation: self?.incarnation ?? 0,
       ...(this.clusterId === undefined ? {} : { clusterId: this.clusterId }),
-      members: [...others, ...this.#tombstones.values()].map(toSnapshotMember),
+      members: [...others, ...this.#tombstones.values()].map(toSavedMember),
       ...this.#addresses,
     };
   }
 }
 
-function toSnapshotMember({ update, stateChangedAtMs, rttMs }: MemberRecord): SnapshotMember {
+function toSavedMember({ update, stateChangedAtMs, rttMs }: MemberRecord): SavedMember {
   return rttMs === undefined ? { update, stateChangedAtMs } : { update, stateChangedAtMs, rttMs };
 }

@@ -7,7 +7,7 @@ import {
   MAX_NAME_BYTES,
   MEMBER_ID_PATTERN,
 } from "../swim/membership/member_update.ts";
-import type { MembershipSnapshot } from "../swim/snapshot.ts";
+import type { SavedMembership } from "../swim/saved_membership.ts";
 import { type Profile, TIMINGS } from "../swim/timing.ts";
 import type { GossipLogger } from "./logger.ts";
 import type { GossipMember, Metadata } from "./member.ts";
@@ -23,7 +23,7 @@ export interface GossipOptions {
   /** The `host[:port]` at which other members contact this node. Default: the bound address. */
   readonly advertise?: string;
 
-  /** The `host:port` addresses of nodes to join. Default: the seeds in `snapshot`. */
+  /** The `host:port` addresses of nodes to join. Default: the seeds in `savedMembership`. */
   readonly seeds?: readonly string[];
 
   /** The cluster name, 1 to 64 bytes. Packets of other clusters are dropped. Default: `dnd`. */
@@ -31,7 +31,7 @@ export interface GossipOptions {
 
   /**
    * The cluster id, 16 lowercase hexadecimal digits. Nodes with different ids refuse each other.
-   * With `null`, the node waits for {@linkcode GossipNode.setClusterId}. An id in `snapshot`
+   * With `null`, the node waits for {@linkcode GossipNode.setClusterId}. An id in `savedMembership`
    * takes precedence. Default: sixteen zeros.
    */
   readonly clusterId?: string | null;
@@ -66,8 +66,8 @@ export interface GossipOptions {
   /** Whether the application has data from before this start. Default: false. */
   readonly established?: boolean;
 
-  /** The result of {@linkcode GossipNode.snapshot} from before a restart. */
-  readonly snapshot?: MembershipSnapshot;
+  /** The result of {@linkcode GossipNode.savedMembership} from before a restart. */
+  readonly savedMembership?: SavedMembership;
 
   /** Default: no logging. */
   readonly logger?: GossipLogger;
@@ -111,7 +111,7 @@ export interface GossipSettings {
   readonly metadata: string;
   readonly ephemeral: boolean;
   readonly established: boolean;
-  readonly snapshot: MembershipSnapshot | undefined;
+  readonly savedMembership: SavedMembership | undefined;
 }
 
 const MAX_CLUSTER_NAME_BYTES = 64;
@@ -131,7 +131,7 @@ const OPTION_TYPES: Record<keyof GossipOptions, string> = {
   ephemeral: "boolean",
   established: "boolean",
   metadata: "object",
-  snapshot: "object",
+  savedMembership: "object",
   logger: "object",
   probe: "function",
   mayForget: "function",
@@ -158,19 +158,21 @@ export function resolveOptions(options: GossipOptions): GossipSettings {
     metadata: serializeMetadata(options.metadata ?? {}),
     ephemeral: options.ephemeral ?? false,
     established: options.established ?? false,
-    snapshot: options.snapshot,
+    savedMembership: options.savedMembership,
   };
 
   checkAddresses(settings);
   checkIdentity(settings, options.id);
   checkKeys(settings.keys);
 
-  const { profile, snapshot, address, keys } = settings;
+  const { profile, savedMembership, address, keys } = settings;
   if (!Object.hasOwn(TIMINGS, profile)) {
     throw invalidOption("profile", profile, "local, lan or wan");
   }
-  if (snapshot !== undefined && !isSnapshot(snapshot)) {
-    throw new TypeError("Invalid snapshot: expected the result of GossipNode.snapshot()");
+  if (savedMembership !== undefined && !isSavedMembership(savedMembership)) {
+    throw new TypeError(
+      "Invalid savedMembership: expected the result of GossipNode.savedMembership()",
+    );
   }
   if (!isLoopback(address) && keys.length === 0 && !options.insecure) {
     throw new TypeError(
@@ -269,7 +271,7 @@ function checkIdentity({ cluster, clusterId, name }: GossipSettings, id: string 
   }
 }
 
-function isSnapshot({ members, incarnation, clusterId }: MembershipSnapshot): boolean {
+function isSavedMembership({ members, incarnation, clusterId }: SavedMembership): boolean {
   if (!Array.isArray(members) || !Number.isSafeInteger(incarnation)) {
     return false;
   }

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import type { MembershipSnapshot } from "../swim/snapshot.ts";
+import type { SavedMembership } from "../swim/saved_membership.ts";
 import { type GossipOptions, resolveOptions } from "./options.ts";
 
 describe("resolveOptions()", () => {
@@ -27,8 +27,8 @@ describe("resolveOptions()", () => {
     expectRejected({ seeds: ["a:b:c"] }, "host:port");
   });
 
-  it("rejects a malformed snapshot", () => {
-    expectRejected({ snapshot: {} as MembershipSnapshot }, "Invalid snapshot");
+  it("rejects a malformed saved membership", () => {
+    expectRejected({ savedMembership: {} as SavedMembership }, "Invalid savedMembership");
   });
 
   it("rejects metadata that is too large", () => {

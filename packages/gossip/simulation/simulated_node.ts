@@ -12,7 +12,7 @@ import type {
   SwimEvent,
 } from "../swim/environment.ts";
 import type { Random } from "../swim/random.ts";
-import type { MembershipSnapshot } from "../swim/snapshot.ts";
+import type { SavedMembership } from "../swim/saved_membership.ts";
 import { Swim } from "../swim/swim.ts";
 import type { VirtualClock } from "./virtual_clock.ts";
 
@@ -27,7 +27,7 @@ export type SimulatedNodeOptions = Pick<
   | "name"
   | "profile"
   | "seeds"
-  | "snapshot"
+  | "savedMembership"
 >;
 
 /** The events of a {@linkcode SimulatedNode}. */
@@ -79,8 +79,8 @@ export class SimulatedNode extends EventEmitter<SimulatedNodeEvents> {
   readonly #host: SimulatedHost;
   #cache: MemberCache;
 
-  /** The snapshot that the next process starts from. */
-  #savedSnapshot: MembershipSnapshot | undefined;
+  /** The saved membership that the next process starts from. */
+  #savedMembership: SavedMembership | undefined;
 
   /** The simulation time that corresponds to an uptime of zero. */
   #uptimeOriginMs = 0;
@@ -98,7 +98,7 @@ export class SimulatedNode extends EventEmitter<SimulatedNodeEvents> {
     this.#options = options;
     this.#host = host;
     this.#cache = new MemberCache(this.id, undefined);
-    this.#savedSnapshot = options.snapshot;
+    this.#savedMembership = options.savedMembership;
   }
 
   /** Whether the process exists, even if it is paused. */
@@ -106,7 +106,7 @@ export class SimulatedNode extends EventEmitter<SimulatedNodeEvents> {
     return this.#swim !== undefined;
   }
 
-  /** Starts the process from the previous one's snapshot. Does nothing if it is running. */
+  /** Starts the process from the previous one's saved membership. Does nothing if it is running. */
   start(): void {
     if (this.isRunning) {
       return;
@@ -115,10 +115,10 @@ export class SimulatedNode extends EventEmitter<SimulatedNodeEvents> {
     const options = this.#options;
     this.#cache = new MemberCache(
       this.id,
-      initialClusterId({ ...options, snapshot: this.#savedSnapshot }),
+      initialClusterId({ ...options, savedMembership: this.#savedMembership }),
     );
     this.foreignNodes = [];
-    this.#uptimeOriginMs = this.#host.clock.nowMs - (this.#savedSnapshot?.uptimeMs ?? 0);
+    this.#uptimeOriginMs = this.#host.clock.nowMs - (this.#savedMembership?.uptimeMs ?? 0);
     this.#swim = new Swim(
       {
         id: this.id,
@@ -129,7 +129,7 @@ export class SimulatedNode extends EventEmitter<SimulatedNodeEvents> {
         name: options.name ?? this.address,
         metadata: serializeMetadata(options.metadata ?? {}),
         ephemeral: options.ephemeral ?? false,
-        snapshot: this.#savedSnapshot,
+        savedMembership: this.#savedMembership,
       },
       this.#createEnvironment(),
     );
@@ -141,9 +141,9 @@ export class SimulatedNode extends EventEmitter<SimulatedNodeEvents> {
     return this.#cache.members();
   }
 
-  /** See `GossipNode.snapshot`. */
-  snapshot(): MembershipSnapshot {
-    return this.#cache.snapshot(this.#uptimeMs());
+  /** See `GossipNode.savedMembership`. */
+  savedMembership(): SavedMembership {
+    return this.#cache.savedMembership(this.#uptimeMs());
   }
 
   /** Adds seeds and contacts them. */
@@ -181,13 +181,13 @@ export class SimulatedNode extends EventEmitter<SimulatedNodeEvents> {
     this.#swim?.shutDown(MemberState.left);
   }
 
-  /** Ends the process at once, like SIGKILL. Its snapshot survives. */
+  /** Ends the process at once, like SIGKILL. Its saved membership survives. */
   kill(): void {
     if (!this.isRunning) {
       return;
     }
 
-    this.#savedSnapshot = this.snapshot();
+    this.#savedMembership = this.savedMembership();
     this.#swim = undefined;
     this.#backlog = undefined;
   }

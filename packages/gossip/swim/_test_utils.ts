@@ -1,6 +1,6 @@
 import { MemberState, type MemberUpdate } from "@dnd/protocol";
 import { createSimulation, type SimulatedNode, type Simulation } from "../simulation/mod.ts";
-import type { MembershipSnapshot } from "./snapshot.ts";
+import type { SavedMembership } from "./saved_membership.ts";
 
 /** Returns a valid update about an alive member, with the given fields replaced. */
 export function memberUpdate(fields: Partial<MemberUpdate> = {}): MemberUpdate {
@@ -20,8 +20,8 @@ export function memberUpdate(fields: Partial<MemberUpdate> = {}): MemberUpdate {
   };
 }
 
-/** Returns the snapshot of a node that knows these members. */
-export function snapshotOf(updates: readonly MemberUpdate[]): MembershipSnapshot {
+/** Returns the saved membership of a node that knows these members. */
+export function savedMembershipOf(updates: readonly MemberUpdate[]): SavedMembership {
   return {
     uptimeMs: 0,
     generation: 0,

@@ -1,7 +1,7 @@
 import type { MessageInput } from "@dnd/protocol";
 import type { MemberRecord } from "./membership/member_record.ts";
 import type { Random } from "./random.ts";
-import type { SnapshotMember } from "./snapshot.ts";
+import type { SavedMember } from "./saved_membership.ts";
 
 /**
  * The protocol's only access to the outside world. The code in `swim/` opens no socket, sets no
@@ -54,8 +54,11 @@ export type SeedState = "answered" | "silent" | "self" | "waiting" | "foreign";
 export interface ClusterOffer {
   readonly clusterId: string;
 
-  /** The member that this node has heard from, as it belongs in a snapshot with that cluster id. */
-  readonly member: SnapshotMember;
+  /**
+   * The member that this node has heard from, as it belongs in a saved membership with that cluster
+   * id.
+   */
+  readonly member: SavedMember;
 }
 
 /** A node of another cluster that is a seed of this node, or has this node as a seed. */
@@ -101,7 +104,7 @@ export type SwimEvent =
   | { readonly type: "node-waiting"; readonly address: string }
   /** The list of the nodes with which a join keeps failing has changed. */
   | { readonly type: "foreign-nodes"; readonly nodes: readonly ForeignNode[] }
-  /** The addresses that belong in a `MembershipSnapshot` have changed. */
+  /** The addresses that belong in a `SavedMembership` have changed. */
   | {
       readonly type: "addresses-changed";
       readonly seeds: readonly string[];

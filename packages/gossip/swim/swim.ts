@@ -36,7 +36,7 @@ import type { MemberRecord } from "./membership/member_record.ts";
 import { isDown } from "./membership/member_update.ts";
 import { reapMembers } from "./membership/reaper.ts";
 import { PacketHandler } from "./packet_handler.ts";
-import type { MembershipSnapshot, SnapshotMember } from "./snapshot.ts";
+import type { SavedMembership, SavedMember } from "./saved_membership.ts";
 import { type Profile, TIMINGS } from "./timing.ts";
 
 /** A node's identity and settings. `GossipOptions` documents the fields. */
@@ -47,7 +47,7 @@ export interface SwimOptions {
   readonly name: string;
   readonly ephemeral: boolean;
   readonly clusterId?: string | null;
-  readonly snapshot?: MembershipSnapshot;
+  readonly savedMembership?: SavedMembership;
 
   /** The advertised `host:port`. */
   readonly address: string;
@@ -65,7 +65,7 @@ const MIN_PAUSE_MS = 200;
 /** One node's instance of the protocol. */
 export class Swim {
   readonly #context: SwimContext;
-  readonly #snapshot: MembershipSnapshot | undefined;
+  readonly #savedMembership: SavedMembership | undefined;
   readonly #suspicions: Suspicions;
   readonly #failureDetector: FailureDetector;
   readonly #foreignNodes: ForeignNodes;
@@ -75,7 +75,7 @@ export class Swim {
   readonly #packetHandler: PacketHandler;
 
   constructor(options: SwimOptions, environment: Environment) {
-    const { cluster, profile, snapshot } = options;
+    const { cluster, profile, savedMembership } = options;
     const context = createContext(initialUpdate(options, environment), {
       cluster,
       identity: { id: initialClusterId(options) },
@@ -84,7 +84,7 @@ export class Swim {
     });
 
     this.#context = context;
-    this.#snapshot = snapshot;
+    this.#savedMembership = savedMembership;
     this.#suspicions = new Suspicions(context);
     this.#failureDetector = new FailureDetector(context, this.#suspicions);
     this.#foreignNodes = new ForeignNodes(context);
@@ -100,15 +100,15 @@ export class Swim {
     return [...up, ...down];
   }
 
-  /** Restores the snapshot, starts the periodic tasks, and contacts the cluster. */
+  /** Restores the saved membership, starts the periodic tasks, and contacts the cluster. */
   start(seeds: readonly string[]): void {
     const { environment, table, membership } = this.#context;
     environment.notify({ type: "member-changed", member: table.self });
 
-    for (const member of this.#snapshot?.members ?? []) {
+    for (const member of this.#savedMembership?.members ?? []) {
       membership.restore(member);
     }
-    this.#seeds.restore(seeds, this.#snapshot);
+    this.#seeds.restore(seeds, this.#savedMembership);
 
     this.#failureDetector.startProtocolPeriod();
     this.#reconnectAndReap();
@@ -121,7 +121,7 @@ export class Swim {
   }
 
   /** Enters a cluster, and announces this node to the seeds. See `GossipNode.setClusterId`. */
-  setClusterId(clusterId: string, member?: SnapshotMember): void {
+  setClusterId(clusterId: string, member?: SavedMember): void {
     const { environment, identity, table, membership } = this.#context;
     if (!table.isEmpty) {
       throw new Error(`Cannot move to cluster ${clusterId}: this node has already had peers`);
@@ -229,7 +229,7 @@ export class Swim {
 }
 
 function initialUpdate(options: SwimOptions, environment: Environment): MemberUpdate {
-  const startedAtUs = firstIncarnation(environment, options.snapshot?.incarnation ?? 0);
+  const startedAtUs = firstIncarnation(environment, options.savedMembership?.incarnation ?? 0);
 
   return {
     id: options.id,
@@ -237,7 +237,7 @@ function initialUpdate(options: SwimOptions, environment: Environment): MemberUp
     address: options.address,
     metadata: options.metadata,
     ephemeral: options.ephemeral,
-    generation: options.snapshot?.generation ?? 0,
+    generation: options.savedMembership?.generation ?? 0,
     incarnation: startedAtUs,
     startedAtUs,
     state: MemberState.alive,

@@ -23,7 +23,7 @@ export async function sloppyWrite(
 ): Promise<void> {
   const { map, placement, rpc, hints } = context;
   // An isolated node with a slow clock may date a delete before the purge horizon, and would purge
-  // it before any peer has it. The time of its last pass is known to have come.
+  // it before any peer has it. The time of its last repair pass is known to have come.
   const entry = map.clock.isUnsupported ? restartGraceIfLate(written, map.repairedAt) : written;
   const partition = partitionOf(entry.key);
   const isReplica = placement.states.acceptsWrites(partition);

@@ -33,7 +33,7 @@ export interface HeartbeatResult {
   shared: PartitionSet;
   /** The partitions for which the peer is in sync. */
   inSync: PartitionSet;
-  /** The hour of the peer's last pass, or 0. */
+  /** The hour of the peer's last repair pass, or 0. */
   repairedAt: number;
 }
 

@@ -2,10 +2,10 @@
 // `tombstone_gc = repair`. A fixed grace period cannot know that: a short one undoes deletes after
 // an outage, and a long one buries the live keys under a week of tombstones.
 //
-// Each member makes one pass an hour (pass.ts), saves that hour in its store as `repairedAt`, and
-// states it in every response. The *purge horizon* is an hour before the lowest `repairedAt` of all
-// members, which leaves time for writes in flight and for clocks that disagree. Any node that has
-// heard from all members advances it, and the routing table spreads it.
+// Each member makes one repair pass an hour (repair_pass.ts), saves that hour in its store as
+// `repairedAt`, and states it in every response. The *purge horizon* is an hour before the lowest
+// `repairedAt` of all members, which leaves time for writes in flight and for clocks that disagree.
+// Any node that has heard from all members advances it, and the routing table spreads it.
 //
 // A member that is down therefore holds the horizon. So does one that was replaced automatically,
 // for a week, because nobody has decided that its data is lost. A store that the horizon has passed
@@ -27,13 +27,13 @@ import {
 import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
 import { mayHaveData } from "../replica/digests.ts";
 import { purgeHorizonOf } from "../replica/replica.ts";
-import { type Obstacle, Pass } from "./pass.ts";
+import { type Obstacle, RepairPass } from "./repair_pass.ts";
 
 /** The horizon of a healthy cluster is less than three hours old. */
 const HELD_AFTER_MS = 6 * HOUR_MS;
 
 /** After an outage, a pass gets this long before it is blamed for the horizon's age. */
-const SLOW_PASS_MS = HOUR_MS / 2;
+const SLOW_REPAIR_PASS_MS = HOUR_MS / 2;
 
 /** How long a restarted sole member gives unknown members to contact it. */
 const SOLE_MEMBER_WAIT_MS = 10 * 60_000;
@@ -54,7 +54,7 @@ export class PurgeHorizon {
   /** The latest heartbeat of each live peer, if it was sent after the members last changed. */
   readonly #heartbeats = new Map<string, HeartbeatResult>();
   #members = { ids: "", changedAt: -Infinity };
-  #pass: Pass | undefined;
+  #pass: RepairPass | undefined;
   #obstacle: Obstacle | undefined;
 
   constructor(
@@ -70,7 +70,7 @@ export class PurgeHorizon {
   }
 
   /** The pass that is under way, if any. */
-  get pass(): Pass | undefined {
+  get repairPass(): RepairPass | undefined {
     return this.#pass;
   }
 
@@ -135,7 +135,7 @@ export class PurgeHorizon {
   async update(sweptUpTo: number): Promise<void> {
     const { map, placement } = this.#context;
     if (map.clock.isConfirmed && !this.#isEphemeral) {
-      await this.#continuePass(sweptUpTo);
+      await this.#continueRepairPass(sweptUpTo);
       await this.#advance();
     }
     // A node that forgot a horizon in a crash would accept the values whose tombstones it purged.
@@ -176,14 +176,14 @@ export class PurgeHorizon {
     }
   }
 
-  async #continuePass(sweptUpTo: number): Promise<void> {
+  async #continueRepairPass(sweptUpTo: number): Promise<void> {
     const { map } = this.#context;
     const hour = Math.floor(map.clock.confirmed() / HOUR_MS) * HOUR_MS;
 
     // A pass from the future began while this node's time was wrong.
     const pass = this.#pass;
-    if (pass?.epoch !== map.epoch || pass.hour > hour || !this.#needsPass(pass.hour)) {
-      this.#pass = this.#needsPass(hour) ? new Pass(this.#context, hour) : undefined;
+    if (pass?.epoch !== map.epoch || pass.hour > hour || !this.#needsRepairPass(pass.hour)) {
+      this.#pass = this.#needsRepairPass(hour) ? new RepairPass(this.#context, hour) : undefined;
     }
 
     this.#obstacle = this.#pass?.findObstacle(sweptUpTo);
@@ -196,7 +196,7 @@ export class PurgeHorizon {
   /**
    * A `repairedAt` from the future is replaced too, once that would not make the store outdated.
    */
-  #needsPass(hour: number): boolean {
+  #needsRepairPass(hour: number): boolean {
     const { map, placement } = this.#context;
     if (this.#mayBeCopyOfFounder) {
       return false;
@@ -263,7 +263,7 @@ export class PurgeHorizon {
 
     // A member that is down also blocks the passes of the others, which are not to blame for that.
     const passMs = performance.now() - (this.#pass?.startedAt ?? Infinity);
-    if (down.length > 0 || this.#obstacle === undefined || passMs < SLOW_PASS_MS) {
+    if (down.length > 0 || this.#obstacle === undefined || passMs < SLOW_REPAIR_PASS_MS) {
       return [...replaced, ...down];
     }
     const member = this.#obstacle.kind === "peer" ? this.#obstacle.peerId : placement.self.id;

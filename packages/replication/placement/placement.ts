@@ -31,10 +31,10 @@ export interface PlacementOptions {
   peers(): readonly Peer[];
   /** Returns whether `peers()` is empty only because the caller is starting. Default: false. */
   isLoadingMembers?(): boolean;
-  /** The bytes last passed to `saveSnapshot`. Absent for a new node. */
-  snapshot?: Uint8Array | undefined;
-  /** Stores a snapshot durably. Calls must take effect in order. */
-  saveSnapshot(snapshot: Uint8Array): Promise<void>;
+  /** The bytes last passed to `savePlacement`. Absent for a new node. */
+  savedPlacement?: Uint8Array | undefined;
+  /** Stores the placement durably. Calls must take effect in order. */
+  savePlacement(bytes: Uint8Array): Promise<void>;
 }
 
 /** The preference lists computed so far, and the inputs that they were computed from. */
@@ -64,8 +64,8 @@ export class Placement {
     this.self = options.self;
     this.#routingTable = new RoutingTable(options.self.id);
 
-    if (options.snapshot !== undefined) {
-      this.#restore(options.snapshot);
+    if (options.savedPlacement !== undefined) {
+      this.#restore(options.savedPlacement);
     }
   }
 
@@ -110,7 +110,7 @@ export class Placement {
     );
   }
 
-  /** Whether the last attempt to save a snapshot failed. */
+  /** Whether the last attempt to save the placement failed. */
   get hasUnsavedChanges(): boolean {
     return this.#hasUnsavedChanges;
   }
@@ -242,7 +242,7 @@ export class Placement {
    */
   async markOutOfSync(partitions: readonly number[]): Promise<void> {
     if (this.transition("markOutOfSync", partitions)) {
-      // The disk may be too full even for the snapshot. The maintenance loop then saves it later.
+      // The disk may be too full to save the placement. The maintenance loop then saves it later.
       await this.save().catch(() => undefined);
     }
   }
@@ -341,7 +341,7 @@ export class Placement {
 
   async save(): Promise<void> {
     const horizon = this.#routingTable.horizon.time;
-    const snapshot = encode("PlacementSnapshot", {
+    const bytes = encode("PlacementSnapshot", {
       table: this.#routingTable.toMessage(),
       inSyncPartitions: this.#states.inSync.toBytes(),
       damagedPartitions: this.#states.damaged.toBytes(),
@@ -349,7 +349,7 @@ export class Placement {
     });
 
     try {
-      await this.#options.saveSnapshot(snapshot);
+      await this.#options.savePlacement(bytes);
       this.#hasUnsavedChanges = false;
       this.#savedHorizon = horizon;
     } catch (cause) {
@@ -359,10 +359,10 @@ export class Placement {
     }
   }
 
-  #restore(snapshot: Uint8Array): void {
+  #restore(savedPlacement: Uint8Array): void {
     const { table, inSyncPartitions, damagedPartitions, copyCursors } = decode(
       "PlacementSnapshot",
-      snapshot,
+      savedPlacement,
     );
     this.copyCursors = copyCursors;
     this.#states.markDamaged(PartitionSet.fromBytes(damagedPartitions).toArray());

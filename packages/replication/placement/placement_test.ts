@@ -5,14 +5,14 @@ import { Placement } from "./placement.ts";
 
 describe("Placement", () => {
   let peers: Peer[];
-  let snapshot: Uint8Array;
+  let savedPlacement: Uint8Array;
   let placement: Placement;
 
   const options = {
     self: { id: "a" },
     peers: () => peers,
-    async saveSnapshot(bytes: Uint8Array) {
-      snapshot = bytes;
+    async savePlacement(bytes: Uint8Array) {
+      savedPlacement = bytes;
     },
   };
 
@@ -28,7 +28,7 @@ describe("Placement", () => {
 
     it("restores its partitions and the replication factor after a restart", async () => {
       await placement.save();
-      const restarted = new Placement({ ...options, snapshot });
+      const restarted = new Placement({ ...options, savedPlacement });
 
       expect(restarted.states.stateOf(0)).to.equal("lagging");
       expect(restarted.replicationFactor).to.equal(2);

@@ -5,9 +5,9 @@
 // The copy proves nothing. It starts only after this node has registered, so it misses no delete,
 // and the bootstrap still ends only on the sessions that follow it. Those also find the tombstones.
 //
-// A copy consists of *passes*, each with one source. The sessions of a cycle choose the next pass,
-// and wait while it runs. The cursor is a key, so after a failure another replica can continue.
-// It is saved with the placement, so a node that restarts continues as well.
+// A copy consists of *copy passes*, each with one source. The sessions of a cycle choose the next
+// pass, and wait while it runs. The cursor is a key, so after a failure another replica can
+// continue. It is saved with the placement, so a node that restarts continues as well.
 //
 // If a partition loses its majority during a pass, its sessions resume. The pass goes on beside
 // them, because after a brief outage the source would otherwise have to scan its values again.
@@ -34,7 +34,7 @@ const MAX_GROWTH_FACTOR = 2;
 /** A crash repeats about this much of a copy. Each save costs a few fsyncs. */
 const SAVE_INTERVAL_MS = 250;
 
-interface Pass {
+interface CopyPass {
   source: Peer;
   partitions: number[];
   after: string | undefined;
@@ -85,7 +85,7 @@ export class BulkCopy {
     const wanted = ALL_PARTITIONS.filter(
       (partition) => this.#isWanted(partition) && !this.#isCopied(partition),
     );
-    const pass = this.#choosePass(wanted, sessions);
+    const pass = this.#chooseCopyPass(wanted, sessions);
     if (pass === undefined) {
       this.#task?.end();
       this.#task = undefined;
@@ -108,7 +108,7 @@ export class BulkCopy {
     return this.#cursors.has(partition) && this.#cursors.get(partition) === undefined;
   }
 
-  /** Makes the cursors part of the placement's next snapshot. */
+  /** Makes the cursors part of the next saved placement. */
   #publishCursors(): void {
     this.#context.placement.copyCursors = [...new Set(this.#cursors.values())].map((after) => {
       const partitions = [...this.#cursors.keys()].filter(
@@ -140,9 +140,12 @@ export class BulkCopy {
   }
 
   /** Chooses the source with the most wanted partitions, and avoids one that has just failed. */
-  #choosePass(wanted: number[], sessions: ReadonlyMap<string, SyncResult>): Pass | undefined {
+  #chooseCopyPass(
+    wanted: number[],
+    sessions: ReadonlyMap<string, SyncResult>,
+  ): CopyPass | undefined {
     const eligible = wanted.filter((partition) => this.#hasQuorum(partition));
-    const passes: Pass[] = [];
+    const passes: CopyPass[] = [];
 
     for (const [id, { outcomes, size }] of sessions) {
       const source = this.#context.placement.findPeer(id);
@@ -163,14 +166,14 @@ export class BulkCopy {
       }
     }
 
-    const rank = ({ source, partitions }: Pass) =>
+    const rank = ({ source, partitions }: CopyPass) =>
       source.id === this.#failedSourceId ? 0 : partitions.length;
     // A member that is leaving has time, because it is the only one without a copy of its own.
-    const isLeaving = ({ source }: Pass) => Number(source.isLeaving === true);
+    const isLeaving = ({ source }: CopyPass) => Number(source.isLeaving === true);
     return passes.sort((a, b) => rank(b) - rank(a) || isLeaving(b) - isLeaving(a))[0];
   }
 
-  async #run(pass: Pass, task: Task, signal: AbortSignal): Promise<void> {
+  async #run(pass: CopyPass, task: Task, signal: AbortSignal): Promise<void> {
     const { partitions, keysPerPartition } = pass;
     // The copy brings no tombstones, but the filter also holds those that the store has already.
     const keyCount = keysPerPartition * partitions.length + this.#context.map.tombstoneCount;
@@ -187,7 +190,7 @@ export class BulkCopy {
   }
 
   async #copy(
-    { source, partitions, after, keysPerPartition }: Pass,
+    { source, partitions, after, keysPerPartition }: CopyPass,
     task: Task,
     signal: AbortSignal,
   ): Promise<void> {

@@ -12,8 +12,8 @@
 // - A forgotten member may have been absent for the whole grace period. Until it has measured its
 //   absence, in confirmed time, the members refuse its RPCs, and it refuses theirs. The first check
 //   does not cover this: tombstones also go after a week while the horizon is held, and
-//   `repairedAt` cannot measure the absence, because it stands still on a running member whose pass
-//   is blocked.
+//   `repairedAt` cannot measure the absence, because it stands still on a running member whose
+//   repair pass is blocked.
 import { DndError } from "@dnd/api";
 import {
   performance,

@@ -29,7 +29,7 @@ describe("Quarantine", () => {
   const placement = new Placement({
     self: { id: "self" },
     peers: () => [],
-    saveSnapshot: async () => {},
+    savePlacement: async () => {},
   });
   const work = { pacer: new Pacer(), tasks: new TaskList() };
 

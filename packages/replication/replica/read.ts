@@ -97,8 +97,8 @@ export async function readBatch(
 
 /**
  * Restarts the grace of an old tombstone that this node has kept without being an in-sync replica.
- * The replicas may have made their passes without it, so the purge horizon could pass it right
- * after the handoff, which needs to reach only a majority of them.
+ * The replicas may have made their repair passes without it, so the purge horizon could pass it
+ * right after the handoff, which needs to reach only a majority of them.
  */
 export function withHandoffGrace(
   context: Pick<ReplicaContext, "map" | "placement">,

@@ -47,7 +47,7 @@ export function trackSuspects(context: Context): SuspectTest {
 
 /** Whether a record is a value so old that a later tombstone of its key may have been purged. */
 export function mayHaveOutlivedTombstone(context: Context, record: Entry | EntryHeader): boolean {
-  // While this node was down, the horizon may have advanced to an hour before its last pass.
+  // While this node was down, the horizon may have advanced to an hour before its last repair pass.
   const { repairedAt, clock } = context.map;
   const horizon = Math.max(
     purgeHorizonOf(context),
@@ -65,11 +65,11 @@ export function watchForDamage({ map, placement }: Context): void {
   let saved = Promise.resolve();
   map.on("corruption", (partition) => {
     if (placement.markDamaged(partition === undefined ? ALL_PARTITIONS : [partition])) {
-      // The disk may be too full even for the snapshot. The maintenance loop then saves it later.
+      // The disk may be too full to save the placement. The maintenance loop then saves it later.
       saved = placement.save().catch(() => undefined);
     }
   });
-  // A repaired key looks intact, so after a crash only the snapshot can tell of the damage.
+  // A repaired key looks intact, so after a crash only the saved placement can tell of the damage.
   map.writer.beforeRepair = () => saved;
 
   // The process that found the damage may have ended before it had checked every key. A bootstrap

@@ -10,7 +10,7 @@ import { Replicator } from "../replicator.ts";
 
 describe("a replica that has lost a LevelDB table", () => {
   const network = new TestNetwork();
-  const snapshots = new Map<string, Uint8Array>();
+  const savedPlacements = new Map<string, Uint8Array>();
   let root: string;
 
   before(() => (root = mkdtempSync(join(tmpdir(), "dnd-test-"))));
@@ -24,8 +24,8 @@ describe("a replica that has lost a LevelDB table", () => {
       replicationFactor: 2,
       peers: () => network.peersOf(id),
       transport: network.transportOf(id),
-      snapshot: snapshots.get(id),
-      saveSnapshot: async (snapshot) => void snapshots.set(id, snapshot),
+      savedPlacement: savedPlacements.get(id),
+      savePlacement: async (bytes) => void savedPlacements.set(id, bytes),
       quarantineLocation: () => join(root, "quarantine"),
     });
     network.attach(id, {

@@ -72,8 +72,8 @@ export async function mergeWhatFits(
 
 /**
  * A push or a read repair can arrive after this node has released its partition, and with it the
- * tombstones. The node's last pass would not cover an old value that it stored now, so the replicas
- * could purge that value's tombstone before the handoff.
+ * tombstones. The node's last repair pass would not cover an old value that it stored now, so the
+ * replicas could purge that value's tombstone before the handoff.
  */
 function isOldAndForeign({ map, placement }: ReplicaContext, entry: Entry): boolean {
   return (

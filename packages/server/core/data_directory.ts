@@ -99,13 +99,13 @@ export class DataDirectory {
     return this.#writeNodeStateFile(serializeNodeState(state));
   }
 
-  /** Reads the replicator's placement snapshot. Returns undefined if there is none. */
+  /** Reads the replicator's saved placement. Returns undefined if there is none. */
   readPlacement(): Promise<Uint8Array | undefined> {
     return readStateFile(join(this.#path, PLACEMENT_FILE));
   }
 
-  writePlacement(snapshot: Uint8Array): Promise<void> {
-    return this.#writePlacementFile(snapshot);
+  writePlacement(bytes: Uint8Array): Promise<void> {
+    return this.#writePlacementFile(bytes);
   }
 
   async removePlacement(): Promise<void> {

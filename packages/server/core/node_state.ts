@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { crc32 } from "node:zlib";
 import { type DndError, invalidArgument } from "@dnd/api";
-import type { MembershipSnapshot } from "@dnd/gossip";
+import type { SavedMembership } from "@dnd/gossip";
 
 /** The version of the data directory's format. Increment it with any incompatible change. */
 const FORMAT_VERSION = 3;
@@ -18,7 +18,7 @@ export interface NodeState {
   address?: string;
   /** When the node was last part of a live majority, in milliseconds since the Unix epoch. */
   lastInMajorityAt?: number;
-  membership?: MembershipSnapshot;
+  membership?: SavedMembership;
   /** True once the node has been decommissioned. It then starts only with `--rejoin`. */
   isDecommissioned?: boolean;
 }

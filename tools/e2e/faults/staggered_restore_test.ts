@@ -12,7 +12,7 @@ describe("A cluster that is restored from snapshots of different hours @slow", f
   const nodes = [a, b, late];
   const counters = generateKeys(20).map((key) => `counter/${key}`);
 
-  /** Sets the clocks to half past a later hour, and waits for the passes of that hour. */
+  /** Sets the clocks to half past a later hour, and waits for the repair passes of that hour. */
   async function advanceTo(hour: number): Promise<void> {
     const offsetMs = hour + HOUR_MS / 2 - Date.now();
     await Promise.all(nodes.map((node) => node.stepClock(offsetMs)));

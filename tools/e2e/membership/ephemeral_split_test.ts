@@ -19,7 +19,7 @@ import {
 
 const HOUR_MS = 3_600_000;
 /** Enough for a pass and for the horizon to advance, if nothing prevents that. */
-const PASS_MS = 8_000;
+const REPAIR_PASS_MS = 8_000;
 
 describe("A cluster of ephemeral nodes", function () {
   this.timeout(180_000);
@@ -40,14 +40,14 @@ describe("A cluster of ephemeral nodes", function () {
     await populate(alone, keys);
 
     const fullHour = (Math.floor(Date.now() / HOUR_MS) + 3) * HOUR_MS;
-    const offsetMs = fullHour - PASS_MS - Date.now();
+    const offsetMs = fullHour - REPAIR_PASS_MS - Date.now();
     await Promise.all(nodes.map((node) => node.stepClock(offsetMs)));
     others.forEach((node) => node.pause());
     await waitUntil("the others are dead", async () => {
       const { members } = await alone.client.cluster();
       return members.filter(({ state }) => state === "dead").length === others.length;
     });
-    await sleep(PASS_MS);
+    await sleep(REPAIR_PASS_MS);
     await eventually(async () => expect(await readinessIssues(alone)).to.include("data-loss"));
     others.forEach((node) => node.resume());
 

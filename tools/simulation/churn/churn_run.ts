@@ -88,8 +88,9 @@ export function churnRun(seed: number): Promise<ChurnSummary> {
 }
 
 /**
- * Copies most nodes before a pass, and the rest after it. The older copies then run on their own,
- * until the newer ones start and make them outdated. As documented, clients wait until the end.
+ * Copies most nodes before a repair pass, and the rest after it. The older copies then run on their
+ * own, until the newer ones start and make them outdated. As documented, clients wait until the
+ * end.
  */
 async function restoreStaggered(cluster: SimulatedCluster): Promise<void> {
   const late = new Set([pick(cluster.nodes), pick(cluster.nodes)]);

@@ -3,7 +3,7 @@ import { describeSimulation } from "../_test_utils.ts";
 import { churnRun } from "./churn_run.ts";
 
 describeSimulation("churnRun", () => {
-  // In seed 12, a pass depends on a full repair right after a sweep.
+  // In seed 12, a repair pass depends on a full repair right after a sweep.
   for (const seed of [1, 2, 12]) {
     it(`finds no violation in days of outages with seed ${seed}`, async () => {
       const { hours } = await churnRun(seed);

@@ -1,9 +1,9 @@
 import { HOUR_MS, MINUTE_MS, SECOND_MS, skipTime, sleep } from "../virtual_time.ts";
 
-/** By then, the registers from before the full hour have expired, so a pass can end. */
+/** By then, the registers from before the full hour have expired, so a repair pass can end. */
 const PAST_THE_HOUR_MS = 12 * MINUTE_MS;
 
-/** Enough for a sweep, a pass, a round of heartbeats and a garbage collection. */
+/** Enough for a sweep, a repair pass, a round of heartbeats and a garbage collection. */
 const RUNNING_MS = 8 * SECOND_MS;
 
 /** Skips to shortly after a later full hour, and lets the nodes run for a few seconds. */
@@ -19,7 +19,7 @@ export function approachHour(leadMs: number): number {
   return hour;
 }
 
-/** Skips the time for which the passes that began on the full hour wait for the sweep. */
+/** Skips the time for which the repair passes that began on the full hour wait for the sweep. */
 export function skipToSweep(): Promise<void> {
   return skipHours(0);
 }

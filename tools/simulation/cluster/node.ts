@@ -58,10 +58,10 @@ export class SimulatedNode {
   isLeaving = false;
   /** How far the node's wall clock is ahead of the virtual time. A change is a step. */
   clockOffsetMs: number;
-  /** The store and the placement snapshot. A fault may replace them while the node is down. */
+  /** The store and the saved placement. A fault may replace them while the node is down. */
   disk: SimulatedDisk = new SimulatedDisk();
-  snapshot: Uint8Array | undefined;
-  /** Makes every save of the snapshot take this much longer. */
+  savedPlacement: Uint8Array | undefined;
+  /** Makes every save of the placement take this much longer. */
   saveLatencyMs = 0;
   /** Whether the disk has no space for values. */
   isDiskFull = false;
@@ -143,11 +143,11 @@ export class SimulatedNode {
     };
 
     let lastSave = Promise.resolve();
-    const saveSnapshot = (snapshot: Uint8Array) => {
+    const savePlacement = (bytes: Uint8Array) => {
       lastSave = lastSave.then(async () => {
         await sleep(1 + randomInt(5) + this.saveLatencyMs);
         assertRunning();
-        this.snapshot = snapshot;
+        this.savedPlacement = bytes;
       });
       return lastSave;
     };
@@ -172,9 +172,9 @@ export class SimulatedNode {
         return Promise.resolve();
       },
       peers: () => this.peers,
-      snapshot: this.snapshot,
+      savedPlacement: this.savedPlacement,
       lacksClusterId: !this.hasClusterId,
-      saveSnapshot,
+      savePlacement,
       lastInMajorityAt: this.#lastInMajorityAt,
       quarantineLocation: () => {
         this.quarantineDisks.push(new SimulatedDisk());
@@ -237,7 +237,7 @@ export class SimulatedNode {
 
   /** Copies the store and the placement. Returns a function that restarts the node on the copy. */
   backUp(): (options?: { keepsPlacement: boolean }) => Promise<void> {
-    const { snapshot } = this;
+    const { savedPlacement } = this;
     const disk = this.disk.copy();
     const lastInMajorityAt = this.#lastInMajorityAt;
 
@@ -246,7 +246,7 @@ export class SimulatedNode {
         this.crash();
       }
       this.disk = disk.copy();
-      this.snapshot = keepsPlacement ? snapshot : undefined;
+      this.savedPlacement = keepsPlacement ? savedPlacement : undefined;
       this.#lastInMajorityAt = lastInMajorityAt;
       return this.start();
     };

@@ -45,7 +45,7 @@ export const FOUNDING_MUTANTS: Record<string, Mutant> = {
     caughtBy: "joiner-cut-off",
   },
   "founding: a routing table is believed without the cluster's id": {
-    file: "replication/placement/snapshot_seal.ts",
+    file: "replication/placement/placement_seal.ts",
     original: "options.lacksClusterId === true",
     replacement: "false",
     caughtBy: "crash-before-cluster-id",

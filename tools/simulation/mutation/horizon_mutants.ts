@@ -2,9 +2,9 @@ import type { Mutant } from "./mutant.ts";
 
 /** Bugs that purge a tombstone too early or never, or let an outdated store undo a delete. */
 export const HORIZON_MUTANTS: Record<string, Mutant> = {
-  // Passes
-  "horizon: a pass does not wait for the other replicas": {
-    file: "replication/horizon/pass.ts",
+  // Repair passes
+  "horizon: a repair pass does not wait for the other replicas": {
+    file: "replication/horizon/repair_pass.ts",
     original: "peerId !== undefined",
     replacement: "false",
     caughtBy: "horizon-awaits-repair",
@@ -15,20 +15,20 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     replacement: "if (true)",
     caughtBy: "horizon-awaits-repair",
   },
-  "horizon: sessions do not count towards a pass": {
+  "horizon: sessions do not count towards a repair pass": {
     file: "replication/maintenance.ts",
-    original: "this.horizon.pass?.recordReconciled(peerId, partitions, comparedAt);",
+    original: "this.horizon.repairPass?.recordReconciled(peerId, partitions, comparedAt);",
     replacement: "",
     caughtBy: "purge-under-writes",
   },
-  "horizon: a pass does not wait for a fallback's handoff": {
-    file: "replication/horizon/pass.ts",
+  "horizon: a repair pass does not wait for a fallback's handoff": {
+    file: "replication/horizon/repair_pass.ts",
     original: "this.#notHandedOff.has(partition)",
     replacement: "false",
     caughtBy: "horizon-awaits-fallback",
   },
-  "horizon: a pass does not wait for the sweep": {
-    file: "replication/horizon/pass.ts",
+  "horizon: a repair pass does not wait for the sweep": {
+    file: "replication/horizon/repair_pass.ts",
     original: "sweptUpTo < this.hour",
     replacement: "false",
     caughtBy: "horizon-awaits-sweep",
@@ -45,13 +45,13 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     replacement: "",
     caughtBy: "horizon-awaits-proposal",
   },
-  "horizon: a node makes a pass without reaching a member": {
-    file: "replication/horizon/pass.ts",
+  "horizon: a node makes a repair pass without reaching a member": {
+    file: "replication/horizon/repair_pass.ts",
     original: "unreached !== undefined",
     replacement: "false",
     caughtBy: "outdated-sole-replica",
   },
-  "horizon: the copy of a sole member makes a pass at once": {
+  "horizon: the copy of a sole member makes a repair pass at once": {
     file: "replication/horizon/purge_horizon.ts",
     original: "peers.length === 0 && hasJustRestarted",
     replacement: "peers.length < 0",
@@ -69,19 +69,19 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     replacement: "",
     caughtBy: "ephemeral-without-horizon",
   },
-  "horizon: a pass counts an earlier heartbeat": {
-    file: "replication/horizon/pass.ts",
+  "horizon: a repair pass counts an earlier heartbeat": {
+    file: "replication/horizon/repair_pass.ts",
     original: "comparedAt >= this.startedAt",
     replacement: "true",
     caughtBy: "heartbeat-before-pass",
   },
-  "horizon: a pass outlasts a loss of data": {
+  "horizon: a repair pass outlasts a loss of data": {
     file: "replication/horizon/purge_horizon.ts",
     original: "pass?.epoch !== map.epoch",
     replacement: "pass === undefined",
     caughtBy: "damage-during-pass",
   },
-  "horizon: a restart forgets the last pass": {
+  "horizon: a restart forgets the last repair pass": {
     file: "store/storage/storage_engine.ts",
     original: "await this.writer.loadRepairedAt();",
     replacement: "",
@@ -161,13 +161,13 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     replacement: "true",
     caughtBy: "horizon-in-future",
   },
-  "horizon: a pass from the future is never replaced": {
+  "horizon: a repair pass from the future is never replaced": {
     file: "replication/horizon/purge_horizon.ts",
     original: "&& mayFall",
     replacement: "&& false",
     caughtBy: "horizon-in-future",
   },
-  "horizon: a pass from the future counts": {
+  "horizon: a repair pass from the future counts": {
     file: "replication/horizon/purge_horizon.ts",
     original: "isClearlyAhead(repairedAt, map.clock)",
     replacement: "false",

@@ -38,7 +38,7 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
     replacement: "yieldsToSweep: transfer !== undefined ||",
     caughtBy: "handoff-during-tombstone-purge",
   },
-  "a comparison of values counts for a pass": {
+  "a comparison of values counts for a repair pass": {
     file: "replication/anti_entropy/scheduler.ts",
     original: "!outcome.valuesOnly",
     replacement: "true",

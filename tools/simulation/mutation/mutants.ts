@@ -226,29 +226,29 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "this.#record.id ||= `",
     caughtBy: "lost-commits-and-crash",
   },
-  "data loss: a snapshot is believed whichever store it describes": {
-    file: "replication/placement/snapshot_seal.ts",
+  "data loss: a saved placement is believed whichever store it describes": {
+    file: "replication/placement/placement_seal.ts",
     original: "sealed.storeId === id && ",
     replacement: "",
     caughtBy: "lost-commits-and-crash",
   },
-  "data loss: a snapshot is believed although the store is an older copy": {
-    file: "replication/placement/snapshot_seal.ts",
+  "data loss: a saved placement is believed although the store is an older copy": {
+    file: "replication/placement/placement_seal.ts",
     original: " && sealed.storeCommit <= commit",
     replacement: "",
     caughtBy: "lost-newer-store",
   },
-  "data loss: an older copy of a snapshot is believed": {
-    file: "replication/placement/snapshot_seal.ts",
-    original: "sealed.sequence < snapshot",
+  "data loss: an older copy of a saved placement is believed": {
+    file: "replication/placement/placement_seal.ts",
+    original: "sealed.sequence < latestSequence",
     replacement: "false",
-    caughtBy: "outdated-snapshot",
+    caughtBy: "outdated-placement",
   },
-  "data loss: the checksum of a snapshot is ignored": {
-    file: "replication/placement/snapshot_seal.ts",
-    original: "verifyChecksum(Buffer.from(options.snapshot))",
-    replacement: "options.snapshot.subarray(4)",
-    caughtBy: "corrupted-snapshot",
+  "data loss: the checksum of a saved placement is ignored": {
+    file: "replication/placement/placement_seal.ts",
+    original: "verifyChecksum(Buffer.from(options.savedPlacement))",
+    replacement: "options.savedPlacement.subarray(4)",
+    caughtBy: "corrupted-placement",
   },
   "data loss: a damaged replica serves plain reads on its own": {
     file: "replication/coordinator/read.ts",
@@ -571,9 +571,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "states.inSync",
     caughtBy: "lagging-first-replica",
   },
-  "a restart discards the placement snapshot": {
+  "a restart discards the saved placement": {
     file: "replication/placement/placement.ts",
-    original: "options.snapshot !== undefined",
+    original: "options.savedPlacement !== undefined",
     replacement: "false",
     caughtBy: "bootstrap-from-minority",
   },

@@ -37,9 +37,9 @@ function isReplaced({ id, members }: SimulatedNode, nodes: readonly SimulatedNod
 }
 
 function inSyncPartitionsOf(node: SimulatedNode): Set<number> {
-  const payload = verifyChecksum(Buffer.from(node.snapshot ?? [])) ?? new Uint8Array();
-  const { snapshot } = decode("SealedSnapshot", payload);
-  const { inSyncPartitions } = decode("PlacementSnapshot", snapshot);
+  const payload = verifyChecksum(Buffer.from(node.savedPlacement ?? [])) ?? new Uint8Array();
+  const { snapshot: savedPlacement } = decode("SealedSnapshot", payload);
+  const { inSyncPartitions } = decode("PlacementSnapshot", savedPlacement);
   const isInSync = (partition: number) =>
     ((inSyncPartitions[partition >> 3] ?? 0) & (1 << (partition & 7))) !== 0;
   return new Set(ALL_PARTITIONS.filter(isInSync));

@@ -156,7 +156,7 @@ export const BULK_COPY_SCENARIOS: readonly Scenario[] = [
       let hasResumed = false;
       receiver.replicator.events.on("rpc", ({ name }) => (hasResumed ||= name === "ListVersions"));
       await awaitThat("the sessions resume", () => hasResumed);
-      invariant(pages.length < 4, "The sessions waited for the whole pass");
+      invariant(pages.length < 4, "The sessions waited for the whole copy pass");
 
       cluster.network.heal();
       await assertSettles(cluster, KEY_COUNT);

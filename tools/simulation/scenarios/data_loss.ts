@@ -32,7 +32,7 @@ const LOSSES: Record<string, Loss> = {
     await node.stop();
     node.disk = before;
   },
-  // The process that detects the loss is killed before it has saved a snapshot.
+  // The process that detects the loss is killed before it has saved its placement.
   async "commits-and-crash"(node, before) {
     await loseEarlierCommit(node, before);
     await node.start();
@@ -157,28 +157,29 @@ export const DATA_LOSS_SCENARIOS: readonly Scenario[] = [
     size: 2,
     replicationFactor: 1,
     async run({ nodes }, [node]) {
-      const { snapshot } = node;
+      const { savedPlacement } = node;
       await node.stop();
-      node.snapshot = snapshot;
+      node.savedPlacement = savedPlacement;
       await node.start();
-      invariant(node.replicator.seal.problem === "outdated", "The snapshot is not outdated");
+      invariant(node.replicator.seal.problem === "outdated", "The saved placement is not outdated");
 
       await assertBecomesHealthy(nodes);
       assertReportedLoss(nodes, 0);
     },
   },
   {
-    id: "outdated-snapshot",
-    title: "does not believe an older snapshot about partitions that it has handed off since",
+    id: "outdated-placement",
+    title:
+      "does not believe an older saved placement about partitions that it has handed off since",
     size: 2,
     async run(cluster, [restored, owner]) {
       const key = keyRankedFirstOn(cluster, owner);
       await put(owner, { key, w: "all" });
-      const { snapshot } = restored;
+      const { savedPlacement } = restored;
       await rebalanceTo(owner, 1);
 
       restored.crash();
-      restored.snapshot = snapshot;
+      restored.savedPlacement = savedPlacement;
       cluster.network.isolate([restored]);
       await restored.start();
       await sleep(15 * SECOND_MS);
@@ -187,14 +188,14 @@ export const DATA_LOSS_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
-    id: "corrupted-snapshot",
-    title: "does not spread a member id with a flipped bit from a snapshot",
+    id: "corrupted-placement",
+    title: "does not spread a member id with a flipped bit from a saved placement",
     size: 3,
     async run({ nodes }, [damaged, peer]) {
       await damaged.stop();
-      const snapshot = Buffer.from(damaged.snapshot ?? []);
-      snapshot.write("m", snapshot.indexOf(peer.id));
-      damaged.snapshot = snapshot;
+      const savedPlacement = Buffer.from(damaged.savedPlacement ?? []);
+      savedPlacement.write("m", savedPlacement.indexOf(peer.id));
+      damaged.savedPlacement = savedPlacement;
 
       await damaged.start();
       await assertBecomesHealthy(nodes);

@@ -150,7 +150,7 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
       await passHours(3);
       assertKept(node);
 
-      // The others have made their passes, and now lack only the report of the fallback.
+      // The others have made their repair passes, and now lack only the report of the fallback.
       fallback.crash();
       await sleep(10 * SECOND_MS);
       await assertHeldUntilHealed(cluster, node);
@@ -158,7 +158,8 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
   },
   {
     id: "late-handoffs",
-    title: "keeps a tombstone that a fallback hands off after the replicas have made their passes",
+    title:
+      "keeps a tombstone that a fallback hands off after the replicas have made their repair passes",
     size: 5,
     replicationFactor: 3,
     async run(cluster) {
@@ -242,7 +243,7 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
   },
   {
     id: "heartbeat-before-pass",
-    title: "does not count a heartbeat towards a pass that began after it was sent",
+    title: "does not count a heartbeat towards a repair pass that began after it was sent",
     size: 2,
     async run({ network }, [node, peer]) {
       await put(node, { key: KEY, w: "all" });
@@ -255,16 +256,19 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
       await peer.map.merge([{ key: KEY, version: nextVersion(Date.now()) }]);
       await sleep(5 * SECOND_MS);
       await skipToSweep();
-      invariant(node.map.repairedAt < hour, `${node.id} has made a pass that missed a delete`);
+      invariant(
+        node.map.repairedAt < hour,
+        `${node.id} has made a repair pass that missed a delete`,
+      );
     },
   },
   {
     id: "damage-during-pass",
-    title: "begins a pass again if the store loses data that it has reconciled",
+    title: "begins a repair pass again if the store loses data that it has reconciled",
     size: 4,
     async run(_, [damaged, intact, absent]) {
       await put(damaged, { key: KEY, w: "all" });
-      const hour = await beginPasses(damaged);
+      const hour = await beginRepairPasses(damaged);
 
       absent.crash();
       damaged.disk.corrupt(KEY, "index");
@@ -283,7 +287,7 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
       await deleteKey(node);
       await passHours(1);
       // The others have reconciled with this member, so only its report is missing.
-      await beginPasses(node);
+      await beginRepairPasses(node);
       absent.crash();
       await skipToSweep();
 
@@ -341,7 +345,7 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
       const value = encode("Proposal", { entry });
       await node.map.merge([{ key: internalKey("a", entry.key), version, value }]);
       cluster.network.shouldDrop = ({ name }) => name === "Paxos";
-      // No repair during a sweep counts for a pass, so each hour needs time for a later one.
+      // No repair during a sweep counts for a repair pass, so each hour needs time for a later one.
       for (let hour = 0; hour < 3; hour++) {
         await passHours(1);
         await sleep(80 * SECOND_MS);
@@ -472,7 +476,7 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
   }),
   {
     id: "passes-in-future",
-    title: "does not renew a withdrawn horizon from the passes that wrong clocks have dated",
+    title: "does not renew a withdrawn horizon from the repair passes that wrong clocks have dated",
     size: 3,
     clockOffsetsMs: [YEAR_MS, YEAR_MS, YEAR_MS],
     async run(cluster, [node]) {
@@ -527,8 +531,11 @@ function holdEnds(
   };
 }
 
-/** Returns an hour whose passes have reconciled everything, but wait for a register to expire. */
-async function beginPasses({ replicator }: SimulatedNode): Promise<number> {
+/**
+ * Returns an hour whose repair passes have reconciled everything, but wait for a register to
+ * expire.
+ */
+async function beginRepairPasses({ replicator }: SimulatedNode): Promise<number> {
   const hour = approachHour(10 * SECOND_MS);
   await sleep(5 * SECOND_MS);
   await replicator.coordinator.execute({ op: "increment", key: "counter", by: 1 });

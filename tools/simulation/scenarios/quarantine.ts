@@ -107,7 +107,8 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
   },
   {
     id: "snapshot-at-horizon",
-    title: "quarantines a copy whose last pass has missed a delete from a clock that is behind",
+    title:
+      "quarantines a copy whose last repair pass has missed a delete from a clock that is behind",
     size: 3,
     async run(cluster, [restored, node]) {
       const { version } = await put(node, { key: KEY, w: "all" });
@@ -248,7 +249,8 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
   },
   {
     id: "outdated-sole-replica",
-    title: "keeps what only a restored copy has, and does not let it make a pass in isolation",
+    title:
+      "keeps what only a restored copy has, and does not let it make a repair pass in isolation",
     size: 2,
     replicationFactor: 1,
     async run(cluster) {

@@ -209,10 +209,10 @@ export const REVEALED_VALUE_SCENARIOS: readonly Scenario[] = [
     title: "withholds a value although the damaged node does not know the latest horizon",
     size: 3,
     async run(cluster, [damaged, peer]) {
-      const { snapshot } = damaged;
+      const { savedPlacement } = damaged;
       await deleteAndPurge(cluster, peer);
       cluster.network.isolate([damaged]);
-      damaged.snapshot = snapshot;
+      damaged.savedPlacement = savedPlacement;
       await loseTable(damaged);
 
       const response = await damaged.replicator.handleRpc(

@@ -96,7 +96,7 @@ export const STARTUP_SCENARIOS: readonly Scenario[] = [
 async function restartWithoutPlacements(cluster: SimulatedCluster): Promise<void> {
   for (const node of cluster.nodes) {
     node.crash();
-    node.snapshot = undefined;
+    node.savedPlacement = undefined;
   }
   await cluster.startAll();
 }

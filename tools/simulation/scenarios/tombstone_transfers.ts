@@ -162,7 +162,7 @@ export const TOMBSTONE_TRANSFER_SCENARIOS: readonly Scenario[] = [
   },
   {
     id: "pass-after-catch-up",
-    title: "makes no pass by a catch-up that has compared only the values",
+    title: "makes no repair pass by a catch-up that has compared only the values",
     size: 2,
     async run({ network }, [node, peer]) {
       network.shouldDrop = ({ name }) => name === "GetDigests";
@@ -176,7 +176,7 @@ export const TOMBSTONE_TRANSFER_SCENARIOS: readonly Scenario[] = [
       network.heal();
       await sleep(20 * SECOND_MS);
       const isJustified = node.map.repairedAt === repairedAt || node.disk.has(KEY);
-      invariant(isJustified, `${node.id} has finished a pass without the tombstone`);
+      invariant(isJustified, `${node.id} has finished a repair pass without the tombstone`);
     },
   },
 ];

@@ -14,7 +14,7 @@ import { UdpSocket } from "../../net/udp_socket.ts";
 import type { Environment, SwimEvent } from "../../swim/environment.ts";
 import type { ShutdownState } from "../../swim/membership/graceful_leave.ts";
 import { Random } from "../../swim/random.ts";
-import type { SnapshotMember } from "../../swim/snapshot.ts";
+import type { SavedMember } from "../../swim/saved_membership.ts";
 import { Swim } from "../../swim/swim.ts";
 import type { GossipLogger } from "../logger.ts";
 import type { Seed } from "../member.ts";
@@ -120,7 +120,7 @@ export class Engine {
     return this.#swim?.removeForeignSeeds(seeds) ?? [];
   }
 
-  setClusterId(clusterId: string, member: SnapshotMember | undefined): void {
+  setClusterId(clusterId: string, member: SavedMember | undefined): void {
     this.#swim?.setClusterId(clusterId, member);
   }
 

@@ -7,7 +7,7 @@
  * A node without an id is *waiting*. It pings its seeds and answers pings, but it neither announces
  * itself nor accepts an update, so waiting nodes never form a group of their own.
  */
-import type { MembershipSnapshot } from "../snapshot.ts";
+import type { SavedMembership } from "../saved_membership.ts";
 
 export const CLUSTER_ID_PATTERN: RegExp = /^[0-9a-f]{16}$/;
 
@@ -20,11 +20,11 @@ export interface ClusterIdentity {
 
 /** Returns the id that a node starts with. `GossipOptions` documents the fields. */
 export function initialClusterId({
-  snapshot,
+  savedMembership,
   clusterId = DEFAULT_CLUSTER_ID,
 }: {
-  snapshot?: MembershipSnapshot;
+  savedMembership?: SavedMembership;
   clusterId?: string | null;
 }): string | undefined {
-  return snapshot?.clusterId ?? clusterId ?? undefined;
+  return savedMembership?.clusterId ?? clusterId ?? undefined;
 }

@@ -46,7 +46,7 @@ function addNodes(
 
 /** Does what `dnd init` does, unless the node has founded a cluster because it has no seeds. */
 function found(node: SimulatedNode): void {
-  if (node.snapshot().clusterId === undefined) {
+  if (node.savedMembership().clusterId === undefined) {
     node.setClusterId(node.id.slice(0, 16));
   }
 }
@@ -62,7 +62,7 @@ function startCluster(simulation: Simulation, topology: Topology) {
 }
 
 function clusterIdsOf(nodes: readonly SimulatedNode[]): (string | undefined)[] {
-  return [...new Set(nodes.map((node) => node.snapshot().clusterId))];
+  return [...new Set(nodes.map((node) => node.savedMembership().clusterId))];
 }
 
 /** Restarts a node at its address, with other seeds. */
@@ -71,7 +71,7 @@ function restartWithSeeds(
   { simulation, seeds }: { simulation: Simulation; seeds: string[] },
 ): SimulatedNode {
   node.kill();
-  const options = { id: node.id, snapshot: node.snapshot(), seeds, start: false };
+  const options = { id: node.id, savedMembership: node.savedMembership(), seeds, start: false };
   const restarted = simulation.add(options);
   simulation.move(restarted, node.address);
   restarted.start();
@@ -147,7 +147,7 @@ describe("Nodes without a cluster id", () => {
       simulation.isolate(survivors);
       const newNodes = [first, second].map((node) => {
         node.kill();
-        const { seeds } = node.snapshot();
+        const { seeds } = node.savedMembership();
         const replacement = addServerNode(simulation, { seeds, start: false });
         simulation.move(replacement, node.address);
         replacement.start();
@@ -230,7 +230,7 @@ describe("Two clusters with the same name", () => {
         {
           id: seed.id,
           address: seed.address,
-          clusterId: seed.snapshot().clusterId,
+          clusterId: seed.savedMembership().clusterId,
           ephemeral: false,
           isSeed: true,
           wasMember: false,
@@ -316,7 +316,9 @@ describe("Two clusters with the same name", () => {
 
       for (const cluster of [[node, ...others], theirs]) {
         const [clusterId] = clusterIdsOf(cluster);
-        const joined = newcomers.filter((newcomer) => newcomer.snapshot().clusterId === clusterId);
+        const joined = newcomers.filter(
+          (newcomer) => newcomer.savedMembership().clusterId === clusterId,
+        );
         expect(haveConverged([...cluster, ...joined])).to.equal(true);
       }
       expect(clusterIdsOf(simulation.nodes)).to.have.length(2);

@@ -10,8 +10,8 @@ describe("Reconnector", () => {
     const second = simulation.add({ name: "n1", ephemeral: true, seeds: [first.address] });
     simulation.runUntil(() => haveConverged([first, second]), 5_000);
 
-    const third = simulation.add({ name: "n2", snapshot: second.snapshot() });
-    const fourth = simulation.add({ name: "n3", snapshot: second.snapshot() });
+    const third = simulation.add({ name: "n2", savedMembership: second.savedMembership() });
+    const fourth = simulation.add({ name: "n3", savedMembership: second.savedMembership() });
     const nodes = [first, second, third, fourth];
     simulation.runUntil(() => haveConverged(nodes), 30_000);
 

@@ -13,7 +13,7 @@ import type { SwimContext } from "../context.ts";
 import type { SeedState } from "../environment.ts";
 import type { MemberRecord } from "../membership/member_record.ts";
 import { isValidUpdate } from "../membership/member_update.ts";
-import type { MembershipSnapshot } from "../snapshot.ts";
+import type { SavedMembership } from "../saved_membership.ts";
 import type { ForeignNodes } from "./foreign_nodes.ts";
 
 /** How many of its previous addresses a node keeps. It may move several times before rejoining. */
@@ -68,14 +68,17 @@ export class Seeds {
     );
   }
 
-  /** Configured seeds replace those in the snapshot, so that an operator can correct a mistake. */
-  restore(configured: readonly string[], snapshot: MembershipSnapshot | undefined): void {
-    for (const address of configured.length > 0 ? configured : (snapshot?.seeds ?? [])) {
-      this.#add(address).wasMember = snapshot?.memberSeeds.includes(address) ?? false;
+  /**
+   * Configured seeds replace those in the saved membership, so that an operator can correct a
+   * mistake.
+   */
+  restore(configured: readonly string[], savedMembership: SavedMembership | undefined): void {
+    for (const address of configured.length > 0 ? configured : (savedMembership?.seeds ?? [])) {
+      this.#add(address).wasMember = savedMembership?.memberSeeds.includes(address) ?? false;
     }
 
     const currentAddress = this.#context.table.self.update.address;
-    this.#previousAddresses = (snapshot?.ownAddresses ?? [])
+    this.#previousAddresses = (savedMembership?.ownAddresses ?? [])
       .filter((address) => address !== currentAddress)
       .slice(0, MAX_PREVIOUS_ADDRESSES);
     this.#notifyAddressesChanged();
@@ -113,7 +116,8 @@ export class Seeds {
     const { identity, table } = this.#context;
     const { clusterId, invitation, recipient } = packet;
 
-    // A node that has lost its snapshot, but not its member id, is still addressed by that id.
+    // A node that has lost its saved membership, but not its member id, is still addressed by that
+    // id.
     const isKnownToSender = identity.id === undefined && recipient === table.self.update.id;
     const isInvited = invitation !== undefined && this.#acceptsInvitation(invitation);
     if (clusterId !== "" && (isKnownToSender || isInvited)) {

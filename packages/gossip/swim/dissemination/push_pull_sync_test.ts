@@ -1,11 +1,11 @@
 import { MemberState } from "@dnd/protocol";
 import { expect } from "chai";
 import { createSimulation } from "../../simulation/mod.ts";
-import { memberUpdate, snapshotOf } from "../_test_utils.ts";
+import { memberUpdate, savedMembershipOf } from "../_test_utils.ts";
 
 describe("PushPullSync", () => {
   it("transfers a member list that is too large for one response to a new node", () => {
-    // Members restored from a snapshot are not gossiped, so only a sync can deliver them.
+    // Members restored from a saved membership are not gossiped, so only a sync can deliver them.
     const members = Array.from({ length: 2_000 }, (_, index) => {
       const id = index.toString(16).padStart(8, "0").repeat(4);
       return memberUpdate({ id, state: MemberState.stopped });
@@ -13,7 +13,7 @@ describe("PushPullSync", () => {
 
     const wasImmediate = [1, 2, 3, 4, 5, 6].map((randomSeed) => {
       const simulation = createSimulation({ seed: randomSeed });
-      const seed = simulation.add({ snapshot: snapshotOf(members) });
+      const seed = simulation.add({ savedMembership: savedMembershipOf(members) });
       const newcomer = simulation.add({ seeds: [seed.address] });
       const knowsAll = () => newcomer.members().length === members.length + 2;
 

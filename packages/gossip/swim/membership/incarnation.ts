@@ -17,28 +17,30 @@ import { hasDeparted, MAX_SUSPECTERS } from "./member_update.ts";
 
 /**
  * A restarted node raises its incarnation by this much. The previous process may have gossiped
- * higher incarnations than its snapshot records, but is unlikely to have got this far ahead.
+ * higher incarnations than its saved membership records, but is unlikely to have got this far
+ * ahead.
  */
 export const PROCESS_GAP = 1_000_000;
 
 /**
- * The year 2112 in microseconds. A wrong clock or snapshot is capped, so that the incarnation can
- * still be incremented without exceeding the safe integers (2^53).
+ * The year 2112 in microseconds. A wrong clock or saved membership is capped, so that the
+ * incarnation can still be incremented without exceeding the safe integers (2^53).
  */
 const MAX_CLOCK_US = 2 ** 52;
 const MAX_PREVIOUS_INCARNATION = 1.5 * MAX_CLOCK_US;
 
 /**
  * Returns an incarnation that supersedes those before a restart. The wall clock provides one for a
- * node without a snapshot. If that clock is behind, the node has to refute its old record instead.
+ * node without a saved membership. If that clock is behind, the node has to refute its old record
+ * instead.
  *
- * @param previous the incarnation in the snapshot, or 0
+ * @param previous the incarnation in the saved membership, or 0
  */
 export function firstIncarnation(environment: Environment, previous: number): number {
   const clockUs = Math.min(environment.wallClockMs() * 1_000, MAX_CLOCK_US);
   const afterPrevious = Math.min(previous, MAX_PREVIOUS_INCARNATION) + PROCESS_GAP;
 
-  // The random part distinguishes two processes that start from the same clock or snapshot.
+  // The random part distinguishes two processes that start from the same clock or saved membership.
   return Math.max(clockUs, afterPrevious) + environment.random.integerBelow(1_000);
 }
 

@@ -1,13 +1,13 @@
 import { decode, encode, MemberState } from "@dnd/protocol";
 import { expect } from "chai";
 import { createSimulation, type SimulatedNode } from "../../simulation/mod.ts";
-import { haveConverged, memberUpdate, snapshotOf } from "../_test_utils.ts";
+import { haveConverged, memberUpdate, savedMembershipOf } from "../_test_utils.ts";
 import { MAX_TOMBSTONES } from "./member_table.ts";
 
 const YEAR_MS = 365 * 86_400_000;
 
 function tombstoneIds(node: SimulatedNode): string[] {
-  const updates = node.snapshot().members.map(({ update }) => update);
+  const updates = node.savedMembership().members.map(({ update }) => update);
   const tombstones = updates.filter(({ state }) => state >= MemberState.left);
   return tombstones.map(({ id }) => id).sort();
 }
@@ -59,9 +59,9 @@ describe("A cluster with a long history", () => {
         return memberUpdate({ id, incarnation, state: MemberState.left });
       });
       const simulation = createSimulation();
-      const seed = simulation.add({ snapshot: snapshotOf(tombstones) });
+      const seed = simulation.add({ savedMembership: savedMembershipOf(tombstones) });
       const member = simulation.add({ seeds: [seed.address] });
-      simulation.runUntil(() => member.snapshot().members.length > MAX_TOMBSTONES, 30_000);
+      simulation.runUntil(() => member.savedMembership().members.length > MAX_TOMBSTONES, 30_000);
 
       if (exit === "leave") {
         member.leave();

@@ -7,7 +7,7 @@ import {
   maxSuspicionTimeoutMs,
   minSuspicionTimeoutMs,
 } from "../failure_detector/suspicion_timeout.ts";
-import type { SnapshotMember } from "../snapshot.ts";
+import type { SavedMember } from "../saved_membership.ts";
 import type { Timing } from "../timing.ts";
 import { mergeUpdates, PROCESS_GAP, supersedes } from "./incarnation.ts";
 import type { MemberRecord } from "./member_record.ts";
@@ -35,8 +35,8 @@ export class Membership {
     this.#deps = deps;
   }
 
-  /** Loads a member from a snapshot, without gossiping it. */
-  restore({ update, stateChangedAtMs, rttMs }: SnapshotMember): void {
+  /** Loads a member from a saved membership, without gossiping it. */
+  restore({ update, stateChangedAtMs, rttMs }: SavedMember): void {
     const { environment, table } = this.#deps;
     if (!isValidUpdate(update) || update.id === table.self.update.id) {
       return;

@@ -4,17 +4,19 @@ import { haveConverged, namesInState, startCluster } from "../_test_utils.ts";
 
 const DAY_MS = 86_400_000;
 
-/** Skips ahead in time: restarts a node from a snapshot that is older by the given uptime. */
+/**
+ * Skips ahead in time: restarts a node from a saved membership that is older by the given uptime.
+ */
 function restartAfter(
   node: SimulatedNode,
   { simulation, extraUptimeMs }: { simulation: Simulation; extraUptimeMs: number },
 ): SimulatedNode {
   const name = node.members().find(({ self }) => self)?.name;
-  const snapshot = node.snapshot();
+  const savedMembership = node.savedMembership();
   node.kill();
 
-  const uptimeMs = snapshot.uptimeMs + extraUptimeMs;
-  return simulation.add({ id: node.id, name, snapshot: { ...snapshot, uptimeMs } });
+  const uptimeMs = savedMembership.uptimeMs + extraUptimeMs;
+  return simulation.add({ id: node.id, name, savedMembership: { ...savedMembership, uptimeMs } });
 }
 
 /** Starts four nodes, kills n3, and lets n0 see it dead for the given time. */

@@ -14,10 +14,10 @@ const CLOCK_OFFSETS_MS = {
 
 describe("A node with a wrong clock", () => {
   for (const [description, wrongOffsetMs] of Object.entries(CLOCK_OFFSETS_MS)) {
-    for (const hasSnapshot of [true, false]) {
-      const snapshot = hasSnapshot ? "its snapshot" : "no snapshot";
+    for (const hasSavedMembership of [true, false]) {
+      const savedState = hasSavedMembership ? "its saved membership" : "no saved membership";
 
-      it(`rejoins with ${snapshot} and a clock ${description}, and once that is corrected`, () => {
+      it(`rejoins with ${savedState} and a clock ${description}, and once that is corrected`, () => {
         const { simulation, nodes } = startCluster(8);
         const [first, ...others] = nodes;
         const changes = recordChanges(others);
@@ -38,7 +38,7 @@ describe("A node with a wrong clock", () => {
           const options = { id: node.id, name: "n0", seeds, metadata: { offsetMs }, start: false };
           node = simulation.add({
             ...options,
-            snapshot: hasSnapshot ? node.snapshot() : undefined,
+            savedMembership: hasSavedMembership ? node.savedMembership() : undefined,
           });
           node.clockOffsetMs = offsetMs;
           node.on("conflict", () => conflicts++);
@@ -58,7 +58,11 @@ describe("A node with a wrong clock", () => {
     it(`gives way to the original if it is a copy with a clock ${description}`, () => {
       const { simulation, nodes } = startCluster(3);
       const [original] = nodes;
-      const copy = simulation.add({ id: original.id, snapshot: original.snapshot(), start: false });
+      const copy = simulation.add({
+        id: original.id,
+        savedMembership: original.savedMembership(),
+        start: false,
+      });
       const losers: SimulatedNode[] = [];
       for (const node of [original, copy]) {
         node.on("conflict", () => losers.push(node));

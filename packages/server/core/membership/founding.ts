@@ -183,8 +183,8 @@ export class Founding {
     const { gossip, replicator } = this.#components;
     const clusterId = gossip.clusterId ?? randomBytes(8).toString("hex");
 
-    // The snapshot also lists the members that have left or were forgotten.
-    await replicator.membership.found({ isSurvivor: gossip.snapshot().members.length > 0 });
+    // The saved membership also lists the members that have left or were forgotten.
+    await replicator.membership.found({ isSurvivor: gossip.savedMembership().members.length > 0 });
     if (gossip.clusterId === undefined) {
       await this.#components.enterCluster(clusterId);
       this.#context.logger.info({ clusterId }, "founded a new cluster");

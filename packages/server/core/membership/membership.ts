@@ -5,7 +5,7 @@ import {
   type DepartedMember,
   type GossipMember,
   type GossipNode,
-  type MembershipSnapshot,
+  type SavedMembership,
   memberStates,
 } from "@dnd/gossip";
 import { type Peer, type Replicator, supportsWebSockets } from "@dnd/replication";
@@ -35,17 +35,17 @@ export class NodeMembership {
   /** What the previous run knew. It applies until gossip is connected. */
   #saved: { clusterId: string | undefined; departedIds: Set<string> } | undefined;
 
-  /** @param snapshot the membership that the previous run of this node saved, if any */
+  /** @param saved the membership that the previous run of this node saved, if any */
   constructor(
-    snapshot: MembershipSnapshot | undefined,
+    saved: SavedMembership | undefined,
     { logger, settings }: Pick<StartupContext, "logger" | "settings">,
   ) {
     this.#logger = logger;
     this.#ephemeral = settings.ephemeral;
     this.#machine = settings.machine;
-    this.#saved = snapshot && {
-      clusterId: snapshot.clusterId,
-      departedIds: departedIdsOf(snapshot),
+    this.#saved = saved && {
+      clusterId: saved.clusterId,
+      departedIds: departedIdsOf(saved),
     };
   }
 
@@ -197,7 +197,7 @@ export function createLastReplicaGuard(
 /** @throws {DndError} `invalid-argument` if a node on Bun has seeds or peers, given or saved */
 export function checkRuntimeSupportsPeers(
   seeds: readonly string[],
-  saved: MembershipSnapshot | undefined,
+  saved: SavedMembership | undefined,
 ): void {
   const departedIds = saved && departedIdsOf(saved);
   const peer = saved?.members.find(({ update }) => departedIds?.has(update.id) !== true);
@@ -235,8 +235,8 @@ function toPeer(member: GossipMember): HostedPeer {
   };
 }
 
-function departedIdsOf(snapshot: MembershipSnapshot): Set<string> {
-  const departed = [...memberStates(snapshot)].filter(([, state]) => hasDeparted(state));
+function departedIdsOf(saved: SavedMembership): Set<string> {
+  const departed = [...memberStates(saved)].filter(([, state]) => hasDeparted(state));
   return new Set(departed.map(([id]) => id));
 }
 

@@ -1,5 +1,5 @@
 import { batched } from "@dnd/async";
-import type { GossipNode, MembershipSnapshot } from "@dnd/gossip";
+import type { GossipNode, SavedMembership } from "@dnd/gossip";
 import type { VersionedMap } from "@dnd/store";
 import { foreignClusterIssue } from "../membership/cluster_id.ts";
 import { Founding } from "../membership/founding.ts";
@@ -45,7 +45,7 @@ export async function startGossip(
     clusterId: null,
     keys: credentials.keyring?.keys ?? [],
     metadata: initialMetadata,
-    snapshot: state.membership,
+    savedMembership: state.membership,
     established: state.membership !== undefined && map.size > 0,
     logger,
     probe: (member, signal) => peerClient.probe(member, signal),
@@ -55,8 +55,8 @@ export async function startGossip(
 
   let isDecommissioned = false;
   // A node saves its cluster before gossip learns it.
-  let entered: Pick<MembershipSnapshot, "clusterId" | "members"> | undefined;
-  // A burst of changes, such as the member list that a new node receives, shares one snapshot.
+  let entered: Pick<SavedMembership, "clusterId" | "members"> | undefined;
+  // A burst of changes, such as the member list that a new node receives, shares one save.
   const writeState = batched<void, void>(async (requests) => {
     // A refused node does not keep its new seeds, which a start without seeds would use again.
     const isRefused = membership.founding?.refusal.aborted === true;
@@ -66,7 +66,7 @@ export async function startGossip(
       storeId: replicator.seal.storeId,
       address: gossip.address,
       lastInMajorityAt: replicator.quarantine.lastInMajorityAt,
-      membership: isRefused ? state.membership : { ...gossip.snapshot(), ...entered },
+      membership: isRefused ? state.membership : { ...gossip.savedMembership(), ...entered },
       isDecommissioned,
     });
     return requests;
@@ -93,7 +93,7 @@ export async function startGossip(
     await gossip.stop();
     await saveState();
   });
-  gossip.on("snapshot", () => void saveState());
+  gossip.on("saveNeeded", () => void saveState());
   gossip.on("change", () => void saveState());
 
   const recordPresence = async () => {

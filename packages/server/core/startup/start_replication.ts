@@ -4,7 +4,7 @@ import {
   PeerServer,
   type ReplacementOptions,
   Replicator,
-  type SnapshotProblem,
+  type SealProblem,
 } from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
 import { Clock } from "@dnd/store/replica";
@@ -20,7 +20,7 @@ import type { StartupContext } from "./startup_context.ts";
 const RESYNC_NOTICE =
   "its partitions are out of sync until they are merged with any other replicas";
 
-const SNAPSHOT_PROBLEMS: Record<SnapshotProblem, { reason: string; isCorruption: boolean }> = {
+const SEAL_PROBLEMS: Record<SealProblem, { reason: string; isCorruption: boolean }> = {
   corrupted: { reason: "placement.pb is corrupted", isCorruption: true },
   outdated: { reason: "placement.pb is older than the store", isCorruption: true },
   "other-node": { reason: "this node has a new id", isCorruption: false },
@@ -79,9 +79,9 @@ export async function startReplication(context: StartupContext): Promise<Replica
     isLoadingMembers: () => !membership.isConnected,
     lacksClusterId: membership.clusterId === undefined,
     founding: () => membership.founding,
-    snapshot: placement,
+    savedPlacement: placement,
     storeId: state.storeId,
-    saveSnapshot: async (snapshot) => directory?.writePlacement(snapshot),
+    savePlacement: async (bytes) => directory?.writePlacement(bytes),
     transport: peerClient.send,
     spansRegions: settings.profile === "wan",
     lastInMajorityAt,
@@ -104,7 +104,7 @@ export async function startReplication(context: StartupContext): Promise<Replica
     const isHealthy = () => replicator.status.reportedHealth().health === "healthy";
     replicator.events.on("sync", () => dataLossReport.observeHealth(isHealthy));
   }
-  if (logSnapshotProblem({ map, replicator }, logger)) {
+  if (logSealProblem({ map, replicator }, logger)) {
     corruptionCount++;
   }
   // The client closes first, which aborts any RPC that the replicator would otherwise wait for.
@@ -133,7 +133,7 @@ export async function startReplication(context: StartupContext): Promise<Replica
 }
 
 /** Returns whether the problem is a corruption that the store does not report itself. */
-function logSnapshotProblem(
+function logSealProblem(
   { map, replicator }: Pick<ReplicationComponents, "map" | "replicator">,
   logger: Logger,
 ): boolean {
@@ -142,7 +142,7 @@ function logSnapshotProblem(
     return false;
   }
 
-  const { reason, isCorruption } = SNAPSHOT_PROBLEMS[problem];
+  const { reason, isCorruption } = SEAL_PROBLEMS[problem];
   logger[isCorruption ? "error" : "warn"]({}, `${reason}: ${RESYNC_NOTICE}`);
   return isCorruption;
 }

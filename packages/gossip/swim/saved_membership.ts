@@ -4,7 +4,7 @@ import type { MemberRecord } from "./membership/member_record.ts";
  * What a node persists in order to find its cluster after a restart. It is a plain JSON value:
  * store it as it is, and read member states from it with `memberStates()`.
  */
-export interface MembershipSnapshot {
+export interface SavedMembership {
   /** Milliseconds that the node has been running, summed over all restarts. */
   readonly uptimeMs: number;
 
@@ -18,7 +18,7 @@ export interface MembershipSnapshot {
   readonly clusterId?: string;
 
   /** The other members, including those that have left or were forgotten. */
-  readonly members: readonly SnapshotMember[];
+  readonly members: readonly SavedMember[];
 
   /** The seeds to use if the node restarts without any. */
   readonly seeds: readonly string[];
@@ -31,4 +31,4 @@ export interface MembershipSnapshot {
 }
 
 /** The part of a member's record that survives a restart of this node. */
-export type SnapshotMember = Readonly<Pick<MemberRecord, "update" | "stateChangedAtMs" | "rttMs">>;
+export type SavedMember = Readonly<Pick<MemberRecord, "update" | "stateChangedAtMs" | "rttMs">>;

@@ -1,11 +1,13 @@
-// A *pass* shows that this node has nothing from before a full hour that could undo a delete:
+// A *repair pass* shows that this node has nothing from before a full hour that could undo a
+// delete:
 //
 // - it has reached every member, and reconciled each of its partitions with every other replica;
 // - it has handed off whatever it kept of other partitions, as a fallback or a previous replica;
 // - it has no register of an older ballot, whose proposal a later round might finish.
 //
-// A pass does no work of its own, and only collects the results of heartbeats and sessions. Each
-// partition needs to match each peer just once, so steady writes do not keep a pass from ending.
+// A pass does no work of its own, and only collects the results of heartbeats and repair sessions.
+// Each partition needs to match each peer just once, so steady writes do not keep a pass from
+// ending.
 import { performance } from "@dnd/async";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { mayHaveData } from "../replica/digests.ts";
@@ -17,22 +19,22 @@ export type Obstacle =
   | { kind: "transfer"; partition: number }
   | { kind: "registers" };
 
-type PassContext = Pick<ReplicaContext, "map" | "placement">;
+type RepairPassContext = Pick<ReplicaContext, "map" | "placement">;
 
-export class Pass {
+export class RepairPass {
   /** The full hour after which the pass began, in milliseconds since the Unix epoch. */
   readonly hour: number;
   /** By the monotonic clock. */
   readonly startedAt: number = performance.now();
   /** The pass is void once the store has another epoch. */
   readonly epoch: number;
-  readonly #context: PassContext;
+  readonly #context: RepairPassContext;
   /** The reconciled partitions, by peer id. */
   readonly #reconciled = new Map<string, Set<number>>();
   /** The partitions of other members that this node has not yet been without. */
   #notHandedOff: ReadonlySet<number> = new Set(ALL_PARTITIONS);
 
-  constructor(context: PassContext, hour: number) {
+  constructor(context: RepairPassContext, hour: number) {
     this.#context = context;
     this.hour = hour;
     this.epoch = context.map.epoch;
