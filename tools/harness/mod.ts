@@ -42,6 +42,7 @@ export {
 export { NodeProcess, type NodeProcessOptions } from "./node_process.ts";
 export {
   anonymousMegabytes,
+  childrenCpuTimeMs,
   connectedClientPorts,
   cpuTimeMs,
   diskBytes,

@@ -2,6 +2,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 
 const MS_PER_CLOCK_TICK = 10;
+/** Where the user and system times are in `stat`, counted from the name of the program. */
+const CPU_FIELDS = { own: 12, children: 14 };
 
 /** Returns the resident memory without mapped files in MB, or 0 if the process has exited. */
 export function anonymousMegabytes(pid: number): number {
@@ -29,9 +31,14 @@ export function threadCpuTimesMs(pid: number): number[] {
   return inOrder.map((id) => readCpuTimeMs(`/proc/${pid}/task/${id}`));
 }
 
-function readCpuTimeMs(directory: string): number {
+/** Like {@linkcode cpuTimeMs}, for all children of this process that have exited. */
+export function childrenCpuTimeMs(): number {
+  return readCpuTimeMs("/proc/self", CPU_FIELDS.children);
+}
+
+function readCpuTimeMs(directory: string, field = CPU_FIELDS.own): number {
   const stat = readFileSync(`${directory}/stat`, "utf8");
-  const [user, system] = stat.slice(stat.lastIndexOf(")")).split(" ").slice(12);
+  const [user, system] = stat.slice(stat.lastIndexOf(")")).split(" ").slice(field);
   return (Number(user) + Number(system)) * MS_PER_CLOCK_TICK;
 }
 

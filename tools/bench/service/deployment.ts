@@ -30,6 +30,9 @@ export class Deployment {
   readonly members: NodeProcess[];
   /** The node that joins and leaves. */
   readonly extra: NodeProcess;
+  /** The node that starts from a snapshot, as a cluster of its own. */
+  readonly restored: NodeProcess;
+  readonly directory: string;
   readonly manifest: Manifest;
 
   readonly #cluster: Cluster;
@@ -37,6 +40,7 @@ export class Deployment {
 
   constructor(options: DeploymentOptions) {
     mkdirSync(options.dataDir, { recursive: true });
+    this.directory = options.dataDir;
     this.#manifestPath = join(options.dataDir, "manifest.json");
     this.manifest = loadManifest(this.#manifestPath, options);
     this.#cluster = new Cluster({ redis: true, logDirectory: options.dataDir });
@@ -49,6 +53,7 @@ export class Deployment {
       Object.assign(define(`node${index + 1}`, address), { peerPort }),
     );
     this.extra = define("extra-node", randomLoopbackAddress());
+    this.restored = define("restored-node", randomLoopbackAddress());
   }
 
   get seed(): NodeProcess {
@@ -132,6 +137,13 @@ export async function poll(signal: AbortSignal, condition: () => Promise<boolean
     await setTimeout(100 + (performance.now() - startedAt) / 100, undefined, { signal });
   }
   signal.throwIfAborted();
+}
+
+export function waitUntilReady(node: NodeProcess, signal: AbortSignal): Promise<void> {
+  return poll(signal, async () => {
+    node.assertRunning();
+    return (await node.client.readiness()).ready;
+  });
 }
 
 function loadManifest(

@@ -4,6 +4,7 @@
 import { join } from "node:path";
 import { runProgram, select } from "@dnd/harness";
 import { ROOT } from "../pages.ts";
+import { formatBackupRatios } from "./backup.ts";
 import { Deployment, poll } from "./deployment.ts";
 import { fill } from "./fill.ts";
 import { Load } from "./load.ts";
@@ -25,6 +26,7 @@ await runProgram(async () => {
 
   const phases = select(PHASES, options.phases);
   await using deployment = new Deployment(options);
+  const wasEmpty = deployment.manifest.attempted === 0;
   const recorder = new Recorder(deployment, options);
   const load = new Load(createWorkload(options));
   const bench = { deployment, recorder, load, options };
@@ -42,6 +44,7 @@ await runProgram(async () => {
 
   const report = await recorder.finish();
   console.log(formatPurgeLatency(report.levels));
+  formatBackupRatios(report, { wasEmpty }).forEach((line) => console.log(line));
   const haveAllEnded = report.phases.every(({ result }) => result === "ended");
   return haveAllEnded && load.wrongReplyCount === 0 ? 0 : 1;
 });

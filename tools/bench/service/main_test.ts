@@ -55,7 +55,7 @@ describe("bench:service", function () {
     const { phases, seconds, levels } = await run();
 
     expect(phases.map(({ name }) => name).join(" ")).to.equal(
-      "start fill tombstones steady dbsize export restart join leave pre-expire expire",
+      "start fill tombstones steady dbsize export save restore restart join leave pre-expire expire",
     );
     const sum = (counts: number[]) => counts.reduce((total, count) => total + count, 0);
     const errorCount = sum(seconds.flatMap(({ errors }) => Object.values(errors)));

@@ -17,7 +17,8 @@ const USAGE = `npx nx run bench:service -- --memory-mib 1024 --phases steady,res
 --keys 2000000        permanent keys; a smaller fill in the directory is grown
 --rate 500            commands a second
 --nodes 3             not counting the one that joins
---phases <list>       any of steady,dbsize,export,restart,join,leave,expire; they may repeat
+--phases <list>       any of steady,dbsize,export,save,restore,restart,join,leave,expire;
+                      they may repeat; a restore is compared with the fill of a new --data-dir
 --steady-seconds 60   the length of the steady phase
 --limit-seconds 3600  for each phase, except the fill and the steady one
 --expiring-keys <n>   default: a tenth of --keys
@@ -61,6 +62,11 @@ export function parseOptions() {
   const phases = values.phases?.split(",") ?? [];
   if (phases.includes("leave") && !phases.slice(0, phases.indexOf("leave")).includes("join")) {
     throw new RangeError(`No node can leave in --phases ${values.phases}: put join before leave`);
+  }
+  if (phases.includes("restore") && !phases.slice(0, phases.indexOf("restore")).includes("save")) {
+    throw new RangeError(
+      `There is no snapshot in --phases ${values.phases}: put save before restore`,
+    );
   }
 
   const { workload = "realistic" } = values;

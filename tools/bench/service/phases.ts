@@ -1,12 +1,11 @@
 // What happens to the cluster while it is under load.
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import { get, type IncomingMessage } from "node:http";
 import { setTimeout } from "node:timers/promises";
 import type { NodeProcess } from "@dnd/harness";
+import { exportEntries, restoreSnapshot, saveSnapshot } from "./backup.ts";
 import { countCounters, DATABASES, sessionKey } from "./data_set.ts";
-import { type Deployment, poll } from "./deployment.ts";
-import { DATA_PREFIX, EXPIRING_PREFIX, writeExpiring } from "./fill.ts";
+import { type Deployment, poll, waitUntilReady } from "./deployment.ts";
+import { EXPIRING_PREFIX, writeExpiring } from "./fill.ts";
 import { connect, type Load } from "./load.ts";
 import type { Options } from "./options.ts";
 import type { PhaseControl, Recorder } from "./recorder.ts";
@@ -14,7 +13,6 @@ import type { PhaseControl, Recorder } from "./recorder.ts";
 const REPLICATION_FACTOR = 3;
 /** Keys that come and go are stored for a moment after they have expired. */
 const CHURN_MARGIN = 1.05;
-const NEWLINE = 0x0a;
 
 export interface Bench {
   deployment: Deployment;
@@ -27,6 +25,8 @@ export const PHASES = [
   { name: "steady", run: steady },
   limited("dbsize", dbsize),
   limited("export", exportAll),
+  limited("save", ({ deployment }, control) => saveSnapshot(deployment, control)),
+  limited("restore", ({ deployment }, control) => restoreSnapshot(deployment, control)),
   limited("restart", restart),
   limited("join", join),
   limited("leave", leave),
@@ -63,22 +63,8 @@ async function countDatabase(
   }
 }
 
-/** Only counts the lines, because parsing them would delay the load, which shares this thread. */
-async function exportAll({ deployment, options }: Bench, { signal }: PhaseControl): Promise<void> {
-  const request = get(`${deployment.seed.url}/export?prefix=${DATA_PREFIX}`, { signal });
-  // `once()` or the response reports the failure.
-  request.on("error", () => undefined);
-  const [response] = (await once(request, "response")) as [IncomingMessage];
-  assert(response.statusCode === 200, `The export has the status ${response.statusCode}`);
-
-  let lineCount = 0;
-  for await (const chunk of response as AsyncIterable<Buffer>) {
-    for (let at = chunk.indexOf(NEWLINE); at >= 0; at = chunk.indexOf(NEWLINE, at + 1)) {
-      lineCount++;
-    }
-  }
-  // The header and the trailer are not entries.
-  checkCount(lineCount - 2, options);
+async function exportAll({ deployment, options }: Bench, control: PhaseControl): Promise<void> {
+  checkCount(await exportEntries(deployment, control), options);
 }
 
 async function restart({ deployment, load }: Bench, { signal, mark }: PhaseControl): Promise<void> {
@@ -145,13 +131,6 @@ async function expire({ deployment, recorder, options }: Bench): Promise<void> {
     });
     const value = await deployment.seed.client.get(EXPIRING_PREFIX + sessionKey(0), { signal });
     assert(value === undefined, "An expired key still has a value");
-  });
-}
-
-function waitUntilReady(node: NodeProcess, signal: AbortSignal): Promise<void> {
-  return poll(signal, async () => {
-    node.assertRunning();
-    return (await node.client.readiness()).ready;
   });
 }
 

@@ -9,7 +9,14 @@ import type { Deployment } from "./deployment.ts";
 import { readLevels } from "./levels.ts";
 import type { Outcome } from "./load.ts";
 import type { Options } from "./options.ts";
-import { formatRow, type PhaseReport, type Report, summarize, type Summary } from "./report.ts";
+import {
+  formatRow,
+  type PhaseNotes,
+  type PhaseReport,
+  type Report,
+  summarize,
+  type Summary,
+} from "./report.ts";
 import { formatSample } from "./samples.ts";
 import { UsageMeter } from "./usage.ts";
 
@@ -22,6 +29,8 @@ export interface PhaseControl {
   signal: AbortSignal;
   /** Records a milestone. */
   mark: (name: string) => void;
+  /** Records what only the phase itself can measure. */
+  note: (notes: PhaseNotes) => void;
 }
 
 /** The commands of a phase, by the second in which they were due. */
@@ -69,6 +78,8 @@ export class Recorder {
       this.#sample();
       marks[milestone] = elapsedSeconds();
     };
+    const notes: PhaseNotes = {};
+    const note = (added: PhaseNotes) => void Object.assign(notes, added);
 
     const controller = new AbortController();
     let timer: NodeJS.Timeout | undefined;
@@ -76,7 +87,7 @@ export class Recorder {
       if (hasTimeLimit) {
         timer = setTimeout(() => resolve("did not end"), 1000 * this.#report.options.limitSeconds);
       }
-      work({ signal: controller.signal, mark }).then(
+      work({ signal: controller.signal, mark, note }).then(
         () => resolve("ended"),
         (error: Error) => resolve(`failed: ${error.message}`),
       );
@@ -96,6 +107,7 @@ export class Recorder {
       startSecond,
       durationSeconds: elapsedSeconds(),
       marks: { ...marks },
+      ...notes,
       nodes: this.#meter.take(),
       generatorCpuMs: cpuTimeMs(process.pid) - cpuMsBefore,
     };

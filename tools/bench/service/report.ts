@@ -24,7 +24,14 @@ export interface Summary {
   maxMs: number;
 }
 
-export interface PhaseReport extends Summary {
+export interface PhaseNotes {
+  /** The CPU time of the `dnd` command that the phase has run. */
+  commandCpuMs?: number;
+  /** For how long a snapshot has paused the commits of its node. */
+  pauseMs?: number;
+}
+
+export interface PhaseReport extends Summary, PhaseNotes {
   name: string;
   result: "ended" | "did not end" | `failed: ${string}`;
   /** On the time axis of {@linkcode Report.seconds}. */
@@ -79,6 +86,7 @@ const COLUMNS: [title: string, digits: number, valueOf: (phase: PhaseReport) => 
   ["read MB", 1, (phase) => total(phase, "readBytes") / 1e6],
   ["written MB", 1, (phase) => total(phase, "writtenBytes") / 1e6],
   ["CPU s", 1, (phase) => total(phase, "cpuMs") / 1000],
+  ["command s", 1, (phase) => (phase.commandCpuMs ?? NaN) / 1000],
   ["generator s", 1, (phase) => phase.generatorCpuMs / 1000],
 ];
 
@@ -100,6 +108,7 @@ export function formatRow(phase: PhaseReport): string {
     [phase.name.padEnd(NAME_WIDTH), ...cells, peaks.join(" ")].join("  "),
     ...(phase.result === "ended" ? [] : [phase.result]),
     ...Object.entries(phase.marks).map(([name, seconds]) => `${name} at ${seconds.toFixed(1)} s`),
+    ...(phase.pauseMs === undefined ? [] : [`commits paused for ${phase.pauseMs.toFixed(1)} ms`]),
     ...Object.entries(phase.errors).map(([kind, count]) => `${count} × ${kind}`),
   ].join("\n  ");
 }
