@@ -62,7 +62,7 @@ const FOLDER_LAYERS = {
     ["node/"],
     ["http/", "redis/"],
     ["services/"],
-    ["limits/", "metrics/"],
+    ["limits/", "metrics/", "snapshot/"],
     ["core/"],
     ["access/"],
     ["options.ts"],
@@ -71,7 +71,7 @@ const FOLDER_LAYERS = {
   ],
   store: [
     ["mod.ts", "replica.ts"],
-    ["versioned_map.ts"],
+    ["versioned_map.ts", "staged_store.ts"],
     ["storage/", "leveldb/", "map_options.ts"],
     ["database.ts", "directory/"],
     ["model/"],

@@ -1,7 +1,7 @@
 // What the store needs from a storage engine: sorted rows, atomic writes, and an honest account of
 // what it has lost. `leveldb/` implements it, and nothing else knows of files, logs or compaction.
 import type { DndError } from "@dnd/api";
-import type { TaskList, WorkContext } from "@dnd/async";
+import type { Pacer, TaskList, WorkContext } from "@dnd/async";
 import { prependChecksum, verifyChecksum } from "./checksum.ts";
 import type { Health } from "./model/health.ts";
 import type { DataLoss, StorePosition } from "./model/position.ts";
@@ -46,6 +46,8 @@ export interface SnapshotScanOptions {
 
 export interface Database {
   readonly recovery: Recovery;
+  /** Absent if the caller has supplied the database, whose files are then unknown. */
+  readonly snapshots: DatabaseSnapshots | undefined;
   /** Whether the open ran out of time, and has left some files to `verifyFiles`. */
   readonly hasUncheckedFiles: boolean;
   /** Where the caller may keep small files of its own. Only a persistent store has one. */
@@ -113,6 +115,27 @@ export interface Database {
   verifyFiles(tasks: TaskList): AsyncGenerator<void>;
   /** Closes the database and releases its directory. Saves `digestCache` only if it is healthy. */
   close(digestCache?: Uint8Array): Promise<void>;
+}
+
+/** Calls `run` with the current digest cache, and holds back all commits until it has ended. */
+export type CommitPause = <T>(run: (digestCache: Uint8Array) => Promise<T>) => Promise<T>;
+
+/** Copies of the database's files. Damage that they reveal is recorded for the recovery. */
+export interface DatabaseSnapshots {
+  /** Creates a directory with a closed store, which has the rows at the time of the pause. */
+  write(directory: string, pause: CommitPause): Promise<void>;
+  /** Like `write`, in a place of the engine's own that the next open clears. */
+  writeTemporary(pause: CommitPause): Promise<SnapshotFiles>;
+  /** Whether the disk can afford to keep obsolete files for a while longer. */
+  hasRoom(): Promise<boolean>;
+}
+
+export interface SnapshotFiles {
+  readonly names: readonly string[];
+  readonly bytes: number;
+  /** Reads and verifies a file, and frees its space. */
+  take(name: string, pacer: Pacer): Promise<Buffer>;
+  remove(): Promise<void>;
 }
 
 /** The health of a database. */

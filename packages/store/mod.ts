@@ -32,4 +32,6 @@ export type {
 export type { LiveEntry } from "./model/entry.ts";
 export type { DataLoss, WitnessStorage } from "./model/position.ts";
 export type { BackgroundTask, CommitEvent, MapEvents } from "./storage/map_events.ts";
+export type { SnapshotStream } from "./storage/snapshots.ts";
+export { isValidSnapshotFile, StagedStore } from "./staged_store.ts";
 export { VersionedMap } from "./versioned_map.ts";

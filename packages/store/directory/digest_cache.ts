@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { prependChecksum, verifyChecksum } from "../checksum.ts";
 import type { StorePosition } from "../model/position.ts";
 
-const DIGEST_CACHE_FILE = "checkpoint";
+export const DIGEST_CACHE_FILE = "checkpoint";
 
 /** A digest cache with another layout is ignored, which only costs a scan. */
 const LAYOUT_VERSION = 3;

@@ -8,6 +8,7 @@
 //     reserve     space to give up on a full disk     ../leveldb/disk_space.ts
 //     *.log.held  the logs, while it is being opened  ../leveldb/recovery/held_logs.ts
 //     lost/       the originals of damaged files      ../leveldb/recovery/file_check.ts
+//     snapshots/  those that are being streamed       ../storage/snapshots.ts
 import { chmod, type FileHandle, open } from "node:fs/promises";
 import { DndError } from "@dnd/api";
 import { openFailedError } from "../store_error.ts";
@@ -15,6 +16,8 @@ import { type DirectoryLock, lockDirectory } from "./directory_lock.ts";
 import { PRIVATE_DIRECTORY_MODE } from "./durable_files.ts";
 import { checkFormat, writeFormatFile } from "./format_version.ts";
 import { WitnessFile } from "./witness_file.ts";
+
+export const SNAPSHOTS_DIRECTORY = "snapshots";
 
 /**
  * A directory that is ready for LevelDB to open. It stays locked until it is closed, including

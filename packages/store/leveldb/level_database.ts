@@ -31,6 +31,7 @@ import {
   ROW_ENCODING,
   writeBatch,
 } from "./level.ts";
+import { LevelSnapshots } from "./level_snapshots.ts";
 import { LogTracker } from "./log_tracker.ts";
 import { PointReader } from "./point_reader.ts";
 import { DatabaseRecovery } from "./recovery/database_recovery.ts";
@@ -74,6 +75,7 @@ export class LevelDatabase implements Database {
   readonly recovery: DatabaseRecovery;
   onError: ((error: DndError) => void) | undefined;
   readonly witness: Witness;
+  readonly snapshots: LevelSnapshots | undefined;
   digestCache: Uint8Array | undefined;
   hasUncheckedFiles = false;
   readonly #compactions = new CompactionScheduler(this);
@@ -101,12 +103,10 @@ export class LevelDatabase implements Database {
     if (location.type === "directory" && level instanceof ClassicLevel) {
       this.#directory = location.directory;
       this.#diskSpace = new DiskSpace(this.#directory.path, sizes, () => level.status === "closed");
-      this.#logTracker = new LogTracker(location.directory, sizes, async () => {
-        // The tracker flushes when a cleanup job has deleted the log. Such jobs tend to run when
-        // the disk is full, so make room for the new table first.
-        await this.#diskSpace?.freeSpaceForCompaction();
-        await flushWriteBuffer(level as ClassicLevel);
-      });
+      this.#logTracker = new LogTracker(location.directory, sizes, () => this.#flushWriteBuffer());
+    }
+    if (location.type !== "caller-supplied") {
+      this.snapshots = new LevelSnapshots(this, location.directory.path, sizes);
     }
 
     this.witness = new Witness(
@@ -126,6 +126,7 @@ export class LevelDatabase implements Database {
 
   /** Checks the database, repairs it if necessary, and opens it. */
   async open(): Promise<void> {
+    await this.snapshots?.removeAbandoned();
     this.hasUncheckedFiles = (await this.recovery.open()).hasUncheckedFiles;
     await this.#compactions.load();
     await this.#measureData({ isLogEmpty: true });
@@ -203,6 +204,14 @@ export class LevelDatabase implements Database {
 
   async areRecentWritesIntact(): Promise<boolean> {
     return (await this.#logTracker?.isIntact()) ?? true;
+  }
+
+  /** Replaces a damaged log with a table of its rows. */
+  async flushLog(): Promise<void> {
+    await this.#flushWriteBuffer().catch((error: unknown) => {
+      this.recovery.record("write-failed");
+      this.#fail(error);
+    });
   }
 
   async recoverIfNeeded(): Promise<boolean> {
@@ -335,6 +344,13 @@ export class LevelDatabase implements Database {
       this.recovery.record("write-failed");
       this.#report(cause);
     });
+  }
+
+  async #flushWriteBuffer(): Promise<void> {
+    // A cleanup job may have deleted the log. Such jobs tend to run when the disk is full, so make
+    // room for the new table first.
+    await this.#diskSpace?.freeSpaceForCompaction();
+    await flushWriteBuffer(this.#level as ClassicLevel);
   }
 
   /** Closing LevelDB discards its write buffer, which has the only copy of a damaged log's rows. */

@@ -5,6 +5,7 @@
 //     RecordCache          recently used rows, shared by both paths
 //     GarbageCollector     expiry and tombstone purging
 //     Scrubber             the background search for corruption
+//     Snapshots            copies of the files, for backups
 import type { EventEmitter } from "node:events";
 import process from "node:process";
 import {
@@ -31,10 +32,12 @@ import type { BackgroundTask, MapEvents } from "./map_events.ts";
 import { RecordCache } from "./record_cache.ts";
 import { RecordReader } from "./record_reader.ts";
 import { Scrubber } from "./scrubber.ts";
+import { Snapshots } from "./snapshots.ts";
 
 const MAINTENANCE_INTERVAL_MS = 1000;
 
 type CollectorStep = "expire" | "purge";
+type Job = BackgroundTask | CollectorStep | "snapshots";
 
 /** Stores versioned records in an open database. */
 export class StorageEngine {
@@ -43,6 +46,7 @@ export class StorageEngine {
   readonly writer: GroupCommit;
   readonly keyCounter: KeyCounter;
   readonly digestTracker: DigestTracker;
+  readonly snapshots: Snapshots;
   readonly #cache = new RecordCache();
   readonly #index: IndexLookup;
   readonly #garbageCollector: GarbageCollector;
@@ -50,7 +54,7 @@ export class StorageEngine {
   readonly #events: EventEmitter<MapEvents>;
   readonly #work: WorkContext;
   readonly #closing = new AbortController();
-  readonly #runningJobs = new Set<BackgroundTask | CollectorStep>();
+  readonly #runningJobs = new Set<Job>();
   readonly #lastCollection = { expire: Promise.resolve(), purge: Promise.resolve() };
   #maintenanceTimer: NodeJS.Timeout | undefined;
   #closed: Promise<void> | undefined;
@@ -116,6 +120,7 @@ export class StorageEngine {
       database,
       digestTracker: this.digestTracker,
     });
+    this.snapshots = new Snapshots({ ...shared, database, digestTracker: this.digestTracker });
     this.#scrubber = new Scrubber(database, {
       ...shared,
       reader: this.reader,
@@ -127,8 +132,8 @@ export class StorageEngine {
     });
   }
 
-  /** Loads the size, restores the digests or starts rebuilding them, and schedules maintenance. */
-  async start(): Promise<void> {
+  /** Loads the size, and restores the digests or starts rebuilding them. */
+  async load(): Promise<void> {
     await this.keyCounter.load();
     await this.writer.loadRepairedAt();
     await this.#scrubber.load();
@@ -140,9 +145,24 @@ export class StorageEngine {
       this.digestTracker.restore(digestCache);
     }
 
+    this.database.recovery.onCorruption = () => {
+      // The listeners must not compare the old digests, which include the lost entries.
+      this.#discardDerivedState({ mayHaveLostRows: true });
+      this.#reportCorruption();
+    };
+    if (mayHaveLostRows(this.database.recovery.health)) {
+      // Deferred, so that the caller of `open()` can add a listener first.
+      setImmediate(() => this.#reportCorruption());
+    }
+  }
+
+  startMaintenance(): void {
     this.#maintenanceTimer = setInterval(() => {
       this.digestTracker.retry();
       this.#startJob("recovery", () => this.#runTask("recovery", () => this.#checkRecentWrites()));
+      this.#startJob("snapshots", () =>
+        this.#runTask("garbage-collection", () => this.snapshots.enforceLimits()),
+      );
       // Each of these can take minutes, so they run side by side.
       this.#startJob("expire", async () => {
         await this.#collectGarbage("expire");
@@ -154,16 +174,6 @@ export class StorageEngine {
       );
     }, MAINTENANCE_INTERVAL_MS);
     this.#maintenanceTimer.unref();
-
-    this.database.recovery.onCorruption = () => {
-      // The listeners must not compare the old digests, which include the lost entries.
-      this.#discardDerivedState({ mayHaveLostRows: true });
-      this.#reportCorruption();
-    };
-    if (mayHaveLostRows(this.database.recovery.health)) {
-      // Deferred, so that the caller of `open()` can add a listener first.
-      setImmediate(() => this.#reportCorruption());
-    }
   }
 
   /** Collects garbage, and completes the scrub if one is due. */
@@ -200,7 +210,7 @@ export class StorageEngine {
   }
 
   /** Starts a periodic job, unless its previous run is still going on. */
-  #startJob(name: BackgroundTask | CollectorStep, run: () => Promise<void>): void {
+  #startJob(name: Job, run: () => Promise<void>): void {
     if (!this.#runningJobs.has(name)) {
       this.#runningJobs.add(name);
       // A failure has been emitted as an event, and the next run repeats the work.
@@ -275,6 +285,7 @@ export class StorageEngine {
     this.#closing.abort(closedError());
     await this.writer.close();
     await this.#scrubber.close();
+    await this.snapshots.close();
     this.#cache.clear();
 
     // Only now, after the last commit, do the digests describe the final contents of the database.

@@ -222,8 +222,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "data loss: a store that has lost data keeps its id": {
     file: "store/leveldb/recovery/witness.ts",
-    original: "this.#record.id = `",
-    replacement: "this.#record.id ||= `",
+    original: "this.#record.id = createId(",
+    replacement: "this.#record.id ||= createId(",
     caughtBy: "lost-commits-and-crash",
   },
   "data loss: a saved placement is believed whichever store it describes": {

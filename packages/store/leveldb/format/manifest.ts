@@ -5,9 +5,11 @@ import { join } from "node:path";
 import { readIfExists } from "../../directory/durable_files.ts";
 import { FieldReader, maskedChecksum } from "./encoding.ts";
 
+export const CURRENT_FILE = "CURRENT";
 const CURRENT_PATTERN = /^(MANIFEST-\d+)\n$/;
 
 const BLOCK_BYTES = 32 * 1024;
+const BYTES_PER_STEP = 64 * BLOCK_BYTES;
 
 /** A fragment starts with a checksum (4 bytes), its length (2) and its type (1). */
 const HEADER_BYTES = 7;
@@ -69,22 +71,39 @@ function applyEdit(manifest: Manifest, fields: FieldReader): void {
   }
 }
 
-/** Reassembles records from their fragments, which never cross the end of a block. */
+/** Checks a manifest or a write-ahead log in short steps. Yields false for damage. */
+export function* verifyLog(bytes: Buffer): Generator<boolean> {
+  for (let start = 0; start < bytes.length; start += BYTES_PER_STEP) {
+    const blocks = bytes.subarray(start, start + BYTES_PER_STEP);
+    const intactBytes = [...readFragments(blocks)].at(-1)?.end ?? 0;
+    yield blocks.length - intactBytes < HEADER_BYTES;
+  }
+}
+
 function* readRecords(bytes: Buffer): Generator<Buffer> {
-  const fragments: Buffer[] = [];
+  const parts: Buffer[] = [];
+  for (const { type, start, end } of readFragments(bytes)) {
+    parts.push(bytes.subarray(start, end));
+    if (type === FULL_FRAGMENT || type === LAST_FRAGMENT) {
+      yield Buffer.concat(parts.splice(0));
+    }
+  }
+}
+
+/** Yields the fragments before the first damaged one. None crosses the end of a block. */
+function* readFragments(bytes: Buffer): Generator<{ type: number; start: number; end: number }> {
   let offset = 0;
 
   while (offset + HEADER_BYTES <= bytes.length) {
     const end = offset + HEADER_BYTES + bytes.readUInt16LE(offset + LENGTH_OFFSET);
-    if (maskedChecksum(bytes.subarray(offset + TYPE_OFFSET, end)) !== bytes.readUInt32LE(offset)) {
+    if (
+      end > bytes.length ||
+      maskedChecksum(bytes.subarray(offset + TYPE_OFFSET, end)) !== bytes.readUInt32LE(offset)
+    ) {
       return;
     }
 
-    fragments.push(bytes.subarray(offset + HEADER_BYTES, end));
-    const type = bytes.readUInt8(offset + TYPE_OFFSET);
-    if (type === FULL_FRAGMENT || type === LAST_FRAGMENT) {
-      yield Buffer.concat(fragments.splice(0));
-    }
+    yield { type: bytes.readUInt8(offset + TYPE_OFFSET), start: offset + HEADER_BYTES, end };
 
     const bytesLeftInBlock = BLOCK_BYTES - (end % BLOCK_BYTES);
     offset = bytesLeftInBlock < HEADER_BYTES ? end + bytesLeftInBlock : end;
@@ -97,10 +116,20 @@ function fileName(number: number, extension: string): string {
 
 /** Returns undefined if the manifest, or the pointer to it, is missing. */
 export async function readManifest(directory: string): Promise<Manifest | undefined> {
-  const current = await readIfExists(join(directory, "CURRENT"));
+  const file = await readManifestFile(directory);
+  return file && parseManifest(file.bytes);
+}
+
+export async function readManifestFile(
+  directory: string,
+): Promise<{ name: string; bytes: Buffer } | undefined> {
+  const current = await readIfExists(join(directory, CURRENT_FILE));
   const name = CURRENT_PATTERN.exec(current?.toString() ?? "")?.[1];
-  const bytes = name === undefined ? undefined : await readIfExists(join(directory, name));
-  return bytes && parseManifest(bytes);
+  if (name === undefined) {
+    return undefined;
+  }
+  const bytes = await readIfExists(join(directory, name));
+  return bytes && { name, bytes };
 }
 
 /** Returns the names of the numbered files that have a suffix, oldest first. */

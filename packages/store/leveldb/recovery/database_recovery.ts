@@ -184,7 +184,7 @@ export class DatabaseRecovery implements Recovery {
   /** Gives a new or incomplete database a new id, and makes it ready for writes. */
   async #start(loss: DataLoss | undefined): Promise<void> {
     const { witness, sync, directory } = this.#options;
-    const idRows = loss !== undefined || witness.position.id === "" ? witness.renew(loss) : [];
+    const idRows = witness.renewIfNeeded(loss);
 
     this.#dataLoss = loss ?? this.#dataLoss;
     const isSalvaged = loss?.cause === "corruption";

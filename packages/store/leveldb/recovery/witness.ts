@@ -35,6 +35,20 @@ const SAVE_DELAY_MS = 50;
 interface WitnessRecord extends StorePosition {
   /** Whether the commits were flushed to disk. */
   isFlushed: boolean;
+  /** Marks a snapshot that has never been opened. Its rows still have the id of the original. */
+  isCopy?: true | undefined;
+}
+
+/**
+ * Returns the witness of a snapshot, with a new id that its first open stores. Under the original's
+ * id, a replica could take the snapshot for the store that has all its acknowledged writes.
+ */
+export function witnessForCopy({ commit }: StorePosition): {
+  position: StorePosition;
+  record: Buffer;
+} {
+  const position = { id: createId(), commit, snapshot: 0 };
+  return { position, record: encodeRecord({ ...position, isFlushed: true, isCopy: true }) };
 }
 
 /** Numbers the commits of a database, and detects that any of them are missing. */
@@ -93,7 +107,7 @@ export class Witness {
     // origin. Another origin means corruption.
     const isSameOrigin = parseId(id).origin === parseId(this.#record.id).origin;
     const isUnflushed = this.#state === "stored" && !this.#record.isFlushed && isSameOrigin;
-    this.#record = { ...this.#record, id, commit };
+    this.#record = { ...this.#record, id: this.#record.isCopy ? this.#record.id : id, commit };
 
     if (isUnflushed) {
       const description = "it was not closed, and did not flush its writes";
@@ -102,11 +116,17 @@ export class Witness {
     return damage === undefined ? undefined : { cause: "corruption", description: damage };
   }
 
-  /** Takes a new id. Returns the rows that store it, to be flushed before the next `start()`. */
-  renew(loss: DataLoss | undefined): RowWrite[] {
-    const random = randomBytes(12).toString("hex");
-    const { origin, generation } = parseId(loss?.cause === "unflushed" ? this.#record.id : random);
-    this.#record.id = `${origin}-${generation + 1}-${random}`;
+  /**
+   * Gives a new or incomplete database a new id. Returns the rows that store the id, if it has
+   * changed, to be flushed before the next `start()`.
+   */
+  renewIfNeeded(loss: DataLoss | undefined): RowWrite[] {
+    const { id, isCopy } = this.#record;
+    if (loss !== undefined || id === "") {
+      this.#record.id = createId(loss?.cause === "unflushed" ? id : undefined);
+    } else if (!isCopy) {
+      return [];
+    }
 
     return [
       ...this.#commitRows.map((name): RowWrite => ({ type: "del", name })),
@@ -118,7 +138,7 @@ export class Witness {
   /** Durably records the position of a checked database, and whether it flushes its commits. */
   async start({ isFlushed }: { isFlushed: boolean }): Promise<void> {
     this.#state = "running";
-    this.#record.isFlushed = isFlushed;
+    this.#record = { ...this.#record, isFlushed, isCopy: undefined };
     await this.#save({ sync: true });
   }
 
@@ -130,11 +150,11 @@ export class Witness {
   }
 
   /**
-   * Makes every `check()` report a loss until `renew()` is called. Call this before repairing
-   * damaged files, so that a crash after the repair cannot hide the loss.
+   * Makes every `check()` report a loss until `renewIfNeeded()` is called. Call this before
+   * repairing damaged files, so that a crash after the repair cannot hide the loss.
    */
   async invalidate(): Promise<void> {
-    this.#record = { ...this.#record, id: INVALID_ID, isFlushed: true };
+    this.#record = { ...this.#record, id: INVALID_ID, isFlushed: true, isCopy: undefined };
     await this.#save({ sync: true });
   }
 
@@ -178,7 +198,8 @@ export class Witness {
     if (this.#commitRows.length > 1 || (id === "" && commit > 0)) {
       return "some of its commits are missing";
     }
-    return hasRecord && id !== witnessed.id ? "its id differs from that of its witness" : undefined;
+    const isOtherStore = hasRecord && id !== witnessed.id && !witnessed.isCopy;
+    return isOtherStore ? "its id differs from that of its witness" : undefined;
   }
 
   /** Writes one record at a time, so that an older one cannot land last. */
@@ -187,12 +208,22 @@ export class Witness {
     this.#saveTimer = undefined;
 
     const write = async () => {
-      const text = JSON.stringify(this.#record).padEnd(RECORD_CHARACTERS);
-      await this.#storage?.write(prependChecksum(Buffer.from(text)), options);
+      await this.#storage?.write(encodeRecord(this.#record), options);
     };
     this.#lastSave = this.#lastSave.then(write, write);
     return this.#lastSave;
   }
+}
+
+/** Returns an id of a new origin, or the next generation of a previous id. */
+function createId(previousId?: string): string {
+  const random = randomBytes(12).toString("hex");
+  const { origin, generation } = parseId(previousId ?? random);
+  return `${origin}-${generation + 1}-${random}`;
+}
+
+function encodeRecord(record: WitnessRecord): Buffer {
+  return prependChecksum(Buffer.from(JSON.stringify(record).padEnd(RECORD_CHARACTERS)));
 }
 
 async function readCommitRows(level: Level): Promise<string[]> {

@@ -1,0 +1,156 @@
+// The snapshots of one database: where they are kept, and what follows if one finds damage.
+import { randomUUID } from "node:crypto";
+import { mkdir, readdir, readFile, rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { DndError, invalidArgument } from "@dnd/api";
+import { type Pacer, setImmediate } from "@dnd/async";
+import type { CommitPause, Database, DatabaseSnapshots, SnapshotFiles } from "../database.ts";
+import { directorySize } from "../directory/directory_size.ts";
+import {
+  createDirectories,
+  PRIVATE_DIRECTORY_MODE,
+  syncDirectory,
+} from "../directory/durable_files.ts";
+import { SNAPSHOTS_DIRECTORY } from "../directory/store_directory.ts";
+import type { DatabaseRecovery } from "./recovery/database_recovery.ts";
+import type { Sizes } from "./sizes.ts";
+import { DamagedFileError, verifySnapshotFile, writeSnapshot } from "./snapshot_files.ts";
+
+const NO_HARD_LINK_CODES = ["EXDEV", "EPERM", "ENOTSUP", "ENOSYS"];
+
+/** Room for the copies of two logs, and for what compactions write until the next check. */
+const MIN_FREE_WRITE_BUFFERS = 4;
+
+interface Source extends Pick<Database, "witness" | "availableBytes"> {
+  recovery: DatabaseRecovery;
+  flushLog(): Promise<void>;
+}
+
+export class LevelSnapshots implements DatabaseSnapshots {
+  readonly #database: Source;
+  readonly #path: string;
+  readonly #sizes: Sizes;
+
+  constructor(database: Source, path: string, sizes: Sizes) {
+    this.#database = database;
+    this.#path = path;
+    this.#sizes = sizes;
+  }
+
+  async hasRoom(): Promise<boolean> {
+    const availableBytes = await this.#database.availableBytes({ allowsRecent: true });
+    return availableBytes > MIN_FREE_WRITE_BUFFERS * this.#sizes.writeBufferBytes;
+  }
+
+  /** Deletes the temporary snapshots of an earlier process. */
+  removeAbandoned(): Promise<void> {
+    return remove(join(this.#path, SNAPSHOTS_DIRECTORY));
+  }
+
+  async write(directory: string, pause: CommitPause): Promise<void> {
+    const database = this.#database;
+    const { id } = database.witness.position;
+    await claimDirectory(directory).catch((error: unknown) => this.#fail(error, id));
+
+    try {
+      await writeSnapshot(this.#path, directory, (measureLogs) =>
+        pause(async (digestCache) => {
+          await measureLogs();
+          return { position: database.witness.position, digestCache };
+        }),
+      );
+    } catch (error) {
+      await remove(directory);
+      await this.#fail(error, id);
+    }
+  }
+
+  async writeTemporary(pause: CommitPause): Promise<SnapshotFiles> {
+    const { id } = this.#database.witness.position;
+    const directory = join(this.#path, SNAPSHOTS_DIRECTORY, randomUUID());
+    await this.write(directory, pause);
+
+    try {
+      return {
+        names: (await readdir(directory)).sort(),
+        bytes: await directorySize(directory),
+        take: (name, pacer) =>
+          takeFile(directory, name, pacer).catch((error: unknown) => this.#fail(error, id)),
+        remove: () => remove(directory),
+      };
+    } catch (error) {
+      await remove(directory);
+      return this.#fail(error, id);
+    }
+  }
+
+  /** @param storeId the id of the database when the snapshot began */
+  async #fail(cause: unknown, storeId: string): Promise<never> {
+    if (!(cause instanceof DamagedFileError)) {
+      throw toDndError(cause as NodeJS.ErrnoException);
+    }
+
+    if (cause.isLog) {
+      // The rows of a log are still in memory, so a flush saves them. A repair would lose them.
+      await this.#database.flushLog();
+    } else if (storeId === this.#database.witness.position.id) {
+      // A new id means that a repair has run since. Reporting the old file again would make that
+      // repair seem to have failed.
+      this.#database.recovery.record("corruption-found");
+    }
+    const message = `Cannot take a snapshot: ${cause.message}. Try again once the store has repaired itself`;
+    throw new DndError("storage-failed", message, { cause });
+  }
+}
+
+/** Creates the directory exclusively, so that a failure deletes nothing that was there before. */
+async function claimDirectory(directory: string): Promise<void> {
+  await createDirectories(dirname(directory));
+  await mkdir(directory, PRIVATE_DIRECTORY_MODE).catch((error: NodeJS.ErrnoException) => {
+    const message = `Cannot take a snapshot in ${directory}: it exists. Name a new directory`;
+    throw error.code === "EEXIST" ? invalidArgument(message) : error;
+  });
+  await syncDirectory(dirname(directory));
+}
+
+async function takeFile(directory: string, name: string, pacer: Pacer): Promise<Buffer> {
+  const content = await readFile(join(directory, name));
+  await rm(join(directory, name));
+
+  const steps = verifySnapshotFile(name, content)[Symbol.iterator]();
+  while (true) {
+    const step = await pacer.run(async () => steps.next());
+    if (step.done === true) {
+      return content;
+    }
+    if (!step.value) {
+      throw new DamagedFileError(name);
+    }
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+}
+
+function remove(directory: string): Promise<void> {
+  return rm(directory, { recursive: true, force: true });
+}
+
+/** These errors may reach remote clients, so file paths appear only in the `cause`. */
+function toDndError(cause: NodeJS.ErrnoException): DndError {
+  if (cause instanceof DndError) {
+    return cause;
+  }
+  if (cause.syscall === "link" && NO_HARD_LINK_CODES.includes(cause.code ?? "")) {
+    return invalidArgument(
+      "Cannot take a snapshot: it must be on the store's own file system, and that must support " +
+        "hard links. Otherwise copy the entries, with `dnd export` or `map.entries()`",
+      cause,
+    );
+  }
+  return cause.code === "ENOSPC"
+    ? new DndError("storage-full", "Cannot take a snapshot: the disk is full. Free some space", {
+        cause,
+      })
+    : new DndError("storage-failed", `Cannot take a snapshot: I/O error (${cause.code})`, {
+        cause,
+      });
+}
