@@ -56,6 +56,7 @@
  */
 export type { ChangeFunction, StoredValue } from "@dnd/api";
 export type { ListedEntry } from "@dnd/protocol";
+export type { BackupSync } from "./anti_entropy/backup_sync.ts";
 export type { ChangeFeed } from "./change_feed.ts";
 export type { CountRequest } from "./coordinator/count.ts";
 export { needsQuorum } from "./coordinator/quorum.ts";
@@ -86,6 +87,7 @@ export {
   preferenceList,
   type ReplicationFactor,
 } from "./placement/consistent_hashing.ts";
+export { saveFirstPlacement } from "./placement/first_placement.ts";
 export type { ReplacementOptions } from "./rebalance/replacement.ts";
 export type { KeyCount } from "./replica/count_page.ts";
 export type { ListRequest, ListResult } from "./replica/list_page.ts";

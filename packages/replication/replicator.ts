@@ -1,5 +1,6 @@
 import { EventEmitter } from "node:events";
 import { Pacer, TaskList } from "@dnd/async";
+import { BackupSync } from "./anti_entropy/backup_sync.ts";
 import type { ChangeFeed } from "./change_feed.ts";
 import {
   type ComponentOptions,
@@ -78,6 +79,11 @@ export class Replicator {
       // save.
       placement.save().catch(() => undefined);
     }
+  }
+
+  /** Begins to bring the local store up to date, so that a snapshot of it is a backup. */
+  beginBackup(): BackupSync {
+    return new BackupSync(this.#components);
   }
 
   /** Stops the background work. Later requests fail as `closed`. */

@@ -51,11 +51,11 @@ export class PlacementSeal {
    */
   storeId: string;
   readonly #options: PlacementOptions;
-  readonly #map: VersionedMap;
+  readonly #map: Pick<VersionedMap, "witness">;
   #sequence: number;
   #expectsPeers = false;
 
-  constructor(map: VersionedMap, options: SealOptions) {
+  constructor(map: Pick<VersionedMap, "witness">, options: SealOptions) {
     this.#map = map;
     this.#options = options;
 

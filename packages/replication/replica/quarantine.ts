@@ -76,7 +76,7 @@ export class Quarantine {
   readonly #storeLock = new Semaphore(1);
   #lastInMajorityAt: number | undefined;
   #lastObservedAt: number;
-  #isInProgress = false;
+  #isRejoining = false;
   #readersInFlight = 0;
 
   constructor(
@@ -95,6 +95,11 @@ export class Quarantine {
   /** What this node states in its pushes and responses. */
   get repairedAt(): number {
     return this.#map.repairedAt;
+  }
+
+  /** Whether this node was forgotten, and has yet to make its data safe to merge. */
+  get isRejoining(): boolean {
+    return this.#isRejoining;
   }
 
   get isOutdated(): boolean {
@@ -130,7 +135,7 @@ export class Quarantine {
     this.#lastObservedAt = now;
 
     const isInMajority = liveCount > memberCount / 2 && !wasSuspended;
-    if (isInMajority && clock.isConfirmed && !this.#isInProgress) {
+    if (isInMajority && clock.isConfirmed && !this.#isRejoining) {
       this.#lastInMajorityAt = now;
     }
   }
@@ -146,7 +151,7 @@ export class Quarantine {
       return;
     }
 
-    if (this.#isInProgress) {
+    if (this.#isRejoining) {
       throw new DndError(
         "unavailable",
         "Cannot replicate until this node has confirmed its time and checked for outdated data",
@@ -237,14 +242,14 @@ export class Quarantine {
   /** Makes the local data safe to merge. After a failure, RPCs are blocked until a retry. */
   async prepareToRejoin(): Promise<void> {
     const { clock } = this.#map;
-    this.#isInProgress = true;
+    this.#isRejoining = true;
     await this.#awaitCorroboratedTime();
 
     const startedAt = this.#startTime();
     const lastInMajorityAt = this.#lastInMajorityAt ?? startedAt;
     const absentMs = clock.now() - lastInMajorityAt;
     if (absentMs < TOMBSTONE_GRACE_MS - MERGE_MARGIN_MS) {
-      this.#isInProgress = false;
+      this.#isRejoining = false;
       this.#events.emit("rejoin", { absentMs });
       return;
     }
@@ -255,7 +260,7 @@ export class Quarantine {
     const cutoff = Math.max(startedAt, lastInMajorityAt);
     await this.#moveEntriesBefore(cutoff);
     this.#lastInMajorityAt = clock.now();
-    this.#isInProgress = false;
+    this.#isRejoining = false;
     this.#events.emit("rejoin", { absentMs });
   }
 

@@ -1,0 +1,146 @@
+// Makes the local store fit for a backup. A single replica may have missed writes that a quorum has
+// acknowledged, so it first pulls from enough peers to form a quorum of each partition with them.
+// That quorum intersects the quorum of every earlier write or delete.
+//
+// The repair sessions are started here instead of by the scheduler. A scheduled one may have begun
+// before the request, or may only push, and would report its partitions as reconciled all the same.
+import { type ConsistencyLevel, DndError } from "@dnd/api";
+import { sleep } from "@dnd/async";
+import type { NodeContext } from "../context.ts";
+import { needsQuorum, requiredResponses } from "../coordinator/quorum.ts";
+import { isQuorum } from "../coordinator/tally.ts";
+import { displayName, type Peer } from "../peer.ts";
+import type { ReplicaResponse } from "../replica/replica.ts";
+import { publicReason } from "../rpc/transport.ts";
+import type { PartitionPlan } from "./session.ts";
+import { isSettled, syncWithPeer } from "./sync.ts";
+
+const RETRY_DELAY_MS = 200;
+
+/** Equal values are enough, because a restore has no older values for tombstones to overrule. */
+const PULL: PartitionPlan = { mode: "exchange", isRepairDue: true, yieldsToSweep: true };
+
+/** Establishes which partitions a snapshot of the local store can stand for. */
+export class BackupSync {
+  readonly #context: NodeContext;
+  readonly #epoch: number;
+  /** For each covered partition, the members that were pulled from or found out of sync. */
+  readonly #responses = new Map<number, Map<string, ReplicaResponse>>();
+
+  constructor(context: NodeContext) {
+    const { states, self } = context.placement;
+    this.#context = context;
+    this.#epoch = context.map.epoch;
+    for (const partition of states.inSync.toArray()) {
+      this.#responses.set(partition, new Map([[self.id, { isInSync: true }]]));
+    }
+  }
+
+  /**
+   * Returns the partitions for which this node has been in sync and undamaged at every call. Call
+   * it once more after taking the snapshot.
+   *
+   * @throws {DndError} `not-ready` if the store may have lost what was pulled, or may have values
+   *   that were deleted in its absence
+   */
+  checkCoverage(): number[] {
+    const { map, placement, quarantine } = this.#context;
+    if (quarantine.isOutdated || quarantine.isRejoining) {
+      throw new DndError(
+        "not-ready",
+        "Cannot back up this node: its data is outdated. Use another node",
+      );
+    }
+    if (map.epoch !== this.#epoch) {
+      throw new DndError(
+        "not-ready",
+        "Cannot back up this node: its store is recovering. Use another node",
+      );
+    }
+
+    for (const partition of this.#responses.keys()) {
+      if (!placement.states.isInSync(partition) || placement.states.damaged.has(partition)) {
+        this.#responses.delete(partition);
+      }
+    }
+    return [...this.#responses.keys()];
+  }
+
+  /**
+   * Pulls until the store has every write that a read at this level would have seen when this
+   * object was created. Under load, a session can leave partitions unfinished, so results add up.
+   *
+   * @throws {DndError} `quorum-unavailable` if too few replicas are alive, or once the signal
+   *   aborts
+   */
+  async pull(r: ConsistencyLevel, signal: AbortSignal): Promise<void> {
+    const { placement, rpc } = this.#context;
+    const triedIds = new Set<string>();
+    let obstacle = "this node has not caught up with enough in-sync replicas in time";
+
+    while (needsQuorum(r)) {
+      const pending = this.checkCoverage().filter((partition) => !this.#hasQuorum(partition, r));
+      const [first] = pending;
+      if (first === undefined) {
+        return;
+      }
+
+      const lacks = (partition: number, { id }: Peer) =>
+        placement.routingTable.partitionsOf(id).has(partition) &&
+        this.#responses.get(partition)?.get(id)?.isInSync !== true;
+      const sources = placement.livePeers.filter((peer) => lacks(first, peer));
+      if (sources.length === 0 || signal.aborted) {
+        const reason = sources.length === 0 ? "too few replicas are alive" : obstacle;
+        throw new DndError(
+          "quorum-unavailable",
+          `Cannot back up partition ${first}: ${reason}. Try another node, or rescue what is left ` +
+            "with r=one (--consistency one), which may miss writes and deletes",
+        );
+      }
+
+      const peer = rpc.preferredOf(sources.filter(({ id }) => !triedIds.has(id)));
+      if (peer === undefined) {
+        triedIds.clear();
+        await sleep(RETRY_DELAY_MS, signal);
+        continue;
+      }
+
+      triedIds.add(peer.id);
+      try {
+        await this.#pullFrom(
+          peer,
+          pending.filter((partition) => lacks(partition, peer)),
+          signal,
+        );
+      } catch (error) {
+        if (!signal.aborted) {
+          obstacle = `cannot sync with ${displayName(peer)}: ${publicReason(error as Error)}`;
+        }
+      }
+    }
+  }
+
+  #hasQuorum(partition: number, r: ConsistencyLevel): boolean {
+    const { placement } = this.#context;
+    const responses = this.#responses.get(partition) ?? new Map<string, ReplicaResponse>();
+    const required = requiredResponses(placement, r, partition);
+    return isQuorum(responses, placement.routingTable.replicasOf(partition), required);
+  }
+
+  async #pullFrom(peer: Peer, partitions: number[], signal: AbortSignal): Promise<void> {
+    const context = this.#context;
+    const plan = { partitions: new Map(partitions.map((partition) => [partition, PULL])), signal };
+    // The session also pushes, so a quarantine has to wait for its end.
+    const { outcomes } = await context.quarantine.guard(() => syncWithPeer(context, peer, plan));
+
+    for (const partition of partitions) {
+      const outcome = outcomes[partition];
+      const responses = this.#responses.get(partition);
+      if (outcome !== undefined && (isSettled(outcome) || !outcome.isPeerInSync)) {
+        responses?.set(peer.id, { isInSync: outcome.isPeerInSync });
+      } else {
+        responses?.delete(peer.id);
+      }
+    }
+  }
+}
