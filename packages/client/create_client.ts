@@ -2,6 +2,7 @@ import {
   type AdminApi,
   checkArgument,
   checkOptions,
+  type ConsistencyLevel,
   DEFAULT_TIMEOUT_MS,
   guardMethods,
   invalidArgument,
@@ -18,6 +19,7 @@ import {
   type TlsOptions,
 } from "./http/node_http_client.ts";
 import { spreadOrder } from "./http/failover/node_selector.ts";
+import { withQuery } from "./http/paths.ts";
 import { Transport } from "./http/transport.ts";
 
 /** The default port of a node's HTTP API. The Fetch standard blocks it because X11 uses it. */
@@ -150,6 +152,36 @@ export function createClient(options: ClientOptions): Client {
   };
   guardMethods(client);
   return client;
+}
+
+/**
+ * Yields the bytes of `GET /snapshot`, from the first of the URLs that can send one. It does not
+ * verify them, as `dnd snapshot save` does. `timeoutMs` limits each wait for data, and should allow
+ * the node 45 s to catch up first.
+ *
+ * @throws {DndError} the errors of that route; `unreachable` if the stream is interrupted
+ */
+export async function* downloadSnapshot(
+  options: ClientOptions & { timeoutMs: number },
+  query: { r?: ConsistencyLevel; partial?: boolean } = {},
+): AsyncGenerator<Uint8Array, void> {
+  const { token, timeoutMs } = options;
+  const urls = options.urls.map(parseBaseUrl);
+  const transport = new Transport({
+    urls,
+    token,
+    timeoutMs,
+    http: createHttpClient(urls, options),
+  });
+  const path = withQuery("/snapshot", query);
+  try {
+    yield* transport.streamBytes(
+      { action: "save a snapshot", method: "GET", path, isWrite: false },
+      timeoutMs,
+    );
+  } finally {
+    transport.close();
+  }
 }
 
 /** Chooses the fastest HTTP implementation that supports the URLs and the options. */

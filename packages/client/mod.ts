@@ -78,6 +78,11 @@ export type {
   WriteResult,
 } from "@dnd/api";
 export { DndError, serializeExport } from "@dnd/api";
-export { type Client, type ClientOptions, createClient } from "./create_client.ts";
+export {
+  type Client,
+  type ClientOptions,
+  createClient,
+  downloadSnapshot,
+} from "./create_client.ts";
 export type { Fetch, FetchResponse } from "./http/http_client.ts";
 export type { TlsOptions } from "./http/node_http_client.ts";

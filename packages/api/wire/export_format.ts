@@ -91,6 +91,11 @@ export class ExportVerifier {
       return "blank";
     }
 
+    // A tar begins with the name of its first entry.
+    if (line?.startsWith("snapshot.json\0") === true) {
+      throw invalidArgument("Cannot import a snapshot. Use `dnd snapshot restore`");
+    }
+
     const marker = parseMarker(line);
     if (marker?.dnd === "export") {
       // In concatenated exports, the previous one must be complete.

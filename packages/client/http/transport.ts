@@ -94,11 +94,18 @@ export class Transport {
    * body is not retried.
    */
   async *stream(request: ApiRequest, idleTimeoutMs: number): AsyncGenerator<string, void> {
+    const decoder = new TextDecoder();
+    for await (const chunk of this.streamBytes(request, idleTimeoutMs)) {
+      yield decoder.decode(chunk, { stream: true });
+    }
+  }
+
+  /** Like {@linkcode stream}, without decoding. */
+  async *streamBytes(request: ApiRequest, idleTimeoutMs: number): AsyncGenerator<Uint8Array, void> {
     const { attempt, chunks } = await this.retry(request, async (attempt) => {
       return { attempt, chunks: (await this.open(request, attempt)).chunks() };
     });
     const { deadline } = attempt;
-    const decoder = new TextDecoder();
     deadline.abortWith(request.signal);
     deadline.abortWith(this.#closing.signal);
 
@@ -112,7 +119,7 @@ export class Transport {
         if (chunk.done === true) {
           return;
         }
-        yield decoder.decode(chunk.value, { stream: true });
+        yield chunk.value;
       }
     } catch (error) {
       if (deadline.hasExpired) {

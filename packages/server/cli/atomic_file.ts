@@ -1,46 +1,86 @@
 import { randomBytes } from "node:crypto";
-import { closeSync, createWriteStream, openSync, rmSync } from "node:fs";
-import { link, rename, rm } from "node:fs/promises";
+import { closeSync, existsSync, fsync, openSync, rmSync, writeFileSync } from "node:fs";
+import { link, rename } from "node:fs/promises";
 import { dirname } from "node:path";
 import process from "node:process";
-import { pipeline } from "node:stream/promises";
+import { promisify } from "node:util";
+import { DndError, invalidArgument } from "@dnd/api";
 import { PRIVATE_FILE_MODE, syncDirectory } from "@dnd/store/directory";
+import { print } from "./output.ts";
 
 const TERMINATION_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /**
- * Creates a file that appears under its final name only once it is complete and flushed to disk.
- * Other users cannot read it.
+ * Writes to standard output for `-`. Otherwise it creates a file that other users cannot read, and
+ * that appears under its name only once it is complete and flushed to disk.
  *
  * The content goes to `<file>.<random>.partial` first. That file is removed after an error or a
  * termination signal, so only a crash leaves it behind.
  */
-export async function createFileAtomically(
+export async function writeBackup<T>(
   file: string,
-  content: AsyncIterable<string>,
-): Promise<void> {
-  const temporaryFile = `${file}.${randomBytes(4).toString("hex")}.partial`;
-  const onSignal = (signal: NodeJS.Signals) => {
-    rmSync(temporaryFile, { force: true });
-    // The listener has been removed, so raising the signal again terminates the process.
-    process.kill(process.pid, signal);
-  };
-  for (const signal of TERMINATION_SIGNALS) {
-    process.once(signal, onSignal);
+  produce: (write: (chunk: string | Uint8Array) => Promise<void>) => Promise<T>,
+): Promise<T> {
+  if (file === "-") {
+    return produce((chunk) => print(chunk, { failOnClosedPipe: true }));
+  }
+  if (file === "" || existsSync(file)) {
+    const reason = file === "" ? "the name is empty" : "the file exists";
+    throw invalidArgument(`Cannot write ${JSON.stringify(file)}: ${reason}. Choose another name`);
   }
 
-  try {
-    // Created synchronously, so that the cleanup cannot run before the file exists.
-    closeSync(openSync(temporaryFile, "wx", PRIVATE_FILE_MODE));
-    await pipeline(content, createWriteStream(temporaryFile, { flags: "r+", flush: true }));
-    await linkOrRename(temporaryFile, file);
-  } finally {
-    await rm(temporaryFile, { force: true });
-    for (const signal of TERMINATION_SIGNALS) {
-      process.off(signal, onSignal);
+  const temporaryFile = `${file}.${randomBytes(4).toString("hex")}.partial`;
+  const removeTemporaryFile = () => rmSync(temporaryFile, { force: true });
+
+  async function create(): Promise<T> {
+    // Open it synchronously, so that a signal's cleanup cannot run before the file exists.
+    const descriptor = openSync(temporaryFile, "wx", PRIVATE_FILE_MODE);
+    try {
+      const result = await produce(async (chunk) => writeFileSync(descriptor, chunk));
+      await promisify(fsync)(descriptor);
+      await linkOrRename(temporaryFile, file);
+      removeTemporaryFile();
+      await syncDirectory(dirname(file));
+      return result;
+    } catch (error) {
+      throw explainFullDisk(error, file);
+    } finally {
+      closeSync(descriptor);
     }
   }
-  await syncDirectory(dirname(file));
+  return undoUnlessCompleted(create, removeTemporaryFile);
+}
+
+/** Calls `undo` if the work fails, or if a termination signal ends the process meanwhile. */
+export async function undoUnlessCompleted<T>(work: () => Promise<T>, undo: () => void): Promise<T> {
+  const onSignal = (signal: NodeJS.Signals) => {
+    undo();
+    // Without its listener, raising the signal again terminates the process.
+    process.off(signal, onSignal).kill(process.pid, signal);
+  };
+  TERMINATION_SIGNALS.forEach((signal) => process.on(signal, onSignal));
+
+  try {
+    return await work();
+  } catch (error) {
+    undo();
+    throw error;
+  } finally {
+    TERMINATION_SIGNALS.forEach((signal) => process.off(signal, onSignal));
+  }
+}
+
+/** Replaces an error that a full local disk has caused. LevelDB reports that only in its text. */
+export function explainFullDisk(error: unknown, path: string): unknown {
+  for (let cause = error; cause instanceof Error; cause = cause.cause) {
+    if (/no space left/i.test(cause.message)) {
+      return new DndError(
+        "storage-full",
+        `Cannot write ${path}: the disk is full. Free some space, or use another disk`,
+      );
+    }
+  }
+  return error;
 }
 
 /**

@@ -1,7 +1,7 @@
 // The options shared by every command that sends requests to a running node.
 import { readFileSync } from "node:fs";
 import { type ConsistencyLevel, DEFAULT_TIMEOUT_MS, parseDuration } from "@dnd/api";
-import { type Client, createClient } from "@dnd/client";
+import { type Client, type ClientOptions, createClient } from "@dnd/client";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { bracketIpv6, loopbackAddress } from "../addresses.ts";
 
@@ -63,7 +63,11 @@ export function toUrls(flags: ClientFlags): string[] {
 
 /** Creates a client for the nodes at `--url`. */
 export function createClientFromFlags(flags: ClientFlags): Client {
-  return createClient({
+  return createClient(toClientOptions(flags));
+}
+
+export function toClientOptions(flags: ClientFlags): ClientOptions {
+  return {
     urls: toUrls(flags),
     inOrder: true,
     token: flags.token,
@@ -71,7 +75,7 @@ export function createClientFromFlags(flags: ClientFlags): Client {
     ca: readOptionalFile(flags.tlsCa),
     cert: readOptionalFile(flags.tlsCert),
     key: readOptionalFile(flags.tlsKey),
-  });
+  };
 }
 
 /** Parses the value of a duration option into milliseconds. A bare number means seconds. */

@@ -42,11 +42,11 @@ export async function* readEntryLines(
 
     // `trim()` also removes the byte order mark that some editors put before the first line.
     const line = bytes.toString().trim();
+    const isEntry = verifier.read(line) === "entry";
     if (isEmpty && line !== "") {
       checkFirstLine(line);
       isEmpty = false;
     }
-    const isEntry = verifier.read(line) === "entry";
     yield isEntry && (prefix === undefined || mayHavePrefix(line, prefix)) ? line : "";
   }
 

@@ -9,16 +9,16 @@ export const CLEAR_LINE = "\r\u001b[K";
  * It prints nothing unless standard error is a terminal.
  */
 export class Progress {
+  /** The expected final count. The bar is hidden if it is unknown or exceeded. */
+  total: number | undefined;
   readonly #unit: string;
-  readonly #total: number | undefined;
   readonly #startedAt: number = performance.now();
   #renderedAt: number | undefined;
   #count = 0;
 
-  /** @param total the expected final count. The bar is hidden if it is unknown or exceeded. */
   constructor(unit: string, total?: number) {
     this.#unit = unit;
-    this.#total = total;
+    this.total = total;
   }
 
   /** The number of units completed so far. */
@@ -51,14 +51,14 @@ export class Progress {
   #render(elapsedMs: number): string {
     const perSecond = (this.#count * 1000) / elapsedMs;
     const throughput = `${formatNumber(this.#count)} ${this.#unit}  ${formatNumber(perSecond)}/s`;
-    if (this.#total === undefined || this.#count <= 0 || this.#count > this.#total) {
+    if (this.total === undefined || this.#count <= 0 || this.#count > this.total) {
       return throughput;
     }
 
-    const fraction = this.#count / this.#total;
+    const fraction = this.#count / this.total;
     const bar = "#".repeat(fraction * BAR_WIDTH).padEnd(BAR_WIDTH);
     const percent = formatNumber(fraction * 100);
-    const remainingSeconds = formatNumber((this.#total - this.#count) / perSecond);
+    const remainingSeconds = formatNumber((this.total - this.#count) / perSecond);
     return `[${bar}] ${percent}%  ${throughput}  ${remainingSeconds} s remaining`;
   }
 }

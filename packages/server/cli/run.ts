@@ -42,6 +42,7 @@ const COMMAND_MODULES: CommandModule[] = [
   { names: ["ring", "explain"], load: () => import("./commands/placement.ts") },
   { names: ["members", "leave", "forget"], load: () => import("./commands/membership.ts") },
   { names: ["export", "import"], load: () => import("./commands/backup.ts") },
+  { names: ["snapshot"], load: () => import("./commands/snapshot.ts") },
   { names: ["doctor"], load: () => import("./commands/doctor.ts") },
   { names: ["keygen"], load: () => import("./commands/keygen.ts") },
   // `completion` describes every command. Leaving its name out makes all modules load.

@@ -5,10 +5,11 @@
 //   map/               the store
 //   DATA-LOSS          a report for the operator, if any (see data_loss_report.ts)
 //   quarantine-<time>/ outdated entries, if any (see quarantine.ts in @dnd/replication)
+//   restore.partial/   exists until `dnd snapshot restore` has finished
 //
 // A lock file ensures that only one node uses the directory at a time.
-import { existsSync } from "node:fs";
-import { readdir, readFile, rm, rmdir } from "node:fs/promises";
+import { existsSync, readdirSync, renameSync, rmdirSync, rmSync } from "node:fs";
+import { readdir, readFile, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { DndError, invalidArgument } from "@dnd/api";
 import {
@@ -25,15 +26,23 @@ import { newNodeState, type NodeState, parseNodeState, serializeNodeState } from
 
 const NODE_STATE_FILE = "node.json";
 const PLACEMENT_FILE = "placement.pb";
+const RESTORE_DIRECTORY = "restore.partial";
+
+/** The root of a new volume has this folder, and still counts as empty. */
+const LOST_AND_FOUND = "lost+found";
 
 /** Returns the location of the store within a data directory. */
 export function storePath(dataDir: string): string {
   return join(dataDir, "map");
 }
 
+export function restorePath(dataDir: string): string {
+  return join(dataDir, RESTORE_DIRECTORY);
+}
+
 /** A data directory that this node has locked. */
 export class DataDirectory {
-  readonly #path: string;
+  readonly path: string;
   readonly #lock: DirectoryLock;
   /** The outermost directory that `open()` created. Undefined if the data directory is not new. */
   readonly #createdRoot: string | undefined;
@@ -44,7 +53,7 @@ export class DataDirectory {
     path: string,
     { lock, createdRoot }: { lock: DirectoryLock; createdRoot: string | undefined },
   ) {
-    this.#path = path;
+    this.path = path;
     this.#lock = lock;
     this.#createdRoot = createdRoot;
     this.#writeNodeStateFile = createAtomicWriter(join(path, NODE_STATE_FILE));
@@ -60,6 +69,11 @@ export class DataDirectory {
    * @throws {DndError} `in-use` or `storage-failed`
    */
   static async open(path: string, { rejoin = false } = {}): Promise<DataDirectory> {
+    if (existsSync(restorePath(path))) {
+      throw invalidArgument(
+        `Cannot use ${path}: a restore into it has not finished. If that was interrupted, empty the directory and restore again`,
+      );
+    }
     await checkNodeState(path, { rejoin });
     // The store checks its format too, but the node may have changed its own files by then.
     if (existsSync(storePath(path))) {
@@ -76,6 +90,28 @@ export class DataDirectory {
     return new DataDirectory(path, { lock, createdRoot: isNew ? createdRoot : undefined });
   }
 
+  /** Like {@linkcode open}, but refuses a directory that is not absent or empty. */
+  static async openEmpty(path: string): Promise<DataDirectory> {
+    const assertEmpty = () => {
+      if (path === "" || (existsSync(path) && listContents(path).length > 0)) {
+        throw invalidArgument(
+          `Cannot restore into ${JSON.stringify(path)}: it is in use or not empty. Name a new directory, or stop its node and move its files away`,
+        );
+      }
+    };
+
+    // Check before the lock, which creates a file, and again in case a node has just been running.
+    assertEmpty();
+    const directory = await DataDirectory.open(path);
+    try {
+      assertEmpty();
+    } catch (error) {
+      directory.unlock();
+      throw error;
+    }
+    return directory;
+  }
+
   /**
    * Reads node.json, or returns the state of a new node if the file does not exist.
    *
@@ -83,12 +119,12 @@ export class DataDirectory {
    *   to another cluster
    */
   async readNodeState(cluster: string): Promise<NodeState> {
-    const file = join(this.#path, NODE_STATE_FILE);
+    const file = join(this.path, NODE_STATE_FILE);
     const content = await readStateFile(file);
     const state = content ? parseNodeState(content.toString(), file) : newNodeState(cluster);
     if (state.cluster !== cluster) {
       throw invalidArgument(
-        `Cannot use ${this.#path}: it belongs to the cluster ${JSON.stringify(state.cluster)}, ` +
+        `Cannot use ${this.path}: it belongs to the cluster ${JSON.stringify(state.cluster)}, ` +
           `not ${JSON.stringify(cluster)}`,
       );
     }
@@ -101,7 +137,7 @@ export class DataDirectory {
 
   /** Reads the replicator's saved placement. Returns undefined if there is none. */
   readPlacement(): Promise<Uint8Array | undefined> {
-    return readStateFile(join(this.#path, PLACEMENT_FILE));
+    return readStateFile(join(this.path, PLACEMENT_FILE));
   }
 
   writePlacement(bytes: Uint8Array): Promise<void> {
@@ -109,33 +145,51 @@ export class DataDirectory {
   }
 
   async removePlacement(): Promise<void> {
-    await rm(join(this.#path, PLACEMENT_FILE), { force: true });
-    await syncDirectory(this.#path);
+    await rm(join(this.path, PLACEMENT_FILE), { force: true });
+    await syncDirectory(this.path);
   }
 
   /** Undoes a failed start by removing the directories that `open()` created, if any. */
-  async removeIfNew(): Promise<void> {
-    if (this.#createdRoot === undefined) {
-      return;
+  removeIfNew(): void {
+    if (this.#createdRoot !== undefined) {
+      this.clear();
+    }
+  }
+
+  /**
+   * Deletes all contents, and the directories that `open()` created. It is safe in a signal's
+   * listener.
+   */
+  clear(): void {
+    // Remove the mark of a restore and the lock file last, because a node can start without them.
+    let directory = resolve(this.path);
+    const names = listContents(directory).filter((name) => name !== RESTORE_DIRECTORY);
+    for (const name of [...names, RESTORE_DIRECTORY, LOCK_FILE]) {
+      // Rename it first, so that a write in flight cannot create another file inside it.
+      if (existsSync(join(directory, name))) {
+        const discarded = join(directory, `${name}.discarded`);
+        renameSync(join(directory, name), discarded);
+        rmSync(discarded, { recursive: true, force: true });
+      }
     }
 
-    // The lock file is removed last, because another node can start as soon as it is gone.
-    let directory = resolve(this.#path);
-    const names = (await readdir(directory)).filter((name) => name !== LOCK_FILE);
-    for (const name of [...names, LOCK_FILE]) {
-      await rm(join(directory, name), { recursive: true, force: true });
-    }
-
-    while (directory.startsWith(this.#createdRoot)) {
+    try {
+      while (this.#createdRoot !== undefined && directory.startsWith(this.#createdRoot)) {
+        rmdirSync(directory);
+        directory = dirname(directory);
+      }
+    } catch {
       // This fails, as it should, if another node has put its data there.
-      await rmdir(directory).catch(() => undefined);
-      directory = dirname(directory);
     }
   }
 
   unlock(): void {
     this.#lock.release();
   }
+}
+
+function listContents(directory: string): string[] {
+  return readdirSync(directory).filter((name) => name !== LOCK_FILE && name !== LOST_AND_FOUND);
 }
 
 function readStateFile(file: string): Promise<Buffer | undefined> {

@@ -39,7 +39,7 @@ describe("DataDirectory", () => {
     const failed = await DataDirectory.open(join(root, "new", "a"));
     const sibling = await DataDirectory.open(join(root, "new", "b"));
 
-    await failed.removeIfNew();
+    failed.removeIfNew();
     failed.unlock();
     sibling.unlock();
 

@@ -21,7 +21,7 @@ import { openApiRoute } from "./openapi.ts";
 import type { Middleware, RequestContext, RequestState } from "./request_context.ts";
 import type { Route } from "./route.ts";
 import { incrementRoute, patchRoute } from "./routes/atomic.ts";
-import { exportRoute, importRoute } from "./routes/backup.ts";
+import { exportRoute, importRoute, snapshotRoute } from "./routes/backup.ts";
 import { batchRoute } from "./routes/batch.ts";
 import { clusterRoutes } from "./routes/cluster.ts";
 import { healthRoutes } from "./routes/health.ts";
@@ -133,6 +133,7 @@ function createRoutes(api: ApiContext): { keyRoutes: Route[]; otherRoutes: Route
     watchRoute(api),
     exportRoute(api.core),
     importRoute(api),
+    snapshotRoute(api),
     ...clusterRoutes(api),
     ...ringRoutes(api),
     ...healthRoutes(api),

@@ -23,7 +23,10 @@ const TASK_GAUGES = [
   },
 ];
 
-export function registerTaskMetrics(registry: Registry, { pacer, tasks, replicator }: Core): void {
+export function registerTaskMetrics(
+  registry: Registry,
+  { pacer, tasks, replicator, lastBackupAt }: Core,
+): void {
   for (const { name, help, read } of TASK_GAUGES) {
     new Gauge({
       name,
@@ -42,6 +45,15 @@ export function registerTaskMetrics(registry: Registry, { pacer, tasks, replicat
     });
   }
 
+  new Gauge({
+    name: "dnd_last_backup_timestamp_seconds",
+    help: "When this node last sent a whole snapshot, or a quorum export of all keys; absent if it has not since its start",
+    labelNames: ["kind"],
+    registers: [registry],
+    collect() {
+      lastBackupAt.forEach((time, kind) => this.set({ kind }, time / 1000));
+    },
+  });
   registerGauge(registry, {
     name: "dnd_pacer_share_ratio",
     help: "Fraction of the time that background work may take; below 1 after slow requests",

@@ -18,7 +18,7 @@ import {
 } from "@dnd/api";
 import { SLICE_ENTRIES } from "@dnd/async";
 import type { ListedEntry } from "@dnd/protocol";
-import type { Operation } from "@dnd/replication";
+import { needsQuorum, type Operation } from "@dnd/replication";
 import { checkTtl } from "@dnd/store/replica";
 import { z } from "zod";
 import type { Core } from "../core/core.ts";
@@ -61,6 +61,10 @@ export async function* exportLines(
     const pages = scanAsTask(core, prefix, { ...options, kind: "export", r, values: true });
     for await (const entries of pages) {
       yield* await core.pacer.run(async () => entries.map(toExportLine), options);
+    }
+    // `dnd ls --values` also exports at `one`, and must not hide that the backups have stopped.
+    if (prefix === "" && needsQuorum(r)) {
+      core.lastBackupAt.set("export", core.map.clock.now());
     }
   } catch (cause) {
     if (r === "quorum" && hasCode(cause, "quorum-unavailable")) {

@@ -1,4 +1,4 @@
-import { createReadStream, existsSync, statSync } from "node:fs";
+import { createReadStream, statSync } from "node:fs";
 import process from "node:process";
 import { Readable } from "node:stream";
 import { finished } from "node:stream/promises";
@@ -11,7 +11,7 @@ import {
 } from "@dnd/api";
 import type { Client } from "@dnd/client";
 import type { Command } from "commander";
-import { createFileAtomically } from "../atomic_file.ts";
+import { writeBackup } from "../atomic_file.ts";
 import {
   addClientCommand,
   type ClientFlags,
@@ -52,18 +52,10 @@ export function register(program: Command): void {
 async function exportEntries(
   file: string | undefined,
   flags: ClientFlags & { prefix?: string; consistency?: ConsistencyLevel },
-  command: Command,
 ): Promise<void> {
-  if (isPath(file) && existsSync(file)) {
-    const message = `Cannot export to ${file}: the file exists. Remove it or choose another name`;
-    command.error(message, { exitCode: ExitCode.usage });
-  }
-
   const client = createClientFromFlags(flags);
   const { prefix } = flags;
-  const expectedCount =
-    prefix === undefined ? await estimateKeyCount(client).catch(ignoreRefusal) : undefined;
-  const progress = new Progress("entries", expectedCount);
+  const progress = new Progress("entries");
 
   async function* entriesWithProgress(): AsyncGenerator<ExportLine> {
     for await (const entry of client.export({ prefix, r: flags.consistency })) {
@@ -72,18 +64,14 @@ async function exportEntries(
     }
   }
 
-  try {
-    const chunks = serializeExport(entriesWithProgress());
-    if (isPath(file)) {
-      await createFileAtomically(file, chunks);
-    } else {
-      for await (const chunk of chunks) {
-        await print(chunk, { failOnClosedPipe: true });
-      }
+  await writeBackup(file ?? "-", async (write) => {
+    if (prefix === undefined) {
+      progress.total = await estimateKeyCount(client).catch(ignoreRefusal);
     }
-  } finally {
-    progress.clear();
-  }
+    for await (const chunk of serializeExport(entriesWithProgress())) {
+      await write(chunk);
+    }
+  }).finally(() => progress.clear());
 
   if (isPath(file)) {
     process.stderr.write(`Exported ${formatCount(progress.count, "entry", "entries")}\n`);

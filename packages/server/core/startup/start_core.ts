@@ -66,7 +66,7 @@ export async function startCore(
   } catch (error) {
     try {
       await lifecycle.close();
-      await directory?.removeIfNew();
+      directory?.removeIfNew();
     } finally {
       directory?.unlock();
     }
@@ -135,6 +135,7 @@ function createCore(
     events: components.events,
     memberLog: components.memberLog,
     keyCheck,
+    lastBackupAt: new Map(),
     refusal: components.founding.refusal,
     corruptionCount: components.corruptionCount,
     readiness: (options) => checkReadiness(components, options),

@@ -1,14 +1,16 @@
-// `/export` and `/import`: streaming backup and restore, as newline-delimited JSON.
+// Streaming backup and restore: `/export` and `/import` for entries, and `/snapshot` for files.
 import { BINARY_TYPE, type ExportFailure, type ImportResult, serializeExport } from "@dnd/api";
 import { z } from "zod";
 import type { Core } from "../../core/core.ts";
 import { hasImportFailed } from "../../metrics/operation_metrics.ts";
 import { exportLines, exportLineSchema, importLines } from "../../services/backup.ts";
 import { toDndError } from "../../services/errors.ts";
+import { streamSnapshot } from "../../services/snapshot.ts";
 import type { ApiContext } from "../api_context.ts";
 import { checkConnected } from "../request_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
+  booleanParam,
   consistencyLevel,
   errorCodeSchema,
   nameSchemas,
@@ -118,6 +120,37 @@ export function importRoute({ core, access }: ApiContext): Route {
       const result = await importLines(core, lines(), { w: query.w, authorize, signal });
       ctx.state.hasFailed = hasImportFailed(result);
       ctx.body = result;
+    },
+  });
+}
+
+export function snapshotRoute({ core, gate }: ApiContext): Route {
+  return defineRoute({
+    operationId: "saveSnapshot",
+    method: "get",
+    path: "/snapshot",
+    summary: "Save a snapshot",
+    description:
+      "Streams the files of this node's store as a tar, for `dnd snapshot restore`. A snapshot " +
+      "that fails midway ends with the entry `error.json`, and the node aborts the response.",
+    op: "export",
+    role: "admin",
+    scope: "cluster",
+    query: z.strictObject({
+      r: consistencyLevel
+        .optional()
+        .describe(
+          "Read consistency level. With quorum, the node first fetches every quorum write and " +
+            "delete that it has missed, for up to 45 s. Default: quorum",
+        ),
+      partial: booleanParam
+        .optional()
+        .describe("Whether to accept a node that has only some of the partitions. Default: false"),
+    }),
+    responses: { 200: { description: "An uncompressed tar", contentType: BINARY_TYPE } },
+    handle(ctx, { query }) {
+      ctx.type = BINARY_TYPE;
+      return streamSnapshot(core, { ...query, signal: gate.closing });
     },
   });
 }

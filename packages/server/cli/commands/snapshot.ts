@@ -1,0 +1,193 @@
+import { createReadStream } from "node:fs";
+import process from "node:process";
+import { Readable } from "node:stream";
+import { finished } from "node:stream/promises";
+import { type ConsistencyLevel, invalidArgument } from "@dnd/api";
+import { downloadSnapshot } from "@dnd/client";
+import { PARTITION_COUNT } from "@dnd/protocol";
+import type { Command } from "commander";
+import { type Archive, openArchive } from "../../snapshot/archive.ts";
+import { assignPartitions } from "../../snapshot/metadata.ts";
+import { explainFullDisk, undoUnlessCompleted, writeBackup } from "../atomic_file.ts";
+import {
+  addClientCommand,
+  type ClientFlags,
+  consistencyOption,
+  toClientOptions,
+} from "../client_options.ts";
+import { formatCount, print, printJson, printTable } from "../output.ts";
+import { Progress } from "../progress.ts";
+
+/** Longer than a node may take to catch up with its peers before it responds. */
+const SAVE_TIMEOUT_MS = 60_000;
+const READ_BYTES = 1024 * 1024;
+
+/** Registers `dnd snapshot save`, `inspect` and `restore`. */
+export function register(program: Command): void {
+  const snapshot = program
+    .command("snapshot")
+    .summary("back up and restore a node's files")
+    .description("back up and restore a node's files, which is much faster than an export")
+    .addHelpText("after", "\nExample: dnd snapshot save backup.tar");
+
+  addClientCommand(snapshot, "save <file>", { defaultTimeoutMs: SAVE_TIMEOUT_MS })
+    .summary("save a node's data")
+    .description("save the data of the node at --url to a new file, or with - to standard output")
+    .addOption(consistencyOption("quorum"))
+    .option("--partial", "accept a node that has only some of the partitions")
+    .addHelpText("after", "\nExample: dnd snapshot save backup.tar")
+    .action(save);
+
+  snapshot
+    .command("inspect <files...>")
+    .summary("verify and describe snapshots")
+    .description("verify snapshots offline, and print what they cover; - is standard input")
+    .option("--json", "print machine-readable JSON")
+    .addHelpText("after", "\nExample: dnd snapshot inspect backup.tar")
+    .action(inspect);
+
+  snapshot
+    .command("restore <files...>")
+    .summary("create the first node of a new cluster")
+    .description(
+      "write the data directory of the first node of a new cluster, offline; - is standard input",
+    )
+    .requiredOption("--data-dir <dir>", "the directory to write, which must be absent or empty")
+    .option("--json", "print machine-readable JSON")
+    .addHelpText("after", "\nExample: dnd snapshot restore backup.tar --data-dir /var/lib/dnd")
+    .action(restore);
+}
+
+async function save(
+  file: string,
+  flags: ClientFlags & { consistency?: ConsistencyLevel; partial?: true },
+): Promise<void> {
+  if (file === "-" && process.stdout.isTTY) {
+    throw invalidArgument("Cannot write a snapshot to a terminal. Name a file, or use a pipe");
+  }
+  const options = { ...toClientOptions(flags), timeoutMs: flags.timeout ?? SAVE_TIMEOUT_MS };
+  const progress = new Progress("bytes");
+
+  const metadata = await writeBackup(file, async (write) => {
+    async function* download(): AsyncGenerator<Uint8Array> {
+      for await (const chunk of downloadSnapshot(options, {
+        r: flags.consistency,
+        partial: flags.partial,
+      })) {
+        await write(chunk);
+        progress.add(chunk.length);
+        yield chunk;
+      }
+    }
+
+    // The node has verified the blocks of the tables, so the checksums of the files are enough.
+    const archive = await openArchive(download(), "the snapshot");
+    progress.total = archive.metadata.bytes;
+    await finished(Readable.from(archive.files).resume());
+    return archive.metadata;
+  }).finally(() => progress.clear());
+
+  if (flags.json && file !== "-") {
+    await printJson(metadata);
+  } else if (file !== "-") {
+    const { keys, partitions } = metadata;
+    process.stderr.write(
+      `Saved ${formatCount(keys, "key")} in ${partitions.length} of ${PARTITION_COUNT} partitions\n`,
+    );
+  }
+}
+
+async function inspect(files: string[], flags: { json?: true }): Promise<void> {
+  const { verifyArchive } = await import("../../snapshot/restore.ts");
+  const archives = await withArchives(files, async (opened) => {
+    for (const archive of opened) {
+      await verifyArchive(archive);
+    }
+    return opened;
+  });
+  const { missingCount } = assignPartitions(archives);
+  const coveredPartitions = PARTITION_COUNT - missingCount;
+
+  if (flags.json) {
+    const snapshots = archives.map(({ source, metadata }) => ({ file: source, ...metadata }));
+    await printJson({ snapshots, coveredPartitions, complete: missingCount === 0 });
+    return;
+  }
+  await printTable(
+    ["FILE", "CLUSTER ID", "NODE", "TIME", "CONSISTENCY", "REPLICAS", "PARTITIONS", "KEYS"],
+    archives.map(({ source, metadata }) => {
+      const { clusterId, node, time, consistency, replicationFactor, partitions, keys } = metadata;
+      return [
+        source,
+        clusterId,
+        node,
+        time,
+        consistency,
+        replicationFactor,
+        partitions.length,
+        keys,
+      ];
+    }),
+  );
+  const advice = missingCount > 0 ? ". A restore also needs the snapshots of other members" : "";
+  await print(
+    `Intact, and covering ${coveredPartitions} of ${PARTITION_COUNT} partitions${advice}\n`,
+  );
+}
+
+async function restore(
+  files: string[],
+  { dataDir, json }: { dataDir: string; json?: true },
+): Promise<void> {
+  const { DataDirectory } = await import("../../core/data_directory.ts");
+  const { restoreArchives } = await import("../../snapshot/restore.ts");
+
+  const result = await withArchives(files, async (archives) => {
+    const directory = await DataDirectory.openEmpty(dataDir);
+    const progress = new Progress("keys copied");
+    try {
+      return await undoUnlessCompleted(
+        () => restoreArchives(archives, directory, (keyCount) => progress.add(keyCount)),
+        () => directory.clear(),
+      );
+    } catch (error) {
+      throw explainFullDisk(error, dataDir);
+    } finally {
+      progress.clear();
+      directory.unlock();
+    }
+  });
+
+  if (json) {
+    await printJson(result);
+    return;
+  }
+  await print(
+    `Restored ${formatCount(result.keys, "key")} from ${result.time}, as the new cluster ${result.clusterId}\n` +
+      `Start its first node with --data-dir ${dataDir} --cluster ${result.cluster}, and the others with empty directories\n`,
+  );
+}
+
+/** Opens snapshot files, and shows how much of them has been read while `use` runs. */
+async function withArchives<T>(
+  files: string[],
+  use: (archives: Archive[]) => Promise<T>,
+): Promise<T> {
+  const progress = new Progress("bytes");
+
+  async function* read(file: string): AsyncGenerator<Buffer> {
+    const input =
+      file === "-" ? process.stdin : createReadStream(file, { highWaterMark: READ_BYTES });
+    for await (const chunk of input as AsyncIterable<Buffer>) {
+      progress.add(chunk.length);
+      yield chunk;
+    }
+  }
+
+  const archives: Archive[] = [];
+  for (const file of new Set(files)) {
+    archives.push(await openArchive(read(file), file === "-" ? "standard input" : file));
+  }
+  progress.total = archives.reduce((sum, { metadata }) => sum + metadata.bytes, 0);
+  return use(archives).finally(() => progress.clear());
+}

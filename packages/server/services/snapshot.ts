@@ -1,0 +1,116 @@
+// Streams a snapshot of this node's store, after bringing that store up to date.
+import { type ConsistencyLevel, DndError, invalidArgument } from "@dnd/api";
+import { Deadline } from "@dnd/async";
+import { PARTITION_COUNT } from "@dnd/protocol";
+import type { Core } from "../core/core.ts";
+import { writeArchive } from "../snapshot/archive.ts";
+import { SNAPSHOT_FORMAT } from "../snapshot/metadata.ts";
+import { requireCluster } from "./execute.ts";
+
+/** The response begins only afterwards, and proxies commonly wait for a minute. */
+const SYNC_TIMEOUT_MS = 45_000;
+
+/** Each chunk that the reader takes shows that it is alive. */
+const CHUNK_BYTES = 256 * 1024;
+
+/**
+ * Yields a snapshot file. `signal` ends the wait for the peers.
+ *
+ * @throws {DndError} `invalid-argument` or `not-ready` if this node lacks partitions;
+ *   `quorum-unavailable`; the errors of `VersionedMap.streamSnapshot`
+ */
+export async function* streamSnapshot(
+  core: Core,
+  {
+    r = "quorum",
+    partial = false,
+    signal,
+  }: { r?: ConsistencyLevel; partial?: boolean; signal: AbortSignal },
+): AsyncGenerator<Buffer, void> {
+  const { map, replicator, gossip, settings } = core;
+  await requireCluster(core, { signal });
+
+  const sync = replicator.beginBackup();
+  requireCoverage(core, sync.checkCoverage(), { partial });
+  const deadline = new Deadline({ timeoutMs: SYNC_TIMEOUT_MS, signal });
+  await sync.pull(r, deadline.signal).finally(() => deadline.abort());
+
+  const time = new Date(map.clock.now()).toISOString();
+  const snapshot = await map.streamSnapshot();
+  const task = core.tasks.start("snapshot", snapshot.bytes);
+  try {
+    const partitions = sync.checkCoverage();
+    requireCoverage(core, partitions, { partial });
+    const { bytes, keyCount: keys, pauseMs } = snapshot;
+    core.logger.info({ keys, bytes, pauseMs: Math.round(pauseMs) }, "took a snapshot");
+
+    const metadata = {
+      format: SNAPSHOT_FORMAT,
+      cluster: settings.cluster,
+      clusterId: gossip.clusterId ?? "",
+      node: core.name,
+      time,
+      consistency: String(r),
+      replicationFactor: replicator.membership.replicationFactor ?? settings.replicas,
+      partitions,
+      keys,
+      bytes,
+    } as const;
+    for await (const block of writeArchive(metadata, snapshot.files)) {
+      for (let start = 0; start < block.length; start += CHUNK_BYTES) {
+        const chunk = block.subarray(start, start + CHUNK_BYTES);
+        yield chunk;
+        snapshot.keepAlive();
+        task.advance(Math.min(chunk.length, task.total - task.done));
+      }
+    }
+    core.lastBackupAt.set("snapshot", map.clock.now());
+  } finally {
+    task.end();
+    await snapshot.close();
+  }
+}
+
+function requireCoverage(
+  core: Core,
+  partitions: number[],
+  { partial }: { partial: boolean },
+): void {
+  if (partitions.length >= (partial ? 1 : PARTITION_COUNT)) {
+    return;
+  }
+
+  const problem = `Cannot back up the cluster from ${core.name}, which is in sync for ${partitions.length} of ${PARTITION_COUNT} partitions`;
+  const members = findCoveringMembers(core);
+  if (members === undefined) {
+    throw new DndError(
+      "not-ready",
+      `${problem}, and no reachable members have them all. See \`dnd status\`, or save what is left with --partial`,
+    );
+  }
+  if (members.length === 1) {
+    throw new DndError("not-ready", `${problem}. Use ${members.join()}`);
+  }
+  throw invalidArgument(
+    `${problem}. Save a snapshot with --partial (partial=true) from each of ${members.join(", ")}, or use \`dnd export\``,
+  );
+}
+
+/** Names a few reachable members that together have every partition, by greedy set cover. */
+function findCoveringMembers({ replicator, gossip }: Core): string[] | undefined {
+  const replicas = [...replicator.status.reachableReplicas()];
+  const names: string[] = [];
+  let missing = Array.from({ length: PARTITION_COUNT }, (_, partition) => partition);
+
+  while (missing.length > 0) {
+    const [best] = replicas
+      .map(([id, inSync]) => ({ id, rest: missing.filter((partition) => !inSync.has(partition)) }))
+      .sort((a, b) => a.rest.length - b.rest.length);
+    if (best === undefined || best.rest.length === missing.length) {
+      return undefined;
+    }
+    names.push(gossip.members().find(({ id }) => id === best.id)?.name ?? best.id);
+    missing = best.rest;
+  }
+  return names;
+}

@@ -1,0 +1,85 @@
+// What a snapshot file says about itself, and what several of them cover together.
+import { crc32 } from "node:zlib";
+import { invalidArgument } from "@dnd/api";
+import { PARTITION_COUNT } from "@dnd/protocol";
+import { z } from "zod";
+
+export const SNAPSHOT_FORMAT = 1;
+
+const metadataSchema = z.object({
+  format: z.literal(SNAPSHOT_FORMAT),
+  /** The name of the cluster, which its nodes are started with. */
+  cluster: z.string(),
+  clusterId: z.string(),
+  /** The name of the node. */
+  node: z.string(),
+  time: z.iso.datetime(),
+  consistency: z.string(),
+  replicationFactor: z.union([z.int().positive(), z.literal("all")]),
+  /** The covered partitions. The store may also have remnants of others. */
+  partitions: z.array(z.int().min(0).lt(PARTITION_COUNT)),
+  keys: z.int(),
+  /** The size of the store's files. */
+  bytes: z.int(),
+});
+
+export type SnapshotMetadata = z.output<typeof metadataSchema>;
+
+/** The metadata has a checksum of its own, because it is acted on before the rest has been read. */
+export function serializeMetadata(metadata: SnapshotMetadata): string {
+  // With the line feed, an import that is given a snapshot gets a first line that it can recognize.
+  return `${JSON.stringify({ ...metadata, checksum: crc32(JSON.stringify(metadata)) })}\n`;
+}
+
+/** @throws {Error} if the text is damaged, and a `DndError` if it has another format */
+export function parseMetadata(text: string, source: string): SnapshotMetadata {
+  const { checksum, ...fields } = JSON.parse(text) as Record<string, unknown>;
+  if (typeof fields.format === "number" && fields.format > SNAPSHOT_FORMAT) {
+    throw invalidArgument(
+      `Cannot read ${source}: it has snapshot format ${fields.format}, but this release supports only ${SNAPSHOT_FORMAT}. Upgrade dnd`,
+    );
+  }
+
+  const { data } = metadataSchema.safeParse(fields);
+  if (data === undefined || checksum !== crc32(JSON.stringify(fields))) {
+    throw new Error("its metadata fails its checksum");
+  }
+  return data;
+}
+
+interface Described {
+  source: string;
+  metadata: SnapshotMetadata;
+}
+
+/**
+ * Assigns each partition to the newest snapshot that covers it. Merging the overlap instead would
+ * bring back the keys whose tombstones were purged between two snapshots.
+ *
+ * @returns the snapshots with their partitions, newest first
+ * @throws {DndError} `invalid-argument` if they are from different clusters
+ */
+export function assignPartitions<T extends Described>(
+  snapshots: readonly T[],
+): { shares: { snapshot: T; partitions: Set<number> }[]; missingCount: number } {
+  if (new Set(snapshots.map(({ metadata }) => metadata.clusterId)).size > 1) {
+    const origins = snapshots.map(
+      ({ source, metadata }) => `${source} is from ${metadata.clusterId}`,
+    );
+    throw invalidArgument(
+      `The snapshots are from different clusters: ${origins.join(", ")}. Use those of one cluster`,
+    );
+  }
+
+  const taken = new Set<number>();
+  const shares = snapshots
+    .toSorted((a, b) => Date.parse(b.metadata.time) - Date.parse(a.metadata.time))
+    .map((snapshot) => {
+      const partitions = new Set(
+        snapshot.metadata.partitions.filter((partition) => !taken.has(partition)),
+      );
+      partitions.forEach((partition) => taken.add(partition));
+      return { snapshot, partitions };
+    });
+  return { shares, missingCount: PARTITION_COUNT - taken.size };
+}
