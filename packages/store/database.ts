@@ -122,9 +122,9 @@ export type CommitPause = <T>(run: (digestCache: Uint8Array) => Promise<T>) => P
 
 /** Copies of the database's files. Damage that they reveal is recorded for the recovery. */
 export interface DatabaseSnapshots {
-  /** Creates a directory with a closed store, which has the rows at the time of the pause. */
-  write(directory: string, pause: CommitPause): Promise<void>;
-  /** Like `write`, in a place of the engine's own that the next open clears. */
+  /** Creates a directory with a verified store, which has the rows at the time of the pause. */
+  write(directory: string, pause: CommitPause, pacer: Pacer): Promise<void>;
+  /** Like `write`, in a place of the engine's own that the next open clears. `take` verifies. */
   writeTemporary(pause: CommitPause): Promise<SnapshotFiles>;
   /** Whether the disk can afford to keep obsolete files for a while longer. */
   hasRoom(): Promise<boolean>;

@@ -1,7 +1,7 @@
 // The snapshots of one database: where they are kept, and what follows if one finds damage.
 import { randomUUID } from "node:crypto";
 import { mkdir, readdir, readFile, rm } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { dirname, join, sep } from "node:path";
 import { DndError, invalidArgument } from "@dnd/api";
 import { type Pacer, setImmediate } from "@dnd/async";
 import type { CommitPause, Database, DatabaseSnapshots, SnapshotFiles } from "../database.ts";
@@ -12,6 +12,7 @@ import {
   syncDirectory,
 } from "../directory/durable_files.ts";
 import { SNAPSHOTS_DIRECTORY } from "../directory/store_directory.ts";
+import { listByNumber } from "./format/manifest.ts";
 import type { DatabaseRecovery } from "./recovery/database_recovery.ts";
 import type { Sizes } from "./sizes.ts";
 import { DamagedFileError, verifySnapshotFile, writeSnapshot } from "./snapshot_files.ts";
@@ -47,37 +48,49 @@ export class LevelSnapshots implements DatabaseSnapshots {
     return remove(join(this.#path, SNAPSHOTS_DIRECTORY));
   }
 
-  async write(directory: string, pause: CommitPause): Promise<void> {
-    const database = this.#database;
-    const { id } = database.witness.position;
+  async write(directory: string, pause: CommitPause, pacer: Pacer): Promise<void> {
+    if (directory.startsWith(this.#path + sep)) {
+      throw invalidArgument(
+        `Cannot take a snapshot in ${directory}, which is inside the store. Name a directory beside it`,
+      );
+    }
+    await this.#create(directory, pause, async () => {
+      for (const name of await listByNumber(directory, ".ldb")) {
+        await readVerified(directory, name, pacer);
+      }
+    });
+  }
+
+  writeTemporary(pause: CommitPause): Promise<SnapshotFiles> {
+    const { id } = this.#database.witness.position;
+    const directory = join(this.#path, SNAPSHOTS_DIRECTORY, randomUUID());
+    const take = (name: string, pacer: Pacer) =>
+      readVerified(directory, name, pacer)
+        .finally(() => remove(join(directory, name)))
+        .catch((error: unknown) => this.#fail(error, id));
+
+    return this.#create(directory, pause, async () => ({
+      names: (await readdir(directory)).sort(),
+      bytes: await directorySize(directory),
+      take,
+      remove: () => remove(directory),
+    }));
+  }
+
+  /** Writes a snapshot and calls `finish`. If either fails, the directory is removed. */
+  async #create<T>(directory: string, pause: CommitPause, finish: () => Promise<T>): Promise<T> {
+    const { witness } = this.#database;
+    const { id } = witness.position;
     await claimDirectory(directory).catch((error: unknown) => this.#fail(error, id));
 
     try {
       await writeSnapshot(this.#path, directory, (measureLogs) =>
         pause(async (digestCache) => {
           await measureLogs();
-          return { position: database.witness.position, digestCache };
+          return { position: witness.position, digestCache };
         }),
       );
-    } catch (error) {
-      await remove(directory);
-      await this.#fail(error, id);
-    }
-  }
-
-  async writeTemporary(pause: CommitPause): Promise<SnapshotFiles> {
-    const { id } = this.#database.witness.position;
-    const directory = join(this.#path, SNAPSHOTS_DIRECTORY, randomUUID());
-    await this.write(directory, pause);
-
-    try {
-      return {
-        names: (await readdir(directory)).sort(),
-        bytes: await directorySize(directory),
-        take: (name, pacer) =>
-          takeFile(directory, name, pacer).catch((error: unknown) => this.#fail(error, id)),
-        remove: () => remove(directory),
-      };
+      return await finish();
     } catch (error) {
       await remove(directory);
       return this.#fail(error, id);
@@ -113,10 +126,8 @@ async function claimDirectory(directory: string): Promise<void> {
   await syncDirectory(dirname(directory));
 }
 
-async function takeFile(directory: string, name: string, pacer: Pacer): Promise<Buffer> {
+async function readVerified(directory: string, name: string, pacer: Pacer): Promise<Buffer> {
   const content = await readFile(join(directory, name));
-  await rm(join(directory, name));
-
   const steps = verifySnapshotFile(name, content)[Symbol.iterator]();
   while (true) {
     const step = await pacer.run(async () => steps.next());
@@ -130,8 +141,8 @@ async function takeFile(directory: string, name: string, pacer: Pacer): Promise<
   }
 }
 
-function remove(directory: string): Promise<void> {
-  return rm(directory, { recursive: true, force: true });
+function remove(path: string): Promise<void> {
+  return rm(path, { recursive: true, force: true });
 }
 
 /** These errors may reach remote clients, so file paths appear only in the `cause`. */

@@ -53,7 +53,7 @@ export class Snapshots {
   /** See `VersionedMap.snapshot`. */
   async write(directory: string): Promise<void> {
     await this.#options.digestTracker.ready;
-    await this.#engine.write(directory, this.#preparePause());
+    await this.#engine.write(directory, this.#preparePause(), this.#options.pacer);
   }
 
   /** See `VersionedMap.streamSnapshot`. */

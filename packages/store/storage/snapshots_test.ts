@@ -131,6 +131,28 @@ describe("Snapshots", () => {
       expect(existsSync(path)).to.equal(false);
     });
 
+    it("refuses a directory inside the store", async () => {
+      await rejects(map.snapshot(join(directory, "snapshots/monday")), {
+        code: "invalid-argument",
+      });
+    });
+
+    it("neither takes nor opens a snapshot with a damaged table", async () => {
+      const store = await createPopulatedStore();
+      await using damaged = await openWithoutMaintenance(store.directory);
+      const [earlier, later] = [newPath(), newPath()];
+      await damaged.snapshot(earlier);
+      flipBit(store.tableFile, 100_000);
+
+      await rejects(damaged.snapshot(later), { code: "storage-failed" });
+      expect(existsSync(later)).to.equal(false);
+      await rejects(VersionedMap.open(earlier), { code: "storage-failed" });
+
+      rmSync(join(earlier, "witness"));
+      await using salvaged = await VersionedMap.open(earlier);
+      expect(salvaged.dataLoss?.cause).to.equal("corruption");
+    });
+
     it("fails on a damaged log, and saves the rows of that log", async () => {
       const path = newPath();
       flipBit(logOf(directory), 40);
@@ -238,12 +260,13 @@ describe("Snapshots", () => {
       expect([result.get("key0"), result.get("key1")]).to.deep.equal(["new", "old"]);
     });
 
-    it("rejects a store that lacks commits", async () => {
+    it("rejects a store that lacks commits, also at a second attempt", async () => {
       const path = newPath();
       await map.snapshot(path);
       truncateSync(logOf(path), statSync(logOf(path)).size - 1);
 
-      await rejects(StagedStore.open(path), { code: "invalid-argument" });
+      await rejects(StagedStore.open(path), /damaged/);
+      await rejects(StagedStore.open(path), /damaged/);
     });
   });
 });

@@ -32,7 +32,7 @@ import type { Witness } from "./witness.ts";
 /** Bounds the startup time of a large store. The scrub verifies the remaining tables later. */
 const TABLE_CHECK_TIME_LIMIT_MS = 10_000;
 
-const FOUND_WHILE_RUNNING: FileDamage = { description: "a table is damaged", needsRepair: false };
+const FOUND_WHILE_RUNNING: FileDamage = { description: "a file is damaged", needsRepair: false };
 const INTERRUPTED: FileDamage = { description: "its repair was interrupted", needsRepair: true };
 const RESET: FileDamage = { description: "it was reset", needsRepair: false };
 
@@ -82,8 +82,9 @@ export class DatabaseRecovery implements Recovery {
 
     await witness.load();
     const startedAt = performance.now();
-    const damage = await this.#findFileDamage(TABLE_CHECK_TIME_LIMIT_MS);
-    const hasUncheckedFiles = performance.now() - startedAt >= TABLE_CHECK_TIME_LIMIT_MS;
+    const timeLimitMs = witness.isCopy ? Infinity : TABLE_CHECK_TIME_LIMIT_MS;
+    const damage = await this.#findFileDamage(timeLimitMs);
+    const hasUncheckedFiles = performance.now() - startedAt >= timeLimitMs;
     await this.#open(damage);
     return { hasUncheckedFiles };
   }
@@ -128,6 +129,7 @@ export class DatabaseRecovery implements Recovery {
 
   async #open(damage: FileDamage | undefined): Promise<void> {
     const { witness, diskSpace } = this.#options;
+    this.#refuseIfSnapshot(damage);
 
     let loss: DataLoss | undefined;
     try {
@@ -152,7 +154,18 @@ export class DatabaseRecovery implements Recovery {
     }
 
     loss = damage === undefined ? loss : { cause: "corruption", description: damage.description };
+    this.#refuseIfSnapshot(loss);
     await this.#start(loss);
+  }
+
+  /** A backup must not be salvaged unasked, because another one may be intact. */
+  #refuseIfSnapshot(damage: { description: string } | undefined): void {
+    if (damage !== undefined && this.#options.witness.isCopy) {
+      throw new Error(
+        `it is a damaged snapshot (${damage.description}). Use another backup, or delete the ` +
+          "file `witness` of a copy to salvage what is left, which may include deleted keys",
+      );
+    }
   }
 
   async #openLevel(damage: FileDamage | undefined): Promise<void> {

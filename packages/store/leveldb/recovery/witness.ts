@@ -76,6 +76,11 @@ export class Witness {
     return this.#record.id === INVALID_ID;
   }
 
+  /** Whether the database is a snapshot that has never been opened. */
+  get isCopy(): boolean {
+    return this.#record.isCopy === true;
+  }
+
   /** Reads the record of the previous run. */
   async load(): Promise<void> {
     if (this.#storage === undefined) {
@@ -154,7 +159,7 @@ export class Witness {
    * repairing damaged files, so that a crash after the repair cannot hide the loss.
    */
   async invalidate(): Promise<void> {
-    this.#record = { ...this.#record, id: INVALID_ID, isFlushed: true, isCopy: undefined };
+    this.#record = { ...this.#record, id: INVALID_ID, isFlushed: true };
     await this.#save({ sync: true });
   }
 
