@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { closeSync, existsSync, fsync, openSync, rmSync, writeFileSync } from "node:fs";
 import { link, rename } from "node:fs/promises";
+import { constants } from "node:os";
 import { dirname } from "node:path";
 import process from "node:process";
 import { promisify } from "node:util";
@@ -55,8 +56,10 @@ export async function writeBackup<T>(
 export async function undoUnlessCompleted<T>(work: () => Promise<T>, undo: () => void): Promise<T> {
   const onSignal = (signal: NodeJS.Signals) => {
     undo();
-    // Without its listener, raising the signal again terminates the process.
+    // Without its listener, raising the signal again terminates the process. The kernel ignores it
+    // for the first process of a container, so exit with the code that a shell would report.
     process.off(signal, onSignal).kill(process.pid, signal);
+    process.exit(128 + constants.signals[signal]);
   };
   TERMINATION_SIGNALS.forEach((signal) => process.on(signal, onSignal));
 
@@ -74,13 +77,17 @@ export async function undoUnlessCompleted<T>(work: () => Promise<T>, undo: () =>
 export function explainFullDisk(error: unknown, path: string): unknown {
   for (let cause = error; cause instanceof Error; cause = cause.cause) {
     if (/no space left/i.test(cause.message)) {
-      return new DndError(
-        "storage-full",
-        `Cannot write ${path}: the disk is full. Free some space, or use another disk`,
-      );
+      return fullDiskError(path);
     }
   }
   return error;
+}
+
+export function fullDiskError(path: string): DndError {
+  return new DndError(
+    "storage-full",
+    `Cannot write ${path}: the disk is full. Free some space, or use another disk`,
+  );
 }
 
 /**

@@ -41,6 +41,8 @@ export async function* streamSnapshot(
   try {
     const partitions = sync.checkCoverage();
     requireCoverage(core, partitions, { partial });
+    const isComplete =
+      partitions.length === PARTITION_COUNT || replicator.status.partitionsBehind === 0;
     const { bytes, keyCount: keys, pauseMs } = snapshot;
     core.logger.info({ keys, bytes, pauseMs: Math.round(pauseMs) }, "took a snapshot");
 
@@ -64,7 +66,11 @@ export async function* streamSnapshot(
         task.advance(Math.min(chunk.length, task.total - task.done));
       }
     }
-    core.lastBackupAt.set("snapshot", map.clock.now());
+
+    core.logger.info({ keys, bytes }, "sent a snapshot");
+    if (isComplete) {
+      core.lastBackupAt.set("snapshot", map.clock.now());
+    }
   } finally {
     task.end();
     await snapshot.close();

@@ -9,7 +9,7 @@
 // files do not grow with the store.
 import { Readable } from "node:stream";
 import { crc32 } from "node:zlib";
-import { DndError, invalidArgument } from "@dnd/api";
+import { DndError, hasCode, invalidArgument } from "@dnd/api";
 import tar from "tar-stream";
 import { parseMetadata, serializeMetadata, type SnapshotMetadata } from "./metadata.ts";
 
@@ -94,14 +94,15 @@ export async function openArchive(
   }
 
   const metadata = parseEntry(first, source, (text) => parseMetadata(text, source));
-  return { source, metadata, files: readStoreFiles(entries, source) };
+  return { source, metadata, files: readStoreFiles(entries, { source, metadata }) };
 }
 
 async function* readStoreFiles(
   entries: AsyncIterable<ArchiveFile>,
-  source: string,
+  { source, metadata }: Omit<Archive, "files">,
 ): AsyncGenerator<ArchiveFile> {
   const checksums = new Map<string, number>();
+  let bytes = 0;
   let expected: Map<string, unknown> | undefined;
 
   for await (const entry of entries) {
@@ -121,6 +122,7 @@ async function* readStoreFiles(
       );
     } else if (entry.name.startsWith(STORE_PREFIX) && !checksums.has(name)) {
       checksums.set(name, crc32(entry.content));
+      bytes += entry.content.length;
       yield { name, content: entry.content };
     } else {
       throw damageError(source, `it has the unexpected entry ${JSON.stringify(entry.name)}`);
@@ -129,6 +131,9 @@ async function* readStoreFiles(
 
   if (expected === undefined) {
     throw damageError(source, `it ends without ${CHECKSUMS_ENTRY}`);
+  }
+  if (bytes !== metadata.bytes) {
+    throw damageError(source, `its files have ${bytes} bytes instead of ${metadata.bytes}`);
   }
   for (const name of [...checksums.keys(), ...expected.keys()]) {
     if (checksums.get(name) !== expected.get(name)) {
@@ -159,7 +164,13 @@ async function* readEntries(
         yield chunk;
       }
     } catch (error) {
-      inputError = error as Error;
+      const message =
+        `The download has stopped after ${receivedBytes} bytes. The node has failed, or ` +
+        "the output was not read for 30 s. Try again, with a local file";
+      const isInterrupted = receivedBytes > 0 && hasCode(error, "unreachable");
+      inputError = isInterrupted
+        ? new DndError("invalid-response", message, { cause: error })
+        : (error as Error);
     }
   }
 
@@ -207,6 +218,6 @@ function parseEntry<T>(
 
 export function damageError(source: string, reason: string): DndError {
   return invalidArgument(
-    `Cannot read ${source}: it is truncated, damaged or not a snapshot (${reason}). Use another backup`,
+    `Cannot read ${source}: it is truncated, damaged, compressed or not a snapshot (${reason}). Use another backup`,
   );
 }

@@ -61,14 +61,17 @@ describe("A snapshot file", () => {
     LOG.name,
   ]) {
     it(`is refused with a bogus ${name}, despite valid checksums`, async () => {
-      await rejects(verify(await archiveOf([LOG, { ...LOG, name }])), INVALID);
+      await rejects(
+        verify(await archiveOf([LOG, { ...LOG, name }], { ...METADATA, bytes: 8 })),
+        INVALID,
+      );
     });
   }
 
   for (const type of ["symlink", "link"] as const) {
     it(`is refused with a ${type}`, async () => {
       const pack = tar.pack();
-      pack.entry({ name: "snapshot.json" }, serializeMetadata(METADATA));
+      pack.entry({ name: "snapshot.json" }, serializeMetadata({ ...METADATA, bytes: 0 }));
       pack.entry({ name: "map/CURRENT", type, linkname: "/etc/passwd" });
       pack.entry({ name: "checksums.json" }, '{"CURRENT":0}');
       pack.finalize();
@@ -76,6 +79,10 @@ describe("A snapshot file", () => {
       await rejects(verify(await buffer(pack as AsyncIterable<Buffer>)), INVALID);
     });
   }
+
+  it("is refused without the files that its metadata describes", async () => {
+    await rejects(verify(await archiveOf([])), INVALID);
+  });
 
   it("asks for an upgrade if its format is newer", async () => {
     await rejects(verify(await archiveOf([], { ...METADATA, format: 2 as 1 })), /Upgrade/);

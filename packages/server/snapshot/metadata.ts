@@ -36,7 +36,7 @@ export function parseMetadata(text: string, source: string): SnapshotMetadata {
   const { checksum, ...fields } = JSON.parse(text) as Record<string, unknown>;
   if (typeof fields.format === "number" && fields.format > SNAPSHOT_FORMAT) {
     throw invalidArgument(
-      `Cannot read ${source}: it has snapshot format ${fields.format}, but this release supports only ${SNAPSHOT_FORMAT}. Upgrade dnd`,
+      `Cannot read ${source}: it has snapshot format ${fields.format}, but this release supports only ${SNAPSHOT_FORMAT}. Upgrade dnd. If no later release wrote it, it is damaged`,
     );
   }
 

@@ -2,13 +2,18 @@ import { createReadStream } from "node:fs";
 import process from "node:process";
 import { Readable } from "node:stream";
 import { finished } from "node:stream/promises";
-import { type ConsistencyLevel, invalidArgument } from "@dnd/api";
+import { type ConsistencyLevel, hasCode, invalidArgument } from "@dnd/api";
 import { downloadSnapshot } from "@dnd/client";
 import { PARTITION_COUNT } from "@dnd/protocol";
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { type Archive, openArchive } from "../../snapshot/archive.ts";
 import { assignPartitions } from "../../snapshot/metadata.ts";
-import { explainFullDisk, undoUnlessCompleted, writeBackup } from "../atomic_file.ts";
+import {
+  explainFullDisk,
+  fullDiskError,
+  undoUnlessCompleted,
+  writeBackup,
+} from "../atomic_file.ts";
 import {
   addClientCommand,
   type ClientFlags,
@@ -52,7 +57,11 @@ export function register(program: Command): void {
     .description(
       "write the data directory of the first node of a new cluster, offline; - is standard input",
     )
-    .requiredOption("--data-dir <dir>", "the directory to write, which must be absent or empty")
+    .addOption(
+      new Option("--data-dir <dir>", "the directory to write, which must be absent or empty")
+        .env("DND_DATA_DIR")
+        .makeOptionMandatory(),
+    )
     .option("--json", "print machine-readable JSON")
     .addHelpText("after", "\nExample: dnd snapshot restore backup.tar --data-dir /var/lib/dnd")
     .action(restore);
@@ -151,7 +160,9 @@ async function restore(
         () => directory.clear(),
       );
     } catch (error) {
-      throw explainFullDisk(error, dataDir);
+      throw hasCode(error, "storage-full")
+        ? fullDiskError(dataDir)
+        : explainFullDisk(error, dataDir);
     } finally {
       progress.clear();
       directory.unlock();
@@ -164,7 +175,7 @@ async function restore(
   }
   await print(
     `Restored ${formatCount(result.keys, "key")} from ${result.time}, as the new cluster ${result.clusterId}\n` +
-      `Start its first node with --data-dir ${dataDir} --cluster ${result.cluster}, and the others with empty directories\n`,
+      `Start its first node as this user, with --data-dir ${dataDir} --cluster ${result.cluster}, and the others with empty directories\n`,
   );
 }
 

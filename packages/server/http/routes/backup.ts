@@ -150,7 +150,10 @@ export function snapshotRoute({ core, gate }: ApiContext): Route {
     responses: { 200: { description: "An uncompressed tar", contentType: BINARY_TYPE } },
     handle(ctx, { query }) {
       ctx.type = BINARY_TYPE;
-      return streamSnapshot(core, { ...query, signal: gate.closing });
+      const disconnected = new AbortController();
+      ctx.res.on("close", () => disconnected.abort());
+      const signal = AbortSignal.any([gate.closing, disconnected.signal]);
+      return streamSnapshot(core, { ...query, signal });
     },
   });
 }
