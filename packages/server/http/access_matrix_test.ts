@@ -104,7 +104,7 @@ describe("Access by route and credential", function () {
     const lines = Object.entries(CREDENTIALS).flatMap(([token, grants]) =>
       grants.map(([role, prefix]) => `${role} ${token} ${prefix && JSON.stringify(prefix)}`),
     );
-    await writeFile(tokenFile, lines.join("\n"));
+    await writeFile(tokenFile, [...lines, "admin admin-all"].join("\n"));
     node = await createNode({ http: {}, tokenFile });
     await node.ready();
 
@@ -172,6 +172,13 @@ describe("Access by route and credential", function () {
             const { status } = await send(baseUrls[setup], route, { token, key: "app/a" });
             expect(status, `${route} with ${token}`).to.equal(403);
           }
+        }
+      });
+
+      it("sends a snapshot only to an admin token", async () => {
+        for (const token of [...Object.keys(CREDENTIALS), "admin-all"]) {
+          const { status } = await send(baseUrls[setup], "GET /snapshot", { token });
+          expect(status, token).to.equal(token === "admin-all" ? 200 : 403);
         }
       });
 
