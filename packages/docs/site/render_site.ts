@@ -18,6 +18,7 @@ const PAGE_NAMES = [
   "private_ca.md",
   "kubernetes.md",
   "operations.md",
+  "backup.md",
   "scaling.md",
   "monitoring.md",
   "capacity.md",

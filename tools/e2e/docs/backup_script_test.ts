@@ -1,4 +1,4 @@
-// Runs the backup script of the Helm chart, which operations.md also recommends for a crontab.
+// Runs the backup script of the Helm chart, which backup.md also recommends for a crontab.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
