@@ -17,8 +17,11 @@ import { isSettled, syncWithPeer } from "./sync.ts";
 
 const RETRY_DELAY_MS = 200;
 
-/** Equal values are enough, because a restore has no older values for tombstones to overrule. */
-const PULL: PartitionPlan = { mode: "exchange", isRepairDue: true, yieldsToSweep: true };
+/**
+ * Pulls tombstones even during a sweep. Without them, the next peer or a late hint could bring a
+ * deleted value into the snapshot.
+ */
+const PULL: PartitionPlan = { mode: "exchange", isRepairDue: true };
 
 /** Establishes which partitions a snapshot of the local store can stand for. */
 export class BackupSync {
