@@ -29,6 +29,8 @@ export class BackupSync {
   readonly #epoch: number;
   /** For each covered partition, the members that were pulled from or found out of sync. */
   readonly #responses = new Map<number, Map<string, ReplicaResponse>>();
+  /** For each partition, the replicas that it had when its responses were requested. */
+  readonly #replicaIds = new Map<number, readonly string[]>();
 
   constructor(context: NodeContext) {
     const { states, self } = context.placement;
@@ -79,10 +81,19 @@ export class BackupSync {
   async pull(r: ConsistencyLevel, signal: AbortSignal): Promise<void> {
     const { placement, rpc } = this.#context;
     const triedIds = new Set<string>();
+    const finished = new Set<number>();
     let obstacle = "this node has not caught up with enough in-sync replicas in time";
 
     while (needsQuorum(r)) {
-      const pending = this.checkCoverage().filter((partition) => !this.#hasQuorum(partition, r));
+      const covered = this.checkCoverage();
+      for (const partition of covered) {
+        this.#discardStaleResponses(partition);
+        if (this.#hasQuorum(partition, r)) {
+          finished.add(partition);
+        }
+      }
+
+      const pending = covered.filter((partition) => !finished.has(partition));
       const [first] = pending;
       if (first === undefined) {
         return;
@@ -121,6 +132,19 @@ export class BackupSync {
         }
       }
     }
+  }
+
+  /**
+   * Starts a partition over once a replica has released it. That replica may have handed a write to
+   * a peer after this node pulled from that peer, so the smaller quorum could miss the write.
+   */
+  #discardStaleResponses(partition: number): void {
+    const { routingTable, self } = this.#context.placement;
+    const replicaIds = routingTable.replicasOf(partition);
+    if (this.#replicaIds.get(partition)?.some((id) => !replicaIds.includes(id))) {
+      this.#responses.set(partition, new Map([[self.id, { isInSync: true }]]));
+    }
+    this.#replicaIds.set(partition, replicaIds);
   }
 
   #hasQuorum(partition: number, r: ConsistencyLevel): boolean {
