@@ -42,8 +42,8 @@ export class BackupSync {
   }
 
   /**
-   * Returns the partitions for which this node has been in sync and undamaged at every call. Call
-   * it once more after taking the snapshot.
+   * Returns the partitions for which this node has been in sync, and thus undamaged, at every call.
+   * Call it once more after taking the snapshot.
    *
    * @throws {DndError} `not-ready` if the store may have lost what was pulled, or may have values
    *   that were deleted in its absence
@@ -64,7 +64,7 @@ export class BackupSync {
     }
 
     for (const partition of this.#responses.keys()) {
-      if (!placement.states.isInSync(partition) || placement.states.damaged.has(partition)) {
+      if (!placement.states.isInSync(partition)) {
         this.#responses.delete(partition);
       }
     }
@@ -165,8 +165,6 @@ export class BackupSync {
       const responses = this.#responses.get(partition);
       if (outcome !== undefined && (isSettled(outcome) || !outcome.isPeerInSync)) {
         responses?.set(peer.id, { isInSync: outcome.isPeerInSync });
-      } else {
-        responses?.delete(peer.id);
       }
     }
   }
