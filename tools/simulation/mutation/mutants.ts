@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { BACKUP_MUTANTS } from "./backup_mutants.ts";
 import { CONSENSUS_MUTANTS } from "./consensus_mutants.ts";
 import { DAMAGE_MUTANTS } from "./damage_mutants.ts";
 import { FOUNDING_MUTANTS } from "./founding_mutants.ts";
@@ -551,6 +552,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   ...CONSENSUS_MUTANTS,
   ...FOUNDING_MUTANTS,
   ...GROUP_MUTANTS,
+  ...BACKUP_MUTANTS,
   ...HORIZON_MUTANTS,
   ...STORAGE_MUTANTS,
   ...DAMAGE_MUTANTS,

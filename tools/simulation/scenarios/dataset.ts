@@ -53,15 +53,15 @@ export class Dataset {
     await assertBecomesHealthy(nodes);
 
     // Health does not include the repair of single writes that an in-sync replica has missed.
-    const isIntact = await waitUntil(() => this.#damagedKeys(nodes).length === 0, {
+    const isIntact = await waitUntil(() => this.damagedKeys(nodes).length === 0, {
       timeoutMs: 30 * SECOND_MS,
       intervalMs: SECOND_MS,
     });
-    invariant(isIntact, `Writes were lost or deletes undone: ${this.#damagedKeys(nodes).join()}`);
+    invariant(isIntact, `Writes were lost or deletes undone: ${this.damagedKeys(nodes).join()}`);
   }
 
   /** The keys for which an assigned replica does not have the acknowledged state. */
-  #damagedKeys(nodes: readonly SimulatedNode[]): string[] {
+  damagedKeys(nodes: readonly SimulatedNode[]): string[] {
     const isDamagedOn = ({ id, map, replicator }: SimulatedNode, key: string) =>
       replicator.membership.preferenceList(partitionOf(key)).includes(id) &&
       map.get(key) !== this.#expected.get(key);

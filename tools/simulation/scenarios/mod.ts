@@ -1,4 +1,5 @@
 import { ANTI_ENTROPY_SCENARIOS } from "./anti_entropy.ts";
+import { BACKUP_SCENARIOS } from "./backups.ts";
 import { BULK_COPY_SCENARIOS } from "./bulk_copy.ts";
 import { CATCH_UP_SCENARIOS } from "./catch_up.ts";
 import { CLOCK_SCENARIOS } from "./clocks.ts";
@@ -78,4 +79,5 @@ export const SCENARIOS: readonly Scenario[] = [
   ...CLOCK_SCENARIOS,
   ...DATA_LOSS_SCENARIOS,
   ...REVEALED_VALUE_SCENARIOS,
+  ...BACKUP_SCENARIOS,
 ];
