@@ -157,7 +157,7 @@ export function createClient(options: ClientOptions): Client {
 /**
  * Yields the bytes of `GET /snapshot`, from the first of the URLs that can send one. It does not
  * verify them, as `dnd snapshot save` does. `timeoutMs` limits each wait for data, and should allow
- * the node 45 s to catch up first.
+ * the node minutes to catch up first.
  *
  * @throws {DndError} the errors of that route; `unreachable` if the stream is interrupted
  */

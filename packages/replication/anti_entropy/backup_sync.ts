@@ -5,7 +5,7 @@
 // The repair sessions are started here instead of by the scheduler. A scheduled one may have begun
 // before the request, or may only push, and would report its partitions as reconciled all the same.
 import { type ConsistencyLevel, DndError } from "@dnd/api";
-import { sleep } from "@dnd/async";
+import { performance, sleep } from "@dnd/async";
 import type { NodeContext } from "../context.ts";
 import { needsQuorum, requiredResponses } from "../coordinator/quorum.ts";
 import { isQuorum } from "../coordinator/tally.ts";
@@ -16,6 +16,13 @@ import type { PartitionPlan } from "./session.ts";
 import { isSettled, syncWithPeer } from "./sync.ts";
 
 const RETRY_DELAY_MS = 200;
+
+/**
+ * No further session starts this long after a partition has last reached its quorum. A running one
+ * is not cut short: during a sweep it scans most of the index, and a large store would never
+ * finish.
+ */
+const MAX_STALL_MS = 15_000;
 
 /**
  * Pulls tombstones even during a sweep. Without them, the next peer or a late hint could bring a
@@ -75,21 +82,23 @@ export class BackupSync {
    * Pulls until the store has every write that a read at this level would have seen when this
    * object was created. Under load, a session can leave partitions unfinished, so results add up.
    *
-   * @throws {DndError} `quorum-unavailable` if too few replicas are alive, or once the signal
-   *   aborts
+   * @throws {DndError} `quorum-unavailable` if too few replicas are alive, if the sessions
+   *   keep failing, or once the signal aborts
    */
   async pull(r: ConsistencyLevel, signal: AbortSignal): Promise<void> {
     const { placement, rpc } = this.#context;
     const triedIds = new Set<string>();
     const finished = new Set<number>();
+    let advancedAt = performance.now();
     let obstacle = "this node has not caught up with enough in-sync replicas in time";
 
     while (needsQuorum(r)) {
       const covered = this.checkCoverage();
-      for (const partition of covered) {
+      for (const partition of covered.filter((candidate) => !finished.has(candidate))) {
         this.#discardStaleResponses(partition);
         if (this.#hasQuorum(partition, r)) {
           finished.add(partition);
+          advancedAt = performance.now();
         }
       }
 
@@ -103,7 +112,8 @@ export class BackupSync {
         placement.routingTable.partitionsOf(id).has(partition) &&
         this.#responses.get(partition)?.get(id)?.isInSync !== true;
       const sources = placement.livePeers.filter((peer) => lacks(first, peer));
-      if (sources.length === 0 || signal.aborted) {
+      const hasStalled = performance.now() - advancedAt > MAX_STALL_MS;
+      if (sources.length === 0 || signal.aborted || hasStalled) {
         const reason = sources.length === 0 ? "too few replicas are alive" : obstacle;
         throw new DndError(
           "quorum-unavailable",

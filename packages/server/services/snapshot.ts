@@ -1,14 +1,10 @@
 // Streams a snapshot of this node's store, after bringing that store up to date.
 import { type ConsistencyLevel, DndError, invalidArgument } from "@dnd/api";
-import { Deadline } from "@dnd/async";
 import { PARTITION_COUNT } from "@dnd/protocol";
 import type { Core } from "../core/core.ts";
 import { writeArchive } from "../snapshot/archive.ts";
 import { SNAPSHOT_FORMAT } from "../snapshot/metadata.ts";
 import { requireCluster } from "./execute.ts";
-
-/** The response begins only afterwards, and proxies commonly wait for a minute. */
-const SYNC_TIMEOUT_MS = 45_000;
 
 /** Each chunk that the reader takes shows that it is alive. */
 const CHUNK_BYTES = 256 * 1024;
@@ -32,8 +28,7 @@ export async function* streamSnapshot(
 
   const sync = replicator.beginBackup();
   requireCoverage(core, sync.checkCoverage(), { partial });
-  const deadline = new Deadline({ timeoutMs: SYNC_TIMEOUT_MS, signal });
-  await sync.pull(r, deadline.signal).finally(() => deadline.abort());
+  await sync.pull(r, signal);
 
   const time = new Date(map.clock.now()).toISOString();
   const snapshot = await map.streamSnapshot();
@@ -91,7 +86,7 @@ function requireCoverage(
   if (members === undefined) {
     throw new DndError(
       "not-ready",
-      `${problem}, and no reachable members have them all. See \`dnd status\`, or save what is left with --partial`,
+      `${problem}, and no reachable members have them all. Restart the others, or give up their keys with \`dnd forget --force\``,
     );
   }
   if (members.length === 1) {

@@ -118,4 +118,10 @@ export const BACKUP_MUTANTS: Record<string, Mutant> = {
     replacement: "syncWithPeer(context, peer, plan)",
     caughtBy: "backup-outlasts-quarantine",
   },
+  "retries the sessions of a backup without end": {
+    file,
+    original: "|| hasStalled",
+    replacement: "",
+    caughtBy: "backup-out-of-sync-peer",
+  },
 };

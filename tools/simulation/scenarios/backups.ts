@@ -57,7 +57,7 @@ export const BACKUP_SCENARIOS: readonly Scenario[] = [
       intact.crash();
       await restore({ keepsPlacement: false });
       await sleep(10 * SECOND_MS);
-      await assertFails(backUp(node, 3 * SECOND_MS), "quorum-unavailable");
+      await assertWithin(20 * SECOND_MS, assertFails(backUp(node), "quorum-unavailable"));
 
       damaged.crash();
       await sleep(10 * SECOND_MS);

@@ -23,8 +23,8 @@ import {
 import { formatCount, print, printJson, printTable } from "../output.ts";
 import { Progress } from "../progress.ts";
 
-/** Longer than a node may take to catch up with its peers before it responds. */
-const SAVE_TIMEOUT_MS = 60_000;
+/** A node responds only once it has caught up, for which a large one may have to scan its index. */
+const SAVE_TIMEOUT_MS = 600_000;
 const READ_BYTES = 1024 * 1024;
 
 /** Registers `dnd snapshot save`, `inspect` and `restore`. */

@@ -141,7 +141,7 @@ export function snapshotRoute({ core, gate }: ApiContext): Route {
         .optional()
         .describe(
           "Read consistency level. With quorum, the node first fetches every quorum write and " +
-            "delete that it has missed, for up to 45 s. Default: quorum",
+            "delete that it has missed, and responds only then. Default: quorum",
         ),
       partial: booleanParam
         .optional()
