@@ -42,7 +42,7 @@ export class StagedStore {
     this.witness = database.witness;
   }
 
-  /** Opens a directory whose files have all passed {@linkcode isValidSnapshotFile}. */
+  /** Verifies every block of a snapshot that has never been opened, and then opens it. */
   static async open(directory: string): Promise<StagedStore> {
     const store = new StagedStore(await openDatabase(directory, { sync: true }));
     try {

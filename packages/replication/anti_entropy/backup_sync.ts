@@ -18,9 +18,8 @@ import { isSettled, syncWithPeer } from "./sync.ts";
 const RETRY_DELAY_MS = 200;
 
 /**
- * No further session starts this long after a partition has last reached its quorum. A running one
- * is not cut short: during a sweep it scans most of the index, and a large store would never
- * finish.
+ * The pull gives up once every peer has been tried, and none has helped for this long. A session is
+ * never cut short: during a sweep it scans most of the index, and a large store would never finish.
  */
 const MAX_STALL_MS = 15_000;
 
@@ -98,7 +97,6 @@ export class BackupSync {
         this.#discardStaleResponses(partition);
         if (this.#hasQuorum(partition, r)) {
           finished.add(partition);
-          advancedAt = performance.now();
         }
       }
 
@@ -112,7 +110,8 @@ export class BackupSync {
         placement.routingTable.partitionsOf(id).has(partition) &&
         this.#responses.get(partition)?.get(id)?.isInSync !== true;
       const sources = placement.livePeers.filter((peer) => lacks(first, peer));
-      const hasStalled = performance.now() - advancedAt > MAX_STALL_MS;
+      const peer = rpc.preferredOf(sources.filter(({ id }) => !triedIds.has(id)));
+      const hasStalled = peer === undefined && performance.now() - advancedAt > MAX_STALL_MS;
       if (sources.length === 0 || signal.aborted || hasStalled) {
         const reason = sources.length === 0 ? "too few replicas are alive" : obstacle;
         throw new DndError(
@@ -122,7 +121,6 @@ export class BackupSync {
         );
       }
 
-      const peer = rpc.preferredOf(sources.filter(({ id }) => !triedIds.has(id)));
       if (peer === undefined) {
         triedIds.clear();
         await sleep(RETRY_DELAY_MS, signal);
@@ -130,12 +128,12 @@ export class BackupSync {
       }
 
       triedIds.add(peer.id);
+      const wanted = pending.filter((partition) => lacks(partition, peer));
       try {
-        await this.#pullFrom(
-          peer,
-          pending.filter((partition) => lacks(partition, peer)),
-          signal,
-        );
+        await this.#pullFrom(peer, wanted, signal);
+        if (wanted.some((partition) => !lacks(partition, peer))) {
+          advancedAt = performance.now();
+        }
       } catch (error) {
         if (!signal.aborted) {
           obstacle = `cannot sync with ${displayName(peer)}: ${publicReason(error as Error)}`;

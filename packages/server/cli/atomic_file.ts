@@ -11,6 +11,9 @@ import { print } from "./output.ts";
 
 const TERMINATION_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
+/** One flush of a whole backup would hold up the commits of a node on the same disk. */
+const FLUSH_BYTES = 16 * 1024 * 1024;
+
 /**
  * Writes to standard output for `-`. Otherwise it creates a file that other users cannot read, and
  * that appears under its name only once it is complete and flushed to disk.
@@ -37,7 +40,15 @@ export async function writeBackup<T>(
     // Open it synchronously, so that a signal's cleanup cannot run before the file exists.
     const descriptor = openSync(temporaryFile, "wx", PRIVATE_FILE_MODE);
     try {
-      const result = await produce(async (chunk) => writeFileSync(descriptor, chunk));
+      let unflushedBytes = 0;
+      const result = await produce(async (chunk) => {
+        writeFileSync(descriptor, chunk);
+        unflushedBytes += chunk.length;
+        if (unflushedBytes >= FLUSH_BYTES) {
+          unflushedBytes = 0;
+          await promisify(fsync)(descriptor);
+        }
+      });
       await promisify(fsync)(descriptor);
       await linkOrRename(temporaryFile, file);
       removeTemporaryFile();

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { invalidArgument } from "@dnd/api";
 import { PARTITION_COUNT } from "@dnd/protocol";
 import { saveFirstPlacement } from "@dnd/replication";
-import { isValidSnapshotFile, StagedStore } from "@dnd/store";
+import { isSnapshotFile, isValidSnapshotFile, StagedStore } from "@dnd/store";
 import { createDirectories, PRIVATE_FILE_MODE, syncDirectory } from "@dnd/store/directory";
 import { type DataDirectory, restorePath, storePath } from "../core/data_directory.ts";
 import { newNodeState } from "../core/node_state.ts";
@@ -24,24 +24,14 @@ export interface RestoreResult extends Pick<
   time: string;
 }
 
-/** Checks every name, block and checksum of an archive, and optionally writes its files. */
-export async function verifyArchive(
-  { source, files }: Archive,
-  { extractTo }: { extractTo?: string } = {},
-): Promise<void> {
+/** Checks every name, block and checksum of an archive. */
+export async function verifyArchive({ source, files }: Archive): Promise<void> {
   for await (const { name, content } of files) {
     if (!isValidSnapshotFile(name, content)) {
       throw damageError(
         source,
         `the file ${JSON.stringify(name)} is corrupted, or is no part of a store`,
       );
-    }
-    if (extractTo !== undefined) {
-      await writeFile(join(extractTo, name), content, {
-        flag: "wx",
-        mode: PRIVATE_FILE_MODE,
-        flush: true,
-      });
     }
   }
 }
@@ -110,8 +100,17 @@ export async function restoreArchives(
   return { cluster, clusterId, replicationFactor, keys: store.size, time };
 }
 
-async function stage(archive: Archive, path: string): Promise<StagedStore> {
+async function stage({ source, files }: Archive, path: string): Promise<StagedStore> {
   await createDirectories(path);
-  await verifyArchive(archive, { extractTo: path });
+  for await (const { name, content } of files) {
+    if (!isSnapshotFile(name)) {
+      throw damageError(source, `the file ${JSON.stringify(name)} is no part of a store`);
+    }
+    await writeFile(join(path, name), content, {
+      flag: "wx",
+      mode: PRIVATE_FILE_MODE,
+      flush: true,
+    });
+  }
   return StagedStore.open(path);
 }

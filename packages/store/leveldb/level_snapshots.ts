@@ -1,7 +1,8 @@
 // The snapshots of one database: where they are kept, and what follows if one finds damage.
 import { randomUUID } from "node:crypto";
+import { existsSync, realpathSync } from "node:fs";
 import { mkdir, readdir, readFile, rm } from "node:fs/promises";
-import { dirname, join, sep } from "node:path";
+import { basename, dirname, join, sep } from "node:path";
 import { DndError, invalidArgument } from "@dnd/api";
 import { type Pacer, setImmediate } from "@dnd/async";
 import type { CommitPause, Database, DatabaseSnapshots, SnapshotFiles } from "../database.ts";
@@ -49,7 +50,7 @@ export class LevelSnapshots implements DatabaseSnapshots {
   }
 
   async write(directory: string, pause: CommitPause, pacer: Pacer): Promise<void> {
-    if (directory.startsWith(this.#path + sep)) {
+    if (resolveLinks(directory).startsWith(this.#path + sep)) {
       throw invalidArgument(
         `Cannot take a snapshot in ${directory}, which is inside the store. Name a directory beside it`,
       );
@@ -114,6 +115,12 @@ export class LevelSnapshots implements DatabaseSnapshots {
     const message = `Cannot take a snapshot: ${cause.message}. Try again once the store has repaired itself`;
     throw new DndError("storage-failed", message, { cause });
   }
+}
+
+/** Like `realpath`, for an absolute path that need not exist. */
+function resolveLinks(path: string): string {
+  const isResolvable = existsSync(path) || dirname(path) === path;
+  return isResolvable ? realpathSync(path) : join(resolveLinks(dirname(path)), basename(path));
 }
 
 /** Creates the directory exclusively, so that a failure deletes nothing that was there before. */

@@ -47,6 +47,19 @@ export const BACKUP_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    id: "backup-long-sessions",
+    title: "pulls from a second peer for a backup, however long the first session has taken",
+    size: 5,
+    replicationFactor: 5,
+    async run(cluster, [node, peer]) {
+      keepStale(cluster, [node]);
+      await put(peer, { key: KEY, w: "quorum" });
+      node.disk.extraLatencyMs = 17 * SECOND_MS;
+      await assertBacksUp(node, VALUE);
+      node.disk.extraLatencyMs = 0;
+    },
+  },
+  {
     id: "backup-out-of-sync-peer",
     title: "does not count a peer that has lost a write towards the quorum of a backup",
     size: 3,

@@ -9,11 +9,14 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { Readable } from "node:stream";
 import { expect } from "chai";
 import { GENEROUS_TIMEOUT, waitUntil } from "../../_test_utils.ts";
 import { createNode } from "../../node/create_node.ts";
 import type { DndNode } from "../../node/dnd_node.ts";
+import { openArchive, writeArchive } from "../../snapshot/archive.ts";
 import { runDnd, runInProcess, spawnDnd, useTemporaryDirectory } from "../_test_utils.ts";
 
 describe("dnd snapshot", () => {
@@ -89,6 +92,17 @@ describe("dnd snapshot", () => {
       exitCode: 2,
     });
     expect(readdirSync(dataDir)).to.deep.equal([]);
+  });
+
+  it("writes no file outside the store", async () => {
+    const { metadata } = await openArchive(Readable.from([readFileSync(file)]), file);
+    const files = Readable.from([{ name: "../../../escaped", content: Buffer.alloc(1) }]);
+    const forged = join(scratch, "forged.tar");
+    await writeFile(forged, writeArchive({ ...metadata, bytes: 1 }, files));
+
+    await runInProcess(`snapshot restore ${forged} --data-dir ${dataDir}`);
+
+    expect(readdirSync(scratch)).to.deep.equal(["forged.tar"]);
   });
 
   it("refuses a data directory that is in use", async () => {
