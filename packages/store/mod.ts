@@ -21,8 +21,7 @@
  */
 export { DndError, MAX_KEY_BYTES } from "@dnd/api";
 export type { Entry } from "@dnd/protocol";
-export type { Level } from "./leveldb/open_database.ts";
-export { isSnapshotFile } from "./leveldb/snapshot_files.ts";
+export { isSnapshotFile, type Level } from "./leveldb/open_database.ts";
 export type {
   MapEntriesOptions,
   MapOptions,

@@ -136,7 +136,7 @@ export class BackupSync {
         }
       } catch (error) {
         if (!signal.aborted) {
-          obstacle = `cannot sync with ${displayName(peer)}: ${publicReason(error as Error)}`;
+          obstacle = `cannot sync with ${displayName(peer)}: ${publicReason(error)}`;
         }
       }
     }

@@ -176,7 +176,7 @@ async function* readEntries(
 
   const extract = tar.extract();
   const reader = Readable.from(input(), { objectMode: false });
-  reader.pipe(extract as unknown as NodeJS.WritableStream);
+  reader.pipe(extract);
   try {
     for await (const entry of extract) {
       const { name, type, size } = entry.header;

@@ -16,6 +16,7 @@ import { type DatabaseOptions, LevelDatabase } from "./level_database.ts";
 import { type Sizes, sizesFor } from "./sizes.ts";
 
 export type { Level };
+export { isSnapshotFile, verifySnapshotFile } from "./snapshot_files.ts";
 
 /**
  * Opens the database in a directory, wraps a caller-supplied one, or creates a temporary one.
