@@ -214,7 +214,7 @@ describe("The dashboard in a browser", function () {
       await page.getByRole("link", { name: "Docs" }).click();
       await page.getByRole("searchbox").fill("restore");
 
-      await page.getByRole("link", { name: "Operations: Backup and restore" }).waitFor();
+      await page.getByRole("link", { name: "Backup and restore: Rehearsing a restore" }).waitFor();
     });
   });
 
