@@ -71,7 +71,9 @@ const FOLDER_LAYERS = {
   ],
   store: [
     ["mod.ts", "replica.ts"],
-    ["versioned_map.ts", "staged_store.ts"],
+    ["versioned_map.ts"],
+    ["incoming_snapshot.ts"],
+    ["staged_store.ts"],
     ["storage/", "leveldb/", "map_options.ts"],
     ["database.ts", "directory/"],
     ["model/"],

@@ -7,6 +7,7 @@ import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
 import { createDirectory, digestsOf, numberedKeys, waitUntil } from "./_test_utils.ts";
 import { WITNESS_FILE } from "./directory/witness_file.ts";
+import type { IncomingSnapshot } from "./incoming_snapshot.ts";
 import { MIN_RESERVE_BYTES } from "./leveldb/disk_space.ts";
 import { PointReader } from "./leveldb/point_reader.ts";
 import type { LiveEntry } from "./model/entry.ts";
@@ -99,4 +100,35 @@ export function describeWithBothReadPaths(title: string, define: () => void): vo
     after(() => mock.reset());
     define();
   });
+}
+
+/** Expects the digests in memory to equal those of a full scan, and no loss to be known. */
+export async function expectExactDigests(map: VersionedMap): Promise<void> {
+  const cached = map.digests?.partitions.slice();
+  map.recheckKeys();
+  expect(cached).to.deep.equal(await digestsOf(map));
+  expect(map.dataLoss).to.equal(undefined);
+}
+
+/** Sends the files of a snapshot from one map to another. `edit` may damage them on the way. */
+export async function transferSnapshot(
+  source: VersionedMap,
+  target: VersionedMap,
+  edit: (file: { name: string; content: Buffer }) => void = () => {},
+): Promise<IncomingSnapshot> {
+  await Promise.all([source.digestsReady, target.digestsReady]);
+  const stream = await source.streamSnapshot();
+  const snapshot = await target.receiveSnapshot();
+  try {
+    for await (const file of stream.files) {
+      edit(file);
+      await snapshot.addFile(file.name, file.content);
+    }
+    return snapshot;
+  } catch (error) {
+    await snapshot.close();
+    throw error;
+  } finally {
+    await stream.close();
+  }
 }

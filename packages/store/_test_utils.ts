@@ -6,7 +6,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { setTimeout } from "node:timers/promises";
 import { setTimerSource } from "@dnd/async";
-import { BUCKET_COUNT, type EntryHeader } from "@dnd/protocol";
+import { BUCKET_COUNT, type EntryHeader, PARTITION_COUNT } from "@dnd/protocol";
 import FakeTimers from "@sinonjs/fake-timers";
 import { ClassicLevel } from "classic-level";
 import type { Level } from "./leveldb/level.ts";
@@ -14,6 +14,8 @@ import { VersionedMap } from "./versioned_map.ts";
 
 export const HOUR_MS = 3_600_000;
 export const DAY_MS: number = 24 * HOUR_MS;
+
+export const ALL_PARTITIONS: ReadonlySet<number> = new Set(Array(PARTITION_COUNT).keys());
 
 /** The URL of the package's entry point, for scripts that run in another process or thread. */
 export const MODULE_URL: string = new URL("./mod.js", import.meta.url).href;

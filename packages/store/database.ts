@@ -4,6 +4,7 @@ import type { DndError } from "@dnd/api";
 import type { Pacer, TaskList, WorkContext } from "@dnd/async";
 import { prependChecksum, verifyChecksum } from "./checksum.ts";
 import type { Health } from "./model/health.ts";
+import type { Level } from "./model/level.ts";
 import type { DataLoss, StorePosition } from "./model/position.ts";
 
 /** A key-value pair of the engine. See `storage/row_layout.ts`. */
@@ -46,7 +47,7 @@ export interface SnapshotScanOptions {
 
 export interface Database {
   readonly recovery: Recovery;
-  /** Absent if the caller has supplied the database, whose files are then unknown. */
+  /** Absent if the caller has supplied the database, but no way to copy it. */
   readonly snapshots: DatabaseSnapshots | undefined;
   /** Whether the open ran out of time, and has left some files to `verifyFiles`. */
   readonly hasUncheckedFiles: boolean;
@@ -113,6 +114,16 @@ export interface Database {
   reclaimSpace(context: WorkContext): Promise<void>;
   /** Verifies the checksums of the files in short steps, and records any corruption. */
   verifyFiles(tasks: TaskList): AsyncGenerator<void>;
+  /** Moves the rows of the write-ahead log to a table, so that the next open need not replay it. */
+  flushLog(): Promise<void>;
+  /** Takes the id of the database that this one will replace, and its next commit number. */
+  succeed(position: StorePosition): Promise<void>;
+  /**
+   * Continues on the files of a closed database that has called `succeed`. Asynchronous reads wait
+   * for that, and no write may be in flight. After a failure, `recoverIfNeeded()` opens either the
+   * old files or the new ones.
+   */
+  swap(files: StagedFiles): Promise<void>;
   /** Closes the database and releases its directory. Saves `digestCache` only if it is healthy. */
   close(digestCache?: Uint8Array): Promise<void>;
 }
@@ -122,14 +133,30 @@ export type CommitPause = <T>(run: (digestCache: Uint8Array) => Promise<T>) => P
 
 /** Copies of the database's files. Damage that they reveal is recorded for the recovery. */
 export interface DatabaseSnapshots {
+  /** About how large a snapshot would be now. */
+  readonly estimatedBytes: number;
   /** Creates a directory with a verified store, which has the rows at the time of the pause. */
   write(directory: string, pause: CommitPause, pacer: Pacer): Promise<void>;
   /** Like `write`, in a place of the engine's own that the next open clears. `take` verifies. */
   writeTemporary(pause: CommitPause): Promise<SnapshotFiles>;
-  /** Whether the disk can afford to keep obsolete files for a while longer. */
+  /** Whether the disk can afford to keep the files of a snapshot for a while longer. */
   hasRoom(): Promise<boolean>;
+  /** Makes a place for the snapshot of another database, which the next open clears. */
+  stage(): Promise<StagedFiles>;
 }
 
+/** The files of a snapshot that is being received. */
+export interface StagedFiles {
+  /** Where to open them as a database, once they are complete. */
+  readonly location: string | Level;
+  /** Verifies a file's name and checksums, and stores it durably. */
+  add(name: string, content: Buffer, pacer: Pacer): Promise<void>;
+  /** Replaces the files of the receiving database, atomically. Both databases are closed. */
+  swap(): Promise<void>;
+  remove(): Promise<void>;
+}
+
+/** The files of a snapshot that is being sent. */
 export interface SnapshotFiles {
   readonly names: readonly string[];
   readonly bytes: number;

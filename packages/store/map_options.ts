@@ -2,6 +2,7 @@
 import type { OptionTypes } from "@dnd/api";
 import type { WorkContext } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
+import type { DatabaseSnapshots } from "./database.ts";
 import type { Clock } from "./model/clock.ts";
 import type { WitnessStorage } from "./model/position.ts";
 
@@ -17,6 +18,8 @@ export interface MapOptions extends Partial<WorkContext> {
    * notices if the database loses recent writes. A map in a directory uses a file. Default: none.
    */
   witness?: WitnessStorage;
+  /** For a database that the caller supplies: how to copy and replace it. Default: it is not. */
+  snapshots?: DatabaseSnapshots | undefined;
   /**
    * The clock of a replica, which is compared with those of its peers. By default, the map trusts
    * the system clock when it is opened. If that clock then steps, values that expire because of the
@@ -78,6 +81,7 @@ export const MAP_OPTION_TYPES: OptionTypes<MapOptions> = {
   now: "a function",
   clock: "an object",
   witness: "an object",
+  snapshots: "an object",
   pacer: "an object",
   tasks: "an object",
 };

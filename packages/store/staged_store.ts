@@ -1,12 +1,26 @@
 // The receiving side of a snapshot. Its files are verified before LevelDB sees them, and are never
 // salvaged: dropping a block can reveal deleted values in a store that then looks undamaged.
 import { EventEmitter } from "node:events";
-import { invalidArgument } from "@dnd/api";
+import { DndError, invalidArgument } from "@dnd/api";
 import { Pacer, TaskList } from "@dnd/async";
-import { BUCKETS_PER_PARTITION, isInternalKey, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
+import {
+  BUCKETS_PER_PARTITION,
+  type Entry,
+  isInternalKey,
+  PARTITION_COUNT,
+  partitionOf,
+} from "@dnd/protocol";
 import type { Database } from "./database.ts";
-import { isSnapshotFile, openDatabase, verifySnapshotFile } from "./leveldb/open_database.ts";
+import {
+  isSnapshotFile,
+  type Level,
+  openDatabase,
+  verifySnapshotFile,
+} from "./leveldb/open_database.ts";
 import { Clock } from "./model/clock.ts";
+import { hasSoundFiles } from "./model/health.ts";
+import type { StorePosition } from "./model/position.ts";
+import type { Digests } from "./storage/digests.ts";
 import type { MapEvents } from "./storage/map_events.ts";
 import { StorageEngine } from "./storage/storage_engine.ts";
 import type { Mutation } from "./storage/write_group.ts";
@@ -29,6 +43,7 @@ export function isValidSnapshotFile(name: string, content: Buffer): boolean {
 export class StagedStore {
   readonly witness: Database["witness"];
   readonly #engine: StorageEngine;
+  #sourceRepairedAt = 0;
   #hasCorruption = false;
 
   private constructor(database: Database) {
@@ -41,18 +56,34 @@ export class StagedStore {
     this.witness = database.witness;
   }
 
-  /** Verifies every block of a snapshot that has never been opened, and then opens it. */
-  static async open(directory: string): Promise<StagedStore> {
-    const store = new StagedStore(await openDatabase(directory, { sync: true }));
+  /**
+   * Verifies every block of a snapshot that has never been opened, and then opens it.
+   *
+   * @param location where its files are
+   * @param options how they got there
+   * @param options.isIncoming whether they are `StagedFiles`. Those were verified as they arrived,
+   *   and their swap flushes all commits. Default: false.
+   */
+  static async open(
+    location: string | Level,
+    { isIncoming = false }: { isIncoming?: boolean } = {},
+  ): Promise<StagedStore> {
+    const store = new StagedStore(await openDatabase(location, { sync: !isIncoming, isIncoming }));
     try {
       store.verify();
       await store.#engine.load();
       await store.#engine.digestTracker.ready;
+      store.#sourceRepairedAt = store.#engine.writer.repairedAt;
       return store;
     } catch (error) {
       await store.close();
       throw error;
     }
+  }
+
+  /** The `repairedAt` that the snapshot came with. */
+  get sourceRepairedAt(): number {
+    return this.#sourceRepairedAt;
   }
 
   /** The number of keys with a value, expired or not. */
@@ -64,14 +95,27 @@ export class StagedStore {
    * Removes all other partitions, and what held only in the source's cluster: the time of its last
    * repair pass, and its internal keys. A stale Paxos proposal could otherwise be committed after
    * the tombstone of its key has gone.
+   *
+   * @param partitions those to keep
+   * @param remove removes a page of keys, for a caller that paces this work
    */
-  async retain(partitions: ReadonlySet<number>): Promise<void> {
+  async retain(
+    partitions: ReadonlySet<number>,
+    remove: (keys: string[]) => Promise<void> = (keys) =>
+      this.overwrite(keys.map((key) => ({ key }))),
+  ): Promise<void> {
     const { reader, writer, digestTracker } = this.#engine;
-    await this.#purge(reader.scanInternalEntries());
+    const removeAll = async (pages: AsyncIterable<{ key: string }[]>) => {
+      for await (const page of pages) {
+        await remove(page.map(({ key }) => key));
+      }
+    };
+
+    await removeAll(reader.scanInternalEntries());
     for (let partition = 0; partition < PARTITION_COUNT; partition++) {
       if (!partitions.has(partition) && digestTracker.digests?.partitions[partition] !== 0n) {
         const firstBucket = partition * BUCKETS_PER_PARTITION;
-        await this.#purge(reader.scanHeaderPages(firstBucket, firstBucket + BUCKETS_PER_PARTITION));
+        await removeAll(reader.scanHeaderPages(firstBucket, firstBucket + BUCKETS_PER_PARTITION));
       }
     }
     await writer.saveRepairedAt(0);
@@ -87,16 +131,43 @@ export class StagedStore {
     onCopied: (keyCount: number) => void,
   ): Promise<void> {
     for await (const page of source.#engine.reader.scanValues()) {
-      const mutations = page
-        .filter(({ key }) => !isInternalKey(key) && partitions.has(partitionOf(key)))
-        .map((entry): Mutation => ({
-          key: entry.key,
-          decide: () => ({ action: "restore", entry }),
-        }));
-      await this.#engine.writer.applyAllOrThrow(mutations);
-      onCopied(mutations.length);
+      const entries = page.filter(
+        ({ key }) => !isInternalKey(key) && partitions.has(partitionOf(key)),
+      );
+      await this.overwrite(entries.map((entry) => ({ key: entry.key, entry })));
+      onCopied(entries.length);
     }
     source.verify();
+  }
+
+  /** Replaces all rows of each key, whatever their version. A key without an entry is removed. */
+  overwrite(records: readonly { key: string; entry?: Entry | undefined }[]): Promise<void> {
+    const mutations = records.map(({ key, entry }): Mutation => ({
+      key,
+      decide: () => (entry === undefined ? { action: "purge" } : { action: "restore", entry }),
+    }));
+    return this.#engine.writer.applyAllOrThrow(mutations);
+  }
+
+  /** Shortens the next open, which would otherwise replay all changes. */
+  flushLog(): Promise<void> {
+    return this.#engine.database.flushLog();
+  }
+
+  /**
+   * Takes the identity of the store that this one will replace, closes, and returns its digests.
+   */
+  async succeed(position: StorePosition, repairedAt: number): Promise<Digests> {
+    const { database, writer, digestTracker } = this.#engine;
+    await writer.saveRepairedAt(repairedAt);
+    await database.succeed(position);
+    await this.close();
+
+    this.verify();
+    if (digestTracker.digests === undefined || !hasSoundFiles(database.recovery.health)) {
+      throw new DndError("storage-failed", "Cannot prepare a snapshot: I/O error");
+    }
+    return digestTracker.digests;
   }
 
   /** @throws {DndError} `invalid-argument` if the store has lost any data so far */
@@ -110,15 +181,5 @@ export class StagedStore {
 
   close(): Promise<void> {
     return this.#engine.close();
-  }
-
-  async #purge(pages: AsyncIterable<{ key: string }[]>): Promise<void> {
-    for await (const page of pages) {
-      const mutations = page.map(({ key }): Mutation => ({
-        key,
-        decide: () => ({ action: "purge" }),
-      }));
-      await this.#engine.writer.applyAllOrThrow(mutations);
-    }
   }
 }

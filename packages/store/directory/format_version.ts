@@ -20,7 +20,11 @@ const FORMAT_VERSION = 4;
 
 export const FORMAT_FILE = "FORMAT";
 const TEMPORARY_FORMAT_FILE = "FORMAT.tmp";
-const FORMAT_PATTERN = /^dnd-store (\d+)\n$/;
+const FORMAT_PATTERN = /^dnd-store (\d+)(?: swapping)?\n$/;
+const FORMAT_LINE = `dnd-store ${FORMAT_VERSION}\n`;
+
+/** Replaces that line while the files are being swapped. See `leveldb/staged_files.ts`. */
+const SWAP_MARKER = `dnd-store ${FORMAT_VERSION} swapping\n`;
 
 /** Left by an interrupted creation, or put into an empty directory by Git or by the system. */
 const FILES_OF_NEW_DIRECTORY = [
@@ -64,16 +68,23 @@ export async function checkFormat(directory: string): Promise<{ isNew: boolean }
   return { isNew: false };
 }
 
+export async function hasSwapMarker(directory: string): Promise<boolean> {
+  return (await readIfExists(join(directory, FORMAT_FILE)))?.toString() === SWAP_MARKER;
+}
+
 /**
- * Durably marks a new, locked directory as having the current format.
+ * Durably marks a locked directory as having the current format.
  *
  * @throws {DndError} `storage-full` or `storage-failed`
  */
-export async function writeFormatFile(directory: string): Promise<void> {
+export async function writeFormatFile(
+  directory: string,
+  { isSwapping = false }: { isSwapping?: boolean } = {},
+): Promise<void> {
   const temporaryFile = join(directory, TEMPORARY_FORMAT_FILE);
 
   try {
-    await writeFile(temporaryFile, `dnd-store ${FORMAT_VERSION}\n`, { flush: true });
+    await writeFile(temporaryFile, isSwapping ? SWAP_MARKER : FORMAT_LINE, { flush: true });
     await rename(temporaryFile, join(directory, FORMAT_FILE));
     await syncDirectory(directory);
   } catch (cause) {

@@ -9,6 +9,7 @@
 //     *.log.held  the logs, while it is being opened  ../leveldb/recovery/held_logs.ts
 //     lost/       the originals of damaged files      ../leveldb/recovery/file_check.ts
 //     snapshots/  those that are being streamed       ../storage/snapshots.ts
+//     staged/     a snapshot that is being received   ../leveldb/staged_files.ts
 import { chmod, type FileHandle, open } from "node:fs/promises";
 import { DndError } from "@dnd/api";
 import { openFailedError } from "../store_error.ts";
@@ -18,6 +19,8 @@ import { checkFormat, writeFormatFile } from "./format_version.ts";
 import { WitnessFile } from "./witness_file.ts";
 
 export const SNAPSHOTS_DIRECTORY = "snapshots";
+export const STAGED_DIRECTORY = "staged";
+export const SCRUB_PROGRESS_FILE = "scrub";
 
 /**
  * A directory that is ready for LevelDB to open. It stays locked until it is closed, including

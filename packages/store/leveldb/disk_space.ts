@@ -70,6 +70,10 @@ export class DiskSpace {
     return isRecent ? last.availableBytes : undefined;
   }
 
+  get estimatedDataBytes(): number {
+    return this.#estimatedDataBytes;
+  }
+
   recordWrite(bytes: number): void {
     this.#estimatedDataBytes += bytes;
   }

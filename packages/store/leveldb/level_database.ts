@@ -6,11 +6,13 @@ import { ClassicLevel } from "classic-level";
 import type {
   AreNeighbors,
   Database,
+  DatabaseSnapshots,
   Row,
   RowRange,
   RowWrite,
   ScanRange,
   SnapshotScanOptions,
+  StagedFiles,
   WriteSizes,
 } from "../database.ts";
 import { consumeDigestCache, saveDigestCache } from "../directory/digest_cache.ts";
@@ -18,7 +20,7 @@ import { directorySize } from "../directory/directory_size.ts";
 import type { StoreDirectory } from "../directory/store_directory.ts";
 import type { TemporaryDirectory } from "../directory/temporary_directory.ts";
 import { hasSoundFiles, needsRecovery } from "../model/health.ts";
-import type { WitnessStorage } from "../model/position.ts";
+import type { StorePosition, WitnessStorage } from "../model/position.ts";
 import { closedError } from "../store_error.ts";
 import { CompactionScheduler } from "./compaction_scheduler.ts";
 import { assertWritable, compact, flushWriteBuffer } from "./compactor.ts";
@@ -39,6 +41,7 @@ import { verifyTables } from "./recovery/file_check.ts";
 import { Witness } from "./recovery/witness.ts";
 import { scanPages, scanSnapshot } from "./scan.ts";
 import type { Sizes } from "./sizes.ts";
+import { completeSwap } from "./staged_files.ts";
 
 /** classic-level 3.0.0 truncates a non-ASCII string key in `getSync`, so names go in as bytes. */
 const GET_SYNC_ENCODING = { keyEncoding: "buffer", valueEncoding: "buffer" } as const;
@@ -61,13 +64,19 @@ const HOUSEKEEPING_KINDS = ["compaction", "scrub", "sweep", "table-check"];
 export type DatabaseLocation =
   | { type: "directory"; directory: StoreDirectory }
   | { type: "temporary"; directory: TemporaryDirectory }
-  | { type: "caller-supplied"; witness?: WitnessStorage | undefined };
+  | {
+      type: "caller-supplied";
+      witness?: WitnessStorage | undefined;
+      snapshots?: DatabaseSnapshots | undefined;
+    };
 
 export interface DatabaseOptions {
   location: DatabaseLocation;
   /** Whether to fsync every write. */
   sync: boolean;
   sizes: Sizes;
+  /** Whether every block has just been verified. Default: false. */
+  isVerified?: boolean;
 }
 
 /** A LevelDB database that survives a full disk and corrupted files. See `openDatabase`. */
@@ -75,7 +84,7 @@ export class LevelDatabase implements Database {
   readonly recovery: DatabaseRecovery;
   onError: ((error: DndError) => void) | undefined;
   readonly witness: Witness;
-  readonly snapshots: LevelSnapshots | undefined;
+  readonly snapshots: DatabaseSnapshots | undefined;
   digestCache: Uint8Array | undefined;
   hasUncheckedFiles = false;
   readonly #compactions = new CompactionScheduler(this);
@@ -89,11 +98,14 @@ export class LevelDatabase implements Database {
   readonly #logTracker: LogTracker | undefined;
   /** Each promise resolves when its scan has released the tables that it reads. */
   readonly #openScans = new Set<Promise<void>>();
+  /** Resolves when the running swap has succeeded or failed. */
+  #runningSwap: Promise<void> | undefined;
+  #swapCount = 0;
   #lastCommitAt = -Infinity;
   #isMeasuring = false;
   #isClosed = false;
 
-  constructor(level: Level, { location, sync, sizes }: DatabaseOptions) {
+  constructor(level: Level, { location, sync, sizes, isVerified }: DatabaseOptions) {
     this.#level = level;
     this.#location = location;
     this.#sync = sync;
@@ -105,9 +117,10 @@ export class LevelDatabase implements Database {
       this.#diskSpace = new DiskSpace(this.#directory.path, sizes, () => level.status === "closed");
       this.#logTracker = new LogTracker(location.directory, sizes, () => this.#flushWriteBuffer());
     }
-    if (location.type !== "caller-supplied") {
-      this.snapshots = new LevelSnapshots(this, location.directory.path, sizes);
-    }
+    this.snapshots =
+      location.type === "caller-supplied"
+        ? location.snapshots
+        : new LevelSnapshots(this, location.directory.path, sizes);
 
     this.witness = new Witness(
       location.type === "caller-supplied" ? location.witness : this.#directory?.witnessFile,
@@ -117,6 +130,7 @@ export class LevelDatabase implements Database {
       sync,
       directory: this.#directory?.path,
       diskSpace: this.#diskSpace,
+      isVerified,
     });
   }
 
@@ -124,9 +138,21 @@ export class LevelDatabase implements Database {
     return this.#directory?.path;
   }
 
+  get estimatedBytes(): number {
+    return this.#diskSpace?.estimatedDataBytes ?? this.#pointReader.tableBytes;
+  }
+
+  /** Changes when a repair or a swap replaces the files. What was known of them is then void. */
+  get filesId(): string {
+    return `${this.witness.position.id}/${this.#swapCount}`;
+  }
+
   /** Checks the database, repairs it if necessary, and opens it. */
   async open(): Promise<void> {
-    await this.snapshots?.removeAbandoned();
+    if (this.snapshots instanceof LevelSnapshots) {
+      await this.snapshots.removeAbandoned();
+    }
+    await this.#completeSwap();
     this.hasUncheckedFiles = (await this.recovery.open()).hasUncheckedFiles;
     await this.#compactions.load();
     await this.#measureData({ isLogEmpty: true });
@@ -144,21 +170,15 @@ export class LevelDatabase implements Database {
   }
 
   getEach(rowNames: string[], areNeighbors?: AreNeighbors): Promise<(Buffer | undefined)[]> {
-    return this.#pointReader
-      .read(rowNames, areNeighbors)
-      .catch((error: unknown) => this.#fail(error));
+    return this.#read(() => this.#pointReader.read(rowNames, areNeighbors));
   }
 
   getTogether(rowNames: string[]): Promise<(Buffer | undefined)[]> {
-    return this.#pointReader.readTogether(rowNames).catch((error: unknown) => this.#fail(error));
+    return this.#read(() => this.#pointReader.readTogether(rowNames));
   }
 
-  async *scan(range: ScanRange): AsyncGenerator<Row[]> {
-    try {
-      yield* scanPages(this.#level, range);
-    } catch (error) {
-      this.#fail(error);
-    }
+  scan(range: ScanRange): AsyncGenerator<Row[]> {
+    return scanPages(this.#level, range, (read) => this.#read(read));
   }
 
   async *scanSnapshot(range: RowRange, options: SnapshotScanOptions): AsyncGenerator<Row[]> {
@@ -206,12 +226,33 @@ export class LevelDatabase implements Database {
     return (await this.#logTracker?.isIntact()) ?? true;
   }
 
-  /** Replaces a damaged log with a table of its rows. */
   async flushLog(): Promise<void> {
+    if (this.#location.type === "caller-supplied") {
+      return;
+    }
     await this.#flushWriteBuffer().catch((error: unknown) => {
       this.recovery.record("write-failed");
       this.#fail(error);
     });
+  }
+
+  async succeed(position: StorePosition): Promise<void> {
+    const rows = this.witness.successorRows(position);
+    await writeBatch(this.#level, rows, { sync: true, rowOptions: ROW_ENCODING });
+    await this.#logTracker?.verify(rows);
+  }
+
+  async swap(files: StagedFiles): Promise<void> {
+    this.#swapCount++;
+    // Assume a failure until the database is open again, so that the next commit would reopen it.
+    this.recovery.record("write-failed");
+    const reopened = this.#reopen(() => files.swap());
+    const endSwap = () => (this.#runningSwap = undefined);
+    this.#runningSwap = reopened.then(endSwap, endSwap);
+
+    await reopened;
+    await this.#compactions.load();
+    await this.#measureData({ isLogEmpty: true });
   }
 
   async recoverIfNeeded(): Promise<boolean> {
@@ -227,8 +268,7 @@ export class LevelDatabase implements Database {
       return false;
     }
 
-    await this.#releaseLog();
-    await this.recovery.recover().catch((error: unknown) => this.#fail(error));
+    await this.#reopen(() => this.#completeSwap());
     return true;
   }
 
@@ -280,6 +320,7 @@ export class LevelDatabase implements Database {
       return false;
     }
 
+    const { filesId } = this;
     try {
       const isComplete = await compact(level as ClassicLevel, {
         rewriteAll,
@@ -287,7 +328,8 @@ export class LevelDatabase implements Database {
         tasks: work.tasks,
         availableBytes: () => this.availableBytes(),
         pauseAfter: (durationMs) => this.#pauseCompaction(work, durationMs),
-        mayContinue: () => this.#canCompact(level as ClassicLevel),
+        mayContinue: async () =>
+          filesId === this.filesId && this.#canCompact(level as ClassicLevel),
         waitForOpenScans: () => Promise.all(this.#openScans),
       });
       await this.#measureData({ isLogEmpty: isComplete });
@@ -307,8 +349,13 @@ export class LevelDatabase implements Database {
       return;
     }
 
+    const { filesId } = this;
+    await this.#runningSwap;
     for await (const isIntact of verifyTables(this.#directory.path, tasks)) {
       this.#assertOpen();
+      if (filesId !== this.filesId) {
+        return;
+      }
       if (!isIntact) {
         this.recovery.record("corruption-found");
         return;
@@ -332,6 +379,27 @@ export class LevelDatabase implements Database {
     await this.#directory?.close();
     if (this.#location.type === "temporary") {
       await this.#location.directory.remove();
+    }
+  }
+
+  /** Waits for a running swap, and repeats a read that a swap has interrupted. */
+  #read<T>(read: () => Promise<T>): Promise<T> {
+    if (this.#runningSwap !== undefined) {
+      return this.#runningSwap.then(() => this.#read(read));
+    }
+    return read().catch((error: unknown) =>
+      this.#runningSwap === undefined ? this.#fail(error) : this.#read(read),
+    );
+  }
+
+  async #reopen(whileClosed: () => Promise<void>): Promise<void> {
+    await this.#releaseLog();
+    await this.recovery.recover(whileClosed).catch((error: unknown) => this.#fail(error));
+  }
+
+  async #completeSwap(): Promise<void> {
+    if (this.#location.type !== "caller-supplied") {
+      await completeSwap(this.#location.directory.path);
     }
   }
 

@@ -1,11 +1,17 @@
 // The snapshots of one database: where they are kept, and what follows if one finds damage.
 import { randomUUID } from "node:crypto";
 import { existsSync, realpathSync } from "node:fs";
-import { mkdir, readdir, readFile, rm } from "node:fs/promises";
+import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join, sep } from "node:path";
 import { DndError, invalidArgument } from "@dnd/api";
 import { type Pacer, setImmediate } from "@dnd/async";
-import type { CommitPause, Database, DatabaseSnapshots, SnapshotFiles } from "../database.ts";
+import type {
+  CommitPause,
+  Database,
+  DatabaseSnapshots,
+  SnapshotFiles,
+  StagedFiles,
+} from "../database.ts";
 import { directorySize } from "../directory/directory_size.ts";
 import {
   createDirectories,
@@ -16,16 +22,23 @@ import { SNAPSHOTS_DIRECTORY } from "../directory/store_directory.ts";
 import { listByNumber } from "./format/manifest.ts";
 import type { DatabaseRecovery } from "./recovery/database_recovery.ts";
 import type { Sizes } from "./sizes.ts";
-import { DamagedFileError, verifySnapshotFile, writeSnapshot } from "./snapshot_files.ts";
+import {
+  DamagedFileError,
+  isSnapshotFile,
+  verifySnapshotFile,
+  writeSnapshot,
+} from "./snapshot_files.ts";
+import { createStagingDirectory, removeStagingDirectory, swapFiles } from "./staged_files.ts";
 
 const NO_HARD_LINK_CODES = ["EXDEV", "EPERM", "ENOTSUP", "ENOSYS"];
 
 /** Room for the copies of two logs, and for what compactions write until the next check. */
 const MIN_FREE_WRITE_BUFFERS = 4;
 
-interface Source extends Pick<Database, "witness" | "availableBytes"> {
+interface Source extends Pick<Database, "witness" | "availableBytes" | "flushLog"> {
   recovery: DatabaseRecovery;
-  flushLog(): Promise<void>;
+  readonly estimatedBytes: number;
+  readonly filesId: string;
 }
 
 export class LevelSnapshots implements DatabaseSnapshots {
@@ -39,14 +52,35 @@ export class LevelSnapshots implements DatabaseSnapshots {
     this.#sizes = sizes;
   }
 
+  get estimatedBytes(): number {
+    return this.#database.estimatedBytes;
+  }
+
   async hasRoom(): Promise<boolean> {
     const availableBytes = await this.#database.availableBytes({ allowsRecent: true });
     return availableBytes > MIN_FREE_WRITE_BUFFERS * this.#sizes.writeBufferBytes;
   }
 
-  /** Deletes the temporary snapshots of an earlier process. */
-  removeAbandoned(): Promise<void> {
-    return remove(join(this.#path, SNAPSHOTS_DIRECTORY));
+  /** Deletes the snapshots that an earlier process was sending or receiving. */
+  async removeAbandoned(): Promise<void> {
+    await remove(join(this.#path, SNAPSHOTS_DIRECTORY));
+    await removeStagingDirectory(this.#path);
+  }
+
+  async stage(): Promise<StagedFiles> {
+    const location = await createStagingDirectory(this.#path);
+    return {
+      location,
+      async add(name, content, pacer) {
+        if (!isSnapshotFile(name)) {
+          throw invalidArgument(`The file ${JSON.stringify(name)} is no part of a store`);
+        }
+        await verify(name, content, pacer);
+        await writeFile(join(location, name), content, { flag: "wx", flush: true });
+      },
+      swap: () => swapFiles(this.#path),
+      remove: () => removeStagingDirectory(this.#path),
+    };
   }
 
   async write(directory: string, pause: CommitPause, pacer: Pacer): Promise<void> {
@@ -63,12 +97,12 @@ export class LevelSnapshots implements DatabaseSnapshots {
   }
 
   writeTemporary(pause: CommitPause): Promise<SnapshotFiles> {
-    const { id } = this.#database.witness.position;
+    const { filesId } = this.#database;
     const directory = join(this.#path, SNAPSHOTS_DIRECTORY, randomUUID());
     const take = (name: string, pacer: Pacer) =>
       readVerified(directory, name, pacer)
         .finally(() => remove(join(directory, name)))
-        .catch((error: unknown) => this.#fail(error, id));
+        .catch((error: unknown) => this.#fail(error, filesId));
 
     return this.#create(directory, pause, async () => ({
       names: (await readdir(directory)).sort(),
@@ -80,9 +114,8 @@ export class LevelSnapshots implements DatabaseSnapshots {
 
   /** Writes a snapshot and calls `finish`. If either fails, the directory is removed. */
   async #create<T>(directory: string, pause: CommitPause, finish: () => Promise<T>): Promise<T> {
-    const { witness } = this.#database;
-    const { id } = witness.position;
-    await claimDirectory(directory).catch((error: unknown) => this.#fail(error, id));
+    const { witness, filesId } = this.#database;
+    await claimDirectory(directory).catch((error: unknown) => this.#fail(error, filesId));
 
     try {
       await writeSnapshot(this.#path, directory, (measureLogs) =>
@@ -94,22 +127,23 @@ export class LevelSnapshots implements DatabaseSnapshots {
       return await finish();
     } catch (error) {
       await remove(directory);
-      return this.#fail(error, id);
+      return this.#fail(error, filesId);
     }
   }
 
-  /** @param storeId the id of the database when the snapshot began */
-  async #fail(cause: unknown, storeId: string): Promise<never> {
+  /** @param filesId that of the database when the snapshot began */
+  async #fail(cause: unknown, filesId: string): Promise<never> {
     if (!(cause instanceof DamagedFileError)) {
       throw toDndError(cause as NodeJS.ErrnoException);
     }
 
-    if (cause.isLog) {
+    // Ignore a file from before a repair or a swap. Reporting it would make that repair seem to
+    // have failed, or the new files seem damaged.
+    const isCurrent = filesId === this.#database.filesId;
+    if (isCurrent && cause.isLog) {
       // The rows of a log are still in memory, so a flush saves them. A repair would lose them.
       await this.#database.flushLog();
-    } else if (storeId === this.#database.witness.position.id) {
-      // A new id means that a repair has run since. Reporting the old file again would make that
-      // repair seem to have failed.
+    } else if (isCurrent) {
       this.#database.recovery.record("corruption-found");
     }
     const message = `Cannot take a snapshot: ${cause.message}. Try again once the store has repaired itself`;
@@ -135,11 +169,16 @@ async function claimDirectory(directory: string): Promise<void> {
 
 async function readVerified(directory: string, name: string, pacer: Pacer): Promise<Buffer> {
   const content = await readFile(join(directory, name));
+  await verify(name, content, pacer);
+  return content;
+}
+
+async function verify(name: string, content: Buffer, pacer: Pacer): Promise<void> {
   const steps = verifySnapshotFile(name, content)[Symbol.iterator]();
   while (true) {
     const step = await pacer.run(async () => steps.next());
     if (step.done === true) {
-      return content;
+      return;
     }
     if (!step.value) {
       throw new DamagedFileError(name);

@@ -2,7 +2,7 @@ import { statfs } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { inspect } from "node:util";
 import { DndError, invalidArgument } from "@dnd/api";
-import type { Database } from "../database.ts";
+import type { Database, DatabaseSnapshots } from "../database.ts";
 import { StoreDirectory } from "../directory/store_directory.ts";
 import {
   createTemporaryDirectory,
@@ -18,13 +18,21 @@ import { type Sizes, sizesFor } from "./sizes.ts";
 export type { Level };
 export { isSnapshotFile, verifySnapshotFile } from "./snapshot_files.ts";
 
+interface OpenOptions {
+  sync?: boolean;
+  witness?: WitnessStorage;
+  snapshots?: DatabaseSnapshots | undefined;
+  /** Whether these are `StagedFiles`, which are verified and need no reserve. Default: false. */
+  isIncoming?: boolean;
+}
+
 /**
  * Opens the database in a directory, wraps a caller-supplied one, or creates a temporary one.
  * `VersionedMap.open` documents the arguments and the errors.
  */
 export async function openDatabase(
   location: string | Level | undefined,
-  { sync = true, witness }: { sync?: boolean; witness?: WitnessStorage },
+  { sync = true, witness, snapshots, isIncoming = false }: OpenOptions,
 ): Promise<Database> {
   if (location === undefined) {
     await removeAbandonedDirectories(tmpdir());
@@ -43,7 +51,7 @@ export async function openDatabase(
 
   if (typeof location !== "string") {
     return openOrCleanUp(location, {
-      location: { type: "caller-supplied", witness },
+      location: { type: "caller-supplied", witness, snapshots },
       sync,
       sizes: sizesFor(0),
     });
@@ -51,7 +59,12 @@ export async function openDatabase(
 
   const directory = await StoreDirectory.open(location);
   const { level, sizes } = await createLevel(directory.path);
-  return openOrCleanUp(level, { location: { type: "directory", directory }, sync, sizes });
+  return openOrCleanUp(level, {
+    location: { type: "directory", directory },
+    sync,
+    sizes: isIncoming ? { ...sizes, maxReserveBytes: 0 } : sizes,
+    isVerified: isIncoming,
+  });
 }
 
 async function createLevel(path: string): Promise<{ level: Level; sizes: Sizes }> {

@@ -60,10 +60,15 @@ interface PageLimits {
   tripRows?: number;
 }
 
-/** Yields the rows of a range. Each page has its own snapshot, and none stays open in between. */
+/**
+ * Yields the rows of a range. Each page has its own snapshot, and none stays open in between.
+ *
+ * @param run calls the read of a page, and may delay or repeat it
+ */
 export async function* scanPages(
   level: Level,
   { gte, lt, limit = Infinity, values = true, extent }: ScanRange,
+  run: <T>(read: () => Promise<T>) => Promise<T> = (read) => read(),
 ): AsyncGenerator<Row[]> {
   const firstPage = FIRST_PAGE[extent ?? "unknown"];
   let maxRows = firstPage.maxRows;
@@ -71,7 +76,7 @@ export async function* scanPages(
 
   while (remaining > 0 && gte !== lt) {
     const limits = { ...firstPage, maxRows: Math.min(maxRows, remaining) };
-    const { rows, end } = await readCheckedPage(level, { gte, lt, values }, limits);
+    const { rows, end } = await run(() => readCheckedPage(level, { gte, lt, values }, limits));
     if (rows.length > 0) {
       yield rows.slice(0, remaining);
       maxRows = Math.min(4 * rows.length, PAGE_ROWS);

@@ -25,7 +25,7 @@ import {
 import { verifyTable } from "./format/table.ts";
 import { witnessForCopy } from "./recovery/witness.ts";
 
-const SMALL_FILES = [CURRENT_FILE, FORMAT_FILE, WITNESS_FILE, DIGEST_CACHE_FILE];
+const STORE_FILES = [FORMAT_FILE, WITNESS_FILE, DIGEST_CACHE_FILE];
 const NUMBERED_FILE_PATTERN = /^(\d{1,20}\.(ldb|log)|MANIFEST-\d{1,20})$/;
 
 /** An attempt links only the files that are new, so it rarely overlaps a compaction twice. */
@@ -56,12 +56,23 @@ export interface Moment {
 
 /** Whether a snapshot may have a file of this name. No such name leaves its directory. */
 export function isSnapshotFile(name: string): boolean {
-  return SMALL_FILES.includes(name) || NUMBERED_FILE_PATTERN.test(name);
+  return STORE_FILES.includes(name) || isDatabaseFile(name);
 }
 
-/** Checks the blocks of a table in short steps, and yields false for damage. Other files pass. */
+/** Whether LevelDB needs a file of this name to find its rows. */
+export function isDatabaseFile(name: string): boolean {
+  return name === CURRENT_FILE || NUMBERED_FILE_PATTERN.test(name);
+}
+
+/**
+ * Checks a table, a log or a manifest in short steps, and yields false for damage. The other files
+ * are checked when the snapshot is opened.
+ */
 export function verifySnapshotFile(name: string, content: Buffer): Iterable<boolean> {
-  return name.endsWith(".ldb") ? verifyTable(content) : [];
+  if (name.endsWith(".ldb")) {
+    return verifyTable(content);
+  }
+  return NUMBERED_FILE_PATTERN.test(name) ? verifyLog(content) : [];
 }
 
 /**

@@ -94,6 +94,12 @@ export class DigestTracker {
     this.#complete(this.#tracked);
   }
 
+  /** Takes the digests of the rows that have replaced all earlier ones. */
+  replace(digestCache: Uint8Array): void {
+    this.#epoch++;
+    this.restore(digestCache);
+  }
+
   /** Discards the digests, and rebuilds them in the background. */
   clear({ mayHaveLostRows = false }: { mayHaveLostRows?: boolean } = {}): void {
     this.#unscrubbedLosses += Number(mayHaveLostRows);

@@ -58,6 +58,7 @@ export class GarbageCollector {
   #nothingDueBefore = 0;
   /** Whether there has been a commit since the last run that read the GC rows began. */
   #hasCommitted = true;
+  #mustRestart = false;
 
   constructor(options: GarbageCollectorOptions) {
     this.#options = options;
@@ -66,6 +67,13 @@ export class GarbageCollector {
   /** Must be called after every commit, which may have added a key that is due at once. */
   recordCommit(): void {
     this.#hasCommitted = true;
+  }
+
+  /** Makes the next runs read all GC rows, because some have appeared without a commit. */
+  restart(): void {
+    this.#mustRestart = true;
+    this.#purgedHour = 0;
+    this.#purgedHorizon = 0;
   }
 
   /** Turns the values that have expired by now into tombstones. */
@@ -77,6 +85,12 @@ export class GarbageCollector {
     const mustFreeSpace = !clock.isConfirmed && (await database.isFull());
     const confirmedTime = clock.confirmed();
     const upTo = mustFreeSpace ? clock.earliest() : confirmedTime;
+
+    if (this.#mustRestart) {
+      this.#mustRestart = false;
+      this.#collectedUpTo = 0;
+      this.#hasCommitted = true;
+    }
 
     const isIdle = !this.#hasCommitted;
     const scanStart = this.#scanStart(upTo);

@@ -13,6 +13,7 @@ import type { Priority, WorkContext } from "@dnd/async";
 import { bucketOf, type Entry, type EntryHeader } from "@dnd/protocol";
 import { prependChecksum, verifyChecksum } from "../checksum.ts";
 import { type Database, type Row, successorOf } from "../database.ts";
+import { SCRUB_PROGRESS_FILE } from "../directory/store_directory.ts";
 import { AGREEMENT_MS, type Clock } from "../model/clock.ts";
 import { hasValue } from "../model/header.ts";
 import { isUnrecoverable } from "../model/health.ts";
@@ -38,8 +39,6 @@ import {
 import type { Decision } from "./write_group.ts";
 
 const SCRUB_INTERVAL_MS = 24 * HOUR_MS;
-
-const PROGRESS_FILE = "scrub";
 
 /** A smaller store is scrubbed within seconds, so it starts over whenever it is opened. */
 const MIN_LARGE_KEYS = 10_000;
@@ -137,6 +136,7 @@ export class Scrubber {
   /** Makes the next slice begin a new periodic scrub, because the results so far are void. */
   restart(): void {
     this.#mustRestart = true;
+    this.#progress.endedAt = undefined;
   }
 
   /** Checks every key without pauses, beside the periodic scrub. Calls must not overlap. */
@@ -173,7 +173,6 @@ export class Scrubber {
     }
     if (this.#mustRestart) {
       this.#mustRestart = false;
-      this.#progress.endedAt = undefined;
       this.#periodicComparison = undefined;
       await this.#abandonSteps();
     }
@@ -316,7 +315,7 @@ export class Scrubber {
   get #progressFile(): string | undefined {
     const { path } = this.#database;
     const isLarge = this.#options.keyCounter.recordCount >= MIN_LARGE_KEYS;
-    return path !== undefined && isLarge ? join(path, PROGRESS_FILE) : undefined;
+    return path !== undefined && isLarge ? join(path, SCRUB_PROGRESS_FILE) : undefined;
   }
 
   #save(comparison?: SavedComparison): Promise<void> {

@@ -4,7 +4,13 @@
 // slowly fill the disk. The store therefore revokes a stream instead of trusting its reader.
 import { DndError, invalidArgument } from "@dnd/api";
 import { type Pacer, performance } from "@dnd/async";
-import type { CommitPause, Database, DatabaseSnapshots, SnapshotFiles } from "../database.ts";
+import type {
+  CommitPause,
+  Database,
+  DatabaseSnapshots,
+  SnapshotFiles,
+  StagedFiles,
+} from "../database.ts";
 import { hasSoundFiles } from "../model/health.ts";
 import { closedError } from "../store_error.ts";
 import type { DigestTracker } from "./digest_tracker.ts";
@@ -23,6 +29,8 @@ export interface SnapshotStream {
   readonly pauseMs: number;
   /** Yields each file once it is verified. Throws if it is damaged, or the stream was revoked. */
   readonly files: AsyncIterable<{ name: string; content: Buffer }>;
+  /** Aborts when the stream is closed or revoked. */
+  readonly signal: AbortSignal;
   /** Shows that the reader is alive. After a minute without a call, the stream is revoked. */
   keepAlive(): void;
   close(): Promise<void>;
@@ -83,9 +91,15 @@ export class Snapshots {
       ...figures,
       bytes: files.bytes,
       files: this.#read(files, lease),
+      signal: lease.revocation.signal,
       keepAlive: () => void (lease.activeAt = performance.now()),
       close: () => this.#revoke(lease, closedError()),
     };
+  }
+
+  /** See `VersionedMap.receiveSnapshot`. */
+  stage(): Promise<StagedFiles> {
+    return this.#engine.stage();
   }
 
   /** Revokes the streams that must not go on. Call it periodically. */

@@ -6,10 +6,15 @@ import { mock } from "node:test";
 import { performance } from "@dnd/async";
 import { internalKey, partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
-import { copyStore, createPopulatedStore, editFile, watchCorruption } from "../_test_damage.ts";
+import {
+  copyStore,
+  createPopulatedStore,
+  editFile,
+  expectExactDigests,
+  watchCorruption,
+} from "../_test_damage.ts";
 import {
   createDirectory,
-  digestsOf,
   indexedKeys,
   numberedKeys,
   openWithoutMaintenance,
@@ -41,10 +46,7 @@ async function readAll({ files }: SnapshotStream): Promise<number> {
 /** Opens a store, and expects its cached digests to equal those of a full scan. */
 async function openExact(directory: string): Promise<VersionedMap> {
   const map = await VersionedMap.open(directory);
-  const cached = map.digests?.partitions.slice();
-  map.recheckKeys();
-  expect(cached).to.deep.equal(await digestsOf(map));
-  expect(map.dataLoss).to.equal(undefined);
+  await expectExactDigests(map);
   return map;
 }
 

@@ -5,7 +5,7 @@
 //     RecordCache          recently used rows, shared by both paths
 //     GarbageCollector     expiry and tombstone purging
 //     Scrubber             the background search for corruption
-//     Snapshots            copies of the files, for backups
+//     Snapshots            copies of the files, for backups and new replicas
 import type { EventEmitter } from "node:events";
 import process from "node:process";
 import {
@@ -18,7 +18,7 @@ import {
   type WorkContext,
 } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
-import type { Database } from "../database.ts";
+import type { Database, StagedFiles } from "../database.ts";
 import type { Clock } from "../model/clock.ts";
 import { mayHaveLostRows, needsRecovery } from "../model/health.ts";
 import { closedError } from "../store_error.ts";
@@ -31,12 +31,17 @@ import { repairKey } from "./key_repair.ts";
 import type { BackgroundTask, MapEvents } from "./map_events.ts";
 import { RecordCache } from "./record_cache.ts";
 import { RecordReader } from "./record_reader.ts";
+import type { KeyChange } from "./row_layout.ts";
 import { Scrubber } from "./scrubber.ts";
 import { Snapshots } from "./snapshots.ts";
 
 const MAINTENANCE_INTERVAL_MS = 1000;
 
 type CollectorStep = "expire" | "purge";
+
+/** Why the rows may have changed outside a commit. A swap that has failed brings no digests. */
+type RowChange = { cause: "reopen" | "loss" } | { cause: "swap"; digestCache?: Uint8Array };
+
 type Job = BackgroundTask | CollectorStep | "snapshots";
 
 /** Stores versioned records in an open database. */
@@ -47,6 +52,8 @@ export class StorageEngine {
   readonly keyCounter: KeyCounter;
   readonly digestTracker: DigestTracker;
   readonly snapshots: Snapshots;
+  /** Receives the changes of every commit, for as long as the epoch lasts. */
+  onWritten: ((changes: KeyChange[]) => void) | undefined;
   readonly #cache = new RecordCache();
   readonly #index: IndexLookup;
   readonly #garbageCollector: GarbageCollector;
@@ -96,10 +103,13 @@ export class StorageEngine {
       clock,
       index: this.#index,
       onReopened: () => {
-        this.#discardDerivedState({ mayHaveLostRows: false });
+        this.#discardDerivedState({ cause: "reopen" });
         return this.keyCounter.load();
       },
-      onWritten: (changes) => this.#scrubber.recordChanges(changes),
+      onWritten: (changes) => {
+        this.#scrubber.recordChanges(changes);
+        this.onWritten?.(changes);
+      },
       onChange: (entries) => events.emit("change", entries),
       onCommit: (commit) => {
         this.#garbageCollector.recordCommit();
@@ -147,7 +157,7 @@ export class StorageEngine {
 
     this.database.recovery.onCorruption = () => {
       // The listeners must not compare the old digests, which include the lost entries.
-      this.#discardDerivedState({ mayHaveLostRows: true });
+      this.#discardDerivedState({ cause: "loss" });
       this.#reportCorruption();
     };
     if (mayHaveLostRows(this.database.recovery.health)) {
@@ -187,6 +197,20 @@ export class StorageEngine {
     });
   }
 
+  /** Continues on other files, which have these digests. Commits must be paused. */
+  async swap(files: StagedFiles, digestCache: Uint8Array): Promise<void> {
+    const { epoch } = this.digestTracker;
+    try {
+      await this.database.swap(files);
+    } catch (error) {
+      this.#discardDerivedState({ cause: "swap" });
+      throw error;
+    }
+    // If the open has found damage, the digests include rows that are lost.
+    const isIntact = epoch === this.digestTracker.epoch;
+    this.#discardDerivedState({ cause: "swap", ...(isIntact && { digestCache }) });
+  }
+
   /** Commits the queued writes, rejects later ones, and closes the database. Idempotent. */
   close(): Promise<void> {
     this.#closed ??= this.#close();
@@ -194,12 +218,17 @@ export class StorageEngine {
   }
 
   /** Discards all that memory holds about the rows, because they have changed outside a commit. */
-  #discardDerivedState(change: { mayHaveLostRows: boolean }): void {
+  #discardDerivedState(change: RowChange): void {
     this.#cache.clear();
     this.#index.dropFilter();
-    this.digestTracker.clear(change);
-    if (change.mayHaveLostRows) {
+    if (change.cause === "swap" && change.digestCache !== undefined) {
+      this.digestTracker.replace(change.digestCache);
+    } else {
+      this.digestTracker.clear({ mayHaveLostRows: change.cause === "loss" });
+    }
+    if (change.cause !== "reopen") {
       this.#scrubber.restart();
+      this.#garbageCollector.restart();
     }
   }
 

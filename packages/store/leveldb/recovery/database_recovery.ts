@@ -44,6 +44,8 @@ export interface DatabaseRecoveryOptions {
   directory?: string;
   /** Present whenever `directory` is. */
   diskSpace?: DiskSpace;
+  /** Whether every block has just been verified, so that the first open need not do it. */
+  isVerified?: boolean | undefined;
 }
 
 /** Tracks the health of a database, and opens, repairs or resets it accordingly. */
@@ -83,7 +85,7 @@ export class DatabaseRecovery implements Recovery {
     await witness.load();
     const startedAt = performance.now();
     const timeLimitMs = witness.isCopy ? Infinity : TABLE_CHECK_TIME_LIMIT_MS;
-    const damage = await this.#findFileDamage(timeLimitMs);
+    const damage = await this.#findFileDamage(this.#options.isVerified === true ? 0 : timeLimitMs);
     const hasUncheckedFiles = performance.now() - startedAt >= timeLimitMs;
     await this.#open(damage);
     return { hasUncheckedFiles };
@@ -92,9 +94,10 @@ export class DatabaseRecovery implements Recovery {
   /**
    * Closes the database, repairs or resets it if necessary, and reopens it.
    *
+   * @param whileClosed may change the files, before they are checked
    * @throws {DndError} `storage-full` if there is no space to reopen it; also LevelDB's errors
    */
-  async recover(): Promise<void> {
+  async recover(whileClosed: () => Promise<void>): Promise<void> {
     const { directory, diskSpace } = this.#options;
     const { state } = this.#health;
     assertInvariant(needsRecovery(this.#health), "a working database is not closed for recovery");
@@ -105,6 +108,7 @@ export class DatabaseRecovery implements Recovery {
     // Space is checked before closing, so that a database that cannot be reopened stays readable.
     await diskSpace?.freeSpaceForOpen();
     await this.#level.close();
+    await whileClosed();
 
     let knownDamage = state === "needs-repair" ? FOUND_WHILE_RUNNING : undefined;
     if (state === "needs-reset") {

@@ -3,10 +3,16 @@ import { join } from "node:path";
 import { LOCK_FILE } from "../../directory/directory_lock.ts";
 import { createDirectories, syncDirectory } from "../../directory/durable_files.ts";
 import { FORMAT_FILE } from "../../directory/format_version.ts";
-import { SNAPSHOTS_DIRECTORY } from "../../directory/store_directory.ts";
+import { SNAPSHOTS_DIRECTORY, STAGED_DIRECTORY } from "../../directory/store_directory.ts";
 import { WITNESS_FILE } from "../../directory/witness_file.ts";
 
-const FILES_KEPT_IN_PLACE = [LOCK_FILE, FORMAT_FILE, WITNESS_FILE, SNAPSHOTS_DIRECTORY];
+const FILES_KEPT_IN_PLACE = [
+  LOCK_FILE,
+  FORMAT_FILE,
+  WITNESS_FILE,
+  SNAPSHOTS_DIRECTORY,
+  STAGED_DIRECTORY,
+];
 
 /**
  * Moves the files of a closed database to `<directory>-corrupted`, where an operator can inspect

@@ -172,6 +172,18 @@ export class Witness {
     ];
   }
 
+  /**
+   * Returns the rows with which this database passes for the next commit of another one. With the
+   * same number, a saved claim about the new contents would also hold for a copy of the old ones.
+   */
+  successorRows({ id, commit }: StorePosition): RowWrite[] {
+    return [
+      { type: "del", name: COMMIT_PREFIX + this.#record.commit },
+      { type: "put", name: COMMIT_PREFIX + (commit + 1), content: EMPTY },
+      { type: "put", name: ID_ROW, content: Buffer.from(id) },
+    ];
+  }
+
   /** Counts a commit that has succeeded, and writes the record in the background. */
   recordCommit(): void {
     this.#record.commit++;
