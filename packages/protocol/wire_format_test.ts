@@ -145,6 +145,24 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
     },
     hex: "0a060a016b1201761201621a0c0a02018010ffffffffffff3f22080a016b1201761800320163",
   },
+  { name: "OpenSnapshotRequest", message: { id: "a" }, hex: "0a0161" },
+  {
+    name: "OpenSnapshotResponse",
+    message: { totalBytes: 2 ** 35, status },
+    hex: "08808080808001120c0a02018010ffffffffffff3f",
+  },
+  {
+    name: "ReadSnapshotRequest",
+    message: { id: "a", file: 1, offset: 2, maxBytes: 3 },
+    hex: "0a0161100118022003",
+  },
+  {
+    name: "ReadSnapshotResponse",
+    message: { name: "a", fileBytes: 2, content: bitmap },
+    hex: "0a016110021a020180",
+  },
+  { name: "CloseSnapshotRequest", message: { id: "a" }, hex: "0a0161" },
+  { name: "CloseSnapshotResponse", message: {}, hex: "" },
   { name: "CopyRequest", message: { partitions: bitmap, after: "a" }, hex: "0a020180120161" },
   {
     name: "CopyResponse",

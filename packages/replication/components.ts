@@ -19,6 +19,7 @@ import type { Placement } from "./placement/placement.ts";
 import { InboundValues } from "./replica/inbound_values.ts";
 import { LocalReplica } from "./replica/local_replica.ts";
 import { Quarantine, type QuarantineOptions } from "./replica/quarantine.ts";
+import { SnapshotSource } from "./replica/snapshot_source.ts";
 import { watchForDamage } from "./replica/suspect_values.ts";
 import type { PeerTransport } from "./rpc/transport.ts";
 
@@ -33,6 +34,7 @@ export interface ComponentOptions extends QuarantineOptions {
 
 export interface NodeComponents extends NodeContext {
   readonly changeFeed: ChangeFeed;
+  readonly snapshots: SnapshotSource;
   readonly updates: UpdateQueue;
   readonly reports: ReportTable;
   readonly hintDelivery: HintDelivery;
@@ -74,7 +76,8 @@ export function createComponents(
   const reports = new ReportTable(placement.self.id);
   const hintDelivery = new HintDelivery(context, reports);
   const heartbeats = new Heartbeats(context, reports, hintDelivery);
-  return { ...context, changeFeed, updates, reports, hintDelivery, heartbeats };
+  const snapshots = new SnapshotSource(context);
+  return { ...context, changeFeed, snapshots, updates, reports, hintDelivery, heartbeats };
 }
 
 /** Adds the components that work in the background, and starts them. */

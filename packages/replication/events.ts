@@ -49,6 +49,10 @@ export interface ReplicationEvents {
   sync: [{ peer: Peer; deferredPartitions: number }];
   /** Anti-entropy has stored `count` entries on this node (`pulled`) or on a peer (`pushed`). */
   entriesRepaired: [{ direction: "pulled" | "pushed"; count: number }];
+  /** This node has installed a peer's snapshot, for which its commits have paused. */
+  snapshotInstall: [{ peer: Peer; bytes: number; partitionCount: number; pauseMs: number }];
+  /** This node has given up a peer's snapshot, and copies keys instead. */
+  snapshotFailure: [{ peer: Peer; error: Error }];
   /** This node was forgotten, and is rejoining. */
   rejoin: [{ absentMs: number }];
   /** This node has set aside `count` entries from before `cutoff`, which could undo deletes. */

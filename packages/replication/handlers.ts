@@ -23,6 +23,7 @@ import type { Quarantine } from "./replica/quarantine.ts";
 import { handleCopy, handleRead } from "./replica/read.ts";
 import { type ReplicaContext, replicaStatus } from "./replica/replica.ts";
 import { scanLocal } from "./replica/scan_page.ts";
+import type { SnapshotSource } from "./replica/snapshot_source.ts";
 import { listVersions } from "./replica/version_pages.ts";
 import { handleReplicate, mergeReplicated } from "./replica/write.ts";
 import { decodeRequest, priorityOf } from "./rpc/catalog.ts";
@@ -37,6 +38,7 @@ export interface FoundingHandlers {
 interface HandlerContext extends ReplicaContext {
   readonly quarantine: Quarantine;
   readonly inbound: InboundValues;
+  readonly snapshots: SnapshotSource;
   readonly changeFeed: ChangeFeed;
   readonly hintDelivery: HintDelivery;
   readonly heartbeats: Heartbeats;
@@ -55,6 +57,9 @@ const handlers: Handlers = {
   Replicate: handleReplicate,
   Read: handleRead,
   Copy: handleCopy,
+  OpenSnapshot: ({ snapshots }, request) => snapshots.open(request),
+  ReadSnapshot: ({ snapshots }, request) => snapshots.read(request),
+  CloseSnapshot: ({ snapshots }, request) => snapshots.close(request),
   Count: countLocal,
   GetDigests: handleGetDigests,
   PollChanges: ({ changeFeed }, request) => changeFeed.handlePoll(request),

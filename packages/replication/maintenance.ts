@@ -7,7 +7,7 @@
 // hints, the sweep of registers, bulk copies and purges.
 import { setMaxListeners } from "node:events";
 import type { Issue } from "@dnd/api";
-import { clearTimeout, performance, setTimeout } from "@dnd/async";
+import { clearTimeout, performance, Semaphore, setTimeout } from "@dnd/async";
 import { detectPauses } from "./anti_entropy/pause_detector.ts";
 import { rebuildFromReplicas } from "./anti_entropy/rebuild.ts";
 import { AntiEntropyScheduler } from "./anti_entropy/scheduler.ts";
@@ -57,6 +57,7 @@ export class MaintenanceLoop {
   readonly #rebalancer: Rebalancer;
   readonly #progress: TransferProgress;
   readonly #sweeper: RegisterSweeper;
+  readonly #cycleLock = new Semaphore(1);
   readonly #shutdown = new AbortController();
   readonly #stopPauseDetector: () => void;
   readonly #running: Promise<void>;
@@ -74,7 +75,10 @@ export class MaintenanceLoop {
     this.#context = context;
     this.#discovery = new Discovery(context, replicationFactor);
     this.#antiEntropy = new AntiEntropyScheduler(context, hintDelivery, heartbeats);
-    this.#rebalancer = new Rebalancer(context, reports, options);
+    this.#rebalancer = new Rebalancer(context, reports, {
+      ...options,
+      betweenCycles: (run) => this.#cycleLock.run(run),
+    });
     this.#progress = new TransferProgress(context);
     this.replacement = new ReplacementMonitor(context, heartbeats, replacement);
     this.horizon = new PurgeHorizon(context, heartbeats, options);
@@ -180,7 +184,7 @@ export class MaintenanceLoop {
     while (!signal.aborted) {
       let delayMs = CYCLE_INTERVAL_MS;
       try {
-        delayMs = await this.#runCycle(signal);
+        delayMs = await this.#cycleLock.run(() => this.#runCycle(signal));
         this.#lastCycleError = undefined;
       } catch (error) {
         if (signal.aborted) {
@@ -226,6 +230,7 @@ export class MaintenanceLoop {
 
     const canPull = !(await map.disk.isFull());
     await waitForDigests(map);
+    await this.#rebalancer.considerFileCopy(signal);
     const plan = this.#rebalancer.planCycle({ canPull, signal }, this.#hasHeardFromAllPeers);
     const comparedAt = performance.now();
     const { sessions, reconciled, hasBacklog } = await this.#antiEntropy.runCycle(plan);

@@ -23,7 +23,13 @@ const IDLE_CHECKS_OF_STALL = 5;
 const PARTITION_KINDS = ["bootstrap", "catch-up", "handoff"] as const;
 type PartitionKind = (typeof PARTITION_KINDS)[number];
 
-const TRANSFER_KINDS: readonly string[] = [...PARTITION_KINDS, "copy", "purge"];
+const TRANSFER_KINDS: readonly string[] = [
+  ...PARTITION_KINDS,
+  "copy",
+  "download",
+  "install",
+  "purge",
+];
 
 /** Whether the work that the transfers wait for advances, and otherwise why not, if known. */
 interface Finding {

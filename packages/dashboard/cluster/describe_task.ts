@@ -1,5 +1,5 @@
 import type { TaskProgress } from "@dnd/api";
-import { describeDuration, formatCount } from "../shared/format.ts";
+import { describeDuration, formatBytes, formatCount } from "../shared/format.ts";
 
 /** The counts of other kinds mean little to an operator, so only their percentage is shown. */
 const UNITS = new Map([
@@ -7,12 +7,15 @@ const UNITS = new Map([
   ["catch-up", "partitions"],
   ["copy", "keys"],
   ["delete", "keys"],
+  ["download", "bytes"],
   ["expiry", "entries"],
   ["export", "keys"],
   ["handoff", "partitions"],
   ["hints", "keys"],
   ["import", "keys"],
+  ["install", "records"],
   ["purge", "partitions"],
+  ["snapshot", "bytes"],
   ["sweep", "registers"],
 ]);
 
@@ -20,10 +23,14 @@ const UNITS = new Map([
 export function describeTask({ kind, done, total, etaMs }: TaskProgress): string {
   const unit = UNITS.get(kind);
   if (done >= total) {
-    return unit === undefined ? kind : `${kind}, ${formatCount(done)} ${unit} so far`;
+    return unit === undefined ? kind : `${kind}, ${formatAmount(done, unit)} so far`;
   }
 
-  const size = unit === undefined ? "" : ` of ${formatCount(total)} ${unit}`;
+  const size = unit === undefined ? "" : ` of ${formatAmount(total, unit)}`;
   const remaining = etaMs === undefined ? "" : `, about ${describeDuration(etaMs)} left`;
   return `${kind}, ${Math.floor((100 * done) / total)}%${size}${remaining}`;
+}
+
+function formatAmount(amount: number, unit: string): string {
+  return unit === "bytes" ? formatBytes(amount) : `${formatCount(amount)} ${unit}`;
 }

@@ -1903,6 +1903,270 @@ export declare namespace dnd {
         }
 
         /**
+         * Properties of an OpenSnapshotRequest.
+         * @deprecated Use dnd.v1.OpenSnapshotRequest.$Properties instead.
+         */
+        interface IOpenSnapshotRequest extends dnd.v1.OpenSnapshotRequest.$Properties {
+        }
+
+        /** The request of PeerService.OpenSnapshot. */
+        class OpenSnapshotRequest {
+
+            /**
+             * Constructs a new OpenSnapshotRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.OpenSnapshotRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** A unique name, which the caller chooses. A repeated request gets the same snapshot. */
+            id: string;
+        }
+
+        namespace OpenSnapshotRequest {
+
+            /** Properties of an OpenSnapshotRequest. */
+            interface $Properties {
+
+                /** A unique name, which the caller chooses. A repeated request gets the same snapshot. */
+                id?: string;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an OpenSnapshotRequest. */
+            type $Shape = dnd.v1.OpenSnapshotRequest.$Properties;
+        }
+
+        /**
+         * Properties of an OpenSnapshotResponse.
+         * @deprecated Use dnd.v1.OpenSnapshotResponse.$Properties instead.
+         */
+        interface IOpenSnapshotResponse extends dnd.v1.OpenSnapshotResponse.$Properties {
+        }
+
+        /** The response of PeerService.OpenSnapshot. */
+        class OpenSnapshotResponse {
+
+            /**
+             * Constructs a new OpenSnapshotResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.OpenSnapshotResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The total size of the files. */
+            totalBytes: number;
+
+            /** The state of the receiver. The snapshot covers only the partitions that are in sync. */
+            status: (dnd.v1.ReplicaStatus|null);
+        }
+
+        namespace OpenSnapshotResponse {
+
+            /** Properties of an OpenSnapshotResponse. */
+            interface $Properties {
+
+                /** The total size of the files. */
+                totalBytes?: number;
+
+                /** The state of the receiver. The snapshot covers only the partitions that are in sync. */
+                status?: (dnd.v1.ReplicaStatus.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an OpenSnapshotResponse. */
+            type $Shape = dnd.v1.OpenSnapshotResponse.$Properties;
+        }
+
+        /**
+         * Properties of a ReadSnapshotRequest.
+         * @deprecated Use dnd.v1.ReadSnapshotRequest.$Properties instead.
+         */
+        interface IReadSnapshotRequest extends dnd.v1.ReadSnapshotRequest.$Properties {
+        }
+
+        /** The request of PeerService.ReadSnapshot. */
+        class ReadSnapshotRequest {
+
+            /**
+             * Constructs a new ReadSnapshotRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.ReadSnapshotRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The id of an open snapshot. */
+            id: string;
+
+            /** The number of the file, from 0. It must be that of the previous request, or the next one. */
+            file: number;
+
+            /** The position in the file. */
+            offset: number;
+
+            /** How much to return, up to 4 MiB. */
+            maxBytes: number;
+        }
+
+        namespace ReadSnapshotRequest {
+
+            /** Properties of a ReadSnapshotRequest. */
+            interface $Properties {
+
+                /** The id of an open snapshot. */
+                id?: string;
+
+                /** The number of the file, from 0. It must be that of the previous request, or the next one. */
+                file?: number;
+
+                /** The position in the file. */
+                offset?: number;
+
+                /** How much to return, up to 4 MiB. */
+                maxBytes?: number;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ReadSnapshotRequest. */
+            type $Shape = dnd.v1.ReadSnapshotRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ReadSnapshotResponse.
+         * @deprecated Use dnd.v1.ReadSnapshotResponse.$Properties instead.
+         */
+        interface IReadSnapshotResponse extends dnd.v1.ReadSnapshotResponse.$Properties {
+        }
+
+        /** The response of PeerService.ReadSnapshot. */
+        class ReadSnapshotResponse {
+
+            /**
+             * Constructs a new ReadSnapshotResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.ReadSnapshotResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The name of the file. Absent if the snapshot has no further file. */
+            name: (string|null);
+
+            /** The size of the whole file. */
+            fileBytes: number;
+
+            /** The requested part. */
+            content: Uint8Array;
+        }
+
+        namespace ReadSnapshotResponse {
+
+            /** Properties of a ReadSnapshotResponse. */
+            interface $Properties {
+
+                /** The name of the file. Absent if the snapshot has no further file. */
+                name?: (string|null);
+
+                /** The size of the whole file. */
+                fileBytes?: number;
+
+                /** The requested part. */
+                content?: Uint8Array;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ReadSnapshotResponse. */
+            type $Shape = dnd.v1.ReadSnapshotResponse.$Properties;
+        }
+
+        /**
+         * Properties of a CloseSnapshotRequest.
+         * @deprecated Use dnd.v1.CloseSnapshotRequest.$Properties instead.
+         */
+        interface ICloseSnapshotRequest extends dnd.v1.CloseSnapshotRequest.$Properties {
+        }
+
+        /** The request of PeerService.CloseSnapshot. */
+        class CloseSnapshotRequest {
+
+            /**
+             * Constructs a new CloseSnapshotRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.CloseSnapshotRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The id of the snapshot. */
+            id: string;
+        }
+
+        namespace CloseSnapshotRequest {
+
+            /** Properties of a CloseSnapshotRequest. */
+            interface $Properties {
+
+                /** The id of the snapshot. */
+                id?: string;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a CloseSnapshotRequest. */
+            type $Shape = dnd.v1.CloseSnapshotRequest.$Properties;
+        }
+
+        /**
+         * Properties of a CloseSnapshotResponse.
+         * @deprecated Use dnd.v1.CloseSnapshotResponse.$Properties instead.
+         */
+        interface ICloseSnapshotResponse extends dnd.v1.CloseSnapshotResponse.$Properties {
+        }
+
+        /** The response of PeerService.CloseSnapshot. */
+        class CloseSnapshotResponse {
+
+            /**
+             * Constructs a new CloseSnapshotResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.CloseSnapshotResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+        }
+
+        namespace CloseSnapshotResponse {
+
+            /** Properties of a CloseSnapshotResponse. */
+            interface $Properties {
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a CloseSnapshotResponse. */
+            type $Shape = dnd.v1.CloseSnapshotResponse.$Properties;
+        }
+
+        /**
          * Properties of a ListRequest.
          * @deprecated Use dnd.v1.ListRequest.$Properties instead.
          */
@@ -3024,6 +3288,9 @@ export declare namespace dnd {
 
             /** About how many tombstones the receiver's in-sync partitions have. */
             tombstoneCount: number;
+
+            /** About how large the result of OpenSnapshot would be. Absent if the receiver has no snapshots. */
+            snapshotBytes: (number|null);
         }
 
         namespace GetDigestsResponse {
@@ -3051,6 +3318,9 @@ export declare namespace dnd {
 
                 /** About how many tombstones the receiver's in-sync partitions have. */
                 tombstoneCount?: number;
+
+                /** About how large the result of OpenSnapshot would be. Absent if the receiver has no snapshots. */
+                snapshotBytes?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -62,6 +62,7 @@ interface PersistedStates {
 /** The states of all partitions on this node. */
 export class PartitionStates {
   readonly #states: PartitionState[] = ALL_PARTITIONS.map(() => "absent");
+  readonly #changeCounts = ALL_PARTITIONS.map(() => 0);
   readonly #draining = new Set<number>();
   readonly #purging = new Set<number>();
   readonly #complete = new Set<number>();
@@ -100,6 +101,12 @@ export class PartitionStates {
 
   stateOf(partition: number): PartitionState {
     return this.#states[partition] ?? "absent";
+  }
+
+  /** Returns a test for whether a partition has kept its present state without interruption. */
+  watch(): (partition: number) => boolean {
+    const before = [...this.#changeCounts];
+    return (partition) => this.#changeCounts[partition] === before[partition];
   }
 
   acceptsWrites(partition: number): boolean {
@@ -149,8 +156,7 @@ export class PartitionStates {
       (partition) => from.includes(this.stateOf(partition)) && !this.isPurging(partition),
     );
     for (const partition of affected) {
-      this.#states[partition] = to;
-      this.#clearCache();
+      this.#setState(partition, to);
     }
     if (transition === "finishBootstrap") {
       this.clearDamaged(affected);
@@ -202,12 +208,17 @@ export class PartitionStates {
   restore({ registered, inSync }: PersistedStates): void {
     for (const partition of ALL_PARTITIONS) {
       if (registered.has(partition)) {
-        this.#states[partition] = inSync.has(partition) ? "lagging" : "bootstrapping";
+        this.#setState(partition, inSync.has(partition) ? "lagging" : "bootstrapping");
       } else {
-        this.#states[partition] = "absent";
+        this.#setState(partition, "absent");
       }
     }
     this.markComplete(inSync.toArray());
+  }
+
+  #setState(partition: number, state: PartitionState): void {
+    this.#states[partition] = state;
+    this.#changeCounts[partition] = (this.#changeCounts[partition] ?? 0) + 1;
     this.#clearCache();
   }
 

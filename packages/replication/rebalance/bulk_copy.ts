@@ -11,6 +11,8 @@
 //
 // If a partition loses its majority during a pass, its sessions resume. The pass goes on beside
 // them, because after a brief outage the source would otherwise have to scan its values again.
+//
+// An almost empty node first tries to fetch a replica's files instead. See file_copy.ts.
 import { performance, SLICE_ENTRIES, type Task } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import type { SyncResult } from "../anti_entropy/sync.ts";
@@ -20,6 +22,7 @@ import { inSyncPartitionsOf } from "../peers/remote_replica.ts";
 import type { ReportTable } from "../peers/report_table.ts";
 import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
 import { mergeReplicated } from "../replica/write.ts";
+import { type BetweenCycles, FileCopy, isWanted } from "./file_copy.ts";
 
 /** Sessions are cheaper for fewer keys, or for a smaller part of the source's keys. */
 const MIN_MISSING_KEYS = 1_000;
@@ -45,6 +48,7 @@ interface CopyPass {
 }
 
 export class BulkCopy {
+  readonly files: FileCopy;
   readonly #context: NodeContext;
   readonly #reports: ReportTable;
   /** Where the partitions continue whose pass was interrupted. Undefined once it is complete. */
@@ -55,9 +59,14 @@ export class BulkCopy {
   #task: Task | undefined;
   #running: Promise<void> | undefined;
 
-  constructor(context: NodeContext, reports: ReportTable) {
+  constructor(context: NodeContext, reports: ReportTable, betweenCycles: BetweenCycles) {
     this.#context = context;
     this.#reports = reports;
+    // Record the files as a complete pass. They lack the registers, which could otherwise look like
+    // enough missing keys for a scan of all values.
+    const onInstalled = (partitions: ReadonlySet<number>) =>
+      partitions.forEach((partition) => this.#cursors.set(partition, undefined));
+    this.files = new FileCopy(context, { betweenCycles, onInstalled });
     for (const { partitions, after } of context.placement.copyCursors) {
       for (const partition of PartitionSet.fromBytes(partitions).toArray()) {
         this.#cursors.set(partition, after);
@@ -67,6 +76,9 @@ export class BulkCopy {
 
   /** Whether the sessions of a partition should wait for the copy. */
   delaysSessionsOf(partition: number): boolean {
+    if (this.files.isFetching(partition)) {
+      return true;
+    }
     return this.#waiting.has(partition) && this.#isWanted(partition) && this.#hasQuorum(partition);
   }
 
@@ -101,7 +113,7 @@ export class BulkCopy {
   }
 
   async idle(): Promise<void> {
-    await this.#running;
+    await Promise.all([this.#running, this.files.idle()]);
   }
 
   #isCopied(partition: number): boolean {
@@ -119,9 +131,7 @@ export class BulkCopy {
   }
 
   #isWanted(partition: number): boolean {
-    const { placement } = this.#context;
-    const isBootstrapping = placement.states.stateOf(partition) === "bootstrapping";
-    return isBootstrapping && placement.isAssigned(partition);
+    return isWanted(this.#context, partition) && !this.files.isFetching(partition);
   }
 
   /**

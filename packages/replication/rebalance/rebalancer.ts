@@ -24,6 +24,7 @@ import {
   statesIn,
 } from "./attempt.ts";
 import { BulkCopy } from "./bulk_copy.ts";
+import type { BetweenCycles } from "./file_copy.ts";
 import { Purger } from "./purger.ts";
 import { count, decideTransfer, shouldDeferDrain, type Transfer } from "./transfer.ts";
 import { TransferScheduler } from "./transfer_scheduler.ts";
@@ -58,11 +59,15 @@ export class Rebalancer {
   /** When each unfinished handoff could first have drained, by partition. */
   readonly #drainableSince = new Map<number, number>();
 
-  constructor(context: NodeContext, reports: ReportTable, options: RebalancerOptions) {
+  constructor(
+    context: NodeContext,
+    reports: ReportTable,
+    options: RebalancerOptions & { betweenCycles: BetweenCycles },
+  ) {
     this.#context = context;
     this.#options = options;
     this.#scheduler = new TransferScheduler(context, reports);
-    this.#copy = new BulkCopy(context, reports);
+    this.#copy = new BulkCopy(context, reports, options.betweenCycles);
     this.#purger = new Purger(context);
   }
 
@@ -81,6 +86,11 @@ export class Rebalancer {
     if (placement.transition("startBootstrap", partitions)) {
       await placement.save();
     }
+  }
+
+  /** Call this before the sessions, which would soon leave this node too full for a file copy. */
+  considerFileCopy(signal: AbortSignal): Promise<void> {
+    return this.#copy.files.startIfWorthwhile(signal);
   }
 
   /** Plans the transfers of the next cycle. A full disk postpones bootstraps that copy data. */

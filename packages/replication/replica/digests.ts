@@ -67,6 +67,7 @@ export async function handleGetDigests(
     drainingPartitions: placement.states.draining,
     keyCount: Math.round(valueRowCount(map) * inSyncShare),
     tombstoneCount: Math.round(map.tombstoneCount * inSyncShare),
+    snapshotBytes: map.snapshotBytes,
     isSweeping: isSweeping(tasks),
     table: table && placement.routingTable.toMessage(),
   };

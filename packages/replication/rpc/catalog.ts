@@ -12,7 +12,12 @@ import {
   POSITIONS_PER_BUCKET,
   type RpcName,
 } from "@dnd/protocol";
-import { isRpcError, MAX_BUCKETS_PER_PAGE, MAX_MESSAGE_ENTRIES } from "./transport.ts";
+import {
+  isRpcError,
+  MAX_BUCKETS_PER_PAGE,
+  MAX_MESSAGE_BYTES,
+  MAX_MESSAGE_ENTRIES,
+} from "./transport.ts";
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -141,6 +146,23 @@ export const RPCS: { readonly [Name in RpcName]: RpcPolicy<Name> } = {
         checkRange(partitions, PARTITION_COUNT);
       },
     },
+  },
+
+  // The store paces a snapshot as it verifies the files, and one slice must not wait for another.
+  OpenSnapshot: { ...PAGE, priority: "unpaced", limits: { bytes: 64 * KIB } },
+  ReadSnapshot: {
+    ...PAGE,
+    priority: "unpaced",
+    limits: {
+      bytes: 64 * KIB,
+      check: ({ maxBytes }) => checkRange([maxBytes], MAX_MESSAGE_BYTES + 1),
+    },
+  },
+  CloseSnapshot: {
+    ...CONTROL,
+    access: "diagnostic",
+    reveals: "nothing",
+    limits: { bytes: 64 * KIB },
   },
 
   PollChanges: { ...LONG_POLL, reveals: "nothing", limits: { bytes: 64 * KIB } },

@@ -54,6 +54,13 @@ export class LeaveProgress {
       };
     }
 
+    const fileCopy = members
+      .flatMap(({ tasks }) => tasks)
+      .find(({ kind }) => kind === "download" || kind === "install");
+    if (fileCopy !== undefined) {
+      return fileCopy;
+    }
+
     const own = members.find(({ id }) => id === this.#nodeId)?.tasks ?? [];
     return own.find(({ kind }) => kind === "handoff") ?? own.find(({ kind }) => kind === "purge");
   }

@@ -120,6 +120,7 @@ export async function startReplication(context: StartupContext): Promise<Replica
   events.record("info", "This node started");
   reportFailures({ map, replicator }, context.failures);
   reportOldData({ replicator, events }, context);
+  reportFileCopies(replicator, logger);
   return {
     map,
     membership,
@@ -157,6 +158,17 @@ function reportFailures(
   replicator.events.on("sync", ({ peer }) => failures.recordSuccess("anti-entropy", { peer }));
   replicator.events.on("syncFailure", ({ peer, error }) => {
     failures.recordFailure(peer === undefined ? "rebalancing" : "anti-entropy", error, { peer });
+  });
+}
+
+function reportFileCopies({ events }: Replicator, logger: Logger): void {
+  events.on("snapshotInstall", ({ peer, bytes, partitionCount, pauseMs }) => {
+    const figures = { bytes, partitions: partitionCount, pauseMs: Math.round(pauseMs) };
+    logger.info({ peer: peer.name, ...figures }, "installed a peer's snapshot");
+  });
+  events.on("snapshotFailure", ({ peer, error }) => {
+    const fields = { peer: peer.name, reason: error.message };
+    logger.warn(fields, "cannot use a peer's snapshot: copying keys instead");
   });
 }
 

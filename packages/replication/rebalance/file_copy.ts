@@ -1,0 +1,300 @@
+// The fastest way to fill an almost empty node: it fetches the files of a replica's snapshot, as
+// Cassandra and ScyllaDB stream whole tables, and installs them beneath its own records.
+//
+// This is only a faster first pass of the bulk copy (bulk_copy.ts), and proves as little. Repair
+// sessions still end the bootstrap, and after any failure the node copies keys.
+//
+// The danger is a key that is deleted after the snapshot was taken. Its tombstone overrules the old
+// value for as long as it is kept, and a bootstrap keeps it by holding the purge horizon. The node
+// therefore registers first, and installs only partitions that have been bootstrapping ever since.
+import { performance } from "@dnd/async";
+import type { IncomingSnapshot } from "@dnd/store";
+import { HOUR_MS } from "@dnd/store/replica";
+import type { NodeContext } from "../context.ts";
+import type { Peer } from "../peer.ts";
+import { inSyncPartitionsOf } from "../peers/remote_replica.ts";
+import { ALL_PARTITIONS } from "../placement/partition_set.ts";
+import { SnapshotDownload } from "./snapshot_download.ts";
+
+/** A smaller store is copied by keys within seconds. */
+const MIN_SOURCE_BYTES = 64_000_000;
+
+/** The unwanted partitions are removed key by key, and this node's own records are copied so. */
+const MIN_WANTED_FRACTION = 2 / 3;
+const MAX_OWN_FRACTION = 0.1;
+
+/** Leaves room for a copy of this node's own records, and for compactions. */
+const SPACE_FACTOR = 1.25;
+
+/** Far less than the week after which a tombstone goes even while the horizon is held. */
+const MAX_AGE_MS = 24 * HOUR_MS;
+
+/** Runs a function while no maintenance cycle does, so that no session or handoff overlaps it. */
+export type BetweenCycles = <T>(run: () => Promise<T>) => Promise<T>;
+
+interface FileCopyOptions {
+  betweenCycles: BetweenCycles;
+  onInstalled: (partitions: ReadonlySet<number>) => void;
+}
+
+/** The size of a peer's store, and how much of it this node could use. */
+export interface SourceSize {
+  bytes: number;
+  recordCount: number;
+  partitionCount: number;
+  wantedCount: number;
+}
+
+interface Source extends SourceSize {
+  peer: Peer;
+}
+
+/** A bootstrap makes at most one attempt, and is `spent` afterwards. */
+type State =
+  { name: "idle" | "spent" } | { name: "running"; attempt: Attempt; ended: Promise<void> };
+
+export function isWorthwhile(
+  source: SourceSize,
+  local: { recordCount: number; availableBytes: number },
+): boolean {
+  return (
+    source.bytes > MIN_SOURCE_BYTES &&
+    wantsMost(source.wantedCount, source.partitionCount) &&
+    local.recordCount < MAX_OWN_FRACTION * source.recordCount &&
+    local.availableBytes > SPACE_FACTOR * source.bytes
+  );
+}
+
+/** Whether a bulk copy should bring a partition. */
+export function isWanted({ placement }: NodeContext, partition: number): boolean {
+  const isBootstrapping = placement.states.stateOf(partition) === "bootstrapping";
+  return isBootstrapping && placement.isAssigned(partition);
+}
+
+function wantsMost(wantedCount: number, partitionCount: number): boolean {
+  return wantedCount > 0 && wantedCount >= MIN_WANTED_FRACTION * partitionCount;
+}
+
+export class FileCopy {
+  readonly #context: NodeContext;
+  readonly #options: FileCopyOptions;
+  #state: State = { name: "idle" };
+
+  constructor(context: NodeContext, options: FileCopyOptions) {
+    this.#context = context;
+    this.#options = options;
+  }
+
+  isFetching(partition: number): boolean {
+    return this.#state.name === "running" && this.#state.attempt.includes(partition);
+  }
+
+  /** Looks for a source, and starts the copy in the background if it pays. */
+  async startIfWorthwhile(signal: AbortSignal): Promise<void> {
+    const { map, events } = this.#context;
+    const wanted = ALL_PARTITIONS.filter((partition) => isWanted(this.#context, partition));
+    if (this.#state.name === "spent" && wanted.length === 0) {
+      this.#state = { name: "idle" };
+    }
+
+    const canInstall =
+      map.snapshotBytes !== undefined && map.digests !== undefined && !map.isUnrecoverable;
+    if (this.#state.name !== "idle" || wanted.length === 0 || !canInstall) {
+      return;
+    }
+
+    const source = await this.#chooseSource(wanted, signal);
+    if (source !== undefined) {
+      const attempt = new Attempt(this.#context, source, signal);
+      const ended = attempt
+        .run(this.#options)
+        .catch((error: Error) => {
+          if (!signal.aborted) {
+            events.emit("snapshotFailure", { peer: source.peer, error });
+          }
+        })
+        .finally(() => (this.#state = { name: "spent" }));
+      this.#state = { name: "running", attempt, ended };
+    }
+  }
+
+  async idle(): Promise<void> {
+    if (this.#state.name === "running") {
+      await this.#state.ended;
+    }
+  }
+
+  /** Chooses the source with the most wanted partitions, and of those the first to respond. */
+  async #chooseSource(wanted: number[], signal: AbortSignal): Promise<Source | undefined> {
+    const { map, placement, rpc } = this.#context;
+    const sources: Source[] = [];
+
+    const ask = async (peer: Peer) => {
+      const registered = placement.routingTable.partitionsOf(peer.id);
+      const shared = wanted.filter((partition) => registered.has(partition));
+      if (!wantsMost(shared.length, registered.size) || !rpc.to(peer).isResponsive) {
+        return;
+      }
+
+      // Only the sizes matter, so ask for few digests. The call also delivers the registration.
+      const response = await rpc.to(peer).call("GetDigests", { partitions: [0] }, { signal });
+      const inSync = inSyncPartitionsOf(response);
+      sources.push({
+        peer,
+        bytes: response.snapshotBytes ?? 0,
+        recordCount: response.keyCount + response.tombstoneCount,
+        partitionCount: registered.size,
+        wantedCount: shared.filter((partition) => inSync.has(partition)).length,
+      });
+    };
+    // Skip a peer that fails. The session that follows reports it, and the next cycle asks again.
+    await Promise.allSettled(placement.livePeers.map(ask));
+
+    const local = { recordCount: map.recordCount, availableBytes: await map.disk.availableBytes() };
+    return sources
+      .filter((source) => isWorthwhile(source, local))
+      .sort((a, b) => b.wantedCount - a.wantedCount)[0];
+  }
+}
+
+/** The download and installation of one snapshot. */
+class Attempt {
+  readonly #context: NodeContext;
+  readonly #source: Source;
+  readonly #signal: AbortSignal;
+  /** What held before the snapshot was taken. */
+  readonly #start: { at: number; time: number; epoch: number; repairedAt: number };
+  readonly #hasKeptState: (partition: number) => boolean;
+  /** The partitions to install. The list only shrinks. */
+  #partitions: number[];
+
+  constructor(context: NodeContext, source: Source, signal: AbortSignal) {
+    const { clock, epoch, repairedAt } = context.map;
+    this.#context = context;
+    this.#source = source;
+    this.#signal = signal;
+    this.#start = { at: performance.now(), time: clock.now(), epoch, repairedAt };
+    this.#hasKeptState = context.placement.states.watch();
+    this.#partitions = ALL_PARTITIONS.filter((partition) => isWanted(context, partition));
+  }
+
+  includes(partition: number): boolean {
+    return this.#partitions.includes(partition) && this.#isInstallable(partition);
+  }
+
+  async run(options: FileCopyOptions): Promise<void> {
+    const { map, events } = this.#context;
+    const snapshot = await map.receiveSnapshot();
+    try {
+      const bytes = await this.#download(snapshot);
+      const { pauseMs } = await this.#install(snapshot, options);
+      const partitionCount = this.#partitions.length;
+      events.emit("snapshotInstall", { peer: this.#source.peer, bytes, partitionCount, pauseMs });
+    } finally {
+      await snapshot.close();
+    }
+  }
+
+  /** Returns the size of the files. */
+  async #download(snapshot: IncomingSnapshot): Promise<number> {
+    const { rpc, tasks } = this.#context;
+    const download = new SnapshotDownload(rpc.to(this.#source.peer), this.#signal);
+    const task = tasks.start("download", this.#source.bytes);
+    let stored = Promise.resolve();
+
+    try {
+      const { bytes, covered } = await download.open();
+      task.total = bytes;
+      this.#partitions = this.#partitions.filter((partition) => covered.has(partition));
+
+      for await (const { name, content } of download.files((count) => task.advance(count))) {
+        await stored;
+        this.#review();
+        // Store this file while the next one arrives. A failure is thrown where it is awaited.
+        stored = snapshot.addFile(name, content);
+        stored.catch(() => undefined);
+      }
+      await stored;
+      return bytes;
+    } finally {
+      task.end();
+      await Promise.allSettled([stored, download.close()]);
+    }
+  }
+
+  async #install(
+    snapshot: IncomingSnapshot,
+    { betweenCycles, onInstalled }: FileCopyOptions,
+  ): Promise<{ pauseMs: number }> {
+    const { map, quarantine, tasks } = this.#context;
+    const { recordCount, partitionCount } = this.#source;
+    const unwantedRecords = recordCount * (1 - this.#partitions.length / partitionCount);
+    const task = tasks.start("install", Math.round(unwantedRecords) + map.recordCount);
+
+    try {
+      // Each further round has fewer partitions, until the review gives up.
+      while (true) {
+        const partitions = new Set(this.#review());
+        await snapshot.prepare(partitions, (count) => {
+          task.advance(count);
+          this.#review();
+        });
+
+        const isCurrent = () => this.#review().length === partitions.size;
+        const confirm = () => {
+          quarantine.checkSource("OpenSnapshot", snapshot.repairedAt);
+          if (!isCurrent()) {
+            throw new Error("This node's partitions have changed at the last moment");
+          }
+        };
+        const install = async () => {
+          const result = await snapshot.install(confirm);
+          onInstalled(partitions);
+          return result;
+        };
+
+        const result = await betweenCycles(async () => (isCurrent() ? install() : undefined));
+        if (result !== undefined) {
+          return result;
+        }
+      }
+    } finally {
+      task.end();
+    }
+  }
+
+  #isInstallable(partition: number): boolean {
+    return this.#hasKeptState(partition) && isWanted(this.#context, partition);
+  }
+
+  /**
+   * Drops the partitions that may no longer be installed, and returns the others.
+   *
+   * @throws {Error} if the whole snapshot must be given up
+   */
+  #review(): number[] {
+    const { map, quarantine } = this.#context;
+    const start = this.#start;
+    this.#signal.throwIfAborted();
+
+    // A bootstrap blocks repair passes, so a new `repairedAt` shows a quarantine that has ended.
+    if (quarantine.isOutdated || quarantine.isRejoining || map.repairedAt !== start.repairedAt) {
+      throw new Error("The cluster has gone on without this node since the snapshot was taken");
+    }
+    if (map.epoch !== start.epoch) {
+      throw new Error("This node's store has had to recover since the snapshot was taken");
+    }
+    // Use both clocks: the monotonic one stands still while the machine is suspended.
+    if (Math.max(performance.now() - start.at, map.clock.now() - start.time) > MAX_AGE_MS) {
+      throw new Error("The snapshot is more than a day old");
+    }
+
+    this.#partitions = this.#partitions.filter((partition) => this.#isInstallable(partition));
+    if (!wantsMost(this.#partitions.length, this.#source.partitionCount)) {
+      throw new Error(
+        `This node needs only ${this.#partitions.length} of the snapshot's partitions`,
+      );
+    }
+    return this.#partitions;
+  }
+}

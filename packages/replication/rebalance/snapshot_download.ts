@@ -1,0 +1,108 @@
+// Fetches the files of a peer's snapshot, one chunk at a time.
+//
+// Clients' requests share the link, and wait behind a chunk. No fixed size suits both a narrow link
+// and a distant one, so the size adapts to the delay that a chunk adds to the shortest round trip,
+// as the window of LEDBAT does (RFC 6817).
+import { randomUUID } from "node:crypto";
+import { performance } from "@dnd/async";
+import { RPC_TIMEOUT_MS } from "../link/link.ts";
+import { inSyncPartitionsOf, type RemoteReplica } from "../peers/remote_replica.ts";
+import type { PartitionSet } from "../placement/partition_set.ts";
+
+const MIN_CHUNK_BYTES = 16 * 1024;
+const MAX_CHUNK_BYTES = 2 * 1024 * 1024;
+const TARGET_DELAY_MS = 100;
+
+/** A file is verified in memory. A store's own files are far smaller than this. */
+const MAX_FILE_BYTES = 256 * 1024 * 1024;
+
+/** The source is silent while it links its files, or verifies one of them. */
+const SOURCE_TIMEOUT_MS = 4 * RPC_TIMEOUT_MS;
+
+/** A shutdown waits for this. */
+const CLOSE_TIMEOUT_MS = 1_000;
+
+/** @param delayMs how much longer than the shortest round trip the last chunk has taken */
+export function nextChunkBytes(chunkBytes: number, delayMs: number): number {
+  const factor = Math.min(TARGET_DELAY_MS / delayMs, 2);
+  return Math.min(Math.max(Math.floor(chunkBytes * factor), MIN_CHUNK_BYTES), MAX_CHUNK_BYTES);
+}
+
+export class SnapshotDownload {
+  readonly #id = randomUUID();
+  readonly #source: RemoteReplica;
+  readonly #callOptions: { signal: AbortSignal; timeoutMs: number };
+  #remainingBytes = 0;
+  #chunkBytes = MIN_CHUNK_BYTES;
+  #roundTripMs = Infinity;
+
+  constructor(source: RemoteReplica, signal: AbortSignal) {
+    this.#source = source;
+    this.#callOptions = { signal, timeoutMs: SOURCE_TIMEOUT_MS };
+  }
+
+  async open(): Promise<{ bytes: number; covered: PartitionSet }> {
+    const response = await this.#source.call("OpenSnapshot", { id: this.#id }, this.#callOptions);
+    this.#remainingBytes = response.totalBytes;
+    return { bytes: response.totalBytes, covered: inSyncPartitionsOf(response) };
+  }
+
+  /**
+   * Yields the files, whose names and contents the caller must verify.
+   *
+   * @param onChunk receives the size of each chunk. It may throw to give up.
+   */
+  async *files(
+    onChunk: (bytes: number) => void,
+  ): AsyncGenerator<{ name: string; content: Buffer }> {
+    for (let file = 0; ; file++) {
+      const { name, fileBytes, content: firstChunk } = await this.#fetchChunk(file, 0);
+      if (name === undefined) {
+        break;
+      }
+      if (fileBytes > Math.min(this.#remainingBytes, MAX_FILE_BYTES)) {
+        throw new Error(`File ${file} of the snapshot is too large, with ${fileBytes} bytes`);
+      }
+
+      const content = Buffer.allocUnsafe(fileBytes);
+      for (let offset = 0; offset < fileBytes;) {
+        const chunk = offset === 0 ? firstChunk : (await this.#fetchChunk(file, offset)).content;
+        if (chunk.length === 0 || offset + chunk.length > fileBytes) {
+          throw new Error(
+            `File ${file} of the snapshot does not have the stated ${fileBytes} bytes`,
+          );
+        }
+        content.set(chunk, offset);
+        offset += chunk.length;
+        onChunk(chunk.length);
+      }
+      this.#remainingBytes -= fileBytes;
+      yield { name, content };
+    }
+
+    if (this.#remainingBytes > 0) {
+      throw new Error(`The snapshot has ended ${this.#remainingBytes} bytes too early`);
+    }
+  }
+
+  /** Never rejects, because the source also deletes a snapshot that is no longer being read. */
+  async close(): Promise<void> {
+    await this.#source
+      .call("CloseSnapshot", { id: this.#id }, { timeoutMs: CLOSE_TIMEOUT_MS })
+      .catch(() => undefined);
+  }
+
+  async #fetchChunk(file: number, offset: number) {
+    const request = { id: this.#id, file, offset, maxBytes: this.#chunkBytes };
+    const startedAt = performance.now();
+    const response = await this.#source.call("ReadSnapshot", request, this.#callOptions);
+
+    const durationMs = performance.now() - startedAt;
+    this.#roundTripMs = Math.min(this.#roundTripMs, durationMs);
+    // Measure the link only by a full chunk that has not waited for the verification of its file.
+    if (offset > 0 && response.content.length === this.#chunkBytes) {
+      this.#chunkBytes = nextChunkBytes(this.#chunkBytes, durationMs - this.#roundTripMs);
+    }
+    return response;
+  }
+}
