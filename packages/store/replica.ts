@@ -59,5 +59,6 @@ export {
 } from "./model/version.ts";
 export { isSameOrLaterId, type StorePosition } from "./model/position.ts";
 export type { CompleteDigests } from "./storage/digests.ts";
+export { rowWritesFor } from "./storage/row_layout.ts";
 export { diskFullError } from "./store_error.ts";
 export { assertInvariant, INVARIANT_CHANNEL } from "./model/invariant.ts";

@@ -7,9 +7,9 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import process from "node:process";
 import { promisify } from "node:util";
-import { childrenCpuTimeMs, DND_BIN } from "@dnd/harness";
+import { childrenCpuTimeMs, DND_BIN, type NodeProcess } from "@dnd/harness";
 import { sessionKey } from "./data_set.ts";
-import { type Deployment, waitUntilReady } from "./deployment.ts";
+import { type Deployment, waitUntilReady, wipe } from "./deployment.ts";
 import { DATA_PREFIX } from "./fill.ts";
 import type { PhaseControl } from "./recorder.ts";
 import { type PhaseReport, type Report, total } from "./report.ts";
@@ -39,11 +39,15 @@ export async function exportEntries(
   return lineCount - 2;
 }
 
+export function snapshotPath({ directory }: { directory: string }): string {
+  return join(directory, SNAPSHOT_FILE);
+}
+
 export async function saveSnapshot(
   { seed, directory }: Deployment,
   control: PhaseControl,
 ): Promise<void> {
-  const file = join(directory, SNAPSHOT_FILE);
+  const file = snapshotPath({ directory });
   const logStart = seed.log.length;
   await rm(file, { force: true });
   await runCommand(["snapshot", "save", file, `--url=${seed.url}`], control);
@@ -56,26 +60,34 @@ export async function saveSnapshot(
 
 /** Lasts from the file of the last save until a new node has answered a quorum read. */
 export async function restoreSnapshot(
-  { restored, directory }: Deployment,
+  deployment: Deployment,
   control: PhaseControl,
 ): Promise<void> {
   const { signal, mark } = control;
-  const file = join(directory, SNAPSHOT_FILE);
-  const wipe = () => rm(restored.dataDir, { recursive: true, force: true });
+  const { restored } = deployment;
 
-  await wipe();
+  await wipe(restored);
   try {
-    await runCommand(["snapshot", "restore", file, `--data-dir=${restored.dataDir}`], control);
-    mark("written");
+    await restoreInto(restored, deployment, control);
     await restored.start();
     await waitUntilReady(restored, signal);
     const value = await restored.client.get(DATA_PREFIX + sessionKey(0), { r: "quorum", signal });
     assert(value !== undefined, "The restored node lacks a key");
     mark("serving");
   } finally {
-    await restored.kill();
-    await wipe();
+    await wipe(restored);
   }
+}
+
+/** Writes the data directory of a wiped node from the file of the last save. */
+export async function restoreInto(
+  { dataDir }: NodeProcess,
+  deployment: Deployment,
+  control: PhaseControl,
+): Promise<void> {
+  const file = snapshotPath(deployment);
+  await runCommand(["snapshot", "restore", file, `--data-dir=${dataDir}`], control);
+  control.mark("written");
 }
 
 /** Returns a line for each comparison whose phases have ended. */
@@ -83,7 +95,8 @@ export function formatBackupRatios(
   { phases }: Report,
   { wasEmpty }: { wasEmpty: boolean },
 ): string[] {
-  const [fill, exported, save, restore] = ["fill", "export", "save", "restore"].map((name) =>
+  const names = ["fill", "export", "save", "restore", "restore-all"];
+  const [fill, exported, save, restore, restoreAll] = names.map((name) =>
     phases.findLast((phase) => phase.name === name && phase.result === "ended"),
   );
   const cpuSeconds = (phase: PhaseReport) =>
@@ -100,6 +113,10 @@ export function formatBackupRatios(
     lines.push(
       `Time of a restore / an import: ${ratio(restore.marks.serving, fill.durationSeconds)}`,
     );
+  }
+  if (restoreAll !== undefined && fill !== undefined && wasEmpty) {
+    const times = ratio(restoreAll.durationSeconds, fill.durationSeconds);
+    lines.push(`Time from a snapshot to a healthy cluster / an import: ${times}`);
   }
   return lines;
 }

@@ -4,7 +4,7 @@ import { hash, randomFillSync, randomInt } from "node:crypto";
 import { crc32 } from "node:zlib";
 
 /** In databases of their own, keys that come and go do not upset the count of the others. */
-export const DATABASES = { permanent: 0, expiring: 1, churn: 2 };
+export const DATABASES = { permanent: 0, expiring: 1, churn: 2, missed: 3 };
 
 export const VALUE_BYTES = 1000;
 /** The shares of realistic values that are below 100 bytes, 1 kB, 10 kB, 100 kB and 1 MB. */

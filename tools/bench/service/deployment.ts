@@ -1,10 +1,11 @@
 // A cluster whose directories outlive the run. A run may be killed at any point, so the next one
 // restores the original membership, and a manifest records how far the fill has come.
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { DndError } from "@dnd/client";
-import { Cluster, type NodeProcess, randomLoopbackAddress } from "@dnd/harness";
+import { binOf, Cluster, type NodeProcess, randomLoopbackAddress } from "@dnd/harness";
 import { MIN_TTL_SECONDS } from "./data_set.ts";
 import { limitedHost, type Limits } from "./limits.ts";
 import type { WORKLOADS } from "./workload.ts";
@@ -14,6 +15,7 @@ export interface DeploymentOptions extends Limits {
   nodes: number;
   keys: number;
   workload: keyof typeof WORKLOADS;
+  checkout?: string;
 }
 
 interface Manifest {
@@ -24,10 +26,13 @@ interface Manifest {
   filled: number;
   /** No session from this index on is stored. */
   attempted: number;
+  /** Whether the other members have yet to join the first. */
+  isAlone?: boolean;
+  /** How many further sessions were written for a stopped member to miss. */
+  missed?: number;
 }
 
 export class Deployment {
-  readonly members: NodeProcess[];
   /** The node that joins and leaves. */
   readonly extra: NodeProcess;
   /** The node that starts from a snapshot, as a cluster of its own. */
@@ -35,6 +40,7 @@ export class Deployment {
   readonly directory: string;
   readonly manifest: Manifest;
 
+  readonly #members: NodeProcess[];
   readonly #cluster: Cluster;
   readonly #manifestPath: string;
 
@@ -45,15 +51,24 @@ export class Deployment {
     this.manifest = loadManifest(this.#manifestPath, options);
     this.#cluster = new Cluster({ redis: true, logDirectory: options.dataDir });
 
+    const bin = options.checkout === undefined ? undefined : binOf(options.checkout);
     const define = (name: string, address: string) => {
       const dataDir = join(options.dataDir, name);
-      return this.#cluster.define(name, { dataDir, host: limitedHost(address, dataDir, options) });
+      return this.#cluster.define(name, {
+        bin,
+        dataDir,
+        host: limitedHost(address, dataDir, options),
+      });
     };
-    this.members = this.manifest.members.map(({ address, peerPort }, index) =>
+    this.#members = this.manifest.members.map(({ address, peerPort }, index) =>
       Object.assign(define(`node${index + 1}`, address), { peerPort }),
     );
     this.extra = define("extra-node", randomLoopbackAddress());
     this.restored = define("restored-node", randomLoopbackAddress());
+  }
+
+  get members(): NodeProcess[] {
+    return this.manifest.isAlone === true ? this.#members.slice(0, 1) : this.#members;
   }
 
   get seed(): NodeProcess {
@@ -66,10 +81,7 @@ export class Deployment {
 
   async start(signal: AbortSignal): Promise<void> {
     await this.seed.start();
-    await Promise.all(this.members.slice(1).map((node) => node.start([this.seed])));
-    this.save({
-      members: this.members.map(({ host, peerPort }) => ({ address: host.address, peerPort })),
-    });
+    await this.startMembers(this.members.slice(1));
 
     await poll(signal, async () => {
       const { members } = await this.seed.client.cluster();
@@ -80,6 +92,14 @@ export class Deployment {
       return this.isSettled();
     });
     this.#wipeExtra();
+  }
+
+  /** Starts members with the first one as their seed, and waits until they listen. */
+  async startMembers(nodes: readonly NodeProcess[]): Promise<void> {
+    await Promise.all(nodes.map((node) => node.start(node === this.seed ? [] : [this.seed])));
+    this.save({
+      members: this.#members.map(({ host, peerPort }) => ({ address: host.address, peerPort })),
+    });
   }
 
   async startExtra(): Promise<void> {
@@ -144,6 +164,12 @@ export function waitUntilReady(node: NodeProcess, signal: AbortSignal): Promise<
     node.assertRunning();
     return (await node.client.readiness()).ready;
   });
+}
+
+/** Crashes a node, and deletes its data directory. */
+export async function wipe(node: NodeProcess): Promise<void> {
+  await node.kill();
+  await rm(node.dataDir, { recursive: true, force: true });
 }
 
 function loadManifest(

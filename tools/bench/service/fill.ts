@@ -26,6 +26,7 @@ const MIN_LEAD_MS = 300;
 
 export const DATA_PREFIX = `redis/${DATABASES.permanent}/`;
 export const EXPIRING_PREFIX = `redis/${DATABASES.expiring}/`;
+const MISSED_PREFIX = `redis/${DATABASES.missed}/`;
 
 /** Adds the sessions and counters that the directories lack. */
 export async function fill(
@@ -74,6 +75,21 @@ export async function writeExpiring(
       return expiresAt;
     }
   }
+}
+
+/** Writes new sessions through the running nodes. */
+export async function writeMissed(
+  deployment: Deployment,
+  count: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const start = deployment.manifest.missed ?? 0;
+  const end = start + count;
+  const linesOf = (index: number) => [
+    sessionLine(MISSED_PREFIX, index, Date.now() + 1000 * randomTtlSeconds()),
+  ];
+  deployment.save({ missed: end });
+  await importRange(deployment.running, linesOf, { start, end, signal });
 }
 
 /** Returns the lines that import a session, and the counter that goes with it, if any. */

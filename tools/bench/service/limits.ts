@@ -29,7 +29,7 @@ export function limitedHost(address: string, dataDir: string, limits: Limits): H
 }
 
 /** A cached page stays charged to the cgroup that first used it, and is free for any other. */
-function evictFromPageCache(directory: string): void {
+export function evictFromPageCache(directory: string): void {
   if (existsSync(directory)) {
     const evict = "dd of={} oflag=nocache conv=nocreat,notrunc,fdatasync count=0 status=none";
     execFileSync("find", [directory, "-type", "f", "-exec", ...evict.split(" "), ";"]);

@@ -28,18 +28,22 @@ export function connect(node: NodeProcess, db: number, commandTimeout?: number):
 
 export class Load {
   wrongReplyCount = 0;
+  workload: Workload;
 
   /** The connections to each node, by database. */
   readonly #pools = new Map<NodeProcess, Record<number, Redis[]>>();
-  readonly #workload: Workload;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(workload: Workload) {
-    this.#workload = workload;
+    this.workload = workload;
   }
 
-  /** Sends `rate` commands a second. `dueAt` is on the clock of `performance.now()`. */
+  /** Sends `rate` commands a second, unless it does already. `dueAt` is a `performance.now()`. */
   start(rate: number, record: (dueAt: number, outcome: Promise<Outcome>) => void): void {
+    if (this.#timer !== undefined) {
+      return;
+    }
+
     const intervalMs = 1000 / rate;
     let dueAt = performance.now();
 
@@ -69,6 +73,7 @@ export class Load {
 
   async stop(): Promise<void> {
     clearTimeout(this.#timer);
+    this.#timer = undefined;
     await Promise.all([...this.#pools.keys()].map((node) => this.drain(node)));
   }
 
@@ -85,7 +90,7 @@ export class Load {
       };
 
     try {
-      await this.#workload(sendTo);
+      await this.workload(sendTo);
       return { command, latencyMs: performance.now() - dueAt };
     } catch (error) {
       const latencyMs = performance.now() - dueAt;

@@ -6,12 +6,14 @@ import { runProgram, select } from "@dnd/harness";
 import { ROOT } from "../pages.ts";
 import { formatBackupRatios } from "./backup.ts";
 import { Deployment, poll } from "./deployment.ts";
+import { fillDirectly } from "./direct_fill.ts";
 import { fill } from "./fill.ts";
 import { Load } from "./load.ts";
 import { parseOptions } from "./options.ts";
 import { type Bench, PHASES } from "./phases.ts";
 import { publish } from "./publish.ts";
 import { Recorder } from "./recorder.ts";
+import { RECOVERY_PHASES } from "./recovery.ts";
 import { HEADER } from "./report.ts";
 import { formatPurgeLatency } from "./samples.ts";
 import { seedTombstones } from "./tombstones.ts";
@@ -24,7 +26,8 @@ await runProgram(async () => {
     return 0;
   }
 
-  const phases = select(PHASES, options.phases);
+  const offersRecovery = options.phases !== undefined && options.nodes === 3;
+  const phases = select(offersRecovery ? [...PHASES, ...RECOVERY_PHASES] : PHASES, options.phases);
   await using deployment = new Deployment(options);
   const wasEmpty = deployment.manifest.attempted === 0;
   const recorder = new Recorder(deployment, options);
@@ -33,10 +36,9 @@ await runProgram(async () => {
   console.log(`Data and logs: ${options.dataDir}\nReport: ${options.report}\n\n${HEADER}`);
 
   if ((await prepare(bench)) && (await age(bench))) {
-    deployment.members.forEach((node) => load.add(node));
-    load.start(options.rate, recorder.record);
     for (const { run } of phases) {
       await restoreMembers(bench);
+      load.start(options.rate, recorder.record);
       await run(bench);
     }
     await load.stop();
@@ -51,6 +53,17 @@ await runProgram(async () => {
 
 /** Starts and fills the cluster. Returns whether it can take the load. */
 async function prepare({ deployment, recorder, options }: Bench): Promise<boolean> {
+  if (options.directFill && deployment.manifest.attempted === 0) {
+    const isFilled = await recorder.measure(
+      "direct-fill",
+      ({ signal }) => fillDirectly(deployment, options.keys, signal),
+      { hasTimeLimit: false, stopped: deployment.members },
+    );
+    if (!isFilled) {
+      return false;
+    }
+  }
+
   const isSettled = await recorder.measure("start", ({ signal }) => deployment.start(signal));
   if (deployment.manifest.filled === options.keys) {
     return deployment.members.every((node) => node.isRunning && node.redisPort !== 0);
@@ -76,7 +89,7 @@ async function restoreMembers({ deployment, recorder, load }: Bench): Promise<vo
   const crashed = deployment.members.filter((node) => !node.isRunning);
   if (crashed.length > 0) {
     await recorder.measure("recover", async ({ signal }) => {
-      await Promise.all(crashed.map((node) => node.start()));
+      await deployment.startMembers(crashed);
       await poll(signal, () => deployment.isSettled());
     });
   }

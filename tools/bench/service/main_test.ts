@@ -9,12 +9,11 @@ import { ROOT } from "../pages.ts";
 import { publish } from "./publish.ts";
 import type { Report } from "./report.ts";
 
-/** Starting processes takes most of the time, and one node is enough for every phase. */
+/** Starting processes takes most of the time, and one node is enough for the default phases. */
 const SMALL_RUN = [
   "--nodes=1",
   "--keys=100",
   "--rate=20",
-  "--tombstones=100",
   "--steady-seconds=1",
   "--limit-seconds=120",
 ];
@@ -52,7 +51,7 @@ describe("bench:service", function () {
 
   // Commands may time out on a busy machine, so only some have to succeed.
   it("ends every phase without a wrong reply, in a report that can be published", async () => {
-    const { phases, seconds, levels } = await run();
+    const { phases, seconds, levels } = await run("--tombstones=100");
 
     expect(phases.map(({ name }) => name).join(" ")).to.equal(
       "start fill tombstones steady dbsize export save restore restart join leave pre-expire expire",
@@ -79,5 +78,18 @@ describe("bench:service", function () {
     expect(await readFile(page, "utf8")).to.match(/\| steady +\| \d\.\d\d /);
     const chart = await readFile(join(directory, "service.svg"), "utf8");
     expect(chart).to.include(">steady<").and.not.include("NaN");
+  });
+
+  it("grows a directly filled node to three, which recover from each loss in a later run", async () => {
+    const flags = ["--nodes=3", "--workload=uniform", "--direct-fill", "--missed-writes=100"];
+    const first = await run(...flags, "--phases=grow,save");
+    const second = await run(...flags, "--phases=replace,crash-all,repair,restore-all,dbsize");
+
+    expect(
+      [first, second].map(({ phases }) => phases.map(({ name }) => name).join(" ")),
+    ).to.deep.equal([
+      "direct-fill start grow save",
+      "start replace crash-all pre-repair repair wipe restore-all dbsize",
+    ]);
   });
 });

@@ -15,14 +15,24 @@ const USAGE = `npx nx run bench:service -- --memory-mib 1024 --phases steady,res
 --tombstone-hours 2   each run first adds the tombstones of this many past hours
 --tombstones <n>      their number; default: what the workload leaves at --rate
 --keys 2000000        permanent keys; a smaller fill in the directory is grown
+--direct-fill         a new directory gets its keys without an import, in the store of the first
+                      node, which is alone until the phase grow; needs --workload uniform
 --rate 500            commands a second
 --nodes 3             not counting the one that joins
 --phases <list>       any of steady,dbsize,export,save,restore,restart,join,leave,expire;
                       they may repeat; a restore is compared with the fill of a new --data-dir
+                      and, only on request and with three nodes:
+                        grow         the other two join the first, after --direct-fill
+                        replace      a node loses its disk
+                        crash-all    all nodes are killed at once
+                        repair       a node has missed writes whose hints are lost
+                        restore-all  all disks are lost, after a save in this or an earlier run
+--missed-writes 50000 for the phase repair
 --steady-seconds 60   the length of the steady phase
 --limit-seconds 3600  for each phase, except the fill and the steady one
 --expiring-keys <n>   default: a tenth of --keys
 --data-dir <path>     the data and logs, which are kept; default: in the temporary directory
+--checkout <path>     the nodes run the build of another checkout
 --memory-mib <n>      a cgroup for each node, which needs root; the Helm chart allows 1024
 --open-files <n>      "ulimit -n" for each node
 --report <file>       default: .reports/service/<time>.json, see "report.ts";
@@ -37,6 +47,9 @@ export function parseOptions() {
       "tombstone-hours": text,
       tombstones: text,
       keys: text,
+      "direct-fill": { type: "boolean" },
+      "missed-writes": text,
+      checkout: text,
       rate: text,
       nodes: text,
       phases: text,
@@ -54,7 +67,7 @@ export function parseOptions() {
   if (values.help === true) {
     throw new RangeError(USAGE);
   }
-  const integer = (flag: Exclude<keyof typeof values, "help">) => {
+  const integer = (flag: Exclude<keyof typeof values, "help" | "direct-fill">) => {
     const value = values[flag];
     return value === undefined ? undefined : Math.ceil(parsePositive(`--${flag}`, value));
   };
@@ -74,6 +87,11 @@ export function parseOptions() {
     throw new RangeError(`There is no --workload ${workload}: choose realistic or uniform`);
   }
 
+  const directFill = values["direct-fill"] === true;
+  if (directFill && workload !== "uniform") {
+    throw new RangeError("--direct-fill writes values of one size: add --workload uniform");
+  }
+
   const rate = integer("rate") ?? 500;
   const tombstoneHours = integer("tombstone-hours") ?? 2;
   const tombstonesPerHour = workload === "uniform" ? 0 : 3600 * rate * TOMBSTONES_PER_COMMAND;
@@ -87,7 +105,10 @@ export function parseOptions() {
     workload,
     tombstoneHours,
     tombstones: integer("tombstones") ?? Math.ceil(tombstoneHours * tombstonesPerHour),
+    directFill,
+    checkout: values.checkout,
     phases: values.phases,
+    missedWrites: integer("missed-writes") ?? 50_000,
     steadySeconds: integer("steady-seconds") ?? 60,
     limitSeconds: integer("limit-seconds") ?? 3600,
     expiringKeys: integer("expiring-keys") ?? Math.ceil(keys / 10),

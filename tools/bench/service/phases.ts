@@ -33,7 +33,10 @@ export const PHASES = [
   { name: "expire", run: expire },
 ];
 
-function limited(name: string, work: (bench: Bench, control: PhaseControl) => Promise<void>) {
+export function limited(
+  name: string,
+  work: (bench: Bench, control: PhaseControl) => Promise<void>,
+) {
   const run = (bench: Bench) => bench.recorder.measure(name, (control) => work(bench, control));
   return { name, run };
 }
@@ -126,7 +129,8 @@ async function expire({ deployment, recorder, options }: Bench): Promise<void> {
         options.workload === "uniform"
           ? 0
           : await countDatabase(deployment, DATABASES.churn, signal);
-      const keyCount = countKeys(options) + CHURN_MARGIN * churnCount;
+      const keyCount =
+        countKeys(options) + (deployment.manifest.missed ?? 0) + CHURN_MARGIN * churnCount;
       return storedCount <= Math.min(REPLICATION_FACTOR, nodes.length) * keyCount;
     });
     const value = await deployment.seed.client.get(EXPIRING_PREFIX + sessionKey(0), { signal });

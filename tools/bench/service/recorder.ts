@@ -4,7 +4,7 @@ import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import process from "node:process";
 import { setImmediate } from "node:timers/promises";
-import { cpuTimeMs } from "@dnd/harness";
+import { cpuTimeMs, type NodeProcess } from "@dnd/harness";
 import type { Deployment } from "./deployment.ts";
 import { readLevels } from "./levels.ts";
 import type { Outcome } from "./load.ts";
@@ -31,6 +31,12 @@ export interface PhaseControl {
   mark: (name: string) => void;
   /** Records what only the phase itself can measure. */
   note: (notes: PhaseNotes) => void;
+}
+
+interface PhaseOptions {
+  hasTimeLimit?: boolean;
+  /** The members that the phase leaves stopped on purpose. */
+  stopped?: readonly NodeProcess[];
 }
 
 /** The commands of a phase, by the second in which they were due. */
@@ -67,7 +73,7 @@ export class Recorder {
   async measure(
     name: string,
     work: (control: PhaseControl) => Promise<void>,
-    { hasTimeLimit = true } = {},
+    { hasTimeLimit = true, stopped = [] }: PhaseOptions = {},
   ): Promise<boolean> {
     this.#phase = name;
     const startSecond = performance.now() / 1000;
@@ -95,7 +101,9 @@ export class Recorder {
     clearTimeout(timer);
     controller.abort();
 
-    const crashed = this.#deployment.members.find((node) => !node.isRunning);
+    const crashed = this.#deployment.members.find(
+      (node) => !node.isRunning && !stopped.includes(node),
+    );
     if (crashed !== undefined && result === "ended") {
       result = `failed: ${crashed.name} has exited`;
     }

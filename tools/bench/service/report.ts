@@ -74,7 +74,7 @@ export function summarize(outcomes: readonly Outcome[]): Summary {
   };
 }
 
-const NAME_WIDTH = 10;
+const NAME_WIDTH = 11;
 const MIN_COLUMN_WIDTH = 7;
 const COLUMNS: [title: string, digits: number, valueOf: (phase: PhaseReport) => number][] = [
   ["seconds", 1, (phase) => phase.durationSeconds],
