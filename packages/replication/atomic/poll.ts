@@ -52,6 +52,7 @@ export async function pollQuorum(
 
   const extraVotes = awaitsAll ? await readAsFallback(context, message.key) : [];
   const { responses, reachedQuorum, shortfall, errorCode } = await awaitQuorum(context, {
+    kind: "query",
     partition,
     required,
     signal,

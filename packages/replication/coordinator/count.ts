@@ -23,7 +23,12 @@ import { countLocal, type KeyCount } from "../replica/count_page.ts";
 import { bucketsIn } from "../replica/version_pages.ts";
 import { MAX_BUCKETS_PER_PAGE } from "../rpc/transport.ts";
 import { publicReason } from "../rpc/transport.ts";
-import { isCoveredByQuorum, MIN_LAGGING_REPLICAS, requiredResponses } from "./quorum.ts";
+import {
+  isCoveredByQuorum,
+  MIN_LAGGING_REPLICAS,
+  type PageResponse,
+  requiredResponses,
+} from "./quorum.ts";
 
 const PARTITIONS_PER_CHUNK = MAX_BUCKETS_PER_PAGE / BUCKETS_PER_PARTITION;
 
@@ -48,9 +53,8 @@ export interface CountRequest {
 }
 
 /** A member that has answered a survey, with its in-sync and its caught-up partitions. */
-interface Source {
+interface Source extends PageResponse {
   id: string;
-  covered: PartitionSet;
   caughtUp: PartitionSet;
   countPage(request: Messages["CountRequest"]): Promise<Messages["CountResponse"]>;
 }
@@ -204,11 +208,18 @@ class Count {
 async function surveyMember(context: NodeContext, member: PlacementMember): Promise<Source> {
   const { map, pacer, placement, rpc } = context;
   const { id } = member;
+  const askedAt = placement.routingTable.changeCount;
   if (!placement.isPeer(member)) {
     await resultWithin(map.writer.flush(), RPC_TIMEOUT_MS);
     const countPage: Source["countPage"] = (request) =>
       pacer.run(() => withTimeout(countLocal(context, request), { timeoutMs: RPC_TIMEOUT_MS }));
-    return { id, covered: placement.states.inSync, caughtUp: placement.states.caughtUp, countPage };
+    return {
+      id,
+      askedAt,
+      covered: placement.states.inSync,
+      caughtUp: placement.states.caughtUp,
+      countPage,
+    };
   }
 
   const replica = rpc.to(member);
@@ -216,7 +227,7 @@ async function surveyMember(context: NodeContext, member: PlacementMember): Prom
   const ask = (requireCaughtUp: boolean) =>
     replica.call("Read", { requireCaughtUp, priority: "unpaced" }).then(inSyncPartitionsOf);
   const [covered, caughtUp] = await Promise.all([ask(false), ask(true)]);
-  return { id, covered, caughtUp, countPage: (request) => replica.call("Count", request) };
+  return { id, askedAt, covered, caughtUp, countPage: (request) => replica.call("Count", request) };
 }
 
 async function countChunk(

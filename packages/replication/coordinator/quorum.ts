@@ -5,6 +5,9 @@
 // all members that the routing table lists for the partition, old and new. rebalance/transfer.ts
 // has the other half of the argument.
 //
+// A quorum shrinks when a replica releases the partition, so reads and votes from before a release
+// are requested again. See `RoutingTable.wasReleasedSince`.
+//
 // A coordinator waits only while a quorum may still form: for a response, for a transfer, or to
 // learn the state of a member. Once too many replicas are known to have failed, it gives up.
 import { type ConsistencyLevel, DndError, hasCode } from "@dnd/api";
@@ -56,6 +59,8 @@ export interface QuorumHooks {
 }
 
 interface QuorumRequest<T = ReplicaResponse> extends QuorumHooks {
+  /** A `query` reads or votes on one key, a `write` stores one, and a `page` lists many. */
+  kind: "query" | "write" | "page";
   partition: number;
   /** How many in-sync replicas must respond. */
   required: number;
@@ -151,6 +156,8 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
   #caller: { resolve(result: QuorumResult<T>): void; reject(error: unknown): void } | undefined;
   /** The replicas to contact first. Undefined once the request goes to all of them. */
   #firstChoice: string[] | undefined;
+  /** The `changeCount` of the routing table when the call began, or last started over. */
+  #askedAt: number;
   #outstanding = 0;
   #isOverdue = false;
   #hasGraceEnded = false;
@@ -165,6 +172,7 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
     this.#context = context;
     this.#request = request;
     this.#caller = { resolve, reject };
+    this.#askedAt = context.placement.routingTable.changeCount;
     if (hedgeDelayMs !== undefined) {
       this.#firstChoice = chooseQuorum(context, partition, required);
     }
@@ -175,9 +183,15 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
   /** Ends the call if it is decided, and otherwise contacts the replicas that are due. */
   advance(): void {
     const { placement, rpc } = this.#context;
-    const { partition, required, signal, send } = this.#request;
+    const { kind, partition, required, signal, send } = this.#request;
     const registered = placement.routingTable.replicasOf(partition);
     const assigned = placement.preferenceList(partition);
+
+    // The acknowledgement of a write stays true after a release, and the caller needs it to report
+    // a partial write.
+    if (kind !== "write" && placement.routingTable.wasReleasedSince(partition, this.#askedAt)) {
+      this.#startOver();
+    }
 
     // Do not declare the quorum lost until the first recheck, or until all responses are in. The
     // error would otherwise list healthy replicas, whose responses are on their way, as missing.
@@ -209,7 +223,8 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
         this.#outstanding++;
         const replica = replicaOf(this.#context, id);
         const response = replica === undefined ? Promise.resolve(NOT_CONTACTED) : send(replica, id);
-        const record = (outcome: T | Error) => this.#record(id, outcome);
+        const askedAt = this.#askedAt;
+        const record = (outcome: T | Error) => this.#record(id, outcome, askedAt);
         response.then(record, (error: unknown) =>
           record(error instanceof Error ? error : new Error(String(error))),
         );
@@ -217,10 +232,18 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
     }
   }
 
+  /** Discards the responses, including those on their way, and makes every replica due again. */
+  #startOver(): void {
+    this.#askedAt = this.#context.placement.routingTable.changeCount;
+    this.responses.clear();
+    this.#retryAt.clear();
+    this.#firstChoice = undefined;
+  }
+
   /** A member that fails still counts in the size of the quorum, and is retried. */
-  #record(id: string, outcome: T | Error): void {
+  #record(id: string, outcome: T | Error, askedAt: number): void {
     this.#outstanding--;
-    if (this.#caller === undefined) {
+    if (this.#caller === undefined || askedAt !== this.#askedAt) {
       return;
     }
 
@@ -387,15 +410,25 @@ export function countInSync(responses: readonly ReplicaResponse[]): number {
   return responses.filter(({ isInSync }) => isInSync).length;
 }
 
+/** A response for many partitions at once. */
+export interface PageResponse {
+  /** The partitions for which the replica was in sync. */
+  covered: PartitionSet;
+  /** The `changeCount` of the routing table before the request was sent. */
+  askedAt: number;
+}
+
 /** Like {@linkcode isQuorum}, for the pages of a list or a scan, which cover many partitions. */
 export function isCoveredByQuorum(
   { routingTable }: Placement,
-  pages: ReadonlyMap<string, { covered: PartitionSet }>,
+  pages: ReadonlyMap<string, PageResponse>,
   partition: number,
   required: number,
 ): boolean {
   const responses = new Map(
-    [...pages].map(([id, { covered }]) => [id, { isInSync: covered.has(partition) }]),
+    [...pages]
+      .filter(([, { askedAt }]) => !routingTable.wasReleasedSince(partition, askedAt))
+      .map(([id, { covered }]) => [id, { isInSync: covered.has(partition) }]),
   );
   return isQuorum(responses, routingTable.replicasOf(partition), required);
 }

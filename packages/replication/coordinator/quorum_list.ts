@@ -27,7 +27,7 @@ import {
 } from "../replica/list_page.ts";
 import { toClientEntry, toEntry, valueSizeOf } from "../replica/replica.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
-import { awaitQuorum, isCoveredByQuorum, requiredResponses } from "./quorum.ts";
+import { awaitQuorum, isCoveredByQuorum, type PageResponse, requiredResponses } from "./quorum.ts";
 import { readDisputed } from "./read.ts";
 
 /** A value may have grown since it was listed, so the size of a page is checked between groups. */
@@ -36,9 +36,11 @@ const KEYS_PER_READ_GROUP = 64;
 /** How long the coordinator waits for one peer before it also queries the next. */
 export const LIST_HEDGE_DELAY_MS = 1_000;
 
-/** The pages of a quorum of every partition, by member id. All are complete up to `upTo`. */
+type MemberPage = PartialList & PageResponse & { memberId: string };
+
+/** The pages of a quorum of every partition. All are complete up to `upTo`. */
 interface Listings {
-  pages: ReadonlyMap<string, PartialList>;
+  pages: ReadonlySet<MemberPage>;
   upTo: string | undefined;
 }
 
@@ -102,12 +104,13 @@ async function listVersions(
 ): Promise<Listings> {
   const { placement } = context;
   const { r = "quorum" } = request;
-  const pages = new Map<string, PartialList>();
+  const pages = new Map<string, MemberPage>();
   const pending = new Map<string, Promise<PartialList>>();
   let upTo: string | undefined;
 
   const fetchPage = async (id: string) => {
     const peer = placement.findPeer(id);
+    const askedAt = placement.routingTable.changeCount;
     const range = { ...request, upTo: upTo ?? request.upTo, allowLagging: true };
     // This node lists only its share of the page, or most of what the peers list would not fit.
     const limit = Math.ceil((request.limit * placement.states.inSync.size) / PARTITION_COUNT);
@@ -115,7 +118,7 @@ async function listVersions(
       peer === undefined
         ? await listLocal(context, { ...range, limit }, partitions)
         : await listRemote(context, peer, { ...range, includeValues: false }, partitions);
-    pages.set(id, page);
+    pages.set(id, { ...page, askedAt, memberId: id });
     upTo = lowerCursor(upTo, page.nextCursor);
     return page;
   };
@@ -131,20 +134,34 @@ async function listVersions(
   // Large values end the local page early. List it first, so that the peers read no further.
   await resultWithin(requestPage(placement.self.id), LIST_HEDGE_DELAY_MS);
 
+  // A partition stays decided, and keeps its pages even if their replicas are asked again. During
+  // rebalancing, one release after another could otherwise keep the list from ever finishing.
+  const deciding = new Set<MemberPage>();
+  let undecided = partitions.toArray();
+
   while (true) {
-    const partition = partitions.toArray().find(lacksQuorum);
+    const remaining = undecided.filter(lacksQuorum);
+    if (remaining.length < undecided.length) {
+      pages.forEach((page) => deciding.add(page));
+    }
+    undecided = remaining;
+
+    const [partition] = undecided;
     if (partition === undefined) {
-      // The copy keeps out the responses to hedged requests that arrive later.
-      return { pages: new Map(pages), upTo };
+      return { pages: deciding, upTo };
     }
 
     const { reachedQuorum, shortfall } = await awaitQuorum(context, {
+      kind: "page",
       partition,
       required: requiredFor(partition),
       signal,
       hedgeDelayMs: LIST_HEDGE_DELAY_MS,
       async send(_replica, id) {
-        const isListed = pages.get(id)?.covered.has(partition) === true;
+        const page = pages.get(id);
+        const isListed =
+          page?.covered.has(partition) === true &&
+          !placement.routingTable.wasReleasedSince(partition, page.askedAt);
         return { isInSync: isListed || (await requestPage(id)).covered.has(partition) };
       },
     });
@@ -160,7 +177,7 @@ function compareListings(
   { pages, upTo }: Listings,
   { limit, includeValues, maxBytes = MAX_MESSAGE_BYTES }: ListRequest,
 ): { candidates: Candidate[]; nextCursor: string | undefined } {
-  const parts = [...pages.values()];
+  const parts = [...pages];
   const copiesByKey = new Map<string, ListedEntry[]>();
   for (const entry of parts.flatMap(({ entries }) => entries)) {
     copiesByKey.set(entry.key, [...(copiesByKey.get(entry.key) ?? []), entry]);
@@ -204,8 +221,8 @@ async function fetchValues(
   const versionByKey = new Map(missing.map(({ key, agreed }) => [key, agreed?.version]));
 
   const requests: Promise<PartialList>[] = [];
-  for (const [id, { covered }] of pages) {
-    const peer = context.placement.findPeer(id);
+  for (const { memberId, covered } of pages) {
+    const peer = context.placement.findPeer(memberId);
     const wanted = missing.filter(({ partition }) => covered.has(partition));
     if (peer !== undefined && wanted.length > 0) {
       missing = missing.filter(({ partition }) => !covered.has(partition));

@@ -35,6 +35,7 @@ describe("Quorums", () => {
     ) {
       const contacted: string[] = [];
       const { reachedQuorum } = await awaitQuorum(cluster.rolesFor("k").outsider, {
+        kind: "query",
         partition,
         required: 2,
         ...patiently(),
@@ -63,6 +64,33 @@ describe("Quorums", () => {
     });
   });
 
+  describe("a quorum across a release", () => {
+    /** Returns whether each response was requested `before` or `after` a release. */
+    async function responsesOf(kind: "query" | "write"): Promise<string[]> {
+      const { third } = cluster.rolesFor("k");
+      let asked = "before";
+      const result = awaitQuorum(third, {
+        kind,
+        partition,
+        required: 2,
+        ...patiently(),
+        send: (_replica, id) =>
+          id === third.id ? blackhole() : Promise.resolve({ asked, isInSync: true }),
+      });
+      third.placement.transition("release", [partition]);
+      asked = "after";
+      return (await result).responses.map((response) => response.asked);
+    }
+
+    it("discards the answers to a query, even those that were on their way", async () => {
+      expect(await responsesOf("query")).to.deep.equal(["after", "after"]);
+    });
+
+    it("keeps the acknowledgements of a write", async () => {
+      expect(await responsesOf("write")).to.deep.equal(["before", "before"]);
+    });
+  });
+
   describe("awaitQuorum", () => {
     /** Runs a quorum of two from a node that is not a replica. */
     async function reachesQuorum(
@@ -70,6 +98,7 @@ describe("Quorums", () => {
       { signal }: { signal: AbortSignal },
     ): Promise<boolean> {
       const { reachedQuorum } = await awaitQuorum(cluster.rolesFor("k").outsider, {
+        kind: "query",
         partition,
         required: 2,
         signal,

@@ -21,6 +21,7 @@ export function replicateToQuorum(
   hints.addForDownReplicas(entry.key);
 
   return awaitQuorum(context, {
+    kind: "write",
     partition,
     required,
     signal,

@@ -27,6 +27,7 @@ import {
   isCoveredByQuorum,
   MIN_LAGGING_REPLICAS,
   needsQuorum,
+  type PageResponse,
   requiredResponses,
 } from "./quorum.ts";
 import { LIST_HEDGE_DELAY_MS } from "./quorum_list.ts";
@@ -116,11 +117,17 @@ export async function scan(
 async function queryAllNodes(context: NodeContext, query: Query): Promise<Coverage> {
   const { placement, rpc } = context;
   const { request, r, signal } = query;
-  const pages = new Map<string, ReplicaPage>();
+  const askedAt = placement.routingTable.changeCount;
+  const pages = new Map<string, ReplicaPage & PageResponse>();
+  const addPage = (id: string, page: ReplicaPage) => pages.set(id, { ...page, askedAt });
   const coverage = () => coverageOf(context, query, pages);
+  // After a release, none of these pages can decide the first partition, so stop waiting for them.
+  const isObsolete = () =>
+    needsQuorum(r) &&
+    placement.routingTable.wasReleasedSince(partitionAt(request.position), askedAt);
   const isSufficient = () => !coverage().isCutShort;
 
-  const local = scanLocal(context, request).then((page) => pages.set(placement.self.id, page));
+  const local = scanLocal(context, request).then((page) => addPage(placement.self.id, page));
   if (!needsQuorum(r) && placement.states.isCaughtUp(partitionAt(request.position))) {
     await gatherResponses([local], { isSufficient, signal });
     if (isSufficient()) {
@@ -134,7 +141,7 @@ async function queryAllNodes(context: NodeContext, query: Query): Promise<Covera
   const ask = async (peer: Peer) => {
     pending.add(peer);
     try {
-      return pages.set(peer.id, await scanRemote(context, peer, query));
+      return addPage(peer.id, await scanRemote(context, peer, query));
     } finally {
       pending.delete(peer);
     }
@@ -158,7 +165,7 @@ async function queryAllNodes(context: NodeContext, query: Query): Promise<Covera
   placement.livePeers.filter(isUnasked).forEach((peer) => void remote.set(peer.id, ask(peer)));
   // A short page is better than waiting for a peer that has gone silent.
   const shouldGiveUp = () =>
-    rpc.areAllUnresponsive([...pending]) && coverage().end > request.position;
+    isObsolete() || (rpc.areAllUnresponsive([...pending]) && coverage().end > request.position);
   await gatherResponses([local, ...remote.values()], { isSufficient, shouldGiveUp, signal });
   return coverage();
 }
@@ -166,7 +173,7 @@ async function queryAllNodes(context: NodeContext, query: Query): Promise<Covera
 function coverageOf(
   { placement }: NodeContext,
   { request, r, required }: Query,
-  pages: ReadonlyMap<string, ReplicaPage>,
+  pages: ReadonlyMap<string, ReplicaPage & PageResponse>,
 ): Coverage {
   const pagesByPartition = new Map<number, ReplicaPage[]>();
   let end = END_POSITION;
@@ -194,6 +201,7 @@ async function awaitFirstPartition(context: NodeContext, query: Query): Promise<
 
   const toResponse = (page: ReplicaPage) => ({ ...page, isInSync: page.covered.has(partition) });
   const { responses, reachedQuorum, shortfall } = await awaitQuorum(context, {
+    kind: "page",
     partition,
     required,
     signal,

@@ -17,7 +17,7 @@ import { DndError } from "@dnd/api";
 import type { Messages, RoutingTableMessage } from "@dnd/protocol";
 import { nextVersion } from "@dnd/store/replica";
 import { HorizonState } from "./horizon_state.ts";
-import { PartitionSet } from "./partition_set.ts";
+import { ALL_PARTITIONS, PartitionSet } from "./partition_set.ts";
 import type { ReplicationFactor } from "./consistent_hashing.ts";
 
 /** How the protocol encodes the replication factor `all`. */
@@ -50,6 +50,9 @@ export class RoutingTable {
   readonly #horizon = new HorizonState();
   #replicationFactor: ReplicationFactor | undefined;
   #replicationFactorVersion = "";
+  #changeCount = 0;
+  /** For each partition, the `changeCount` at which a replica was last seen to release it. */
+  readonly #releasedAt = ALL_PARTITIONS.map(() => 0);
   // Every request needs these, so they are cached until the next change.
   #digest: number | undefined;
   #replicasByPartition: (readonly string[])[] = [];
@@ -76,6 +79,20 @@ export class RoutingTable {
   get digest(): number {
     this.#digest ??= this.#computeDigest();
     return this.#digest;
+  }
+
+  /** A logical clock of this copy of the table, which advances with each new registration. */
+  get changeCount(): number {
+    return this.#changeCount;
+  }
+
+  /**
+   * Whether a replica may have released a partition since an earlier {@linkcode changeCount}. What
+   * was read before then must not count in a quorum: the released replica may have handed a write
+   * to the others only after they had answered, and the smaller quorum would miss that write.
+   */
+  wasReleasedSince(partition: number, changeCount: number): boolean {
+    return (this.#releasedAt[partition] ?? 0) > changeCount;
   }
 
   /** Returns the ids of the members that accept writes for a partition, in ascending order. */
@@ -200,7 +217,20 @@ export class RoutingTable {
     return this.#registrations.get(memberId) ?? this.#tombstones.get(memberId) ?? NO_REGISTRATION;
   }
 
+  #recordReleases(previous: Registration, next: Registration): void {
+    // In a revision that this node has missed, the member may have released any partition, and may
+    // have registered for it again since.
+    const hasMissedRevision = next.revision > previous.revision + 1;
+    this.#changeCount++;
+    for (const partition of previous.partitions.toArray()) {
+      if (hasMissedRevision || !next.partitions.has(partition)) {
+        this.#releasedAt[partition] = this.#changeCount;
+      }
+    }
+  }
+
   #store(memberId: string, registration: Registration): void {
+    this.#recordReleases(this.#registrationOf(memberId), registration);
     this.#digest = undefined;
     this.#replicasByPartition = [];
     this.#tombstones.delete(memberId);

@@ -24,6 +24,31 @@ describe("RoutingTable", () => {
     }
   });
 
+  it("tells which partitions were released since an earlier moment", () => {
+    const table = new RoutingTable("self");
+    table.setRegistration("a", PartitionSet.of([1, 2]));
+    const before = table.changeCount;
+    table.setRegistration("a", PartitionSet.of([2, 3]));
+
+    const released = [1, 2, 3].filter((partition) => table.wasReleasedSince(partition, before));
+    expect(released).to.deep.equal([1]);
+    expect(table.wasReleasedSince(1, table.changeCount)).to.equal(false);
+  });
+
+  it("assumes a release in a revision that it has missed", () => {
+    const member = new RoutingTable("a");
+    const table = new RoutingTable("self");
+    member.setRegistration("a", PartitionSet.of([1]));
+    table.merge(member.toMessage());
+    const before = table.changeCount;
+
+    member.setRegistration("a", PartitionSet.of([]));
+    member.setRegistration("a", PartitionSet.of([1]));
+    table.merge(member.toMessage());
+
+    expect(table.wasReleasedSince(1, before)).to.equal(true);
+  });
+
   it("lets a removal win over a concurrent change by the member itself", () => {
     const member = new RoutingTable("self");
     const peer = new RoutingTable("self");

@@ -13,6 +13,7 @@ import { HORIZON_MUTANTS } from "./horizon_mutants.ts";
 import { LINK_MUTANTS } from "./link_mutants.ts";
 import { LONG_WORK_MUTANTS } from "./long_work_mutants.ts";
 import type { Mutant } from "./mutant.ts";
+import { QUORUM_MUTANTS } from "./quorum_mutants.ts";
 import { READ_MUTANTS } from "./read_mutants.ts";
 import { STORAGE_MUTANTS } from "./storage_mutants.ts";
 
@@ -556,6 +557,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   ...HORIZON_MUTANTS,
   ...STORAGE_MUTANTS,
   ...DAMAGE_MUTANTS,
+  ...QUORUM_MUTANTS,
   ...READ_MUTANTS,
   ...LONG_WORK_MUTANTS,
   ...LINK_MUTANTS,

@@ -13,6 +13,7 @@ import { FOUNDING_SCENARIOS } from "./founding.ts";
 import { FULL_DISK_SCENARIOS } from "./full_disks.ts";
 import { GROUP_SCENARIOS } from "./groups.ts";
 import { GROWTH_SCENARIOS } from "./growth.ts";
+import { HANDOFF_QUORUM_SCENARIOS } from "./handoff_quorums.ts";
 import { HEARTBEAT_SCENARIOS } from "./heartbeats.ts";
 import { HINT_SCENARIOS } from "./hints.ts";
 import { HORIZON_SCENARIOS } from "./horizon.ts";
@@ -53,6 +54,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...FOUNDING_SCENARIOS,
   ...STARTUP_SCENARIOS,
   ...REBALANCING_SCENARIOS,
+  ...HANDOFF_QUORUM_SCENARIOS,
   ...GROUP_SCENARIOS,
   ...BULK_COPY_SCENARIOS,
   ...TOMBSTONE_TRANSFER_SCENARIOS,
