@@ -102,17 +102,26 @@ export function assessHealth(
  * only during rebalancing. First, the in-sync replicas must be a majority of the assigned ones.
  * Second, they must outnumber the registered ones that have failed. That margin is halved, because
  * each failure both removes an in-sync replica and adds a failed one.
+ *
+ * A partition that has a quorum only with all its replicas, by `isKeyQuorum`, has none to spare.
  */
 function spareReplicas(
   placement: Placement,
   partition: number,
   reachable: ReadonlyMap<string, MemberReplicas>,
 ): number {
-  const replicas = placement.routingTable.replicasOf(partition).map((id) => reachable.get(id));
+  const registered = placement.routingTable.replicasOf(partition);
+  const assigned = placement.preferenceList(partition);
+  const replicas = registered.map((id) => reachable.get(id));
   const working = replicas.filter((replica) => replica?.isWritable === true);
   const failedCount = replicas.length - working.length;
   const inSyncCount = working.filter((replica) => replica?.inSync.has(partition)).length;
-  const required = majorityOf(placement.preferenceList(partition).length);
+  const required = majorityOf(assigned.length);
 
+  if (inSyncCount > 0 && inSyncCount < required && failedCount === 0) {
+    // Count the members that are about to register, because requests wait for them.
+    const expected = assigned.filter((id) => reachable.get(id)?.isWritable === true);
+    return Math.min(0, new Set([...registered, ...expected]).size - required);
+  }
   return Math.min(inSyncCount - required, Math.floor((inSyncCount - failedCount - 1) / 2));
 }

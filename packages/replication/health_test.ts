@@ -151,6 +151,19 @@ describe("failureTolerance", () => {
     await expectTolerance(cluster, 0);
   });
 
+  it("is 0, with all quorums, while most replicas are bootstrapping", async () => {
+    await using cluster = await StaticCluster.create(1);
+    await cluster.add();
+    await cluster.add();
+    expect(await healthSeenBy(cluster.node(0))).to.include({ partitionsWithoutQuorum: 0 });
+    await advanceTransfers(cluster, "startBootstrap");
+
+    await expectTolerance(cluster, 0);
+    cluster.network.update(cluster.node(0).id, { isAlive: true });
+    cluster.stop(cluster.node(2));
+    expect(await healthSeenBy(cluster.node(0))).to.include({ partitionsWithoutQuorum: 1024 });
+  });
+
   it("needs a majority of the old and new replicas together", async () => {
     await using cluster = await StaticCluster.create(3);
     await cluster.add();

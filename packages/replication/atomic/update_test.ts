@@ -84,8 +84,8 @@ describe("applyOperation", () => {
     expect(error.message).to.include("w=one");
   });
 
-  it("falls back at one if the other replicas respond, but are not in sync", async () => {
-    for (const { placement } of [roles.second, roles.third]) {
+  it("falls back at one if the replicas respond, but none is in sync", async () => {
+    for (const { placement } of [roles.first, roles.second, roles.third]) {
       await placement.markOutOfSync([partitionOf("k")]);
     }
 

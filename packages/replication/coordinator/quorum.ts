@@ -3,7 +3,8 @@
 // Unlike Dynamo's sloppy quorums, these are strict: only in-sync replicas count, so any two quorums
 // of a partition intersect. That also holds during rebalancing, because a quorum is a majority of
 // all members that the routing table lists for the partition, old and new. rebalance/transfer.ts
-// has the other half of the argument.
+// has the other half of the argument. While too few replicas are in sync, all replicas together are
+// a quorum for one key as well (tally.ts).
 //
 // A quorum shrinks when a replica releases the partition, so reads and votes from before a release
 // are requested again. See `RoutingTable.wasReleasedSince`.
@@ -28,7 +29,7 @@ import type { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
 import type { ReplicaResponse } from "../replica/replica.ts";
 import { isOverload, isRpcError } from "../rpc/transport.ts";
-import { countQuorum, isQuorum } from "./tally.ts";
+import { countQuorum, isKeyQuorum, isQuorum } from "./tally.ts";
 
 export interface QuorumResult<T = ReplicaResponse> {
   responses: T[];
@@ -62,7 +63,7 @@ interface QuorumRequest<T = ReplicaResponse> extends QuorumHooks {
   /** A `query` reads or votes on one key, a `write` stores one, and a `page` lists many. */
   kind: "query" | "write" | "page";
   partition: number;
-  /** How many in-sync replicas must respond. */
+  /** How many replicas must respond. */
   required: number;
   signal: AbortSignal;
   /** Sends the request to one replica. It may be repeated. */
@@ -199,7 +200,7 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
     const suspects = mayGiveUp ? [...new Set([...registered, ...assigned])] : [];
     const failed = suspects.filter((id) => hasFailed(this.#context, id, this));
     const verdict = countQuorum(
-      { registered, assigned, responses: this.responses, failed },
+      { registered, assigned, responses: this.responses, failed, isForOneKey: kind !== "page" },
       required,
     );
 
@@ -313,7 +314,8 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
         .replicasOf(partition)
         .filter((id) => !this.responses.has(id));
       const inSyncCount = countInSync(responses);
-      assertInvariant(inSyncCount >= required, "a quorum has the required in-sync replicas");
+      const counted = silent.length === 0 ? responses.length : inSyncCount;
+      assertInvariant(counted >= required, "a quorum has the required replicas");
       assertInvariant(
         inSyncCount > silent.length,
         "the silent replicas cannot form another quorum",
@@ -403,7 +405,7 @@ export function hasResponsiveMajority(
       expected.set(id, { isInSync: true });
     }
   }
-  return isQuorum(expected, replicaIds, majorityOf(placement.preferenceList(partition).length));
+  return isKeyQuorum(expected, replicaIds, majorityOf(placement.preferenceList(partition).length));
 }
 
 export function countInSync(responses: readonly ReplicaResponse[]): number {

@@ -67,7 +67,7 @@ describe("Quorums", () => {
   describe("a quorum across a release", () => {
     /** Returns whether each response was requested `before` or `after` a release. */
     async function responsesOf(kind: "query" | "write"): Promise<string[]> {
-      const { third } = cluster.rolesFor("k");
+      const { first, third } = cluster.rolesFor("k");
       let asked = "before";
       const result = awaitQuorum(third, {
         kind,
@@ -75,7 +75,7 @@ describe("Quorums", () => {
         required: 2,
         ...patiently(),
         send: (_replica, id) =>
-          id === third.id ? blackhole() : Promise.resolve({ asked, isInSync: true }),
+          id === third.id ? blackhole() : Promise.resolve({ asked, isInSync: id === first.id }),
       });
       third.placement.transition("release", [partition]);
       asked = "after";
@@ -119,9 +119,13 @@ describe("Quorums", () => {
       expect(await reachesQuorum(onlyFrom([first, third]), patiently())).to.equal(true);
     });
 
-    it("does not count replicas that are not in sync", async () => {
-      const { first } = cluster.rolesFor("k");
-      expect(await reachesQuorum((id) => id === first.id, briefly())).to.equal(false);
+    it("counts replicas that are not in sync only if all replicas respond", async () => {
+      const { first, second } = cluster.rolesFor("k");
+      const isInSync = (id: string) => id === first.id;
+      const withoutThird = (id: string) => onlyFrom([first, second])(id) && isInSync(id);
+
+      expect(await reachesQuorum(isInSync, patiently())).to.equal(true);
+      expect(await reachesQuorum(withoutThird, briefly())).to.equal(false);
     });
 
     it("retries a replica until it is in sync", async () => {

@@ -10,14 +10,17 @@ export interface Tally {
   responses: ReadonlyMap<string, ReplicaResponse>;
   /** The members for which it is pointless to wait. */
   failed: readonly string[];
+  /** Whether the request concerns one key. A page has no keys of a replica that is not in sync. */
+  isForOneKey: boolean;
 }
 
 /** A quorum is `lost` if it cannot form even when all members respond that have not failed. */
 export function countQuorum(
-  { registered, assigned, responses, failed }: Tally,
+  { registered, assigned, responses, failed, isForOneKey }: Tally,
   required: number,
 ): "won" | "lost" | "pending" {
-  if (isQuorum(responses, registered, required)) {
+  const isWon = isForOneKey ? isKeyQuorum : isQuorum;
+  if (isWon(responses, registered, required)) {
     return "won";
   }
   if (failed.length === 0) {
@@ -55,4 +58,25 @@ export function isQuorum(
     possiblyInSync += Number(isInSync !== false);
   }
   return inSync >= required && inSync > possiblyInSync / 2;
+}
+
+/**
+ * Like {@linkcode isQuorum}, but if every replica has responded, those that are bootstrapping count
+ * towards the required number too. A node that gains its first peers would otherwise have no quorum
+ * until they had copied its data.
+ *
+ * All replicas together intersect every other quorum, and a write is on as many disks as usual. One
+ * of them must be in sync, or none may have the earlier writes.
+ */
+export function isKeyQuorum(
+  responses: ReadonlyMap<string, ReplicaResponse>,
+  replicaIds: readonly string[],
+  required: number,
+): boolean {
+  return (
+    isQuorum(responses, replicaIds, required) ||
+    (replicaIds.length >= required &&
+      replicaIds.every((id) => responses.has(id)) &&
+      replicaIds.some((id) => responses.get(id)?.isInSync === true))
+  );
 }

@@ -3,7 +3,7 @@ import { countQuorum } from "./tally.ts";
 
 /**
  * One character per member: `+` is in sync, `-` is not, `?` has not responded, `x` has failed, and
- * `a` is assigned but not registered yet.
+ * `a` is assigned but not registered yet. A second verdict applies to a page instead of one key.
  */
 const CASES = [
   ["???", 2, "pending"],
@@ -15,7 +15,13 @@ const CASES = [
   ["++x", 3, "lost"],
   ["++xa", 3, "pending"],
   ["+xxa", 2, "lost"],
-  ["+--", 2, "pending"],
+  ["+-", 2, "won", "pending"],
+  ["+--", 2, "won", "pending"],
+  ["++---", 3, "won", "pending"],
+  ["+-?", 2, "pending"],
+  ["+--??", 3, "pending"],
+  ["---", 2, "pending"],
+  ["+aa", 2, "pending"],
   ["+-x", 2, "lost"],
   ["++??", 2, "pending"],
   ["++-?", 2, "won"],
@@ -24,7 +30,7 @@ const CASES = [
 ] as const;
 
 describe("countQuorum", () => {
-  for (const [members, required, expected] of CASES) {
+  for (const [members, required, expected, expectedForPage = expected] of CASES) {
     it(`counts ${members} as ${expected} if ${required} are required`, () => {
       const idsOf = (states: string) =>
         [...members].flatMap((state, id) => (states.includes(state) ? [String(id)] : []));
@@ -38,7 +44,8 @@ describe("countQuorum", () => {
         failed: idsOf("x"),
       };
 
-      expect(countQuorum(tally, required)).to.equal(expected);
+      expect(countQuorum({ ...tally, isForOneKey: true }, required)).to.equal(expected);
+      expect(countQuorum({ ...tally, isForOneKey: false }, required)).to.equal(expectedForPage);
     });
   }
 });

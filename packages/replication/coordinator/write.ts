@@ -106,7 +106,8 @@ export function countAcks(key: string, result: QuorumResult, required: number): 
   const { responses, reachedQuorum, shortfall, errorCode } = result;
   const acked = countInSync(responses);
   if (reachedQuorum) {
-    return acked;
+    // If too few replicas are in sync, bootstrapping ones have made up the number.
+    return Math.max(acked, required);
   }
 
   const outcome = acked > 0 ? "partial" : "unknown";

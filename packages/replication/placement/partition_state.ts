@@ -16,7 +16,7 @@
 //
 // A lagging replica was restarted or paused, or its disk has refused a write, so it may have missed
 // recent writes. It still counts in quorums, because it has every write that it acknowledged, and
-// that is all a quorum relies on.
+// that is all a quorum relies on. A bootstrapping replica counts only if all replicas respond.
 //
 // In any state a partition can also be *draining*, between `startDraining` and `stopDraining`. It
 // then refuses writes, so that its contents stay fixed during the last cycle of a handoff, and no

@@ -61,7 +61,8 @@ export async function withdraw(
 
   const isDispensable = (attempt: Attempt) => {
     if (!states.isInSync(attempt.partition)) {
-      // No quorum has counted on a bootstrapping replica, so one in-sync peer is enough.
+      // A quorum counts a bootstrapping replica only together with all others, so one in-sync peer
+      // is enough.
       return peersInSync.some((inSync) => inSync.has(attempt.partition));
     }
     const transfer = assess(context, attempt, evidence);

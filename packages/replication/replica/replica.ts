@@ -27,7 +27,7 @@ export interface ReplicaContext extends WorkContext {
 /** One replica's response to a read or a write of a key. */
 export interface ReplicaResponse {
   /**
-   * Only an in-sync replica counts in a quorum, or can confirm that a key is absent. For a read
+   * Only an in-sync replica counts in a majority, or can confirm that a key is absent. For a read
    * with `requireCaughtUp`, this is true only if the replica is also caught up.
    */
   isInSync: boolean;

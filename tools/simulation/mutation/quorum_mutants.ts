@@ -26,4 +26,52 @@ export const QUORUM_MUTANTS: Record<string, Mutant> = {
     replacement: "true",
     caughtBy: "scan-across-handoff",
   },
+  "quorum: new replicas never count": {
+    file: "replication/coordinator/tally.ts",
+    original: "isForOneKey ? isKeyQuorum : isQuorum",
+    replacement: "isQuorum",
+    caughtBy: "slow-growth-to-2",
+  },
+  "quorum: new replicas count beside a silent one": {
+    file: "replication/coordinator/tally.ts",
+    original: "replicaIds.every((id) => responses.has(id))",
+    replacement: "responses.size >= required",
+    caughtBy: "new-replicas-beside-silent-ones",
+  },
+  "quorum: no replica has to be in sync": {
+    file: "replication/coordinator/tally.ts",
+    original: "responses.get(id)?.isInSync === true",
+    replacement: "true",
+    caughtBy: "only-new-replicas",
+  },
+  "quorum: all replicas suffice, however few they are": {
+    file: "replication/coordinator/tally.ts",
+    original: "replicaIds.length >= required",
+    replacement: "true",
+    caughtBy: "write-before-registration",
+  },
+  "quorum: a write reports fewer replicas than it required": {
+    file: "replication/coordinator/write.ts",
+    original: "Math.max(acked, required)",
+    replacement: "acked",
+    caughtBy: "write-before-registration",
+  },
+  "quorum: new replicas count in a scan": {
+    file: "replication/coordinator/scan.ts",
+    original: 'kind: "page"',
+    replacement: 'kind: "query"',
+    caughtBy: "listing-with-new-replicas",
+  },
+  "quorum: an update is sloppy while most replicas are new": {
+    file: "replication/coordinator/quorum.ts",
+    original: "isKeyQuorum(expected,",
+    replacement: "isQuorum(expected,",
+    caughtBy: "sloppy-updates-with-new-replicas",
+  },
+  "quorum: the health ignores new replicas": {
+    file: "replication/health.ts",
+    original: "failedCount === 0",
+    replacement: "false",
+    caughtBy: "slow-growth-to-2",
+  },
 };

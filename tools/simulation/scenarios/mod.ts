@@ -32,6 +32,7 @@ import { REVEALED_VALUE_SCENARIOS } from "./revealed_values.ts";
 import { RUN_SCENARIOS } from "./runs.ts";
 import type { Scenario } from "./scenario.ts";
 import { SLOPPY_UPDATE_SCENARIOS } from "./sloppy_updates.ts";
+import { SLOW_BOOTSTRAP_SCENARIOS } from "./slow_bootstraps.ts";
 import { SLOW_REPLICA_SCENARIOS } from "./slow_replicas.ts";
 import { STARTUP_SCENARIOS } from "./startup.ts";
 import { STORAGE_SCENARIOS } from "./storage.ts";
@@ -55,6 +56,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...STARTUP_SCENARIOS,
   ...REBALANCING_SCENARIOS,
   ...HANDOFF_QUORUM_SCENARIOS,
+  ...SLOW_BOOTSTRAP_SCENARIOS,
   ...GROUP_SCENARIOS,
   ...BULK_COPY_SCENARIOS,
   ...TOMBSTONE_TRANSFER_SCENARIOS,
