@@ -76,8 +76,6 @@ export interface ScrubberOptions extends WorkContext {
 
 /** Verifies every key, either at once or in short slices. */
 export class Scrubber {
-  /** Raised to `paced` if reads may be wrong until the check has ended, or if it falls behind. */
-  priority: Priority = "housekeeping";
   readonly #database: Database;
   readonly #options: ScrubberOptions;
   #progress: Progress = { latestExpiry: 0 };
@@ -89,15 +87,28 @@ export class Scrubber {
   #periodicComparison: RowComparison | undefined;
   #immediateComparison: RowComparison | undefined;
   #mustRestart = false;
+  /**
+   * Whether reads may be wrong until the rows have been checked, or the scrub has fallen behind.
+   */
+  #areRowsUrgent = false;
+  #hasUncheckedFiles = false;
 
   constructor(database: Database, options: ScrubberOptions) {
     this.#database = database;
     this.#options = options;
   }
 
+  /**
+   * The files that the open has left unchecked are urgent, but do not make the rows so. In a large
+   * store, those would take half of the time from the repairs that follow a restart.
+   */
+  get priority(): Priority {
+    return this.#hasUncheckedFiles || this.#areRowsUrgent ? "paced" : "housekeeping";
+  }
+
   /** Continues from the previous run. No commit may have happened yet. */
   async load(): Promise<void> {
-    this.priority = this.#database.hasUncheckedFiles ? "paced" : "housekeeping";
+    this.#hasUncheckedFiles = this.#database.hasUncheckedFiles;
 
     // A missing or damaged file only costs a scrub.
     const file = this.#progressFile;
@@ -113,7 +124,7 @@ export class Scrubber {
         this.#periodicComparison = new RowComparison(saved.comparison);
       }
       if (this.#database.hasUncheckedFiles) {
-        this.#steps = this.#database.verifyFiles(this.#options.tasks);
+        this.#steps = this.#verifyFiles();
       }
     }
   }
@@ -167,7 +178,7 @@ export class Scrubber {
   async #runSliceIfDue(): Promise<boolean> {
     const { clock, writer, pacer, signal } = this.#options;
     if (isClearlyAhead(this.#progress.latestExpiry, clock)) {
-      this.priority = "paced";
+      this.#areRowsUrgent = true;
       this.#progress.latestExpiry = 0;
       this.restart();
     }
@@ -183,7 +194,7 @@ export class Scrubber {
     if (hasWork) {
       await pacer.run(() => this.#runStep(), { priority: this.priority, signal });
     } else {
-      this.priority = "housekeeping";
+      this.#areRowsUrgent = false;
       await this.#abandonSteps();
     }
 
@@ -216,7 +227,7 @@ export class Scrubber {
   async *#scrub(): Steps {
     this.#progress.endedAt = undefined;
     if (this.#periodicComparison === undefined) {
-      yield* this.#database.verifyFiles(this.#options.tasks);
+      yield* this.#verifyFiles();
       // If a file is damaged, the flush runs the pending repair before the rows are read.
       await this.#options.writer.flush();
       this.#periodicComparison = new RowComparison();
@@ -228,6 +239,11 @@ export class Scrubber {
       this.#progress.endedAt = this.#options.clock.now();
       this.#database.recovery.record("scrubbed");
     }
+  }
+
+  async *#verifyFiles(): Steps {
+    yield* this.#database.verifyFiles(this.#options.tasks);
+    this.#hasUncheckedFiles = false;
   }
 
   async *#checkRows(comparison: RowComparison): Steps {
@@ -247,7 +263,7 @@ export class Scrubber {
         task.advance(rows.length);
         task.total = Math.max(task.total, task.done);
         if (task.done > MAX_GROWTH_FACTOR * expectedRows) {
-          this.priority = "paced";
+          this.#areRowsUrgent = true;
         }
         yield;
       }
@@ -258,7 +274,7 @@ export class Scrubber {
 
     const buckets = comparison.unbalancedBuckets;
     if (buckets.size > 0) {
-      this.priority = "paced";
+      this.#areRowsUrgent = true;
       yield* this.#checkBuckets(buckets);
     }
   }

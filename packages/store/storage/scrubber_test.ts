@@ -209,6 +209,21 @@ describe("The scrub of a large store", () => {
     expect([verifyFiles.callCount(), countPages()]).to.deep.equal([1, 0]);
   });
 
+  it("hurries through those files, but not through the rows of a scrub that is due", async () => {
+    await map.close();
+    now += DAY_MS;
+    let elapsedMs = 0;
+    const slowOpen = mock.method(performance, "now", () => (elapsedMs += 10_000)).mock;
+    map = await open(directory);
+    slowOpen.restore();
+    const run = mock.method(pacer, "run").mock;
+
+    await map.collectGarbage();
+
+    const priorities = run.calls.map((call) => call.arguments[1]?.priority);
+    expect(priorities).to.include.members(["paced", "housekeeping"]);
+  });
+
   it("continues after a clean shutdown", async () => {
     now += DAY_MS;
     await waitUntil(() => countPages() > 0);
