@@ -129,7 +129,7 @@ async function moveValues(
   claimed.forEach(({ key }) => session.unfinished.add(partitionOf(key)));
 }
 
-function* chunksOf<T>(items: T[], size: number): Generator<T[]> {
+export function* chunksOf<T>(items: T[], size: number): Generator<T[]> {
   for (let start = 0; start < items.length; start += size) {
     yield items.slice(start, start + size);
   }

@@ -17,7 +17,7 @@ import { decodeDigests, EMPTY_DIGEST, requireDigests, waitForDigests } from "../
 import { isSweeping } from "../replica/register_expiry.ts";
 import { bucketsIn } from "../replica/version_pages.ts";
 import { MAX_BUCKETS_PER_PAGE } from "../rpc/transport.ts";
-import { repairBuckets } from "./repair.ts";
+import { chunksOf, repairBuckets } from "./repair.ts";
 import {
   callPeer,
   type PartitionOutcome,
@@ -50,6 +50,9 @@ const MISSING_KEYS_PER_PARTITION = 40;
 
 /** About how many tombstones are transferred in the time of one value. */
 const TOMBSTONES_PER_KEY = 10;
+
+/** About how many keys lie in the partitions whose bucket digests are compared at one time. */
+const KEYS_PER_COMPARISON = 40_000;
 
 export interface SyncResult {
   /**
@@ -211,10 +214,25 @@ async function repairPartitions(session: Session, partitions: number[]): Promise
   }
 
   for (const valuesOnly of [true, false]) {
-    const group = differing.filter(inScope(valuesOnly));
-    await repairBuckets(session, await findDivergedBuckets(session, group, { valuesOnly }));
+    for (const group of comparisonGroups(session, differing.filter(inScope(valuesOnly)))) {
+      await repairBuckets(session, await findDivergedBuckets(session, group, { valuesOnly }));
+    }
   }
   return finished;
+}
+
+/**
+ * Yields the partitions of a large store in small groups, in random order. A replica that has
+ * missed writes is repaired by its own sessions and by those of every peer. If each compared all
+ * digests at its start, or took the same order, they would all scan the same buckets.
+ */
+function* comparisonGroups({ size }: Session, partitions: number[]): Generator<number[]> {
+  const groupSize = Math.ceil(KEYS_PER_COMPARISON / Math.max(size.keysPerPartition, 1));
+  const groups = [...chunksOf(partitions, groupSize)];
+  while (groups.length > 1) {
+    yield* groups.splice(Math.floor(Math.random() * groups.length), 1);
+  }
+  yield* groups;
 }
 
 async function hasPendingHints({ shared, priority, peer, signal }: Session): Promise<boolean> {

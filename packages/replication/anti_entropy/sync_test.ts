@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { sleep } from "@dnd/async";
 import { bucketOf, decode, partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
 import { fill, StaticCluster, type TestNode } from "../_test_utils.ts";
@@ -109,6 +110,18 @@ describe("syncWithPeer", () => {
     const { reconciled } = await sync();
     expect(reconciled).to.deep.equal([partitionOf("user/1")]);
     expect(requestedBuckets()).to.deep.equal([]);
+  });
+
+  it("shares the scans of a large store with a concurrent session", async () => {
+    await fillBoth(5_000);
+    const missed = Array.from({ length: 200 }, (_, index) => `user/${index}`);
+    await Promise.all(missed.map((key) => remote.map.set(key, "new")));
+    Object.defineProperty(remote.map, "recordCount", { value: 10_000_000 });
+    cluster.network.intercept = ({ name }) => (name === "ListVersions" ? sleep(5) : undefined);
+
+    await Promise.all([sync(), sync()]);
+    expect(missed.filter((key) => local.map.get(key) !== "new")).to.deep.equal([]);
+    expect(requestedBuckets().length).to.be.below(1.5 * missed.length);
   });
 
   describe("with more keys in one bucket than fit into a page", () => {
