@@ -132,7 +132,7 @@ export class FileCopy {
     const ask = async (peer: Peer) => {
       const registered = placement.routingTable.partitionsOf(peer.id);
       const shared = wanted.filter((partition) => registered.has(partition));
-      if (!wantsMost(shared.length, registered.size) || !rpc.to(peer).isResponsive) {
+      if (!wantsMost(shared.length, registered.size)) {
         return;
       }
 
