@@ -77,7 +77,7 @@ const FOLDER_LAYERS = {
     ["storage/", "leveldb/", "map_options.ts"],
     ["database.ts", "directory/"],
     ["model/"],
-    ["checksum.ts", "store_error.ts"],
+    ["buffer_ring.ts", "checksum.ts", "store_error.ts"],
   ],
 };
 

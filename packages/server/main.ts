@@ -9,8 +9,8 @@ process.on("SIGUSR1", () => {});
 process.stderr.on("error", () => {});
 
 // A static import would delay the listeners above.
-const { keepNextTickOptimized } = await import("./cli/next_tick.ts");
-keepNextTickOptimized();
+const { tuneV8 } = await import("./cli/v8_tuning.ts");
+tuneV8();
 const { run } = await import("./cli/run.ts");
 process.exitCode = await run(process.argv.slice(2));
 

@@ -160,7 +160,7 @@ export interface StagedFiles {
 export interface SnapshotFiles {
   readonly names: readonly string[];
   readonly bytes: number;
-  /** Reads and verifies a file, and frees its space. */
+  /** Reads and verifies a file, and frees its space. The call after next reuses the buffer. */
   take(name: string, pacer: Pacer): Promise<Buffer>;
   remove(): Promise<void>;
 }

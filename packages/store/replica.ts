@@ -22,6 +22,7 @@
  *
  * @module
  */
+export { BufferRing } from "./buffer_ring.ts";
 export { prependChecksum, verifyChecksum } from "./checksum.ts";
 export { compareKeys } from "./database.ts";
 export { Clock, type ClockEvents, type ClockOptions, RESOLUTION_MS } from "./model/clock.ts";

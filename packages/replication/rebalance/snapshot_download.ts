@@ -5,6 +5,7 @@
 // as the window of LEDBAT does (RFC 6817).
 import { randomUUID } from "node:crypto";
 import { performance } from "@dnd/async";
+import { BufferRing } from "@dnd/store/replica";
 import { RPC_TIMEOUT_MS } from "../link/link.ts";
 import { inSyncPartitionsOf, type RemoteReplica } from "../peers/remote_replica.ts";
 import type { PartitionSet } from "../placement/partition_set.ts";
@@ -48,13 +49,15 @@ export class SnapshotDownload {
   }
 
   /**
-   * Yields the files, whose names and contents the caller must verify.
+   * Yields the files, whose names and contents the caller must verify. A content is overwritten
+   * when the file after next is requested.
    *
    * @param onChunk receives the size of each chunk. It may throw to give up.
    */
   async *files(
     onChunk: (bytes: number) => void,
   ): AsyncGenerator<{ name: string; content: Buffer }> {
+    const ring = new BufferRing(2);
     for (let file = 0; ; file++) {
       const { name, fileBytes, content: firstChunk } = await this.#fetchChunk(file, 0);
       if (name === undefined) {
@@ -64,7 +67,7 @@ export class SnapshotDownload {
         throw new Error(`File ${file} of the snapshot is too large, with ${fileBytes} bytes`);
       }
 
-      const content = Buffer.allocUnsafe(fileBytes);
+      const content = ring.next(fileBytes);
       for (let offset = 0; offset < fileBytes;) {
         const chunk = offset === 0 ? firstChunk : (await this.#fetchChunk(file, offset)).content;
         if (chunk.length === 0 || offset + chunk.length > fileBytes) {

@@ -6,9 +6,6 @@ import { writeArchive } from "../snapshot/archive.ts";
 import { SNAPSHOT_FORMAT } from "../snapshot/metadata.ts";
 import { requireCluster } from "./execute.ts";
 
-/** Each chunk that the reader takes shows that it is alive. */
-const CHUNK_BYTES = 256 * 1024;
-
 /**
  * Yields a snapshot file. `signal` ends the wait for the peers.
  *
@@ -53,13 +50,10 @@ export async function* streamSnapshot(
       keys,
       bytes,
     } as const;
-    for await (const block of writeArchive(metadata, snapshot.files)) {
-      for (let start = 0; start < block.length; start += CHUNK_BYTES) {
-        const chunk = block.subarray(start, start + CHUNK_BYTES);
-        yield chunk;
-        snapshot.keepAlive();
-        task.advance(Math.min(chunk.length, task.total - task.done));
-      }
+    for await (const chunk of writeArchive(metadata, snapshot.files)) {
+      yield chunk;
+      snapshot.keepAlive();
+      task.advance(Math.min(chunk.length, task.total - task.done));
     }
 
     core.logger.info({ keys, bytes }, "sent a snapshot");

@@ -24,6 +24,9 @@ const MAX_ENTRY_BYTES = 512 * 1024 * 1024;
 /** A tar consists of blocks. Each entry has one as its header, and two empty ones mark the end. */
 const BLOCK_BYTES = 512;
 
+/** Each chunk that the reader takes shows that it is alive. */
+const CHUNK_BYTES = 256 * 1024;
+
 /** Constant, so that an unchanged table has the same header in every backup. */
 const HEADER_FIELDS = { mode: 0o600, mtime: new Date("2000-01-01T00:00:00Z") };
 
@@ -48,9 +51,10 @@ export async function* writeArchive(
   const pack = tar.pack();
   const add = (name: string, content: string | Buffer) =>
     new Promise<void>((resolve, reject) => {
-      pack
-        .entry({ name, ...HEADER_FIELDS }, content, (error) => (error ? reject(error) : resolve()))
-        .on("error", reject);
+      const bytes = typeof content === "string" ? Buffer.from(content) : content;
+      const header = { name, size: bytes.length, ...HEADER_FIELDS };
+      const entry = pack.entry(header, (error) => (error ? reject(error) : resolve()));
+      Readable.from(copyInChunks(bytes)).pipe(entry).on("error", reject);
     });
 
   async function addAll(): Promise<void> {
@@ -76,6 +80,13 @@ export async function* writeArchive(
   adding.then(finalize, finalize);
   yield* pack as AsyncIterable<Buffer>;
   await adding;
+}
+
+/** Makes copies, because the store reuses a file's buffer while chunks may wait for the reader. */
+function* copyInChunks(content: Buffer): Generator<Buffer> {
+  for (let start = 0; start < content.length; start += CHUNK_BYTES) {
+    yield Buffer.from(content.subarray(start, start + CHUNK_BYTES));
+  }
 }
 
 /**

@@ -1,6 +1,7 @@
 import { copyFile, type FileHandle, link, mkdir, open, readFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import process from "node:process";
+import type { BufferRing } from "../buffer_ring.ts";
 
 /**
  * Only the owner may use the directory. That also protects the files that LevelDB creates in it.
@@ -49,12 +50,32 @@ export async function linkOrCopy(file: string, target: string): Promise<void> {
   await syncFile(target);
 }
 
+/** Like `readFile`, into the next buffer of a ring. */
+export async function readInto(ring: BufferRing, file: string): Promise<Buffer> {
+  const handle = await open(file, "r");
+  try {
+    const buffer = ring.next((await handle.stat()).size);
+    let length = 0;
+    while (length < buffer.length) {
+      const { bytesRead } = await handle.read(buffer, length, buffer.length - length, length);
+      if (bytesRead === 0) {
+        break;
+      }
+      length += bytesRead;
+    }
+    return buffer.subarray(0, length);
+  } finally {
+    await handle.close();
+  }
+}
+
 /**
  * Returns undefined if the file is missing. Any other error is thrown, because it may be transient:
  * a file that cannot be read is not known to be damaged.
  */
-export function readIfExists(file: string): Promise<Buffer | undefined> {
-  return readFile(file).catch(({ code, message }: NodeJS.ErrnoException) => {
+export function readIfExists(file: string, ring?: BufferRing): Promise<Buffer | undefined> {
+  const content = ring === undefined ? readFile(file) : readInto(ring, file);
+  return content.catch(({ code, message }: NodeJS.ErrnoException) => {
     if (code === "ENOENT") {
       return undefined;
     }

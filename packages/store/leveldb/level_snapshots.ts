@@ -1,10 +1,11 @@
 // The snapshots of one database: where they are kept, and what follows if one finds damage.
 import { randomUUID } from "node:crypto";
 import { existsSync, realpathSync } from "node:fs";
-import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join, sep } from "node:path";
 import { DndError, invalidArgument } from "@dnd/api";
 import { type Pacer, setImmediate } from "@dnd/async";
+import { BufferRing } from "../buffer_ring.ts";
 import type {
   CommitPause,
   Database,
@@ -16,6 +17,7 @@ import { directorySize } from "../directory/directory_size.ts";
 import {
   createDirectories,
   PRIVATE_DIRECTORY_MODE,
+  readInto,
   syncDirectory,
 } from "../directory/durable_files.ts";
 import { SNAPSHOTS_DIRECTORY } from "../directory/store_directory.ts";
@@ -90,8 +92,9 @@ export class LevelSnapshots implements DatabaseSnapshots {
       );
     }
     await this.#create(directory, pause, async () => {
+      const ring = new BufferRing(1);
       for (const name of await listByNumber(directory, ".ldb")) {
-        await readVerified(directory, name, pacer);
+        await readVerified(directory, name, ring, pacer);
       }
     });
   }
@@ -99,8 +102,9 @@ export class LevelSnapshots implements DatabaseSnapshots {
   writeTemporary(pause: CommitPause): Promise<SnapshotFiles> {
     const { filesId } = this.#database;
     const directory = join(this.#path, SNAPSHOTS_DIRECTORY, randomUUID());
+    const ring = new BufferRing(2);
     const take = (name: string, pacer: Pacer) =>
-      readVerified(directory, name, pacer)
+      readVerified(directory, name, ring, pacer)
         .finally(() => remove(join(directory, name)))
         .catch((error: unknown) => this.#fail(error, filesId));
 
@@ -167,8 +171,13 @@ async function claimDirectory(directory: string): Promise<void> {
   await syncDirectory(dirname(directory));
 }
 
-async function readVerified(directory: string, name: string, pacer: Pacer): Promise<Buffer> {
-  const content = await readFile(join(directory, name));
+async function readVerified(
+  directory: string,
+  name: string,
+  ring: BufferRing,
+  pacer: Pacer,
+): Promise<Buffer> {
+  const content = await readInto(ring, join(directory, name));
   await verify(name, content, pacer);
   return content;
 }

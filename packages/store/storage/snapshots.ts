@@ -27,7 +27,10 @@ export interface SnapshotStream {
   readonly keyCount: number;
   /** For how long commits were paused. */
   readonly pauseMs: number;
-  /** Yields each file once it is verified. Throws if it is damaged, or the stream was revoked. */
+  /**
+   * Yields each file once it is verified. Throws if it is damaged, or the stream was revoked. Its
+   * content is overwritten when the file after next is requested.
+   */
   readonly files: AsyncIterable<{ name: string; content: Buffer }>;
   /** Aborts when the stream is closed or revoked. */
   readonly signal: AbortSignal;

@@ -7,6 +7,7 @@
 import { mkdir, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { performance, type TaskList } from "@dnd/async";
+import { BufferRing } from "../../buffer_ring.ts";
 import { linkOrCopy, readIfExists } from "../../directory/durable_files.ts";
 import { WITNESS_FILE } from "../../directory/witness_file.ts";
 import { listByNumber, readManifest } from "../format/manifest.ts";
@@ -57,10 +58,11 @@ export async function findFileDamage(
   }
 
   const deadline = performance.now() + tableTimeLimitMs;
+  const ring = new BufferRing(1);
   const unchecked = [...tables];
   while (unchecked.length > 0 && performance.now() < deadline) {
     for (const [name, size] of unchecked.splice(Math.random() * unchecked.length, 1)) {
-      const table = await readIfExists(join(directory, name));
+      const table = await readIfExists(join(directory, name), ring);
       if (table?.length !== size || salvageTable(table) !== "intact") {
         return { description: `the table ${name} is damaged`, needsRepair: table?.length !== size };
       }
@@ -72,10 +74,11 @@ export async function findFileDamage(
 /** Checks the tables of an open database in short steps, and yields false for damage. */
 export async function* verifyTables(directory: string, tasks: TaskList): AsyncGenerator<boolean> {
   const names = [...((await readManifest(directory))?.tables.keys() ?? [])];
+  const ring = new BufferRing(1);
   const task = tasks.start("table-check", names.length);
   try {
     for (const name of names) {
-      const table = await readIfExists(join(directory, name));
+      const table = await readIfExists(join(directory, name), ring);
       if (table === undefined) {
         // A compaction removes a table from the manifest before it deletes the file. A missing
         // table is therefore damage only if the manifest still lists it.

@@ -1,0 +1,34 @@
+// Works around two costs in V8. Both affect the whole process, so an embedded node does without.
+import { executionAsyncResource } from "node:async_hooks";
+import process from "node:process";
+import { setFlagsFromString } from "node:v8";
+
+const retained: object[] = [];
+
+/** Call this once, when the process starts. */
+export function tuneV8(): void {
+  // Bun does not use V8, and warns about these calls.
+  if (!("bun" in process.versions)) {
+    keepNextTickOptimized();
+    freeBuffersPromptly();
+  }
+}
+
+/**
+ * Node.js calls `process.nextTick` a dozen times for each HTTP request, and creates a small object
+ * each time. A full garbage collection that finds none of these objects alive also frees their
+ * hidden class. After a few such collections, V8 stops optimizing the function for good, and it
+ * then takes several percent of a node's CPU time. Keeping one of the objects alive prevents that.
+ */
+function keepNextTickOptimized(): void {
+  process.nextTick(() => retained.push(executionAsyncResource()));
+}
+
+/**
+ * By default, V8 frees dead buffers in the background, so they still count when a minor collection
+ * ends. While a node sends or receives files, almost every minor collection would then start a full
+ * one, and those would take most of its CPU time.
+ */
+function freeBuffersPromptly(): void {
+  setFlagsFromString("--no-concurrent-array-buffer-sweeping");
+}
