@@ -6,6 +6,7 @@ import { SimulatedCluster } from "../cluster/cluster.ts";
 import { assertBecomesHealthy } from "../cluster/health.ts";
 import { passHours, skipHours } from "../cluster/hours.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
+import type { CopyMethod } from "../cluster/snapshots.ts";
 import { invariant } from "../invariant_violation.ts";
 import { pick, randomInt } from "../prng.ts";
 import { randomClockOffsetMs } from "../random/nemesis.ts";
@@ -21,6 +22,7 @@ const FAULTS_PER_EPISODE = 6;
 export interface ChurnSummary {
   hours: number;
   replacedMembers: number;
+  installedSnapshots: number;
   quarantinedEntries: number;
 }
 
@@ -30,7 +32,7 @@ export interface ChurnSummary {
  *
  * @throws {InvariantViolation} if the cluster breaks a guarantee
  */
-export function churnRun(seed: number): Promise<ChurnSummary> {
+export function churnRun(seed: number, copyMethod: CopyMethod = "keys"): Promise<ChurnSummary> {
   return inVirtualTime(seed, async () => {
     const startedAt = Date.now();
     const hasGroups = seed % 4 === 1;
@@ -38,6 +40,7 @@ export function churnRun(seed: number): Promise<ChurnSummary> {
     const cluster = new SimulatedCluster({
       size,
       replicationFactor: 3,
+      copyMethod,
       groups: hasGroups ? [..."aaabbb"] : undefined,
       clockOffsetsMs: Array.from({ length: size }, randomClockOffsetMs),
       replaceAfterMs: seed % 3 === 0 ? undefined : 3 * SECOND_MS,
@@ -82,6 +85,7 @@ export function churnRun(seed: number): Promise<ChurnSummary> {
     return {
       hours: Math.floor((Date.now() - startedAt) / HOUR_MS),
       replacedMembers: cluster.replacedIds.size,
+      installedSnapshots: cluster.installedSnapshots,
       quarantinedEntries: cluster.nodes.reduce((sum, node) => sum + node.quarantinedCount, 0),
     };
   });

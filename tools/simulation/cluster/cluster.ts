@@ -4,6 +4,7 @@ import { SimulatedMembership } from "./membership.ts";
 import { SimulatedNetwork } from "./network.ts";
 import { SimulatedNode } from "./node.ts";
 import { assertSafeToPurge } from "./purge_check.ts";
+import { type CopyMethod, LARGE_BYTES } from "./snapshots.ts";
 
 const DECOMMISSION_TIMEOUT_MS = 30 * SECOND_MS;
 
@@ -22,6 +23,8 @@ export interface ClusterOptions {
   replaceAfterMs?: number | undefined;
   /** Whether the nodes behave as if they had no data directory. Default: false. */
   isEphemeral?: boolean | undefined;
+  /** Default: `keys`. */
+  copyMethod?: CopyMethod | undefined;
 }
 
 interface AddNodeOptions {
@@ -35,6 +38,7 @@ export class SimulatedCluster {
   readonly network: SimulatedNetwork;
   /** The members that automatic re-replication has ever removed. */
   readonly replacedIds: Set<string> = new Set();
+  installedSnapshots = 0;
   readonly #membership: SimulatedMembership;
   readonly #options: ClusterOptions;
   #nodes: readonly SimulatedNode[] = [];
@@ -76,6 +80,7 @@ export class SimulatedCluster {
       group,
       onReplace: (id) => this.replacedIds.add(id),
       onPurge: (header) => assertSafeToPurge(node, header, this.#nodes),
+      onSnapshotInstall: () => this.installedSnapshots++,
       onStart: async () => {
         if (isFounder && !node.hasClusterId) {
           await node.found();
@@ -84,6 +89,7 @@ export class SimulatedCluster {
       },
     });
 
+    node.snapshotBytes = this.#options.copyMethod === "files" ? LARGE_BYTES : undefined;
     this.#nodes = [...this.#nodes, node];
     return node;
   }

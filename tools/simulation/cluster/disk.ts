@@ -14,6 +14,16 @@ type Changes = Map<string, Buffer | undefined>;
 /** A key has a row for its value, unless it is deleted, and a row in the index. */
 export type RowKind = "value" | "index";
 
+export type Row = [name: string, content: Buffer];
+
+/** The copies of a disk share their buffers, and so their rot. */
+const rottenContents = new WeakSet<Buffer>();
+
+/** Whether a row would fail the checksum of its table. */
+export function isRotten([, content]: Row): boolean {
+  return rottenContents.has(content);
+}
+
 /**
  * An in-memory Level database. Batches are atomic and take a few milliseconds, so a crash can occur
  * before a batch is durable, or after it is durable but before the writer has been told.
@@ -39,6 +49,7 @@ export class SimulatedDisk implements Level {
   readonly #log: Changes[] = [];
   #witnessRecord: Uint8Array | undefined;
   #state: "open" | "closed" | "crashed" = "open";
+  #replacementCount = 0;
 
   constructor(log: readonly Changes[] = [], witnessRecord?: Uint8Array) {
     this.#witnessRecord = witnessRecord;
@@ -69,6 +80,18 @@ export class SimulatedDisk implements Level {
   crash(): SimulatedDisk {
     this.#state = "crashed";
     return this.copy();
+  }
+
+  get rows(): Row[] {
+    return [...this.#rows];
+  }
+
+  /** Replaces all rows in one atomic step, which ends the open iterators. */
+  replaceRows(rows: readonly Row[]): void {
+    const changes: Changes = new Map(this.rows.map(([name]) => [name, undefined]));
+    rows.forEach(([name, content]) => changes.set(name, content));
+    this.#apply(changes);
+    this.#replacementCount++;
   }
 
   /** The keys in the index, including those of tombstones and registers. */
@@ -102,6 +125,7 @@ export class SimulatedDisk implements Level {
       row[row.length - 1] = (row.at(-1) ?? 0) + 1;
       this.#apply(new Map([[name, row]]));
       this.rottedKeys.add(key);
+      rottenContents.add(row);
     }
   }
 
@@ -166,6 +190,7 @@ export class SimulatedDisk implements Level {
   iterator(options: object): ReturnType<Level["iterator"]> {
     const { gte, lt } = options as { gte: string; lt: string };
     const isFailing = this.shouldFailRead("scan", gte);
+    const replacementCount = this.#replacementCount;
     const remaining = [...this.#rows]
       .filter(([key]) => key >= gte && key < lt)
       .sort(([a], [b]) => (a < b ? -1 : 1))
@@ -174,6 +199,9 @@ export class SimulatedDisk implements Level {
     return {
       nextv: async (count) => {
         this.#assertOpen();
+        if (replacementCount !== this.#replacementCount) {
+          throw new InjectedFault("The iterator was closed with its database");
+        }
         if (isFailing && remaining.length < count) {
           throw readError();
         }

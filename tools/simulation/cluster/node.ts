@@ -9,6 +9,7 @@ import { SimulatedDisk } from "./disk.ts";
 import { assertNoProgrammingError, InjectedFault } from "./errors.ts";
 import { MemberTable } from "./member_table.ts";
 import type { SimulatedNetwork } from "./network.ts";
+import { SimulatedSnapshots, type SnapshotStep } from "./snapshots.ts";
 
 interface NodeOptions {
   network: SimulatedNetwork;
@@ -25,6 +26,7 @@ interface NodeOptions {
   onReplace: (id: string) => void;
   /** Called before this node deletes a record without a tombstone, except for a quarantine. */
   onPurge: (header: EntryHeader) => void;
+  onSnapshotInstall: () => void;
   /** Called when a process has started, to found the cluster or to contact the seeds. */
   onStart: () => Promise<void>;
 }
@@ -33,6 +35,7 @@ interface NodeOptions {
 interface Process extends WorkContext {
   map: VersionedMap;
   replicator: Replicator;
+  snapshots: SimulatedSnapshots | undefined;
   isJoining: boolean;
   isRejoining: boolean;
 }
@@ -65,6 +68,12 @@ export class SimulatedNode {
   saveLatencyMs = 0;
   /** Whether the disk has no space for values. */
   isDiskFull = false;
+  /** The size that its store claims. A process that starts without one has no snapshots. */
+  snapshotBytes: number | undefined;
+  /** Runs at each step of a snapshot, which it may delay or fail. */
+  onSnapshotStep: (step: SnapshotStep) => void | Promise<void> = () => {};
+  /** For each snapshot that it has tried to fetch: `installed`, or the message of the failure. */
+  readonly snapshotResults: string[] = [];
   /** The stores that its quarantines have filled, the oldest first. */
   readonly quarantineDisks: SimulatedDisk[] = [];
   /** How many quarantined entries the node has reported. */
@@ -114,12 +123,18 @@ export class SimulatedNode {
     return this.#runningProcess().tasks;
   }
 
+  get snapshots(): SimulatedSnapshots | undefined {
+    return this.#process?.snapshots;
+  }
+
   /** Starts a new process on the node's disk. */
   async start(): Promise<void> {
     const { network, replicationFactor, replaceAfterMs, isEphemeral } = this.#options;
     const clock = new Clock({ wallClock: () => Date.now() + this.clockOffsetMs });
     const work = { pacer: new Pacer(), tasks: new TaskList() };
-    const map = await VersionedMap.open(this.disk, { ...work, clock, witness: this.disk.witness });
+    const { witness } = this.disk;
+    const snapshots = this.snapshotBytes === undefined ? undefined : new SimulatedSnapshots(this);
+    const map = await VersionedMap.open(this.disk, { ...work, clock, witness, snapshots });
     map.disk.availableBytes = async () => (this.isDiskFull ? 0 : Infinity);
 
     const purge = map.purge.bind(map);
@@ -185,7 +200,15 @@ export class SimulatedNode {
     });
     replicator.events.on("syncFailure", ({ error }) => assertNoProgrammingError(error));
     replicator.events.on("quarantine", ({ count }) => (this.quarantinedCount += count));
-    this.#process = { ...work, map, replicator, isJoining: false, isRejoining: false };
+    replicator.events.on("snapshotInstall", () => {
+      this.snapshotResults.push("installed");
+      this.#options.onSnapshotInstall();
+    });
+    replicator.events.on("snapshotFailure", ({ error }) => {
+      assertNoProgrammingError(error);
+      this.snapshotResults.push(error.message);
+    });
+    this.#process = { ...work, map, replicator, snapshots, isJoining: false, isRejoining: false };
     replicator.membership.membersChanged();
     await this.#options.onStart();
   }

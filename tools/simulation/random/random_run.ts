@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { SimulatedCluster } from "../cluster/cluster.ts";
 import { randomGroup } from "../cluster/groups.ts";
+import type { CopyMethod } from "../cluster/snapshots.ts";
 import { chance, pick, randomInt } from "../prng.ts";
 import { inVirtualTime, MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
 import { Checker } from "./checker.ts";
@@ -22,6 +23,7 @@ export interface RunSummary {
   linearizedOperations: number;
   /** How many members automatic re-replication removed. */
   replacedMembers: number;
+  installedSnapshots: number;
   /** The length of the run in virtual time. */
   durationMs: number;
   /**
@@ -36,9 +38,10 @@ export interface RunSummary {
  * repairs the faults, and checks that the replicas converge without losing an acknowledged write.
  *
  * @param seed an integer that determines the whole run
+ * @param copyMethod how an empty node gets its data
  * @throws {InvariantViolation} if the cluster breaks a guarantee
  */
-export function randomRun(seed: number): Promise<RunSummary> {
+export function randomRun(seed: number, copyMethod: CopyMethod = "keys"): Promise<RunSummary> {
   return inVirtualTime(seed, async () => {
     const startedAt = Date.now();
     const hasGroups = seed % 4 === 0;
@@ -50,6 +53,7 @@ export function randomRun(seed: number): Promise<RunSummary> {
       clockOffsetsMs,
       groups: hasGroups ? Array.from({ length: size }, randomGroup) : undefined,
       replicationFactor: 3,
+      copyMethod,
       replaceAfterMs: pick(REPLACEMENT_DELAYS_MS),
     });
     const checker = new Checker(cluster);
@@ -60,7 +64,12 @@ export function randomRun(seed: number): Promise<RunSummary> {
     });
 
     const traffic = createHash("sha1");
-    cluster.network.onResponse = ({ body }, response) => void traffic.update(body).update(response);
+    cluster.network.onResponse = ({ name, body }, response) => {
+      // Hash only the size of a snapshot's messages, which contain its random id and the store's.
+      for (const message of [body, response]) {
+        traffic.update(name.endsWith("Snapshot") ? String(message.length) : message);
+      }
+    };
 
     if (chance(1 / 2)) {
       // The faults begin while the cluster is forming. Nodes that start before the founder have
@@ -87,6 +96,7 @@ export function randomRun(seed: number): Promise<RunSummary> {
       acknowledgedWrites: checker.acknowledgedWrites,
       linearizedOperations: checker.race.count("ok") + checker.race.count("refused"),
       replacedMembers: cluster.replacedIds.size,
+      installedSnapshots: cluster.installedSnapshots,
       durationMs: Date.now() - startedAt,
       // A late response may still be added, which a finalized hash would refuse.
       trafficDigest: traffic.copy().digest("hex"),

@@ -1,6 +1,7 @@
 import type { ReplicationFactor } from "@dnd/replication";
 import { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
+import type { CopyMethod } from "../cluster/snapshots.ts";
 import { inVirtualTime, SECOND_MS, sleep } from "../virtual_time.ts";
 
 /** Gossip runs on the full second, so the extra half starts a scenario between two ticks. */
@@ -35,6 +36,8 @@ export interface Scenario {
   clockOffsetsMs?: readonly number[];
   /** Whether the nodes behave as if they had no data directory. Default: false. */
   isEphemeral?: boolean;
+  /** How an empty node gets its data. Default: `keys`. */
+  copyMethod?: CopyMethod;
   /** If true, the script starts the nodes itself. By default, the cluster has already formed. */
   isColdStart?: boolean;
   /** The script. It receives the cluster and its initial nodes. */
