@@ -29,6 +29,9 @@ const SPACE_FACTOR = 1.25;
 /** Far less than the week after which a tombstone goes even while the horizon is held. */
 const MAX_AGE_MS = 24 * HOUR_MS;
 
+/** A bootstrap by keys has many short cycles, and a peer's size changes slowly. */
+const ASK_INTERVAL_MS = 30_000;
+
 /** Runs a function while no maintenance cycle does, so that no session or handoff overlaps it. */
 export type BetweenCycles = <T>(run: () => Promise<T>) => Promise<T>;
 
@@ -78,6 +81,8 @@ function wantsMost(wantedCount: number, partitionCount: number): boolean {
 export class FileCopy {
   readonly #context: NodeContext;
   readonly #options: FileCopyOptions;
+  /** When each peer last stated its size during this bootstrap. */
+  readonly #askedAt = new Map<string, number>();
   #state: State = { name: "idle" };
 
   constructor(context: NodeContext, options: FileCopyOptions) {
@@ -91,10 +96,11 @@ export class FileCopy {
 
   /** Looks for a source, and starts the copy in the background if it pays. */
   async startIfWorthwhile(signal: AbortSignal): Promise<void> {
-    const { map, events } = this.#context;
+    const { map, events, quarantine } = this.#context;
     const wanted = ALL_PARTITIONS.filter((partition) => isWanted(this.#context, partition));
-    if (this.#state.name === "spent" && wanted.length === 0) {
+    if (this.#state.name !== "running" && wanted.length === 0) {
       this.#state = { name: "idle" };
+      this.#askedAt.clear();
     }
 
     const canInstall =
@@ -104,7 +110,10 @@ export class FileCopy {
     }
 
     const source = await this.#chooseSource(wanted, signal);
-    if (source !== undefined) {
+    if (quarantine.isOutdated) {
+      // The responses have brought a new horizon. Save the attempt for after the quarantine.
+      this.#askedAt.clear();
+    } else if (source !== undefined) {
       const attempt = new Attempt(this.#context, source, signal);
       const ended = attempt
         .run(this.#options)
@@ -132,12 +141,14 @@ export class FileCopy {
     const ask = async (peer: Peer) => {
       const registered = placement.routingTable.partitionsOf(peer.id);
       const shared = wanted.filter((partition) => registered.has(partition));
-      if (!wantsMost(shared.length, registered.size)) {
+      const isDue = performance.now() - (this.#askedAt.get(peer.id) ?? -Infinity) > ASK_INTERVAL_MS;
+      if (!isDue || !wantsMost(shared.length, registered.size)) {
         return;
       }
 
       // Only the sizes matter, so ask for few digests. The call also delivers the registration.
       const response = await rpc.to(peer).call("GetDigests", { partitions: [0] }, { signal });
+      this.#askedAt.set(peer.id, performance.now());
       const inSync = inSyncPartitionsOf(response);
       sources.push({
         peer,
@@ -163,17 +174,17 @@ class Attempt {
   readonly #source: Source;
   readonly #signal: AbortSignal;
   /** What held before the snapshot was taken. */
-  readonly #start: { at: number; time: number; epoch: number; repairedAt: number };
+  readonly #start: { at: number; time: number; repairedAt: number };
   readonly #hasKeptState: (partition: number) => boolean;
   /** The partitions to install. The list only shrinks. */
   #partitions: number[];
 
   constructor(context: NodeContext, source: Source, signal: AbortSignal) {
-    const { clock, epoch, repairedAt } = context.map;
+    const { clock, repairedAt } = context.map;
     this.#context = context;
     this.#source = source;
     this.#signal = signal;
-    this.#start = { at: performance.now(), time: clock.now(), epoch, repairedAt };
+    this.#start = { at: performance.now(), time: clock.now(), repairedAt };
     this.#hasKeptState = context.placement.states.watch();
     this.#partitions = ALL_PARTITIONS.filter((partition) => isWanted(context, partition));
   }
@@ -268,7 +279,8 @@ class Attempt {
   }
 
   /**
-   * Drops the partitions that may no longer be installed, and returns the others.
+   * Drops the partitions that may no longer be installed, and returns the others. The snapshot
+   * itself watches the epoch of the store.
    *
    * @throws {Error} if the whole snapshot must be given up
    */
@@ -280,9 +292,6 @@ class Attempt {
     // A bootstrap blocks repair passes, so a new `repairedAt` shows a quarantine that has ended.
     if (quarantine.isOutdated || quarantine.isRejoining || map.repairedAt !== start.repairedAt) {
       throw new Error("The cluster has gone on without this node since the snapshot was taken");
-    }
-    if (map.epoch !== start.epoch) {
-      throw new Error("This node's store has had to recover since the snapshot was taken");
     }
     // Use both clocks: the monotonic one stands still while the machine is suspended.
     if (Math.max(performance.now() - start.at, map.clock.now() - start.time) > MAX_AGE_MS) {
