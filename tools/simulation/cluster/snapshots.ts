@@ -62,7 +62,7 @@ export class SimulatedSnapshots implements DatabaseSnapshots {
     const rows = await pause(async () => this.#disk.rows);
     const tables = Array.from({ length: FILE_COUNT }, (_, file) => {
       const part = rows.filter((_row, position) => position % FILE_COUNT === file);
-      return { content: encodeRows(part), isIntact: !part.some(isRotten) };
+      return { rows: part, content: encodeRows(part) };
     });
 
     const files: SnapshotFiles = {
@@ -71,9 +71,12 @@ export class SimulatedSnapshots implements DatabaseSnapshots {
       take: async (name) => {
         await this.#step("read");
         const table = tables[Number(name)];
-        if (table?.isIntact !== true) {
+        if (table === undefined || table.rows.some(isRotten)) {
           await this.#host.findCorruption();
           throw new DndError("storage-failed", `Cannot take a snapshot: file ${name} is damaged`);
+        }
+        if (table.rows.some(([rowName]) => this.#disk.shouldFailRead("get", rowName))) {
+          throw new DndError("storage-failed", "Cannot take a snapshot: I/O error");
         }
         return table.content;
       },

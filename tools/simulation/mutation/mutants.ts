@@ -7,6 +7,7 @@
 import { BACKUP_MUTANTS } from "./backup_mutants.ts";
 import { CONSENSUS_MUTANTS } from "./consensus_mutants.ts";
 import { DAMAGE_MUTANTS } from "./damage_mutants.ts";
+import { FILE_COPY_MUTANTS } from "./file_copy_mutants.ts";
 import { FOUNDING_MUTANTS } from "./founding_mutants.ts";
 import { GROUP_MUTANTS } from "./group_mutants.ts";
 import { HORIZON_MUTANTS } from "./horizon_mutants.ts";
@@ -554,6 +555,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   ...FOUNDING_MUTANTS,
   ...GROUP_MUTANTS,
   ...BACKUP_MUTANTS,
+  ...FILE_COPY_MUTANTS,
   ...HORIZON_MUTANTS,
   ...STORAGE_MUTANTS,
   ...DAMAGE_MUTANTS,

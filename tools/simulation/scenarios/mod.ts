@@ -9,6 +9,7 @@ import { DATA_LOSS_SCENARIOS } from "./data_loss.ts";
 import { DIGEST_READ_SCENARIOS } from "./digest_reads.ts";
 import { FAILING_LINK_SCENARIOS } from "./failing_links.ts";
 import { FAILING_READ_SCENARIOS } from "./failing_reads.ts";
+import { FILE_COPY_SCENARIOS } from "./file_copy.ts";
 import { FOUNDING_SCENARIOS } from "./founding.ts";
 import { FULL_DISK_SCENARIOS } from "./full_disks.ts";
 import { GROUP_SCENARIOS } from "./groups.ts";
@@ -30,10 +31,11 @@ import { REGISTER_SCENARIOS } from "./registers.ts";
 import { REPLACEMENT_SCENARIOS } from "./replacement.ts";
 import { REVEALED_VALUE_SCENARIOS } from "./revealed_values.ts";
 import { RUN_SCENARIOS } from "./runs.ts";
-import type { Scenario } from "./scenario.ts";
+import { type Scenario, withFiles } from "./scenario.ts";
 import { SLOPPY_UPDATE_SCENARIOS } from "./sloppy_updates.ts";
 import { SLOW_BOOTSTRAP_SCENARIOS } from "./slow_bootstraps.ts";
 import { SLOW_REPLICA_SCENARIOS } from "./slow_replicas.ts";
+import { SNAPSHOT_INSTALL_SCENARIOS } from "./snapshot_install.ts";
 import { STARTUP_SCENARIOS } from "./startup.ts";
 import { STORAGE_SCENARIOS } from "./storage.ts";
 import { TOMBSTONE_TRANSFER_SCENARIOS } from "./tombstone_transfers.ts";
@@ -41,8 +43,7 @@ import { UNREADABLE_KEY_SCENARIOS } from "./unreadable_keys.ts";
 import { UPDATE_SCENARIOS } from "./updates.ts";
 import { WITHDRAWAL_SCENARIOS } from "./withdrawal.ts";
 
-/** The scenarios of all topics. */
-export const SCENARIOS: readonly Scenario[] = [
+const TOPIC_SCENARIOS: readonly Scenario[] = [
   ...CONSISTENCY_SCENARIOS,
   ...QUORUM_LIST_SCENARIOS,
   ...NARROW_LINK_SCENARIOS,
@@ -59,6 +60,8 @@ export const SCENARIOS: readonly Scenario[] = [
   ...SLOW_BOOTSTRAP_SCENARIOS,
   ...GROUP_SCENARIOS,
   ...BULK_COPY_SCENARIOS,
+  ...FILE_COPY_SCENARIOS,
+  ...SNAPSHOT_INSTALL_SCENARIOS,
   ...TOMBSTONE_TRANSFER_SCENARIOS,
   ...PURGE_SCENARIOS,
   ...PACING_SCENARIOS,
@@ -84,4 +87,25 @@ export const SCENARIOS: readonly Scenario[] = [
   ...DATA_LOSS_SCENARIOS,
   ...REVEALED_VALUE_SCENARIOS,
   ...BACKUP_SCENARIOS,
+];
+
+/** These scenarios fill an empty node, and hold for either method. */
+const IDS_WITH_FILES = [
+  "scale-up-during-outage",
+  "bootstrap-from-minority",
+  "tombstones-on-join",
+  "tombstones-to-replaced-disk",
+  "repair-during-sweep",
+  "growth-with-slow-disks",
+  "growth-with-slow-newcomer",
+  "snapshot-of-sole-member",
+  "rot-after-bootstrap-sessions",
+  "unreadable-on-source-bootstrap",
+  "full-disk-bootstrap",
+];
+
+/** The scenarios of all topics. */
+export const SCENARIOS: readonly Scenario[] = [
+  ...TOPIC_SCENARIOS,
+  ...TOPIC_SCENARIOS.filter(({ id }) => IDS_WITH_FILES.includes(id)).map(withFiles),
 ];

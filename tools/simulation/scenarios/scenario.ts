@@ -2,6 +2,7 @@ import type { ReplicationFactor } from "@dnd/replication";
 import { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import type { CopyMethod } from "../cluster/snapshots.ts";
+import { invariant } from "../invariant_violation.ts";
 import { inVirtualTime, SECOND_MS, sleep } from "../virtual_time.ts";
 
 /** Gossip runs on the full second, so the extra half starts a scenario between two ticks. */
@@ -42,6 +43,21 @@ export interface Scenario {
   isColdStart?: boolean;
   /** The script. It receives the cluster and its initial nodes. */
   run(cluster: SimulatedCluster, nodes: Nodes): Promise<void>;
+}
+
+/** Returns a variant of a scenario in which empty nodes fetch files. At least one must try. */
+export function withFiles(scenario: Scenario): Scenario {
+  return {
+    ...scenario,
+    id: `${scenario.id}-with-files`,
+    title: `${scenario.title} (with files)`,
+    copyMethod: "files",
+    async run(cluster, nodes) {
+      await scenario.run(cluster, nodes);
+      const hasTried = cluster.nodes.some(({ snapshotResults }) => snapshotResults.length > 0);
+      invariant(hasTried, "No node has tried a file copy");
+    },
+  };
 }
 
 /**
