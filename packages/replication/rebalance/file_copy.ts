@@ -136,8 +136,13 @@ export class FileCopy {
   /** Chooses the source with the most wanted partitions, and of those the first to respond. */
   async #chooseSource(wanted: number[], signal: AbortSignal): Promise<Source | undefined> {
     const { map, placement, rpc } = this.#context;
-    const sources: Source[] = [];
+    const availableBytes = await map.disk.availableBytes();
+    // Ask nobody while no snapshot could fit, so that all are due as soon as space is freed.
+    if (availableBytes < MIN_SOURCE_BYTES) {
+      return undefined;
+    }
 
+    const sources: Source[] = [];
     const ask = async (peer: Peer) => {
       const registered = placement.routingTable.partitionsOf(peer.id);
       const shared = wanted.filter((partition) => registered.has(partition));
@@ -161,7 +166,7 @@ export class FileCopy {
     // Skip a peer that fails. The session that follows reports it, and the next cycle asks again.
     await Promise.allSettled(placement.livePeers.map(ask));
 
-    const local = { recordCount: map.recordCount, availableBytes: await map.disk.availableBytes() };
+    const local = { recordCount: map.recordCount, availableBytes };
     return sources
       .filter((source) => isWorthwhile(source, local))
       .sort((a, b) => b.wantedCount - a.wantedCount)[0];
