@@ -8,6 +8,7 @@ const FILES = [
   "e2e/dist/membership/joining",
   "e2e/dist/membership/leave",
   "e2e/dist/membership/replacement",
+  "e2e/dist/file_copy/replaced_disk",
   "e2e/dist/consensus/cut_link",
   "e2e/dist/faults/fenced_counter",
   "e2e/dist/faults/paused_replicas",

@@ -29,6 +29,7 @@ export {
 export { Disk, type DiskOptions } from "./disk.ts";
 export { DND_BIN, readReadyLine, runDnd, storePath } from "./dnd_command.ts";
 export { type Fault, FAULTS } from "./faults.ts";
+export { fileCopyOutcomes, writeBallast } from "./file_copy.ts";
 export { type Host, localHost, randomLoopbackAddress } from "./host.ts";
 export {
   canCreateNamespaces,
