@@ -1,13 +1,17 @@
 // What must work in every mix of versions, apart from the reads and writes that Porcupine checks.
 // A change that adds an RPC or a field adds a check that makes nodes send it.
 import assert from "node:assert/strict";
+import { devNull } from "node:os";
 import {
-  type Cluster,
+  Cluster,
   DEADLINE_MS,
   eventually,
+  fileCopyOutcomes,
   type NodeProcess,
   sample,
+  startCluster,
   waitUntilSettled,
+  writeBallast,
 } from "@dnd/harness";
 import { Redis } from "ioredis";
 
@@ -112,5 +116,32 @@ export const CHECKS: Record<string, (stage: Stage) => Promise<void>> = {
 
     await cluster.removeNode(node);
     await waitUntilSettled(cluster.nodes);
+  },
+
+  async "a large node fills an empty one of the other version"({ cluster, replaced }) {
+    const other = cluster.nodes.find(({ bin }) => bin !== replaced.bin);
+    if (other === undefined || replaced !== cluster.nodes[0]) {
+      return;
+    }
+
+    // Use a separate cluster, because this much data would slow down all the other checks.
+    await using pair = new Cluster({ flags: ["--profile=local"] });
+    const source = pair.define("source", { bin: replaced.bin, logFile: devNull });
+    const receiver = pair.define("receiver", { bin: other.bin, logFile: devNull });
+    await startCluster([source]);
+    const values = await writeBallast(source);
+    await receiver.start([source]);
+    await waitUntilSettled([source, receiver]);
+
+    // Files are used if both versions can. Otherwise keys are, without a failed attempt.
+    assert.deepEqual(
+      fileCopyOutcomes(receiver).filter((outcome) => outcome !== "installed"),
+      [],
+    );
+    await source.stop();
+    for (const [key, value] of values) {
+      const copy = await receiver.client.get<Uint8Array>(key, { r: "one" });
+      assert(copy !== undefined && value.equals(copy), `${key} was not copied`);
+    }
   },
 };
