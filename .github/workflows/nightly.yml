@@ -32,6 +32,7 @@ jobs:
           - simulation:mutants
           - chaos:linearizability -- --rounds 5
           - chaos:linearizability -- --redis-cluster
+          - chaos:file-copy
           - chaos:availability
           - chaos:recovery
           - chaos:links

@@ -20,7 +20,8 @@ export function report(
   return recovery.hasRecovered ? exitCode : EXIT_VIOLATION;
 }
 
-function reportHistory(operations: readonly Operation[], verdict: Verdict): number {
+/** Like {@linkcode report}, for an experiment without a recovery check. */
+export function reportHistory(operations: readonly Operation[], verdict: Verdict): number {
   const count = (type: string, outcome: string) =>
     operations.filter((other) => other.type === type && other.outcome === outcome).length;
   const row = (type: string) =>
