@@ -160,8 +160,8 @@ export interface Ring {
   /** The number of partitions that have no reachable in-sync replica. */
   unavailablePartitions: number;
   /**
-   * The number of partitions for which quorum requests fail now. A member whose disk is full or
-   * stalled counts as failed, although it may still serve reads.
+   * The number of partitions for which quorum requests on a key fail now. A member whose disk is
+   * full or stalled counts as failed, although it may still serve reads.
    */
   partitionsWithoutQuorum: number;
   /**

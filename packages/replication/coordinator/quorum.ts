@@ -1,6 +1,6 @@
 // Quorums (Dynamo, section 4.5).
 //
-// Unlike Dynamo's sloppy quorums, these are strict: only in-sync replicas count, so any two quorums
+// Unlike Dynamo's sloppy quorums, these are strict: no fallback counts in them, so any two quorums
 // of a partition intersect. That also holds during rebalancing, because a quorum is a majority of
 // all members that the routing table lists for the partition, old and new. rebalance/transfer.ts
 // has the other half of the argument. While too few replicas are in sync, all replicas together are
@@ -237,6 +237,7 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
   #startOver(): void {
     this.#askedAt = this.#context.placement.routingTable.changeCount;
     this.responses.clear();
+    this.errors.clear();
     this.#retryAt.clear();
     this.#firstChoice = undefined;
   }

@@ -9,9 +9,6 @@
 // pass, and wait while it runs. The cursor is a key, so after a failure another replica can
 // continue. It is saved with the placement, so a node that restarts continues as well.
 //
-// If a partition loses its majority during a pass, its sessions resume. The pass goes on beside
-// them, because after a brief outage the source would otherwise have to scan its values again.
-//
 // An almost empty node first tries to fetch a replica's files instead. See file_copy.ts.
 import { performance, SLICE_ENTRIES, type Task } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
@@ -19,7 +16,6 @@ import type { SyncResult } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../context.ts";
 import { displayName, type Peer } from "../peer.ts";
 import { inSyncPartitionsOf } from "../peers/remote_replica.ts";
-import type { ReportTable } from "../peers/report_table.ts";
 import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
 import { mergeReplicated } from "../replica/write.ts";
 import { type BetweenCycles, FileCopy, isWanted } from "./file_copy.ts";
@@ -50,7 +46,6 @@ interface CopyPass {
 export class BulkCopy {
   readonly files: FileCopy;
   readonly #context: NodeContext;
-  readonly #reports: ReportTable;
   /** Where the partitions continue whose pass was interrupted. Undefined once it is complete. */
   readonly #cursors = new Map<number, string | undefined>();
   #savedAt = -Infinity;
@@ -59,9 +54,8 @@ export class BulkCopy {
   #task: Task | undefined;
   #running: Promise<void> | undefined;
 
-  constructor(context: NodeContext, reports: ReportTable, betweenCycles: BetweenCycles) {
+  constructor(context: NodeContext, betweenCycles: BetweenCycles) {
     this.#context = context;
-    this.#reports = reports;
     // Record the files as a complete pass. They lack the registers, which could otherwise look like
     // enough missing keys for a scan of all values.
     const onInstalled = (partitions: ReadonlySet<number>) =>
@@ -79,7 +73,7 @@ export class BulkCopy {
     if (this.files.isFetching(partition)) {
       return true;
     }
-    return this.#waiting.has(partition) && this.#isWanted(partition) && this.#hasQuorum(partition);
+    return this.#waiting.has(partition) && this.#isWanted(partition);
   }
 
   /** Starts the next pass in the background, if the sessions of a cycle show that it pays. */
@@ -105,7 +99,7 @@ export class BulkCopy {
     }
 
     this.#task ??= this.#context.tasks.start("copy", Math.round(pass.remainingKeys));
-    this.#waiting = new Set(wanted.filter((partition) => this.#hasQuorum(partition)));
+    this.#waiting = new Set(wanted);
     this.#running = this.#run(pass, this.#task, signal).finally(() => {
       this.#waiting.clear();
       this.#running = undefined;
@@ -134,32 +128,16 @@ export class BulkCopy {
     return isWanted(this.#context, partition) && !this.files.isFetching(partition);
   }
 
-  /**
-   * Whether a majority is in sync. Otherwise requests wait for this node, and sessions restore the
-   * first partitions sooner than a copy does. A peer counts unless there is news against it.
-   */
-  #hasQuorum(partition: number): boolean {
-    const { placement, rpc } = this.#context;
-    const inSync = placement.liveReplicas(partition).filter((peer) => {
-      const report = this.#reports.get(peer.id);
-      const isInSync =
-        report === undefined || PartitionSet.fromBytes(report.inSyncPartitions).has(partition);
-      return isInSync && rpc.to(peer).health !== "unreachable";
-    });
-    return inSync.length > placement.preferenceList(partition).length / 2;
-  }
-
   /** Chooses the source with the most wanted partitions, and avoids one that has just failed. */
   #chooseCopyPass(
     wanted: number[],
     sessions: ReadonlyMap<string, SyncResult>,
   ): CopyPass | undefined {
-    const eligible = wanted.filter((partition) => this.#hasQuorum(partition));
     const passes: CopyPass[] = [];
 
     for (const [id, { outcomes, size }] of sessions) {
       const source = this.#context.placement.findPeer(id);
-      const available = eligible.filter((partition) => outcomes[partition]?.isPeerInSync);
+      const available = wanted.filter((partition) => outcomes[partition]?.isPeerInSync);
       if (source === undefined) {
         continue;
       }

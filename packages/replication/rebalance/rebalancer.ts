@@ -67,7 +67,7 @@ export class Rebalancer {
     this.#context = context;
     this.#options = options;
     this.#scheduler = new TransferScheduler(context, reports);
-    this.#copy = new BulkCopy(context, reports, options.betweenCycles);
+    this.#copy = new BulkCopy(context, options.betweenCycles);
     this.#purger = new Purger(context);
   }
 

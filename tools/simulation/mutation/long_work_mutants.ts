@@ -176,12 +176,6 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
     replacement: "true",
     caughtBy: "copy-beside-many-ascending-keys",
   },
-  "a bulk copy starts without a quorum": {
-    file: "replication/rebalance/bulk_copy.ts",
-    original: "inSync.length >",
-    replacement: "inSync.length >=",
-    caughtBy: "no-copy-without-quorum",
-  },
   "an interrupted bulk copy starts over": {
     file: "replication/rebalance/bulk_copy.ts",
     original: "=> this.#cursors.set(partition, after)",
@@ -289,23 +283,5 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
     original: "!hasYieldedTooLong(state, partition)",
     replacement: "true",
     caughtBy: "alternating-sweeps",
-  },
-  "sessions wait for a bulk copy that has lost its majority": {
-    file: "replication/rebalance/bulk_copy.ts",
-    original: "&& this.#hasQuorum(partition)",
-    replacement: "",
-    caughtBy: "majority-removed-during-copy",
-  },
-  "a damaged replica counts for the majority of a bulk copy": {
-    file: "replication/rebalance/bulk_copy.ts",
-    original: "isInSync &&",
-    replacement: "",
-    caughtBy: "majority-damaged-during-copy",
-  },
-  "an unreachable replica counts for the majority of a bulk copy": {
-    file: "replication/rebalance/bulk_copy.ts",
-    original: '&& rpc.to(peer).health !== "unreachable"',
-    replacement: "",
-    caughtBy: "majority-unreachable-during-copy",
   },
 };

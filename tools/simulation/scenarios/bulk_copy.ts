@@ -128,35 +128,38 @@ export const BULK_COPY_SCENARIOS: readonly Scenario[] = [
       }),
   },
   {
-    id: "no-copy-without-quorum",
-    title: "bootstraps partition by partition when one node becomes two",
+    id: "copy-to-first-peer",
+    title: "serves quorum writes during the bulk copy by which one node becomes two",
     size: 1,
     replicationFactor: 3,
-    run: (cluster) => assertNoCopy(cluster, () => cluster.addNode().start()),
+    async run(cluster) {
+      const { receiver, source, pages } = await beginCopy(cluster);
+      await new Dataset().assertUpdates(source);
+      invariant(isRunning(receiver, "copy"), "The writes waited for the copy");
+
+      await assertSettles(cluster, KEY_COUNT);
+      assertCopiedOnce(pages, receiver);
+    },
   },
-  ...(["removed", "damaged", "unreachable"] as const).map((kind): Scenario => ({
+  ...(["removed", "damaged"] as const).map((kind): Scenario => ({
     id: `majority-${kind}-during-copy`,
-    title: `stops waiting for a bulk copy when one of two replicas is ${kind}`,
+    title: `serves quorum writes during a bulk copy although one of two replicas is ${kind}`,
     size: 2,
     replicationFactor: 3,
     async run(cluster, [first, second]) {
-      const { receiver, source, pages } = await beginCopy(cluster, 4.5 * SECOND_MS);
+      const { receiver, source } = await beginCopy(cluster, 4.5 * SECOND_MS);
       const lost = source === first ? second : first;
       if (kind === "removed") {
         lost.crash();
         cluster.removeNode(lost);
         cluster.nodes.forEach(({ members }) => members.remove(lost.id));
-      } else if (kind === "damaged") {
+      } else {
         cluster.network.shouldDrop = ({ name, from }) => name === "GetDigests" && from === lost.id;
         await loseKeys(lost, 500);
-      } else {
-        cluster.network.shouldDrop = ({ to }) => to === lost.id;
       }
 
-      let hasResumed = false;
-      receiver.replicator.events.on("rpc", ({ name }) => (hasResumed ||= name === "ListVersions"));
-      await awaitThat("the sessions resume", () => hasResumed);
-      invariant(pages.length < 4, "The sessions waited for the whole copy pass");
+      await new Dataset().assertUpdates(source);
+      invariant(isRunning(receiver, "copy"), "The writes waited for the copy");
 
       cluster.network.heal();
       await assertSettles(cluster, KEY_COUNT);

@@ -62,7 +62,9 @@ const ringSchema = z.toZod<Ring>()(
       .int()
       .describe("Partitions with too few reachable in-sync replicas, including those with none"),
     unavailablePartitions: z.int().describe("Partitions without a reachable in-sync replica"),
-    partitionsWithoutQuorum: z.int().describe("Partitions for which quorum requests fail now"),
+    partitionsWithoutQuorum: z
+      .int()
+      .describe("Partitions for which quorum requests on a key fail now"),
     failureTolerance: z
       .int()
       .describe("How many more members can fail, in the worst case, before a quorum is lost"),
