@@ -10,7 +10,7 @@ export function tuneV8(): void {
   // Bun does not use V8, and warns about these calls.
   if (!("bun" in process.versions)) {
     keepNextTickOptimized();
-    freeBuffersPromptly();
+    leaveRoomForBuffers();
   }
 }
 
@@ -25,10 +25,10 @@ function keepNextTickOptimized(): void {
 }
 
 /**
- * By default, V8 frees dead buffers in the background, so they still count when a minor collection
- * ends. While a node sends or receives files, almost every minor collection would then start a full
- * one, and those would take most of its CPU time.
+ * Dead buffers count towards the heap's limit until V8 frees them, which it does after 32 MB. A
+ * small heap may by default grow by only 8 MB. While a node sends or receives files, it would then
+ * spend most of its CPU time on full collections.
  */
-function freeBuffersPromptly(): void {
-  setFlagsFromString("--no-concurrent-array-buffer-sweeping");
+function leaveRoomForBuffers(): void {
+  setFlagsFromString("--heap-growing-percent=150");
 }

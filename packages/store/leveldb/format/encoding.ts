@@ -1,11 +1,11 @@
 // The encodings that LevelDB's manifest and tables share.
-import crc32c from "crc-32/crc32c.js";
+import { crc32c } from "@node-rs/crc32";
 
 const CHECKSUM_MASK = 0xa282ead8;
 
 /** Computes a checksum as LevelDB stores it: a CRC-32C that is rotated and offset. */
 export function maskedChecksum(bytes: Uint8Array): number {
-  const crc = crc32c.buf(bytes);
+  const crc = crc32c(bytes);
   return (((crc >>> 15) | (crc << 17)) + CHECKSUM_MASK) >>> 0;
 }
 
