@@ -19,7 +19,7 @@ import { type HorizonOptions, PurgeHorizon } from "./horizon/purge_horizon.ts";
 import { displayName } from "./peer.ts";
 import type { ReportTable } from "./peers/report_table.ts";
 import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
-import { ALL_PARTITIONS } from "./placement/partition_set.ts";
+import { ALL_PARTITIONS, PartitionSet } from "./placement/partition_set.ts";
 import { needsTransfer } from "./rebalance/attempt.ts";
 import { Discovery } from "./rebalance/discovery.ts";
 import { Rebalancer, type RebalancerOptions } from "./rebalance/rebalancer.ts";
@@ -286,16 +286,23 @@ export class MaintenanceLoop {
   }
 
   /**
-   * Marks a lagging replica as caught up if no other replica is alive to catch up from, so that
-   * plain reads stay available. With a full disk, this node may have refused writes for days, so it
-   * then does that only for the partitions of which it is the sole replica.
+   * Marks a lagging replica as caught up if it has no replica to catch up from, because the others
+   * are down or bootstrapping. Plain reads then stay available, and the node becomes ready. With a
+   * full disk, this node may have refused writes for days, so it then does that only for the
+   * partitions of which it is the sole replica.
    */
   #serveIsolatedPartitions({ isDiskFull }: { isDiskFull: boolean }): void {
-    const { placement } = this.#context;
+    const { placement, reports } = this.#context;
+    const isBootstrapping = (id: string, partition: number) => {
+      const report = reports.get(id);
+      return (
+        report !== undefined && !PartitionSet.fromBytes(report.inSyncPartitions).has(partition)
+      );
+    };
     const isolated = ALL_PARTITIONS.filter(
       (partition) =>
         placement.states.stateOf(partition) === "lagging" &&
-        placement.liveReplicas(partition).length === 0 &&
+        placement.liveReplicas(partition).every(({ id }) => isBootstrapping(id, partition)) &&
         (!isDiskFull || placement.routingTable.replicasOf(partition).length === 1),
     );
     placement.transition("catchUp", isolated);

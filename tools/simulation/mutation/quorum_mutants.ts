@@ -74,4 +74,10 @@ export const QUORUM_MUTANTS: Record<string, Mutant> = {
     replacement: "false",
     caughtBy: "slow-growth-to-2",
   },
+  "a lagging replica waits to catch up from bootstrapping ones": {
+    file: "replication/maintenance.ts",
+    original: "=> isBootstrapping(id, partition)",
+    replacement: "=> false",
+    caughtBy: "restart-with-new-replicas",
+  },
 };

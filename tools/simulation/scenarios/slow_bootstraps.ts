@@ -8,6 +8,7 @@ import { pick, randomInt } from "../prng.ts";
 import { abortAfter, MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertFails, assertNoStaleQuorumRead, assertQuorumReads } from "./assertions.ts";
 import { KEY, put, rankNodes } from "./fixtures.ts";
+import { awaitThat } from "./long_work.ts";
 import type { Nodes, Scenario } from "./scenario.ts";
 
 /** More than twice the timeout of a request. */
@@ -273,6 +274,21 @@ export const SLOW_BOOTSTRAP_SCENARIOS: readonly Scenario[] = [
         replicator.coordinator.execute({ op: "increment", key: KEY }, { w: "one" });
       await Promise.all(cluster.nodes.map(increment));
       invariant(first.map.get(KEY) === cluster.nodes.length, "An increment was lost");
+    },
+  },
+  {
+    id: "restart-with-new-replicas",
+    title:
+      "becomes ready again if its only complete replica restarts during the others' bootstraps",
+    size: 1,
+    async run(cluster, [first]) {
+      stallBootstraps(cluster);
+      await addNodes(cluster, 2);
+      await sleep(REGISTRATION_MS);
+
+      first.crash();
+      await first.start();
+      await awaitThat("the first node is ready", () => first.replicator.status.hasCaughtUp);
     },
   },
   {
