@@ -117,11 +117,11 @@ export interface Database {
   /** Moves the rows of the write-ahead log to a table, so that the next open need not replay it. */
   flushLog(): Promise<void>;
   /** Takes the id of the database that this one will replace, and its next commit number. */
-  succeed(position: StorePosition): Promise<void>;
+  adoptIdentity(position: StorePosition): Promise<void>;
   /**
-   * Continues on the files of a closed database that has called `succeed`. Asynchronous reads wait
-   * for that, and no write may be in flight. After a failure, `recoverIfNeeded()` opens either the
-   * old files or the new ones.
+   * Continues on the files of a closed database that has called `adoptIdentity`. Asynchronous reads
+   * wait for that, and no write may be in flight. After a failure, `recoverIfNeeded()` opens either
+   * the old files or the new ones.
    */
   swap(files: StagedFiles): Promise<void>;
   /** Closes the database and releases its directory. Saves `digestCache` only if it is healthy. */

@@ -96,8 +96,9 @@ export class IncomingSnapshot {
   }
 
   /**
-   * Replaces the map's files, and advances its epoch. Writes and asynchronous reads wait for that.
-   * After a crash or an error, the map has either its old contents or the new ones.
+   * Replaces the map's files, and advances its epoch. Writes and asynchronous reads wait for that,
+   * but an open `entries()` fails unless it has `snapshot: false`. After a crash or an error, the
+   * map has either its old contents or the new ones.
    *
    * @param confirm runs at the last moment at which throwing leaves the map unchanged
    */
@@ -110,7 +111,10 @@ export class IncomingSnapshot {
     return live.writer.whilePaused(async () => {
       const startedAt = performance.now();
       await this.#copyChanges(staged);
-      const digests = await staged.succeed(live.database.witness.position, live.writer.repairedAt);
+      const digests = await staged.adoptIdentity(
+        live.database.witness.position,
+        live.writer.repairedAt,
+      );
 
       this.#checkLiveStore();
       const liveDigests = live.digestTracker.digests?.partitions;

@@ -1,5 +1,5 @@
 import { rejects } from "node:assert/strict";
-import { existsSync, mkdirSync } from "node:fs";
+import { existsSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { mock } from "node:test";
 import { type Entry, internalKey, partitionOf } from "@dnd/protocol";
@@ -192,6 +192,17 @@ describe("IncomingSnapshot", () => {
     it("if a file's name leaves the directory", async () => {
       const rename = (file: { name: string }) => (file.name = `../${file.name}`);
       await rejects(transferSnapshot(source, target, rename), /no part of a store/);
+    });
+
+    it("if the snapshot has no files", async () => {
+      await target.digestsReady;
+      snapshot = await target.receiveSnapshot();
+      await rejects(install(), /it is no snapshot/);
+    });
+
+    it("if another program has deleted a staged file", async () => {
+      const damage = () => rmSync(join(directory, "staged", "CURRENT"));
+      await rejects((await prepare()).install(damage), { code: "storage-failed" });
     });
 
     it("if the caller objects at the last moment", async () => {

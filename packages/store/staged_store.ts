@@ -57,7 +57,7 @@ export class StagedStore {
   }
 
   /**
-   * Verifies every block of a snapshot that has never been opened, and then opens it.
+   * Verifies every table of a snapshot that has never been opened, and then opens it.
    *
    * @param location where its files are
    * @param options how they got there
@@ -68,7 +68,10 @@ export class StagedStore {
     location: string | Level,
     { isIncoming = false }: { isIncoming?: boolean } = {},
   ): Promise<StagedStore> {
-    const store = new StagedStore(await openDatabase(location, { sync: !isIncoming, isIncoming }));
+    const expectedSnapshot = isIncoming ? "verified" : "unverified";
+    const store = new StagedStore(
+      await openDatabase(location, { sync: !isIncoming, expectedSnapshot }),
+    );
     try {
       store.verify();
       await store.#engine.load();
@@ -157,10 +160,10 @@ export class StagedStore {
   /**
    * Takes the identity of the store that this one will replace, closes, and returns its digests.
    */
-  async succeed(position: StorePosition, repairedAt: number): Promise<Digests> {
+  async adoptIdentity(position: StorePosition, repairedAt: number): Promise<Digests> {
     const { database, writer, digestTracker } = this.#engine;
     await writer.saveRepairedAt(repairedAt);
-    await database.succeed(position);
+    await database.adoptIdentity(position);
     await this.close();
 
     this.verify();

@@ -36,7 +36,7 @@ import {
 import { LevelSnapshots } from "./level_snapshots.ts";
 import { LogTracker } from "./log_tracker.ts";
 import { PointReader } from "./point_reader.ts";
-import { DatabaseRecovery } from "./recovery/database_recovery.ts";
+import { DatabaseRecovery, type DatabaseRecoveryOptions } from "./recovery/database_recovery.ts";
 import { verifyTables } from "./recovery/file_check.ts";
 import { Witness } from "./recovery/witness.ts";
 import { scanPages, scanSnapshot } from "./scan.ts";
@@ -70,13 +70,11 @@ export type DatabaseLocation =
       snapshots?: DatabaseSnapshots | undefined;
     };
 
-export interface DatabaseOptions {
+export interface DatabaseOptions extends Pick<DatabaseRecoveryOptions, "expectedSnapshot"> {
   location: DatabaseLocation;
   /** Whether to fsync every write. */
   sync: boolean;
   sizes: Sizes;
-  /** Whether every block has just been verified. Default: false. */
-  isVerified?: boolean;
 }
 
 /** A LevelDB database that survives a full disk and corrupted files. See `openDatabase`. */
@@ -105,7 +103,7 @@ export class LevelDatabase implements Database {
   #isMeasuring = false;
   #isClosed = false;
 
-  constructor(level: Level, { location, sync, sizes, isVerified }: DatabaseOptions) {
+  constructor(level: Level, { location, sync, sizes, expectedSnapshot }: DatabaseOptions) {
     this.#level = level;
     this.#location = location;
     this.#sync = sync;
@@ -130,7 +128,7 @@ export class LevelDatabase implements Database {
       sync,
       directory: this.#directory?.path,
       diskSpace: this.#diskSpace,
-      isVerified,
+      expectedSnapshot,
     });
   }
 
@@ -236,7 +234,7 @@ export class LevelDatabase implements Database {
     });
   }
 
-  async succeed(position: StorePosition): Promise<void> {
+  async adoptIdentity(position: StorePosition): Promise<void> {
     const rows = this.witness.successorRows(position);
     await writeBatch(this.#level, rows, { sync: true, rowOptions: ROW_ENCODING });
     await this.#logTracker?.verify(rows);

@@ -18,12 +18,10 @@ import { type Sizes, sizesFor } from "./sizes.ts";
 export type { Level };
 export { isSnapshotFile, verifySnapshotFile } from "./snapshot_files.ts";
 
-interface OpenOptions {
+interface OpenOptions extends Pick<DatabaseOptions, "expectedSnapshot"> {
   sync?: boolean;
   witness?: WitnessStorage;
   snapshots?: DatabaseSnapshots | undefined;
-  /** Whether these are `StagedFiles`, which are verified and need no reserve. Default: false. */
-  isIncoming?: boolean;
 }
 
 /**
@@ -32,7 +30,7 @@ interface OpenOptions {
  */
 export async function openDatabase(
   location: string | Level | undefined,
-  { sync = true, witness, snapshots, isIncoming = false }: OpenOptions,
+  { sync = true, witness, snapshots, expectedSnapshot }: OpenOptions,
 ): Promise<Database> {
   if (location === undefined) {
     await removeAbandonedDirectories(tmpdir());
@@ -62,8 +60,9 @@ export async function openDatabase(
   return openOrCleanUp(level, {
     location: { type: "directory", directory },
     sync,
-    sizes: isIncoming ? { ...sizes, maxReserveBytes: 0 } : sizes,
-    isVerified: isIncoming,
+    // A snapshot that runs out of space is given up, so it needs no reserve.
+    sizes: expectedSnapshot === undefined ? sizes : { ...sizes, maxReserveBytes: 0 },
+    expectedSnapshot,
   });
 }
 

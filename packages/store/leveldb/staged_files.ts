@@ -17,6 +17,7 @@ import { PRIVATE_DIRECTORY_MODE, syncDirectory, syncFile } from "../directory/du
 import { hasSwapMarker, writeFormatFile } from "../directory/format_version.ts";
 import { SCRUB_PROGRESS_FILE, STAGED_DIRECTORY } from "../directory/store_directory.ts";
 import { CURRENT_FILE, listByNumber } from "./format/manifest.ts";
+import { findFileDamage } from "./recovery/file_check.ts";
 import { isDatabaseFile } from "./snapshot_files.ts";
 
 /** These files describe the old rows. */
@@ -43,6 +44,11 @@ export async function createStagingDirectory(directory: string): Promise<string>
 /** Both databases must be closed. After a failure, {@linkcode completeSwap} precedes any open. */
 export async function swapFiles(directory: string): Promise<void> {
   const staged = join(directory, STAGED_DIRECTORY);
+  const damage = await findFileDamage(staged, { tableTimeLimitMs: 0 });
+  if (damage !== undefined || !existsSync(join(staged, CURRENT_FILE))) {
+    throw new Error(`Another program has deleted or changed files in ${staged}`);
+  }
+
   for (const name of await listByNumber(staged, ".log")) {
     await syncFile(join(staged, name));
   }

@@ -8,6 +8,7 @@
 //     Snapshots            copies of the files, for backups and new replicas
 import type { EventEmitter } from "node:events";
 import process from "node:process";
+import { DndError } from "@dnd/api";
 import {
   clearInterval,
   performance,
@@ -202,13 +203,14 @@ export class StorageEngine {
     const { epoch } = this.digestTracker;
     try {
       await this.database.swap(files);
+      if (epoch !== this.digestTracker.epoch) {
+        throw new DndError("storage-failed", "Cannot install a snapshot: its files were damaged");
+      }
     } catch (error) {
       this.#discardDerivedState({ cause: "swap" });
       throw error;
     }
-    // If the open has found damage, the digests include rows that are lost.
-    const isIntact = epoch === this.digestTracker.epoch;
-    this.#discardDerivedState({ cause: "swap", ...(isIntact && { digestCache }) });
+    this.#discardDerivedState({ cause: "swap", digestCache });
   }
 
   /** Commits the queued writes, rejects later ones, and closes the database. Idempotent. */

@@ -44,8 +44,8 @@ export interface DatabaseRecoveryOptions {
   directory?: string;
   /** Present whenever `directory` is. */
   diskSpace?: DiskSpace;
-  /** Whether every block has just been verified, so that the first open need not do it. */
-  isVerified?: boolean | undefined;
+  /** Set if the first open must find a snapshot. It does not check a `verified` one again. */
+  expectedSnapshot?: "unverified" | "verified" | undefined;
 }
 
 /** Tracks the health of a database, and opens, repairs or resets it accordingly. */
@@ -75,7 +75,7 @@ export class DatabaseRecovery implements Recovery {
 
   /** Opens the database for the first time. In a directory, LevelDB must still be closed. */
   async open(): Promise<{ hasUncheckedFiles: boolean }> {
-    const { witness, directory } = this.#options;
+    const { witness, directory, expectedSnapshot } = this.#options;
     if (directory !== undefined && (await isBlank(directory))) {
       // LevelDB does not flush its first manifest, so a power failure during creation can leave a
       // torn one. The store has no data yet, so start over instead of reporting corruption.
@@ -83,9 +83,13 @@ export class DatabaseRecovery implements Recovery {
     }
 
     await witness.load();
+    if (expectedSnapshot !== undefined && !witness.isCopy) {
+      throw new Error("it is no snapshot, or its file `witness` is damaged");
+    }
+
     const startedAt = performance.now();
     const timeLimitMs = witness.isCopy ? Infinity : TABLE_CHECK_TIME_LIMIT_MS;
-    const damage = await this.#findFileDamage(this.#options.isVerified === true ? 0 : timeLimitMs);
+    const damage = await this.#findFileDamage(expectedSnapshot === "verified" ? 0 : timeLimitMs);
     const hasUncheckedFiles = performance.now() - startedAt >= timeLimitMs;
     await this.#open(damage);
     return { hasUncheckedFiles };
