@@ -70,8 +70,8 @@ export class BulkCopy {
 
   /** Whether the sessions of a partition should wait for the copy. */
   delaysSessionsOf(partition: number): boolean {
-    if (this.files.isFetching(partition)) {
-      return true;
+    if (this.files.isRunning) {
+      return isWanted(this.#context, partition);
     }
     return this.#waiting.has(partition) && this.#isWanted(partition);
   }
@@ -125,7 +125,7 @@ export class BulkCopy {
   }
 
   #isWanted(partition: number): boolean {
-    return isWanted(this.#context, partition) && !this.files.isFetching(partition);
+    return isWanted(this.#context, partition) && !this.files.isRunning;
   }
 
   /** Chooses the source with the most wanted partitions, and avoids one that has just failed. */

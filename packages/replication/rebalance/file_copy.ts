@@ -53,8 +53,7 @@ interface Source extends SourceSize {
 }
 
 /** A bootstrap makes at most one attempt, and is `spent` afterwards. */
-type State =
-  { name: "idle" | "spent" } | { name: "running"; attempt: Attempt; ended: Promise<void> };
+type State = { name: "idle" | "spent" } | { name: "running"; ended: Promise<void> };
 
 export function isWorthwhile(
   source: SourceSize,
@@ -90,8 +89,9 @@ export class FileCopy {
     this.#options = options;
   }
 
-  isFetching(partition: number): boolean {
-    return this.#state.name === "running" && this.#state.attempt.includes(partition);
+  /** All other bootstrap work waits meanwhile, or its records would have to be copied once more. */
+  get isRunning(): boolean {
+    return this.#state.name === "running";
   }
 
   /** Looks for a source, and starts the copy in the background if it pays. */
@@ -114,8 +114,7 @@ export class FileCopy {
       // The responses have brought a new horizon. Save the attempt for after the quarantine.
       this.#askedAt.clear();
     } else if (source !== undefined) {
-      const attempt = new Attempt(this.#context, source, signal);
-      const ended = attempt
+      const ended = new SnapshotTransfer(this.#context, source, signal)
         .run(this.#options)
         .catch((error: Error) => {
           if (!signal.aborted) {
@@ -123,7 +122,7 @@ export class FileCopy {
           }
         })
         .finally(() => (this.#state = { name: "spent" }));
-      this.#state = { name: "running", attempt, ended };
+      this.#state = { name: "running", ended };
     }
   }
 
@@ -174,7 +173,7 @@ export class FileCopy {
 }
 
 /** The download and installation of one snapshot. */
-class Attempt {
+class SnapshotTransfer {
   readonly #context: NodeContext;
   readonly #source: Source;
   readonly #signal: AbortSignal;
@@ -192,10 +191,6 @@ class Attempt {
     this.#start = { at: performance.now(), time: clock.now(), repairedAt };
     this.#hasKeptState = context.placement.states.watch();
     this.#partitions = ALL_PARTITIONS.filter((partition) => isWanted(context, partition));
-  }
-
-  includes(partition: number): boolean {
-    return this.#partitions.includes(partition) && this.#isInstallable(partition);
   }
 
   async run(options: FileCopyOptions): Promise<void> {
@@ -223,7 +218,11 @@ class Attempt {
       task.total = bytes;
       this.#partitions = this.#partitions.filter((partition) => covered.has(partition));
 
-      for await (const { name, content } of download.files((count) => task.advance(count))) {
+      const onChunk = (count: number) => {
+        task.advance(count);
+        this.#review();
+      };
+      for await (const { name, content } of download.files(onChunk)) {
         await stored;
         this.#review();
         // Store this file while the next one arrives. A failure is thrown where it is awaited.

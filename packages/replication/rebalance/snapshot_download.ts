@@ -4,11 +4,13 @@
 // and a distant one, so the size adapts to the delay that a chunk adds to the shortest round trip,
 // as the window of LEDBAT does (RFC 6817).
 import { randomUUID } from "node:crypto";
-import { performance } from "@dnd/async";
+import { performance, sleep } from "@dnd/async";
+import type { RpcRequest, RpcResponse } from "@dnd/protocol";
 import { BufferRing } from "@dnd/store/replica";
 import { RPC_TIMEOUT_MS } from "../link/link.ts";
 import { inSyncPartitionsOf, type RemoteReplica } from "../peers/remote_replica.ts";
 import type { PartitionSet } from "../placement/partition_set.ts";
+import { isOverload, isRpcError } from "../rpc/transport.ts";
 
 const MIN_CHUNK_BYTES = 16 * 1024;
 const MAX_CHUNK_BYTES = 2 * 1024 * 1024;
@@ -19,6 +21,10 @@ const MAX_FILE_BYTES = 256 * 1024 * 1024;
 
 /** The source is silent while it links its files, or verifies one of them. */
 const SOURCE_TIMEOUT_MS = 4 * RPC_TIMEOUT_MS;
+
+/** A large download takes thousands of calls, and must outlast a brief outage. */
+const RETRY_PERIOD_MS = 5_000;
+const RETRY_DELAY_MS = 500;
 
 /** A shutdown waits for this. */
 const CLOSE_TIMEOUT_MS = 1_000;
@@ -95,17 +101,37 @@ export class SnapshotDownload {
       .catch(() => undefined);
   }
 
-  async #fetchChunk(file: number, offset: number) {
-    const request = { id: this.#id, file, offset, maxBytes: this.#chunkBytes };
+  async #fetchChunk(file: number, offset: number): Promise<RpcResponse<"ReadSnapshot">> {
+    // The first chunk may wait for the verification of its file, and so says nothing about the
+    // link. Keep it small, so that the others do.
+    const maxBytes = offset === 0 ? MIN_CHUNK_BYTES : this.#chunkBytes;
     const startedAt = performance.now();
-    const response = await this.#source.call("ReadSnapshot", request, this.#callOptions);
+    const response = await this.#readWithRetries({ id: this.#id, file, offset, maxBytes });
 
     const durationMs = performance.now() - startedAt;
     this.#roundTripMs = Math.min(this.#roundTripMs, durationMs);
-    // Measure the link only by a full chunk that has not waited for the verification of its file.
-    if (offset > 0 && response.content.length === this.#chunkBytes) {
-      this.#chunkBytes = nextChunkBytes(this.#chunkBytes, durationMs - this.#roundTripMs);
+    const delayMs = durationMs - this.#roundTripMs;
+    const { length } = response.content;
+    if (offset > 0 && (length === maxBytes || delayMs > TARGET_DELAY_MS)) {
+      this.#chunkBytes = nextChunkBytes(maxBytes, delayMs);
     }
     return response;
+  }
+
+  async #readWithRetries(
+    request: RpcRequest<"ReadSnapshot">,
+  ): Promise<RpcResponse<"ReadSnapshot">> {
+    const deadline = performance.now() + RETRY_PERIOD_MS;
+    while (true) {
+      try {
+        return await this.#source.call("ReadSnapshot", request, this.#callOptions);
+      } catch (error) {
+        const isRefusal = isRpcError(error) && !isOverload(error);
+        if (isRefusal || this.#callOptions.signal.aborted || performance.now() > deadline) {
+          throw error;
+        }
+        await sleep(RETRY_DELAY_MS, this.#callOptions.signal);
+      }
+    }
   }
 }

@@ -53,6 +53,16 @@ describe("SnapshotDownload", () => {
     ["overruns a file", { name: "a", fileBytes: 50, content }, /stated 50 bytes/],
   ] as const;
 
+  it("repeats a read whose connection has failed", async () => {
+    let readCount = 0;
+    cluster.network.intercept = ({ name }) => {
+      if (name === "ReadSnapshot" && readCount++ === 0) {
+        throw new Error("ECONNRESET");
+      }
+    };
+    await rejects(downloadFrom({}), /too early/);
+  });
+
   for (const [title, response, message] of faults) {
     it(`gives up a source that ${title}`, () => rejects(downloadFrom(response), message));
   }

@@ -70,7 +70,7 @@ export const FILE_COPY_MUTANTS: Record<string, Mutant> = {
   },
   "files: the sessions do not wait": {
     file: "replication/rebalance/bulk_copy.ts",
-    original: "if (this.files.isFetching(partition))",
+    original: "if (this.files.isRunning)",
     replacement: "if (false)",
     caughtBy: "files-before-sessions",
   },
@@ -259,8 +259,8 @@ export const FILE_COPY_MUTANTS: Record<string, Mutant> = {
   },
   "files: the commit number stands still": {
     file: "store/staged_store.ts",
-    original: "database.succeed(position)",
-    replacement: "database.succeed({ ...position, commit: position.commit - 1 })",
+    original: "database.adoptIdentity(position)",
+    replacement: "database.adoptIdentity({ ...position, commit: position.commit - 1 })",
     caughtBy: "install-keeps-identity",
   },
   "files: the store loses its repairedAt": {
