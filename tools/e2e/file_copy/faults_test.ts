@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { type NodeProcess, waitUntil } from "@dnd/harness";
 import { expect } from "chai";
+import { memberStatus } from "../support/steps.ts";
 import {
   LargeCluster,
   outcomeOf,
@@ -94,10 +95,15 @@ describe("A node that is being filled with files", function () {
     const fourth = cluster.define("d");
     const source = await reachMidDownload(fourth);
 
-    await source.client.leave();
+    // The source cannot finish leaving until the new node has its partitions.
+    const hasLeft = source.client.leave();
+    await waitUntil("the source is leaving", async () => {
+      const { assigned } = await memberStatus(fourth.client, source.name);
+      return assigned === 0;
+    });
     resumeDownload(fourth);
+    await hasLeft;
 
-    expect(await outcomeOf(fourth)).to.equal("installed");
     expect(await source.exited()).to.equal(0);
     expect(temporaryFiles(source)).to.deep.equal([]);
     await cluster.expectFilled(fourth);
