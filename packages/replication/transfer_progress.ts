@@ -90,10 +90,13 @@ export class TransferProgress {
     }
 
     const error = tasks.find((task) => task.error !== undefined)?.error;
+    const usualCause = tasks.some(({ kind }) => kind === "download")
+      ? "A peer's files are not arriving, or cannot be stored"
+      : "Too few replicas are reachable and in sync";
     const cause =
       this.#cause ??
       cycleIssues[0]?.message ??
-      (error === undefined ? "Too few replicas are reachable and in sync" : publicReason(error));
+      (error === undefined ? usualCause : publicReason(error));
     const kinds = [...new Set(tasks.map(({ kind }) => kind))].join(", ");
     const message = `The transfer (${kinds}) has not advanced for over a minute: ${cause}`;
     return [{ code: "transfer-stalled", message }];

@@ -26,6 +26,9 @@ const MAX_OWN_FRACTION = 0.1;
 /** Leaves room for a copy of this node's own records, and for compactions. */
 const SPACE_FACTOR = 1.25;
 
+/** Beyond this gain of partitions, a new snapshot is faster than copying those by keys. */
+const MAX_GAIN_FACTOR = 1.1;
+
 /** Far less than the week after which a tombstone goes even while the horizon is held. */
 const MAX_AGE_MS = 24 * HOUR_MS;
 
@@ -54,6 +57,12 @@ interface Source extends SourceSize {
 
 /** A bootstrap makes at most one attempt, and is `spent` afterwards. */
 type State = { name: "idle" | "spent" } | { name: "running"; ended: Promise<void> };
+
+/**
+ * This node wants far more partitions than when the snapshot was taken, as when the member that it
+ * replaces has just been forgotten. That is no failure, so the copy starts over.
+ */
+class OutgrownError extends Error {}
 
 export function isWorthwhile(
   source: SourceSize,
@@ -96,11 +105,10 @@ export class FileCopy {
 
   /** Looks for a source, and starts the copy in the background if it pays. */
   async startIfWorthwhile(signal: AbortSignal): Promise<void> {
-    const { map, events, quarantine } = this.#context;
+    const { map, quarantine } = this.#context;
     const wanted = ALL_PARTITIONS.filter((partition) => isWanted(this.#context, partition));
     if (this.#state.name !== "running" && wanted.length === 0) {
-      this.#state = { name: "idle" };
-      this.#askedAt.clear();
+      this.#reset();
     }
 
     const canInstall =
@@ -114,15 +122,7 @@ export class FileCopy {
       // The responses have brought a new horizon. Save the attempt for after the quarantine.
       this.#askedAt.clear();
     } else if (source !== undefined) {
-      const ended = new SnapshotTransfer(this.#context, source, signal)
-        .run(this.#options)
-        .catch((error: Error) => {
-          if (!signal.aborted) {
-            events.emit("snapshotFailure", { peer: source.peer, error });
-          }
-        })
-        .finally(() => (this.#state = { name: "spent" }));
-      this.#state = { name: "running", ended };
+      this.#state = { name: "running", ended: this.#run(source, signal) };
     }
   }
 
@@ -130,6 +130,26 @@ export class FileCopy {
     if (this.#state.name === "running") {
       await this.#state.ended;
     }
+  }
+
+  async #run(source: Source, signal: AbortSignal): Promise<void> {
+    try {
+      await new SnapshotTransfer(this.#context, source, signal).run(this.#options);
+    } catch (error) {
+      if (error instanceof OutgrownError) {
+        this.#reset();
+        return;
+      }
+      if (!signal.aborted) {
+        this.#context.events.emit("snapshotFailure", { peer: source.peer, error: error as Error });
+      }
+    }
+    this.#state = { name: "spent" };
+  }
+
+  #reset(): void {
+    this.#state = { name: "idle" };
+    this.#askedAt.clear();
   }
 
   /** Chooses the source with the most wanted partitions, and of those the first to respond. */
@@ -178,7 +198,7 @@ class SnapshotTransfer {
   readonly #source: Source;
   readonly #signal: AbortSignal;
   /** What held before the snapshot was taken. */
-  readonly #start: { at: number; time: number; repairedAt: number };
+  readonly #start: { at: number; time: number; repairedAt: number; sharedCount: number };
   readonly #hasKeptState: (partition: number) => boolean;
   /** The partitions to install. The list only shrinks. */
   #partitions: number[];
@@ -188,7 +208,7 @@ class SnapshotTransfer {
     this.#context = context;
     this.#source = source;
     this.#signal = signal;
-    this.#start = { at: performance.now(), time: clock.now(), repairedAt };
+    this.#start = { at: performance.now(), time: clock.now(), repairedAt, sharedCount: this.#countShared() };
     this.#hasKeptState = context.placement.states.watch();
     this.#partitions = ALL_PARTITIONS.filter((partition) => isWanted(context, partition));
   }
@@ -225,6 +245,9 @@ class SnapshotTransfer {
       for await (const { name, content } of download.files(onChunk)) {
         await stored;
         this.#review();
+        if (this.#countShared() > MAX_GAIN_FACTOR * this.#start.sharedCount) {
+          throw new OutgrownError();
+        }
         // Store this file while the next one arrives. A failure is thrown where it is awaited.
         stored = snapshot.addFile(name, content);
         stored.catch(() => undefined);
@@ -276,6 +299,12 @@ class SnapshotTransfer {
     } finally {
       task.end();
     }
+  }
+
+  /** How many of the source's partitions this node wants now. */
+  #countShared(): number {
+    const registered = this.#context.placement.routingTable.partitionsOf(this.#source.peer.id);
+    return registered.toArray().filter((partition) => isWanted(this.#context, partition)).length;
   }
 
   #isInstallable(partition: number): boolean {

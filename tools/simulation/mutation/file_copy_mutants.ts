@@ -58,8 +58,8 @@ export const FILE_COPY_MUTANTS: Record<string, Mutant> = {
   },
   "files: a failed copy is repeated": {
     file: FILE_COPY,
-    original: '(this.#state = { name: "spent" })',
-    replacement: '(this.#state = { name: "idle" })',
+    original: 'this.#state = { name: "spent" };',
+    replacement: 'this.#reset();',
     caughtBy: "files-fail-once",
   },
   "files: a single node sends keys to its first peers": {
@@ -79,6 +79,12 @@ export const FILE_COPY_MUTANTS: Record<string, Mutant> = {
     original: "onInstalled(partitions);",
     replacement: "",
     caughtBy: "files-before-sessions",
+  },
+  "files: partitions that are gained during a download come by keys": {
+    file: FILE_COPY,
+    original: "throw new OutgrownError();",
+    replacement: "",
+    caughtBy: "files-after-gaining-partitions",
   },
 
   // The download
