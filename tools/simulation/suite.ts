@@ -6,10 +6,14 @@ import { runScenario } from "./scenarios/scenario.ts";
 
 const RANDOM_RUNS_PER_CHURN_RUN = 4;
 const RANDOM_RUNS_PER_BACKLOG_RUN = 7;
+const RUNS_PER_RUN_WITH_FILES = 4;
 
 /** One scenario, random run, churn run or backlog run. */
 export interface Simulation {
-  /** The id of the scenario, `seed <number>`, `churn <number>` or `backlog <number>`. */
+  /**
+   * The id of the scenario, `seed <number>`, `churn <number>` or `backlog <number>`. A run with
+   * file copies ends in `with files`.
+   */
   name: string;
   run(): Promise<unknown>;
 }
@@ -36,6 +40,17 @@ export function createSuite({ firstSeed = 1, seedCount = 100 }: SuiteOptions = {
   const backlogRuns = seeds
     .slice(0, Math.ceil(seedCount / RANDOM_RUNS_PER_BACKLOG_RUN))
     .map((seed) => ({ name: `backlog ${seed}`, run: () => backlogRun(seed) }));
+  const withFiles = (kind: string, run: typeof randomRun | typeof churnRun, count: number) =>
+    seeds
+      .slice(0, Math.ceil(count / RUNS_PER_RUN_WITH_FILES))
+      .map((seed) => ({ name: `${kind} ${seed} with files`, run: () => run(seed, "files") }));
 
-  return [...scenarios, ...randomRuns, ...churnRuns, ...backlogRuns];
+  return [
+    ...scenarios,
+    ...randomRuns,
+    ...churnRuns,
+    ...backlogRuns,
+    ...withFiles("seed", randomRun, randomRuns.length),
+    ...withFiles("churn", churnRun, churnRuns.length),
+  ];
 }

@@ -36,7 +36,9 @@ export function churnRun(seed: number, copyMethod: CopyMethod = "keys"): Promise
   return inVirtualTime(seed, async () => {
     const startedAt = Date.now();
     const hasGroups = seed % 4 === 1;
-    const size = pick(hasGroups ? [4, 6] : [4, 5]);
+    // Among five nodes without groups, no two share enough partitions for a file copy.
+    const ungroupedSizes = copyMethod === "files" ? [3] : [4, 5];
+    const size = pick(hasGroups ? [4, 6] : ungroupedSizes);
     const cluster = new SimulatedCluster({
       size,
       replicationFactor: 3,
@@ -58,6 +60,10 @@ export function churnRun(seed: number, copyMethod: CopyMethod = "keys"): Promise
       beforeLoss: (disk) => clients.forgiveLoss(disk),
     });
     for (let episode = 0; episode < EPISODES; episode++) {
+      // The other faults seldom leave a node empty. The first episode fills the stores.
+      if (copyMethod === "files" && episode > 0) {
+        await outages.replaceDisk();
+      }
       for (let count = 0; count < FAULTS_PER_EPISODE; count++) {
         await outages.injectFault();
         await sleep(randomInt(5 * SECOND_MS));

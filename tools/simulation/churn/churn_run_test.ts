@@ -11,4 +11,10 @@ describeSimulation("churnRun", () => {
       expect(hours).to.be.greaterThan(24);
     });
   }
+
+  it("finds no violation when replaced disks are filled with files", async () => {
+    const { installedSnapshots } = await churnRun(2, "files");
+
+    expect(installedSnapshots).to.be.greaterThan(0);
+  });
 });

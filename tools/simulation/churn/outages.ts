@@ -4,9 +4,9 @@ import { SimulatedDisk } from "../cluster/disk.ts";
 import { groupFaults, randomGroup } from "../cluster/groups.ts";
 import { randomLinkShape } from "../cluster/links.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
-import { chance, pick } from "../prng.ts";
+import { chance, pick, randomInt } from "../prng.ts";
 import { isRedundant } from "../random/redundancy.ts";
-import { DAY_MS, HOUR_MS, MINUTE_MS, YEAR_MS } from "../virtual_time.ts";
+import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS, sleep, YEAR_MS } from "../virtual_time.ts";
 
 const MAX_NODES = 5;
 const CLOCK_STEPS_MS = [20 * MINUTE_MS, 5 * HOUR_MS, 8 * DAY_MS, YEAR_MS];
@@ -68,6 +68,19 @@ export class Outages {
       await this.#reconnect();
     }
     await pick(faults)();
+  }
+
+  /** Empties a store, unless that would lose data. Its file copy is slow enough to meet faults. */
+  async replaceDisk(): Promise<void> {
+    const node = pick(this.#cluster.nodes);
+    if (node.isUp && this.#tryToSacrifice(node)) {
+      node.crash();
+      this.#beforeLoss(node.disk);
+      node.disk = new SimulatedDisk();
+      node.onSnapshotStep = () => sleep(randomInt(SECOND_MS));
+      await node.start();
+      await sleep(randomInt(8 * SECOND_MS));
+    }
   }
 
   /** Ends all faults. The cluster must become healthy before the next. */

@@ -75,7 +75,8 @@ export class SimulatedSnapshots implements DatabaseSnapshots {
           await this.#host.findCorruption();
           throw new DndError("storage-failed", `Cannot take a snapshot: file ${name} is damaged`);
         }
-        if (table.rows.some(([rowName]) => this.#disk.shouldFailRead("get", rowName))) {
+        const valueRows = table.rows.filter(([rowName]) => rowName.startsWith("e/"));
+        if (valueRows.some(([rowName]) => this.#disk.shouldFailRead("get", rowName))) {
           throw new DndError("storage-failed", "Cannot take a snapshot: I/O error");
         }
         return table.content;

@@ -103,14 +103,13 @@ export const FILE_COPY_SCENARIOS: readonly Scenario[] = [
     copyMethod: "files",
     async run(cluster, [source]) {
       source.snapshotBytes = 0;
-      await seedKeys(cluster, 900);
       let askedCount = 0;
       cluster.network.onResponse = ({ name, body }) => {
         if (name === "GetDigests" && decode("GetDigestsRequest", body).partitions.join() === "0") {
           askedCount++;
         }
       };
-      await growTo(cluster, 2);
+      await joinWithoutSessions(cluster);
       invariant(askedCount === 1, `${source.id} was asked ${askedCount} times`);
     },
   },
@@ -122,7 +121,12 @@ export const FILE_COPY_SCENARIOS: readonly Scenario[] = [
       for (const source of sources) {
         source.onSnapshotStep = () => Promise.reject(new InjectedFault("No hard links"));
       }
-      await assertJoinEnds(cluster, /hard links/);
+      const receiver = await joinWithoutSessions(cluster);
+      skipTime(MINUTE_MS);
+      await sleep(4 * SECOND_MS);
+      receiver.map.disk.isFull = async () => false;
+      await assertFilled(cluster);
+      await assertResult(receiver, /hard links/);
     },
   },
   {
@@ -248,6 +252,16 @@ export const FILE_COPY_SCENARIOS: readonly Scenario[] = [
 
 async function storeKeys(node: SimulatedNode, count: number): Promise<void> {
   await Promise.all(Array.from({ length: count }, (_, index) => storeOnlyOn(node, `own/${index}`)));
+}
+
+/** Runs a new node for several cycles, in which its sessions believe that its disk is full. */
+async function joinWithoutSessions(cluster: SimulatedCluster): Promise<SimulatedNode> {
+  await seedKeys(cluster, KEY_COUNT);
+  const receiver = cluster.addNode();
+  await receiver.start();
+  receiver.map.disk.isFull = async () => true;
+  await sleep(5 * SECOND_MS);
+  return receiver;
 }
 
 async function assertJoinEnds(cluster: SimulatedCluster, result: RegExp): Promise<void> {
