@@ -208,7 +208,12 @@ class SnapshotTransfer {
     this.#context = context;
     this.#source = source;
     this.#signal = signal;
-    this.#start = { at: performance.now(), time: clock.now(), repairedAt, sharedCount: this.#countShared() };
+    this.#start = {
+      at: performance.now(),
+      time: clock.now(),
+      repairedAt,
+      sharedCount: this.#countShared(),
+    };
     this.#hasKeptState = context.placement.states.watch();
     this.#partitions = ALL_PARTITIONS.filter((partition) => isWanted(context, partition));
   }
@@ -245,9 +250,6 @@ class SnapshotTransfer {
       for await (const { name, content } of download.files(onChunk)) {
         await stored;
         this.#review();
-        if (this.#countShared() > MAX_GAIN_FACTOR * this.#start.sharedCount) {
-          throw new OutgrownError();
-        }
         // Store this file while the next one arrives. A failure is thrown where it is awaited.
         stored = snapshot.addFile(name, content);
         stored.catch(() => undefined);
@@ -329,6 +331,9 @@ class SnapshotTransfer {
     // Use both clocks: the monotonic one stands still while the machine is suspended.
     if (Math.max(performance.now() - start.at, map.clock.now() - start.time) > MAX_AGE_MS) {
       throw new Error("The snapshot is more than a day old");
+    }
+    if (this.#countShared() > MAX_GAIN_FACTOR * this.#start.sharedCount) {
+      throw new OutgrownError();
     }
 
     this.#partitions = this.#partitions.filter((partition) => this.#isInstallable(partition));

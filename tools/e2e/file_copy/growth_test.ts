@@ -20,7 +20,7 @@ describe("A large single node that grows, with an encrypted peer port", function
 
   it("sends its files to two nodes at once", async () => {
     await Promise.all(pair.map((node) => cluster.startDownload(node, [first])));
-    await cluster.changeKeys(first, "one");
+    await cluster.changeKeys(first);
 
     pair.forEach(resumeDownload);
 

@@ -97,6 +97,24 @@ export const FILE_COPY_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    id: "files-after-gaining-partitions",
+    title: "fetches all partitions as files if a lost member is forgotten during the download",
+    size: 3,
+    replicationFactor: 3,
+    copyMethod: "files",
+    async run(cluster, [lost]) {
+      lost.snapshotBytes = 0;
+      const copy = await joinUntil(cluster, "store");
+      lost.crash();
+      cluster.removeNode(lost);
+      await sleep(5 * SECOND_MS);
+
+      const { keys } = await copy.assertInstalls();
+      invariant(keys.length === KEY_COUNT, `Only ${keys.length} keys have come as files`);
+      await assertFilled(cluster);
+    },
+  },
+  {
     id: "files-sizes-asked-once",
     title: "does not ask a small peer for its size in every cycle of a bootstrap",
     size: 1,
