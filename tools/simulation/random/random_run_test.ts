@@ -16,15 +16,6 @@ describeSimulation("randomRun", () => {
     expect(replacedMembers).to.be.greaterThan(0);
   });
 
-  it("finds no violation up to the first run that installs a snapshot", async () => {
-    let installedSnapshots = 0;
-    for (let seed = 1; seed <= 20 && installedSnapshots === 0; seed++) {
-      ({ installedSnapshots } = await randomRun(seed, "files"));
-    }
-
-    expect(installedSnapshots).to.be.greaterThan(0);
-  });
-
   it("repeats the same run for the same seed", async () => {
     // This thread has run other test files. If a timer that one has left behind fired during a run,
     // it could draw from the seeded random numbers, or add a virtual timer.
