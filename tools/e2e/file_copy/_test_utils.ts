@@ -95,7 +95,7 @@ export class LargeCluster {
   }
 
   /** Deletes, overwrites and creates a few keys. An earlier snapshot has their old values. */
-  async changeKeys({ client }: NodeProcess, w: "one" | "quorum" = "quorum"): Promise<void> {
+  async changeKeys({ client }: NodeProcess): Promise<void> {
     const deleted = this.#unchangedKeys.splice(0, CHANGES_PER_KIND);
     const written = this.#unchangedKeys
       .splice(0, CHANGES_PER_KIND)
@@ -105,12 +105,12 @@ export class LargeCluster {
     await Promise.all([
       ...deleted.map((key) => {
         this.#values.delete(key);
-        return client.delete(key, { w });
+        return client.delete(key, { w: "quorum" });
       }),
       ...written.map((key) => {
         const value = randomBytes(16);
         this.#values.set(key, value);
-        return client.put(key, value, { w });
+        return client.put(key, value, { w: "quorum" });
       }),
     ]);
   }

@@ -100,8 +100,9 @@ describe("dnd snapshot", () => {
     const forged = join(scratch, "forged.tar");
     await writeFile(forged, writeArchive({ ...metadata, bytes: 1 }, files));
 
-    await runInProcess(`snapshot restore ${forged} --data-dir ${dataDir}`);
+    const { stderr } = await runInProcess(`snapshot restore ${forged} --data-dir ${dataDir}`);
 
+    expect(stderr).to.include("is no part of a store");
     expect(readdirSync(scratch)).to.deep.equal(["forged.tar"]);
   });
 
