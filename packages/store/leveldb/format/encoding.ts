@@ -1,7 +1,22 @@
 // The encodings that LevelDB's manifest and tables share.
-import { crc32c } from "@node-rs/crc32";
+import { createRequire } from "node:module";
+import portableCrc32c from "crc-32/crc32c.js";
 
 const CHECKSUM_MASK = 0xa282ead8;
+
+type Crc32c = (bytes: Uint8Array) => number;
+
+const crc32c = loadCrc32c();
+
+/** Prefers the processor's own instruction, because copying a store is mostly checksumming it. */
+function loadCrc32c(): Crc32c {
+  try {
+    return (createRequire(import.meta.url)("@node-rs/crc32") as { crc32c: Crc32c }).crc32c;
+  } catch {
+    // The addon has no build for this platform, or npm has omitted it as optional.
+    return (bytes) => portableCrc32c.buf(bytes);
+  }
+}
 
 /** Computes a checksum as LevelDB stores it: a CRC-32C that is rotated and offset. */
 export function maskedChecksum(bytes: Uint8Array): number {
