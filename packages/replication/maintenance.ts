@@ -10,7 +10,7 @@ import type { Issue } from "@dnd/api";
 import { clearTimeout, performance, Semaphore, setTimeout } from "@dnd/async";
 import { detectPauses } from "./anti_entropy/pause_detector.ts";
 import { rebuildFromReplicas } from "./anti_entropy/rebuild.ts";
-import { AntiEntropyScheduler } from "./anti_entropy/scheduler.ts";
+import { AntiEntropyScheduler, type CycleResult } from "./anti_entropy/scheduler.ts";
 import { RegisterSweeper } from "./atomic/register_sweeper.ts";
 import type { NodeContext } from "./context.ts";
 import type { Heartbeats } from "./heartbeat/heartbeats.ts";
@@ -19,7 +19,7 @@ import { type HorizonOptions, PurgeHorizon } from "./horizon/purge_horizon.ts";
 import { displayName } from "./peer.ts";
 import type { ReportTable } from "./peers/report_table.ts";
 import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
-import { ALL_PARTITIONS, PartitionSet } from "./placement/partition_set.ts";
+import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 import { needsTransfer } from "./rebalance/attempt.ts";
 import { Discovery } from "./rebalance/discovery.ts";
 import { Rebalancer, type RebalancerOptions } from "./rebalance/rebalancer.ts";
@@ -239,7 +239,7 @@ export class MaintenanceLoop {
     }
 
     if (this.#discovery.isComplete) {
-      this.#serveIsolatedPartitions({ isDiskFull: !canPull });
+      this.#serveIsolatedPartitions(sessions, { isDiskFull: !canPull });
     }
 
     const hasProgressed = await this.#rebalancer.finishTransfers(
@@ -291,14 +291,13 @@ export class MaintenanceLoop {
    * full disk, this node may have refused writes for days, so it then does that only for the
    * partitions of which it is the sole replica.
    */
-  #serveIsolatedPartitions({ isDiskFull }: { isDiskFull: boolean }): void {
-    const { placement, reports } = this.#context;
-    const isBootstrapping = (id: string, partition: number) => {
-      const report = reports.get(id);
-      return (
-        report !== undefined && !PartitionSet.fromBytes(report.inSyncPartitions).has(partition)
-      );
-    };
+  #serveIsolatedPartitions(
+    sessions: CycleResult["sessions"],
+    { isDiskFull }: { isDiskFull: boolean },
+  ): void {
+    const { placement } = this.#context;
+    const isBootstrapping = (id: string, partition: number) =>
+      sessions.get(id)?.outcomes[partition]?.isPeerInSync === false;
     const isolated = ALL_PARTITIONS.filter(
       (partition) =>
         placement.states.stateOf(partition) === "lagging" &&

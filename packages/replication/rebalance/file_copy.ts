@@ -32,9 +32,6 @@ const MAX_GAIN_FACTOR = 1.1;
 /** Far less than the week after which a tombstone goes even while the horizon is held. */
 const MAX_AGE_MS = 24 * HOUR_MS;
 
-/** A bootstrap by keys has many short cycles, and a peer's size changes slowly. */
-const ASK_INTERVAL_MS = 30_000;
-
 /** Runs a function while no maintenance cycle does, so that no session or handoff overlaps it. */
 export type BetweenCycles = <T>(run: () => Promise<T>) => Promise<T>;
 
@@ -89,8 +86,8 @@ function wantsMost(wantedCount: number, partitionCount: number): boolean {
 export class FileCopy {
   readonly #context: NodeContext;
   readonly #options: FileCopyOptions;
-  /** When each peer last stated its size during this bootstrap. */
-  readonly #askedAt = new Map<string, number>();
+  /** The peers that were too small when asked, and are not asked again in this bootstrap. */
+  readonly #smallPeerIds = new Set<string>();
   #state: State = { name: "idle" };
 
   constructor(context: NodeContext, options: FileCopyOptions) {
@@ -118,10 +115,8 @@ export class FileCopy {
     }
 
     const source = await this.#chooseSource(wanted, signal);
-    if (quarantine.isOutdated) {
-      // The responses have brought a new horizon. Save the attempt for after the quarantine.
-      this.#askedAt.clear();
-    } else if (source !== undefined) {
+    // The responses may have brought a new horizon. Save the attempt for after the quarantine.
+    if (source !== undefined && !quarantine.isOutdated) {
       this.#state = { name: "running", ended: this.#run(source, signal) };
     }
   }
@@ -149,34 +144,32 @@ export class FileCopy {
 
   #reset(): void {
     this.#state = { name: "idle" };
-    this.#askedAt.clear();
+    this.#smallPeerIds.clear();
   }
 
   /** Chooses the source with the most wanted partitions, and of those the first to respond. */
   async #chooseSource(wanted: number[], signal: AbortSignal): Promise<Source | undefined> {
     const { map, placement, rpc } = this.#context;
     const availableBytes = await map.disk.availableBytes();
-    // Ask nobody while no snapshot could fit, so that all are due as soon as space is freed.
-    if (availableBytes < MIN_SOURCE_BYTES) {
-      return undefined;
-    }
-
     const sources: Source[] = [];
     const ask = async (peer: Peer) => {
       const registered = placement.routingTable.partitionsOf(peer.id);
       const shared = wanted.filter((partition) => registered.has(partition));
-      const isDue = performance.now() - (this.#askedAt.get(peer.id) ?? -Infinity) > ASK_INTERVAL_MS;
-      if (!isDue || !wantsMost(shared.length, registered.size)) {
+      if (this.#smallPeerIds.has(peer.id) || !wantsMost(shared.length, registered.size)) {
         return;
       }
 
       // Only the sizes matter, so ask for few digests. The call also delivers the registration.
       const response = await rpc.to(peer).call("GetDigests", { partitions: [0] }, { signal });
-      this.#askedAt.set(peer.id, performance.now());
+      const bytes = response.snapshotBytes ?? 0;
+      if (bytes <= MIN_SOURCE_BYTES) {
+        this.#smallPeerIds.add(peer.id);
+      }
+
       const inSync = inSyncPartitionsOf(response);
       sources.push({
         peer,
-        bytes: response.snapshotBytes ?? 0,
+        bytes,
         recordCount: response.keyCount + response.tombstoneCount,
         partitionCount: registered.size,
         wantedCount: shared.filter((partition) => inSync.has(partition)).length,

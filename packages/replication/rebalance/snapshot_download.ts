@@ -113,7 +113,7 @@ export class SnapshotDownload {
     const delayMs = durationMs - this.#roundTripMs;
     const { length } = response.content;
     if (offset > 0 && (length === maxBytes || delayMs > TARGET_DELAY_MS)) {
-      this.#chunkBytes = nextChunkBytes(maxBytes, delayMs);
+      this.#chunkBytes = nextChunkBytes(length, delayMs);
     }
     return response;
   }
@@ -121,11 +121,12 @@ export class SnapshotDownload {
   async #readWithRetries(
     request: RpcRequest<"ReadSnapshot">,
   ): Promise<RpcResponse<"ReadSnapshot">> {
-    const deadline = performance.now() + RETRY_PERIOD_MS;
+    let deadline: number | undefined;
     while (true) {
       try {
         return await this.#source.call("ReadSnapshot", request, this.#callOptions);
       } catch (error) {
+        deadline ??= performance.now() + RETRY_PERIOD_MS;
         const isRefusal = isRpcError(error) && !isOverload(error);
         if (isRefusal || this.#callOptions.signal.aborted || performance.now() > deadline) {
           throw error;

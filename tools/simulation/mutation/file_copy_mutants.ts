@@ -46,20 +46,20 @@ export const FILE_COPY_MUTANTS: Record<string, Mutant> = {
   },
   "files: every cycle asks the peers for their sizes": {
     file: FILE_COPY,
-    original: "this.#askedAt.set(peer.id, performance.now());",
+    original: "this.#smallPeerIds.add(peer.id);",
     replacement: "",
     caughtBy: "files-sizes-asked-once",
   },
   "files: an outdated node wastes its attempt": {
     file: FILE_COPY,
-    original: "if (quarantine.isOutdated)",
-    replacement: "if (false)",
+    original: "&& !quarantine.isOutdated",
+    replacement: "",
     caughtBy: "install-after-missed-horizon",
   },
   "files: a failed copy is repeated": {
     file: FILE_COPY,
     original: 'this.#state = { name: "spent" };',
-    replacement: 'this.#reset();',
+    replacement: "this.#reset();",
     caughtBy: "files-fail-once",
   },
   "files: a single node sends keys to its first peers": {
