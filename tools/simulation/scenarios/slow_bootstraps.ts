@@ -282,7 +282,7 @@ export const SLOW_BOOTSTRAP_SCENARIOS: readonly Scenario[] = [
       "becomes ready again if its only complete replica restarts during the others' bootstraps",
     size: 1,
     async run(cluster, [first]) {
-      stallBootstraps(cluster);
+      cluster.network.hold(({ name, to }) => name === "GetDigests" && to === first.id);
       await addNodes(cluster, 2);
       await sleep(REGISTRATION_MS);
 
