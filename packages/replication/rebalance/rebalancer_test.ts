@@ -25,7 +25,8 @@ describe("Rebalancing", () => {
   it("resumes an interrupted bootstrap without fetching any key twice", async () => {
     await using cluster = new LiveCluster();
     const founder = await cluster.add();
-    await fill(founder.map, 5_000);
+    // With more keys, a bulk copy would bring them instead of the repair sessions.
+    await fill(founder.map, 900);
 
     const stoppedHalfway = new Promise<void>((resolve) => {
       cluster.onSave = (node) => {
@@ -37,7 +38,7 @@ describe("Rebalancing", () => {
     });
     const newcomer = await cluster.add();
     await stoppedHalfway;
-    expect(newcomer.map.size).to.be.within(1_000, 4_000);
+    expect(newcomer.map.size).to.be.within(100, 800);
 
     cluster.start(newcomer);
     await cluster.untilBalanced();
@@ -46,7 +47,7 @@ describe("Rebalancing", () => {
       .filter(({ name }) => name === "Read")
       .flatMap(({ body }) => decode("ReadRequest", body).keys);
     expect(new Set(fetched).size).to.equal(fetched.length);
-    expect(newcomer.map.size).to.equal(5_000);
+    expect(newcomer.map.size).to.equal(900);
   });
 
   it("hands a sloppy write off when its replica returns", async () => {
