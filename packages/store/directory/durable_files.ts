@@ -57,7 +57,7 @@ export async function readInto(ring: BufferRing, file: string): Promise<Buffer> 
     const buffer = ring.next((await handle.stat()).size);
     let length = 0;
     while (length < buffer.length) {
-      const { bytesRead } = await handle.read(buffer, length, buffer.length - length, length);
+      const { bytesRead } = await handle.read(buffer, length, buffer.length - length, null);
       if (bytesRead === 0) {
         break;
       }
