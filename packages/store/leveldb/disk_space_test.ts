@@ -108,7 +108,8 @@ describeWithBothReadPaths("A map on a full disk @slow", () => {
 
     const { keys, error } = await writeUntilRejected(map);
 
-    expect(keys).to.have.length.above(500);
+    // The headroom and the reserve leave 89 MB, of which a running compaction may take half.
+    expect(keys).to.have.length.above(400);
     expect(error.code).to.equal("storage-full");
     expect(error.message).not.to.include(mountPoint);
     for (const key of keys) {
