@@ -71,7 +71,8 @@ export class BulkCopy {
   /** Whether the sessions of a partition should wait for the copy. */
   delaysSessionsOf(partition: number): boolean {
     if (this.files.isRunning) {
-      return isWanted(this.#context, partition);
+      // Include the partitions that were assigned during this cycle, and are not registered yet.
+      return this.#context.placement.isAssigned(partition);
     }
     return this.#waiting.has(partition) && this.#isWanted(partition);
   }

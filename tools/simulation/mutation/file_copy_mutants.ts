@@ -86,6 +86,12 @@ export const FILE_COPY_MUTANTS: Record<string, Mutant> = {
     replacement: "",
     caughtBy: "files-after-gaining-partitions",
   },
+  "files: the sessions of a partition that has just been assigned do not wait": {
+    file: "replication/rebalance/bulk_copy.ts",
+    original: "this.#context.placement.isAssigned(partition)",
+    replacement: "isWanted(this.#context, partition)",
+    caughtBy: "files-after-late-assignment",
+  },
 
   // The download
   "files: a repeated request takes a second snapshot": {

@@ -115,6 +115,36 @@ export const FILE_COPY_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    id: "files-after-late-assignment",
+    title: "pulls no keys of the partitions that a node gains while it chooses a source of files",
+    size: 3,
+    replicationFactor: 3,
+    copyMethod: "files",
+    async run(cluster, [lost]) {
+      await seedKeys(cluster, KEY_COUNT);
+      lost.snapshotBytes = 0;
+      const receiver = cluster.addNode();
+      let isChoosing = false;
+      const release = cluster.network.hold(({ name, from }) => {
+        const isHeld = name === "GetDigests" && from === receiver.id;
+        isChoosing ||= isHeld;
+        return isHeld;
+      });
+      await receiver.start();
+      let pulledCount = 0;
+      receiver.replicator.events.on("entriesRepaired", ({ count }) => (pulledCount += count));
+      await awaitThat("the new node asks for sizes", () => isChoosing);
+
+      lost.crash();
+      cluster.removeNode(lost);
+      receiver.members.remove(lost.id);
+      release();
+
+      await assertFilled(cluster);
+      invariant(pulledCount === 0, `The sessions have pulled ${pulledCount} keys`);
+    },
+  },
+  {
     id: "files-sizes-asked-once",
     title: "does not ask a small peer for its size in every cycle of a bootstrap",
     size: 1,
