@@ -56,6 +56,18 @@ export function describeEnvironment(cases: readonly Case[]): Environment {
   };
 }
 
+/** Returns a Markdown list. `method` is a sentence that says for how long the run has measured. */
+export function renderEnvironment(environment: Environment, method: string): string {
+  const { date, machine, loadAverage, versions } = environment;
+  const programs = Object.entries(versions).map((entry) => entry.join(" "));
+
+  return [
+    `- Measured on ${date}. ${method}`,
+    `- Machine: ${machine}. Load average at the start: ${loadAverage.toFixed(2)}.`,
+    `- Versions: ${programs.join(", ")}.`,
+  ].join("\n");
+}
+
 function programsOf(cases: readonly Case[]): string[] {
   return [...new Set(cases.flatMap(({ drivers }) => drivers).flatMap(({ programs }) => programs))];
 }

@@ -1,7 +1,7 @@
 // Compares dnd with etcd and Redis, on Linux. packages/docs/benchmarks.md describes the method.
 //
 //     npx nx run bench:comparison                        runs all cases
-//     npx nx run bench:comparison -- --publish           also updates the page and the README
+//     npx nx run bench:comparison -- --publish           also updates the page
 //     npx nx run bench:comparison -- --only put,get      runs some cases; also with --publish
 import { parseArgs } from "node:util";
 import { parsePositive, runProgram, select } from "@dnd/harness";
@@ -46,6 +46,6 @@ await runProgram(async () => {
 
   if (flags.publish) {
     await publish(report, ROOT);
-    console.log("\nUpdated README.md, and benchmarks.{md,svg,json} in packages/docs");
+    console.log("\nUpdated benchmarks.{md,svg,json} in packages/docs");
   }
 });

@@ -93,7 +93,7 @@ await runProgram(async () => {
   if (flags.publish) {
     assertPublishable(report.trials.length, report.faultMs);
     await publish(report);
-    console.log("\nUpdated README.md and packages/docs/benchmarks.md");
+    console.log("\nUpdated packages/docs/benchmarks.md");
   }
   return 0;
 });

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { sum } from "@dnd/harness";
 import { joinBlocks, table } from "@dnd/reference/markdown";
-import type { Environment } from "../comparison/environment.ts";
+import { type Environment, renderEnvironment } from "../comparison/environment.ts";
 import { replaceResults, ROOT } from "../pages.ts";
 import { isAcknowledged, type Write } from "./load.ts";
 import type { Trial } from "./measure.ts";
@@ -68,16 +68,7 @@ export function renderTable({ trials, faultMs }: Report): string {
 }
 
 export async function publish(report: Report): Promise<void> {
-  const { date, machine, loadAverage, versions } = report;
-  const programs = Object.entries(versions).map(([name, version]) => `${name} ${version}`);
-  const environment = [
-    `- Measured on ${date}, with one trial per row.`,
-    `- Machine: ${machine}. Load average at the start: ${loadAverage.toFixed(2)}.`,
-    `- Versions: ${programs.join(", ")}.`,
-  ].join("\n");
-
-  const results = renderTable(report);
+  const environment = renderEnvironment(report, "Each row is one trial.");
   const page = join(ROOT, "packages/docs/benchmarks.md");
-  await replaceResults(page, "failover", joinBlocks([environment, results]));
-  await replaceResults(join(ROOT, "README.md"), "failover", results);
+  await replaceResults(page, "failover", joinBlocks([environment, renderTable(report)]));
 }

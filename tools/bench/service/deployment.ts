@@ -16,6 +16,7 @@ export interface DeploymentOptions extends Limits {
   keys: number;
   workload: keyof typeof WORKLOADS;
   checkout?: string;
+  renewalSlack?: string;
 }
 
 interface Manifest {
@@ -49,7 +50,10 @@ export class Deployment {
     this.directory = options.dataDir;
     this.#manifestPath = join(options.dataDir, "manifest.json");
     this.manifest = loadManifest(this.#manifestPath, options);
-    this.#cluster = new Cluster({ redis: true, logDirectory: options.dataDir });
+
+    const { renewalSlack } = options;
+    const flags = renewalSlack === undefined ? [] : [`--redis-renewal-slack=${renewalSlack}`];
+    this.#cluster = new Cluster({ redis: true, flags, logDirectory: options.dataDir });
 
     const bin = options.checkout === undefined ? undefined : binOf(options.checkout);
     const define = (name: string, address: string) => {

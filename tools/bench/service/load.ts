@@ -17,7 +17,12 @@ export interface Outcome {
   error?: string;
   /** The node, the key and the whole message of that error. */
   detail?: string;
+  /** Whether the error is a reply that a correct store cannot give. */
+  isWrong?: boolean;
 }
+
+/** Chooses the server that gets the next command for a database. */
+type Route = (database: number) => { name: string; send: Send };
 
 /** Opens a connection that neither reconnects nor resends, which could apply an INCR twice. */
 export function connect(node: NodeProcess, db: number, commandTimeout?: number): Redis {
@@ -32,7 +37,7 @@ export class Load {
 
   /** The connections to each node, by database. */
   readonly #pools = new Map<NodeProcess, Record<number, Redis[]>>();
-  #timer: NodeJS.Timeout | undefined;
+  #stopSchedule: (() => void) | undefined;
 
   constructor(workload: Workload) {
     this.workload = workload;
@@ -40,20 +45,7 @@ export class Load {
 
   /** Sends `rate` commands a second, unless it does already. `dueAt` is a `performance.now()`. */
   start(rate: number, record: (dueAt: number, outcome: Promise<Outcome>) => void): void {
-    if (this.#timer !== undefined) {
-      return;
-    }
-
-    const intervalMs = 1000 / rate;
-    let dueAt = performance.now();
-
-    const sendDueCommands = () => {
-      for (const now = performance.now(); dueAt <= now; dueAt += intervalMs) {
-        record(dueAt, this.#run(dueAt));
-      }
-      this.#timer = setTimeout(sendDueCommands, Math.ceil(dueAt - performance.now()));
-    };
-    sendDueCommands();
+    this.#stopSchedule ??= schedule(rate, (dueAt) => record(dueAt, this.run(dueAt)));
   }
 
   /** Gives a node its share of the commands, unless it has one. */
@@ -72,37 +64,21 @@ export class Load {
   }
 
   async stop(): Promise<void> {
-    clearTimeout(this.#timer);
-    this.#timer = undefined;
+    this.#stopSchedule?.();
+    this.#stopSchedule = undefined;
     await Promise.all([...this.#pools.keys()].map((node) => this.drain(node)));
   }
 
-  async #run(dueAt: number): Promise<Outcome> {
-    let command = "";
-    let target = "";
-    const sendTo =
-      (database: number): Send =>
-      (name, ...args) => {
-        command = name;
-        const { node, connection } = this.#nextConnection(database);
-        target = `${String(name === "eval" ? args[2] : args[0])} on ${node.name}`;
-        return connection.callBuffer(name, ...args);
-      };
-
-    try {
-      await this.workload(sendTo);
-      return { command, latencyMs: performance.now() - dueAt };
-    } catch (error) {
-      const latencyMs = performance.now() - dueAt;
-      const detail = `${target}: ${(error as Error).message}`;
-      if (error instanceof WrongReplyError && this.wrongReplyCount++ === 0) {
-        console.error(`${command} ${error.key}: ${error.message}`);
-      }
-      return { command, latencyMs, error: kindOf(error as Error), detail };
+  /** Sends one command. */
+  async run(dueAt: number): Promise<Outcome> {
+    const outcome = await runCommand(this.workload, this.#route, dueAt);
+    if (outcome.isWrong === true && this.wrongReplyCount++ === 0) {
+      console.error(`${outcome.command} ${outcome.detail}`);
     }
+    return outcome;
   }
 
-  #nextConnection(database: number): { node: NodeProcess; connection: Redis } {
+  readonly #route: Route = (database) => {
     if (this.#pools.size === 0) {
       throw new Error("no node is ready");
     }
@@ -113,7 +89,54 @@ export class Load {
     const previous = pool.shift() as Redis;
     const connection = previous.status === "end" ? open() : previous;
     pool.push(connection);
-    return { node, connection };
+    return { name: node.name, send: (command, ...args) => connection.callBuffer(command, ...args) };
+  };
+}
+
+/** Calls `onDue` `rate` times a second, and catches up after a delay. Returns how to stop it. */
+export function schedule(rate: number, onDue: (dueAt: number) => void): () => void {
+  const intervalMs = 1000 / rate;
+  let dueAt = performance.now();
+  let timer: NodeJS.Timeout;
+
+  const catchUp = () => {
+    for (const now = performance.now(); dueAt <= now; dueAt += intervalMs) {
+      onDue(dueAt);
+    }
+    timer = setTimeout(catchUp, Math.ceil(dueAt - performance.now()));
+  };
+  catchUp();
+  return () => clearTimeout(timer);
+}
+
+/** Sends the workload's next command. A failure is an outcome too, so this never rejects. */
+export async function runCommand(
+  workload: Workload,
+  route: Route,
+  dueAt: number,
+): Promise<Outcome> {
+  let command = "";
+  let target = "";
+  const sendTo =
+    (database: number): Send =>
+    (name, ...args) => {
+      command = name;
+      const server = route(database);
+      target = `${String(name === "eval" ? args[2] : args[0])} on ${server.name}`;
+      return server.send(name, ...args);
+    };
+
+  try {
+    await workload(sendTo);
+    return { command, latencyMs: performance.now() - dueAt };
+  } catch (error) {
+    return {
+      command,
+      latencyMs: performance.now() - dueAt,
+      error: kindOf(error as Error),
+      detail: `${target}: ${(error as Error).message}`,
+      isWrong: error instanceof WrongReplyError,
+    };
   }
 }
 

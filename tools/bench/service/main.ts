@@ -5,13 +5,14 @@ import { join } from "node:path";
 import { runProgram, select } from "@dnd/harness";
 import { ROOT } from "../pages.ts";
 import { formatBackupRatios } from "./backup.ts";
+import { CURVE_PHASE } from "./curve/measure.ts";
+import { publish } from "./curve/publish.ts";
 import { Deployment, poll } from "./deployment.ts";
 import { fillDirectly } from "./direct_fill.ts";
 import { fill } from "./fill.ts";
 import { Load } from "./load.ts";
 import { parseOptions } from "./options.ts";
 import { type Bench, PHASES } from "./phases.ts";
-import { publish } from "./publish.ts";
 import { Recorder } from "./recorder.ts";
 import { RECOVERY_PHASES } from "./recovery.ts";
 import { HEADER } from "./report.ts";
@@ -26,8 +27,9 @@ await runProgram(async () => {
     return 0;
   }
 
-  const offersRecovery = options.phases !== undefined && options.nodes === 3;
-  const phases = select(offersRecovery ? [...PHASES, ...RECOVERY_PHASES] : PHASES, options.phases);
+  const onRequest = [CURVE_PHASE, ...(options.nodes === 3 ? RECOVERY_PHASES : [])];
+  const phases =
+    options.phases === undefined ? PHASES : select([...PHASES, ...onRequest], options.phases);
   await using deployment = new Deployment(options);
   const wasEmpty = deployment.manifest.attempted === 0;
   const recorder = new Recorder(deployment, options);

@@ -6,7 +6,7 @@ import process from "node:process";
 import { TEST_TIMEOUT_MS } from "@dnd/harness";
 import { expect } from "chai";
 import { ROOT } from "../pages.ts";
-import { publish } from "./publish.ts";
+import { publish } from "./curve/publish.ts";
 import type { Report } from "./report.ts";
 
 /** Starting processes takes most of the time, and one node is enough for the default phases. */
@@ -50,7 +50,7 @@ describe("bench:service", function () {
   }
 
   // Commands may time out on a busy machine, so only some have to succeed.
-  it("ends every phase without a wrong reply, in a report that can be published", async () => {
+  it("ends every phase without a wrong reply", async () => {
     const { phases, seconds, levels } = await run("--tombstones=100");
 
     expect(phases.map(({ name }) => name).join(" ")).to.equal(
@@ -71,13 +71,17 @@ describe("bench:service", function () {
     ]);
     const samples = await readFile(join(directory, "report.json.samples"), "utf8");
     expect(samples).to.include(JSON.stringify(levels.at(-1)));
+  });
+
+  it("measures a curve of page views, which can be published", async () => {
+    await run("--workload=sessions", "--renewal-slack=1m", "--phases=curve", "--curve-rates=7,20");
 
     const page = join(directory, "benchmarks.md");
     await copyFile(join(ROOT, "packages/docs/benchmarks.md"), page);
     await publish(join(directory, "report.json"), directory);
-    expect(await readFile(page, "utf8")).to.match(/\| steady +\| \d\.\d\d /);
-    const chart = await readFile(join(directory, "service.svg"), "utf8");
-    expect(chart).to.include(">steady<").and.not.include("NaN");
+    expect(await readFile(page, "utf8")).to.match(/\| dnd +\| 7 /);
+    const chart = await readFile(join(directory, "load.svg"), "utf8");
+    expect(chart).to.include("<polyline").and.not.include("NaN");
   });
 
   it("grows a directly filled node to three, which recover from each loss in a later run", async () => {

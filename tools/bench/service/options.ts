@@ -6,30 +6,38 @@ import { parsePositive } from "@dnd/harness";
 /** About how many keys the realistic workload creates, each of which ends as a tombstone. */
 export const TOMBSTONES_PER_COMMAND = 0.25;
 
+const CURVE_RATES = "100,200,400,600,800,1200,1600,2000,2400,3200,4000,6000,8000,12000";
+
 export type Options = ReturnType<typeof parseOptions>;
 
 const USAGE = `npx nx run bench:service -- --memory-mib 1024 --phases steady,restart
 
 --workload realistic  sessions, limiters and locks that come and go, beside the permanent keys;
-                      or "uniform": only permanent keys, of 1 kB and equally popular
+                      "uniform": only permanent keys, of 1 kB and equally popular;
+                      or "sessions": the page views of express-session, each of two commands
+--renewal-slack <d>   the nodes' --redis-renewal-slack, such as 1m
 --tombstone-hours 2   each run first adds the tombstones of this many past hours
 --tombstones <n>      their number; default: what the workload leaves at --rate
 --keys 2000000        permanent keys; a smaller fill in the directory is grown
 --direct-fill         a new directory gets its keys without an import, in the store of the first
-                      node, which is alone until the phase grow; needs --workload uniform
+                      node, which is alone until the phase grow; not for --workload realistic
 --rate 500            commands a second
 --nodes 3             not counting the one that joins
 --phases <list>       any of steady,dbsize,export,save,restore,restart,join,leave,expire;
                       they may repeat; a restore is compared with the fill of a new --data-dir
-                      and, only on request and with three nodes:
+                      and, only on request:
+                        curve        rising rates up to saturation, after a warm-up at --rate;
+                                     three nodes with the uniform workload take turns with etcd
+                      and with three nodes:
                         grow         the other two join the first, after --direct-fill
                         replace      a node loses its disk
                         crash-all    all nodes are killed at once
                         repair       a node has missed writes whose hints are lost
                         restore-all  all disks are lost, after a save in this or an earlier run
 --missed-writes 50000 for the phase repair
---steady-seconds 60   the length of the steady phase
---limit-seconds 3600  for each phase, except the fill and the steady one
+--steady-seconds 60   the length of the steady phase, and of each step of the curve
+--curve-rates <list>  default: ${CURVE_RATES}
+--limit-seconds 3600  for each phase, except the fill, steady and curve
 --expiring-keys <n>   default: a tenth of --keys
 --data-dir <path>     the data and logs, which are kept; default: in the temporary directory
 --checkout <path>     the nodes run the build of another checkout
@@ -37,7 +45,7 @@ const USAGE = `npx nx run bench:service -- --memory-mib 1024 --phases steady,res
 --open-files <n>      "ulimit -n" for each node
 --report <file>       default: .reports/service/<time>.json, see "report.ts";
                       samples are appended to <file>.samples as JSON lines, see "samples.ts"
---publish <file>      runs nothing, and writes that report into packages/docs`;
+--publish <file>      runs nothing, and writes that report's curve into packages/docs`;
 
 export function parseOptions() {
   const text = { type: "string" } as const;
@@ -51,6 +59,8 @@ export function parseOptions() {
       "missed-writes": text,
       checkout: text,
       rate: text,
+      "curve-rates": { ...text, default: CURVE_RATES },
+      "renewal-slack": text,
       nodes: text,
       phases: text,
       "steady-seconds": text,
@@ -83,18 +93,20 @@ export function parseOptions() {
   }
 
   const { workload = "realistic" } = values;
-  if (workload !== "realistic" && workload !== "uniform") {
-    throw new RangeError(`There is no --workload ${workload}: choose realistic or uniform`);
+  if (workload !== "realistic" && workload !== "uniform" && workload !== "sessions") {
+    throw new RangeError(
+      `There is no --workload ${workload}: choose realistic, uniform or sessions`,
+    );
   }
 
   const directFill = values["direct-fill"] === true;
-  if (directFill && workload !== "uniform") {
+  if (directFill && workload === "realistic") {
     throw new RangeError("--direct-fill writes values of one size: add --workload uniform");
   }
 
   const rate = integer("rate") ?? 500;
   const tombstoneHours = integer("tombstone-hours") ?? 2;
-  const tombstonesPerHour = workload === "uniform" ? 0 : 3600 * rate * TOMBSTONES_PER_COMMAND;
+  const tombstonesPerHour = workload === "realistic" ? 3600 * rate * TOMBSTONES_PER_COMMAND : 0;
   const keys = integer("keys") ?? 2_000_000;
   const nodes = integer("nodes") ?? 3;
   const timestamp = new Date().toISOString().replaceAll(":", "-");
@@ -102,6 +114,11 @@ export function parseOptions() {
     keys,
     nodes,
     rate,
+    curveRates: values["curve-rates"]
+      .split(",")
+      .map((each) => parsePositive("--curve-rates", each))
+      .sort((a, b) => a - b),
+    renewalSlack: values["renewal-slack"],
     workload,
     tombstoneHours,
     tombstones: integer("tombstones") ?? Math.ceil(tombstoneHours * tombstonesPerHour),

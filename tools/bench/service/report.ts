@@ -1,5 +1,6 @@
 // The JSON report, and its rows on the terminal. A command belongs to the phase and the second in
 // which it was due. Latencies include those of failed commands, and are null without commands.
+import type { Curve } from "./curve/points.ts";
 import type { Levels } from "./levels.ts";
 import type { Outcome } from "./load.ts";
 import type { Options } from "./options.ts";
@@ -29,6 +30,7 @@ export interface PhaseNotes {
   commandCpuMs?: number;
   /** For how long a snapshot has paused the commits of its node. */
   pauseMs?: number;
+  curve?: Curve;
 }
 
 export interface PhaseReport extends Summary, PhaseNotes {
@@ -111,10 +113,6 @@ export function formatRow(phase: PhaseReport): string {
     ...(phase.pauseMs === undefined ? [] : [`commits paused for ${phase.pauseMs.toFixed(1)} ms`]),
     ...Object.entries(phase.errors).map(([kind, count]) => `${count} × ${kind}`),
   ].join("\n  ");
-}
-
-export function phasesUnderLoad({ phases }: Report): PhaseReport[] {
-  return phases.filter(({ commands }) => commands > 0);
 }
 
 export function countErrors({ errors }: Pick<Summary, "errors">): number {

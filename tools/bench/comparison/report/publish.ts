@@ -1,12 +1,12 @@
 // Writes a run into the repository: the raw results, the chart, and the generated parts of the
-// benchmarks page and the README.
+// benchmarks page.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { joinBlocks } from "@dnd/reference/markdown";
 import { replaceResults, writeFormatted } from "../../pages.ts";
 import { CASES } from "../cases.ts";
 import { renderChart } from "./chart.ts";
-import { renderReport, renderSummary, type Report } from "./tables.ts";
+import { renderReport, type Report } from "./tables.ts";
 
 /** @throws if a page lacks its markers. The raw results are saved even then. */
 export async function publish(report: Report, root: string): Promise<void> {
@@ -17,7 +17,6 @@ export async function publish(report: Report, root: string): Promise<void> {
   await writeFormatted(`${basePath}.json`, JSON.stringify(reports, roundFractions, 2));
   writeFileSync(`${basePath}.svg`, renderChart(reports.flatMap(({ results }) => results)));
   await replaceResults(`${basePath}.md`, "comparison", joinBlocks(reports.map(renderReport)));
-  await replaceResults(join(root, "README.md"), "comparison", renderSummary(reports));
 }
 
 /** Replaces whole cases, so that the systems of a case are always compared within one run. */

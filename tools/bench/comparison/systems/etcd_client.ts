@@ -23,10 +23,13 @@ interface Method<Reply> {
   responseDeserialize(bytes: Buffer): Reply;
 }
 
-interface KvService {
-  Range: Method<{ kvs?: { value: Buffer; modRevision: unknown }[] }>;
-  Txn: Method<{ succeeded?: boolean }>;
+interface Replies {
+  Range: { kvs?: { value: Buffer; modRevision: unknown }[] };
+  Put: object;
+  Txn: { succeeded?: boolean };
 }
+
+type KvService = { [Name in keyof Replies]: Method<Replies[Name]> };
 
 interface ProtoLoader {
   loadSync(path: string): { "etcdserverpb.KV": KvService };
@@ -57,21 +60,20 @@ export const etcdWithClient: Driver = {
   },
 };
 
-async function increment(session: ClientHttp2Session, key: Buffer): Promise<void> {
-  kvService ??= loadKvService();
-
+/** Returns the new count. */
+export async function increment(session: ClientHttp2Session, key: Buffer): Promise<number> {
   for (;;) {
     // The read needs no quorum, because the comparison fails after a stale one.
-    const { kvs } = await call(session, kvService.Range, { key, serializable: true });
+    const { kvs } = await callKv(session, "Range", { key, serializable: true });
     const modRevision = kvs?.[0]?.modRevision ?? ABSENT_REVISION;
     const count = Number(kvs?.[0]?.value.toString() ?? 0);
 
-    const { succeeded } = await call(session, kvService.Txn, {
+    const { succeeded } = await callKv(session, "Txn", {
       compare: [{ key, target: "Mod", result: "Equal", modRevision }],
       success: [{ requestPut: { key, value: Buffer.from(String(count + 1)) } }],
     });
     if (succeeded === true) {
-      return;
+      return count + 1;
     }
   }
 }
@@ -81,11 +83,13 @@ function loadKvService(): KvService {
   return loader.loadSync(requireOnDemand.resolve("etcd3/proto/rpc.proto"))["etcdserverpb.KV"];
 }
 
-async function call<Reply>(
+export async function callKv<Name extends keyof Replies>(
   session: ClientHttp2Session,
-  method: Method<Reply>,
+  name: Name,
   request: object,
-): Promise<Reply> {
+): Promise<Replies[Name]> {
+  kvService ??= loadKvService();
+  const method: KvService[Name] = kvService[name];
   const message = method.requestSerialize(request);
   const prefix = Buffer.alloc(PREFIX_BYTES);
   prefix.writeUInt32BE(message.length, 1);

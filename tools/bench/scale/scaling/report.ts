@@ -72,7 +72,7 @@ export function renderReport(report: ScalingReport): string {
   ]);
 }
 
-/** Writes the tables into the benchmarks page, and the chart that it shares with the README. */
+/** Writes the tables and the chart of the benchmarks page. */
 export async function publish(report: ScalingReport): Promise<void> {
   const docs = join(ROOT, "packages/docs");
   writeFileSync(join(docs, "scaling.svg"), renderChart(report));

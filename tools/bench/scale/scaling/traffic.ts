@@ -240,7 +240,7 @@ function sendThrough(client: Client): Send {
 }
 
 /** Returns the value of each counter on each node. */
-export async function readCounters(nodes: readonly NodeProcess[]) {
+async function readCounters(nodes: readonly NodeProcess[]) {
   const pages = await Promise.all(nodes.map(({ client }) => client.metrics()));
   const read = (pattern: RegExp) =>
     pages.map((page) => sum([...page.matchAll(pattern)].map(([, count]) => Number(count))));

@@ -5,9 +5,11 @@ import { expect } from "chai";
 import { RedisStore } from "connect-redis";
 import express from "express";
 import session from "express-session";
-import { MAX_AGE_MS, type Page, User } from "./users.ts";
+import type { Send } from "./checked_commands.ts";
+import { Churn } from "./churn.ts";
+import { MAX_AGE_MS, type Page, pageViews } from "./page_views.ts";
 
-const VISIT: [Page, string[]][] = [
+const VISIT: [Page | "login", string[]][] = [
   ["login", ["SET"]],
   ["read", ["GET", "EXPIRE"]],
   ["read", ["GET", "EXPIRE"]],
@@ -61,20 +63,32 @@ describe("the commands of a visit", function () {
   });
 
   it("are what a user of the benchmark sends", async () => {
-    const { store, commands } = createRecordingStore();
-    const user = new User();
+    const pages = VISIT.slice(1).map(([page]) => page);
+    const churn = new Churn({
+      lives: [() => pageViews(() => pages.shift() as Page)],
+      pickUser: () => 0,
+    });
+    const commands: string[] = [];
+    let stored: unknown;
+    const send: Send = async (command, _key, value) => {
+      commands.push(command.toUpperCase());
+      stored = command === "set" ? value : stored;
+      return stored;
+    };
 
-    for (const [page, expected] of VISIT) {
-      await user.view(page, store);
-      expect(commands.splice(0), page).to.deep.equal(expected);
+    const expected = VISIT.flatMap(([, ofPage]) => ofPage);
+    while (commands.length < expected.length) {
+      await churn.step(send);
     }
+
+    expect(commands).to.deep.equal(expected);
   });
 
   it("fail the benchmark if the session is lost", async () => {
-    const user = new User();
-    await user.view("login", createRecordingStore().store);
+    const churn = new Churn({ lives: [pageViews], pickUser: () => 0 });
+    await churn.step(async () => "OK");
 
-    const outcome = await user.view("read", createRecordingStore().store).catch(String);
+    const outcome = await churn.step(async () => null).catch(String);
     expect(outcome).to.include("missing or stale");
   });
 });

@@ -1,0 +1,56 @@
+// Three etcd members with the data set of the uniform workload, and that workload's commands in
+// etcd's terms. Where the two stores differ, etcd gets the cheaper task: its keys have no leases,
+// and every request goes to its leader.
+import { once } from "node:events";
+import { type ClientHttp2Session, connect } from "node:http2";
+import type { Cluster } from "@dnd/harness";
+import { deployEtcd } from "../../comparison/systems/etcd.ts";
+import { callKv, increment } from "../../comparison/systems/etcd_client.ts";
+import { HOST } from "../../comparison/systems/system.ts";
+import type { Send } from "../checked_commands.ts";
+import { createValue, sessionKey } from "../data_set.ts";
+
+/** The default of etcd's `--max-txn-ops`. */
+const PUTS_PER_TRANSACTION = 128;
+
+/** Starts and fills the members, which run until `cluster` is closed. */
+export async function startEtcd(
+  cluster: Cluster,
+  keyCount: number,
+): Promise<{ pids: number[]; send: Send }> {
+  const deployment = await deployEtcd(cluster);
+  const session = connect(`http://${HOST}:${await deployment.findPort()}`);
+  await once(session, "connect");
+  // The calls on a broken connection report the failure.
+  session.on("error", () => undefined);
+
+  for (let start = 0; start < keyCount; start += PUTS_PER_TRANSACTION) {
+    const length = Math.min(PUTS_PER_TRANSACTION, keyCount - start);
+    const success = Array.from({ length }, (_, offset) => start + offset).map((index) => ({
+      requestPut: { key: Buffer.from(sessionKey(index)), value: createValue(index) },
+    }));
+    await callKv(session, "Txn", { success });
+  }
+  return { pids: deployment.pids, send: translateCommands(session) };
+}
+
+function translateCommands(session: ClientHttp2Session): Send {
+  return async (command, name, value) => {
+    const key = Buffer.from(String(name));
+    switch (command) {
+      case "get":
+        return (await callKv(session, "Range", { key })).kvs?.[0]?.value;
+      case "set":
+        await callKv(session, "Put", { key, value });
+        return "OK";
+      case "expire":
+        // This is the request that would move the key to another lease.
+        await callKv(session, "Put", { key, ignoreValue: true });
+        return 1;
+      case "incr":
+        return increment(session, key);
+      default:
+        throw new RangeError(`Cannot send ${command} to etcd`);
+    }
+  };
+}
