@@ -19,7 +19,7 @@ const SAMPLE_INTERVAL_MS = 1_000;
  */
 const MAX_CONCURRENT_REQUESTS = 4;
 
-/** A slower response would say too little about the peer's time. */
+/** A slower response would give too imprecise a sample of the peer's time. */
 const GET_TIME_TIMEOUT_MS = 1_000;
 
 const REMEDY = "Check the time synchronization (NTP) of all members";
@@ -51,7 +51,10 @@ export class ClockSync {
     this.#updateVoters();
   }
 
-  /** Whether the time is as good as it will get for now, so that requests need not wait for it. */
+  /**
+   * Whether requests can stop waiting for the clock: either the time is confirmed, or the first
+   * attempt to sample each live peer has ended.
+   */
   get isSettled(): boolean {
     const isKnown = ({ id }: Peer) => this.#contacts.get(id) === "known";
     return this.#clock.isConfirmed || this.#components.placement.livePeers.every(isKnown);
@@ -122,11 +125,13 @@ export class ClockSync {
   }
 
   #samplePeers(): void {
-    // This node can become the sole member through its routing table, and no member changes then.
+    // Update the voters on every tick. A change of the routing table alone can make this node the
+    // sole member, and does not call `membersChanged`.
     this.#updateVoters();
 
     if (this.#needsSamples) {
-      // A forgotten node gets no gossip, so the peers that it considers down may well be running.
+      // Also ask the peers that seem to be down. A node that was removed from the cluster receives
+      // no gossip, so those peers may well be running.
       for (const peer of this.#components.placement.peers) {
         void this.#sample(peer);
       }
@@ -134,7 +139,8 @@ export class ClockSync {
   }
 
   #addSample(peer: Peer, sample: { timeMs: number; sentAt: number }): void {
-    // A response that was read after a pause of this process says little about the time.
+    // Discard a sample with a long round trip, as after a pause of this process. The peer may have
+    // read its clock at any moment of that interval.
     const roundTripMs = performance.now() - sample.sentAt;
     if (roundTripMs <= SAMPLE_INTERVAL_MS) {
       this.#offsetsMs.set(peer.id, sample.timeMs - (sample.sentAt + roundTripMs / 2));
@@ -166,7 +172,7 @@ export class ClockSync {
       const { timeMs } = await this.#components.rpc.to(peer).call("GetTime", {}, options);
       this.#addSample(peer, { timeMs, sentAt });
     } catch {
-      // The peer has no vote until a later request reaches it.
+      // Ignoring the error is safe: the timer asks again for as long as samples are needed.
     }
   }
 }

@@ -27,9 +27,9 @@ export interface HeartbeatResult {
   sentAt: number;
   /** The peer's wall clock. */
   timeMs: number;
-  /** Whether the partitions for which both members accept writes had the same entries. */
+  /** Whether both members had the same entries in the `shared` partitions. */
   isIdentical: boolean;
-  /** Those partitions. */
+  /** The partitions for which both members accept writes. */
   shared: PartitionSet;
   /** The partitions for which the peer is in sync. */
   inSync: PartitionSet;
@@ -38,7 +38,7 @@ export interface HeartbeatResult {
 }
 
 export interface ReachOptions {
-  /** Also leaves out a peer that has been silent for longer, although no RPC has failed yet. */
+  /** Excludes a peer that has been silent for longer than this, even if no RPC has failed yet. */
   maxSilenceMs?: number | undefined;
 }
 
@@ -60,7 +60,7 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
   readonly #context: NodeContext;
   readonly #reports: ReportTable;
   readonly #hintDelivery: HintDelivery;
-  /** By the id of each live peer. */
+  /** The heartbeat state of each live peer, by id. */
   readonly #contacts = new Map<string, Contact>();
   #turnTimer: NodeJS.Timeout | undefined;
   #isDiskFull = false;
@@ -220,7 +220,7 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
   }
 
   async #checkDisk(): Promise<void> {
-    // Checks must not pile up on a stalled disk.
+    // Run one check at a time, or checks would pile up on a stalled disk.
     if (!this.#isCheckingDisk) {
       this.#isCheckingDisk = true;
       // A disk whose free space cannot be measured accepts no writes, so it counts as full. The

@@ -22,16 +22,16 @@ import { publicReason } from "../rpc/transport.ts";
 /** Exceeds a jumbo frame, so a message of this size fills a packet on any network. */
 const FULL_PACKET_BYTES = 10_000;
 
-/** What it takes for a streak to be reported. A restart or a lost connection causes less. */
+/** A streak is reported once it reaches both limits, so a brief restart or reconnect is not. */
 const LASTING = { failures: 3, durationMs: 15_000 };
 
 /** A streak ends if nothing has failed for this long. Hints and sessions are retried sooner. */
 const STREAK_EXPIRY_MS = 30_000;
 
-/** A peer that has answered nothing for this long is left to the circuit breaker to report. */
+/** After this long without a response, the circuit breaker reports the peer instead. */
 const OUTAGE_MS = 12_000;
 
-/** At 5 Mbit/s, the largest value takes less. */
+/** A longer send queue delay is reported. It allows for sending the largest value at 5 Mbit/s. */
 const MAX_WRITE_DELAY_MS = 40_000;
 
 type Kind = "writes" | "sessions";
@@ -48,13 +48,13 @@ interface Streak {
 
 interface Failures {
   readonly streaks: Map<Kind, Streak>;
-  /** Kept up to date only during a streak. */
+  /** When the peer last responded. It is updated only during a streak. */
   respondedAt: number;
 }
 
 export class LinkMonitor {
   readonly #context: NodeContext;
-  /** By the id of each live peer. */
+  /** The failures of each live peer, by id. */
   readonly #failures = new Map<string, Failures>();
 
   constructor(context: NodeContext) {
@@ -62,7 +62,8 @@ export class LinkMonitor {
     context.events.on("rpc", (rpc) => this.#recordRpc(rpc));
     context.events.on("sync", ({ peer }) => this.#failuresOf(peer).streaks.delete("sessions"));
     context.events.on("syncFailure", ({ peer, error }) => {
-      // A member takes writes while it rebuilds its digests, or cannot read one key.
+      // Do not count a repair session that failed on a digest rebuild or an unreadable key. Neither
+      // is a fault of the link, and writes still replicate.
       if (peer !== undefined && !hasCode(error, "unavailable", "storage-failed")) {
         this.#recordFailure(peer, "sessions", error);
       }
@@ -143,7 +144,7 @@ export class LinkMonitor {
   }
 
   #recordFailure(peer: Peer, kind: Kind, error: unknown, bytes = 0): void {
-    // A member reports its own full disk.
+    // Do not count a full disk as a link failure. The peer reports it as `disk-full`.
     if (hasCode(error, "storage-full")) {
       return;
     }

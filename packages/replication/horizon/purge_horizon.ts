@@ -29,10 +29,10 @@ import { mayHaveData } from "../replica/digests.ts";
 import { purgeHorizonOf } from "../replica/replica.ts";
 import { type Obstacle, RepairPass } from "./repair_pass.ts";
 
-/** The horizon of a healthy cluster is less than three hours old. */
+/** An older horizon is reported as held. In a healthy cluster, it is under three hours old. */
 const HELD_AFTER_MS = 6 * HOUR_MS;
 
-/** After an outage, a pass gets this long before it is blamed for the horizon's age. */
+/** A repair pass is reported as holding the horizon only after it has run for this long. */
 const SLOW_REPAIR_PASS_MS = HOUR_MS / 2;
 
 /** How long a restarted sole member gives unknown members to contact it. */
@@ -69,14 +69,15 @@ export class PurgeHorizon {
     heartbeats.on("failure", ({ id }) => this.#heartbeats.delete(id));
   }
 
-  /** The pass that is under way, if any. */
+  /** The repair pass that is under way, if any. */
   get repairPass(): RepairPass | undefined {
     return this.#pass;
   }
 
   /**
-   * The holds that are in force. That of a current member is only suspended: this node cannot tell
-   * whether the member has rejoined, or the news of its removal has yet to arrive.
+   * The holds that keep the horizon from advancing. The hold of a current member is skipped but not
+   * released, because this node cannot tell whether the member has rejoined, or the news of its
+   * removal has yet to arrive.
    */
   get holds(): HorizonHold[] {
     const { map, placement } = this.#context;
@@ -88,7 +89,7 @@ export class PurgeHorizon {
     );
   }
 
-  /** Who has held the horizon for too long, and the remedy. */
+  /** One issue for each member that has kept the horizon from advancing for too long. */
   get issues(): Issue[] {
     const horizon = purgeHorizonOf(this.#context);
     const ageMs =
@@ -109,8 +110,9 @@ export class PurgeHorizon {
     const { placement } = this.#context;
     placement.retainLivePeers(this.#heartbeats);
 
-    // Gossip may report a replacement before the routing table brings its hold. The node that has
-    // replaced the member has the hold, so a new heartbeat to every peer is sure to fetch it.
+    // When the members change, require a new heartbeat to every peer before the horizon advances.
+    // Gossip may report a removal before the routing table brings the removed member's hold. The
+    // heartbeat to the node that removed the member fetches that hold.
     const ids = placement.peers.map(({ id }) => id).join();
     if (ids !== this.#members.ids) {
       this.#members = { ids, changedAt: performance.now() };
@@ -118,7 +120,7 @@ export class PurgeHorizon {
     }
   }
 
-  /** Does nothing unless the member has a hold. */
+  /** Releases the hold of a removed member, if it has one, so that the horizon can advance. */
   async release(memberId: string): Promise<void> {
     const { placement } = this.#context;
     const holds = placement.routingTable.horizon.holds
@@ -138,7 +140,8 @@ export class PurgeHorizon {
       await this.#continueRepairPass(sweptUpTo);
       await this.#advance();
     }
-    // A node that forgot a horizon in a crash would accept the values whose tombstones it purged.
+    // Let the store purge only up to the saved horizon. Otherwise this node could forget the
+    // horizon in a crash, and then accept old values whose tombstones it has purged.
     map.purgeHorizon = Math.min(placement.savedHorizon, purgeHorizonOf(this.#context));
   }
 
@@ -180,7 +183,8 @@ export class PurgeHorizon {
     const { map } = this.#context;
     const hour = Math.floor(map.clock.confirmed() / HOUR_MS) * HOUR_MS;
 
-    // A pass from the future began while this node's time was wrong.
+    // Discard the current pass if the store's epoch has changed, if the pass is no longer needed,
+    // or if its hour is in the future, which means that it began while the clock was wrong.
     const pass = this.#pass;
     if (pass?.epoch !== map.epoch || pass.hour > hour || !this.#needsRepairPass(pass.hour)) {
       this.#pass = this.#needsRepairPass(hour) ? new RepairPass(this.#context, hour) : undefined;
@@ -194,7 +198,8 @@ export class PurgeHorizon {
   }
 
   /**
-   * A `repairedAt` from the future is replaced too, once that would not make the store outdated.
+   * Whether a pass for this hour would advance `repairedAt`, or correct one that is in the future.
+   * A correction waits until the lower value would not make the store outdated.
    */
   #needsRepairPass(hour: number): boolean {
     const { map, placement } = this.#context;
@@ -207,8 +212,9 @@ export class PurgeHorizon {
   }
 
   /**
-   * Whether this sole member may be a copy from before the other members joined. After a pass, its
-   * old values would look current, and its horizon could make the others look outdated.
+   * Whether this node, which knows no peers, may have been restored from a copy that predates the
+   * other members. A repair pass would then make its old values look current, and its horizon could
+   * make the other members look outdated.
    */
   get #mayBeCopyOfFounder(): boolean {
     const hasJustRestarted =
@@ -224,8 +230,9 @@ export class PurgeHorizon {
       return;
     }
 
-    // Most clocks were ahead when this horizon was set. On its date, it would purge tombstones that
-    // no pass has covered. A node that is cut off may have confirmed a wrong time by itself.
+    // Withdraw a horizon that was set while most clocks were ahead, by starting a new generation.
+    // Once its time came, it would purge tombstones that no repair pass has covered. Require a
+    // majority, because an isolated node may have the wrong time itself.
     const hasMajority = this.#heartbeats.size >= peers.length / 2;
     if (time > 0 && purgeHorizonOf(this.#context) === 0 && hasMajority) {
       return placement.mergeHorizon({ generation: generation + 1 });
@@ -235,7 +242,8 @@ export class PurgeHorizon {
     const repairTimes = memberIds
       .map((id) => (id === self.id ? map.repairedAt : (this.#heartbeats.get(id)?.repairedAt ?? 0)))
       .map((repairedAt) => (isClearlyAhead(repairedAt, map.clock) ? 0 : repairedAt));
-    // Since its last pass, a new replica may have received an old value without its tombstone.
+    // Do not advance the horizon while any member is bootstrapping. Since its last repair pass,
+    // that member may have received an old value, but not yet the tombstone that deletes it.
     const isBootstrapping = (id: string) => {
       const registered = routingTable.partitionsOf(id);
       const inSync = id === self.id ? placement.states.inSync : this.#heartbeats.get(id)?.inSync;
@@ -261,7 +269,8 @@ export class PurgeHorizon {
         reason: `${displayName(peer)} is down. ${remedy(displayName(peer))}`,
       }));
 
-    // A member that is down also blocks the passes of the others, which are not to blame for that.
+    // Report the obstacle of the local repair pass only if the pass is slow and no member is down.
+    // A member that is down blocks the pass too, and is already reported as the cause.
     const passMs = performance.now() - (this.#pass?.startedAt ?? Infinity);
     if (down.length > 0 || this.#obstacle === undefined || passMs < SLOW_REPAIR_PASS_MS) {
       return [...replaced, ...down];

@@ -24,14 +24,14 @@ type RepairPassContext = Pick<ReplicaContext, "map" | "placement">;
 export class RepairPass {
   /** The full hour after which the pass began, in milliseconds since the Unix epoch. */
   readonly hour: number;
-  /** By the monotonic clock. */
+  /** When the pass began, by the monotonic clock. */
   readonly startedAt: number = performance.now();
-  /** The pass is void once the store has another epoch. */
+  /** The store's epoch when the pass began. A change of the epoch invalidates the pass. */
   readonly epoch: number;
   readonly #context: RepairPassContext;
   /** The reconciled partitions, by peer id. */
   readonly #reconciled = new Map<string, Set<number>>();
-  /** The partitions of other members that this node has not yet been without. */
+  /** The partitions that may have had local data at every check since the pass began. */
   #notHandedOff: ReadonlySet<number> = new Set(ALL_PARTITIONS);
 
   constructor(context: RepairPassContext, hour: number) {
@@ -74,8 +74,9 @@ export class RepairPass {
       }
     }
 
-    // The restored copy of a sole replica has nobody to reconcile with. If it made a pass while it
-    // is cut off, it would no longer look outdated when it learns the horizon.
+    // Require contact with every peer, even one that shares no partition. Otherwise a sole replica
+    // that was restored from an old copy could finish a pass in isolation, and would no longer look
+    // outdated when it learns the horizon.
     const unreached = placement.peers.find(({ id }) => !this.#reconciled.has(id));
     if (unreached !== undefined) {
       return { kind: "peer", peerId: unreached.id };

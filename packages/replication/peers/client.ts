@@ -36,7 +36,7 @@ export class RpcClient {
     return peers.every((peer) => !this.to(peer).isResponsive);
   }
 
-  /** Returns the first peer, but passes over unresponsive and then slow ones if it can. */
+  /** Returns the first healthy peer, or else the first slow one, or else the first one. */
   preferredOf(peers: readonly Peer[]): Peer | undefined {
     const first = (health: Health) => peers.find((peer) => this.to(peer).health === health);
     return first("healthy") ?? first("slow") ?? peers[0];
@@ -93,7 +93,7 @@ export class RpcClient {
   }
 }
 
-/** A member can move to another address, and an address can pass to another member. */
+/** Identifies a link by id and address, because members can move and addresses can be reused. */
 function linkKey({ id, address }: Peer): string {
   return `${id} ${address}`;
 }

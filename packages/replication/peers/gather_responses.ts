@@ -34,8 +34,8 @@ export async function gatherResponses<T>(
     void Promise.allSettled(recorded).then(() => finish());
 
     if (shouldGiveUp !== undefined) {
-      // After this process was blocked, timers fire before the responses that arrived in the
-      // meantime are read. The condition must therefore hold twice in a row.
+      // Give up only if the condition holds twice in a row. After the event loop was blocked,
+      // timers fire before the waiting responses are read, so the peers briefly look silent.
       let heldBefore = shouldGiveUp();
       pollTimer = setInterval(() => {
         const holds = shouldGiveUp();

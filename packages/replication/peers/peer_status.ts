@@ -10,7 +10,7 @@ interface PeerContext {
   readonly rpc: RpcClient;
 }
 
-/** One slow member must not hold up the status of the whole cluster. */
+/** Short, so that one slow member does not delay the status of the whole cluster. */
 export const STATUS_TIMEOUT_MS = 1_000;
 
 export type StatusResponse = RpcResponse<"GetStatus">;
@@ -20,7 +20,7 @@ export interface MemberReplicas {
   inSync: PartitionSet;
   /** False if the member's disk is full or stalled, so that it cannot acknowledge writes. */
   isWritable: boolean;
-  /** The members that it cannot reach itself, or to which it cannot replicate. */
+  /** The peers that the member cannot reach, or to which it cannot replicate. */
   unreachableIds: readonly string[];
 }
 

@@ -88,7 +88,7 @@ export class ReadQueue {
     return enqueue(lookup, options);
   }
 
-  /** The reads of one version share its transfer, be they concurrent or retries. */
+  /** Fetches a value. Concurrent reads and retries of the same version share one transfer. */
   fetch(header: EntryHeader, options: ReplicaReadOptions): Promise<Entry | undefined> {
     const id = idOf(header);
     const shared = this.#fetches.get(id);
@@ -127,7 +127,7 @@ export class ReadQueue {
       this.#running.add(running);
       return results.finally(() => this.#running.delete(running));
     };
-    // The sizes only limit a batch. A value takes no memory here while its fetch is waiting.
+    // Use the value sizes to limit each batch, but not the queue: a queued fetch holds no value.
     return batched(run, { sizeOf: ({ header }) => header.size ?? 0, maxQueuedBytes: Infinity });
   }
 
@@ -158,7 +158,8 @@ export class ReadQueue {
     const unreadable = new Set(response.unreadableKeys);
     const inSync = PartitionSet.fromBytes(response.status?.inSyncPartitions);
 
-    // A key that was requested in several ways has several records. The most detailed serves all.
+    // A key that was requested at several levels of detail has several records. Keep the most
+    // detailed one, which answers all of its lookups.
     const records = new Map<string, KeyRecord>();
     for (const header of response.headers) {
       if (header.contentType !== undefined || !records.has(header.key)) {
@@ -189,7 +190,10 @@ export class ReadQueue {
   }
 }
 
-/** Returns the keys that join the next RPC. A peer that deferred all would be asked forever. */
+/**
+ * Returns the keys that the peer has deferred to the next RPC. Throws if it has deferred all of
+ * them, because the queue would otherwise retry forever.
+ */
 function remainingKeysOf({ remainingKeys }: RpcResponse<"Read">, keyCount: number): Set<string> {
   if (keyCount > 0 && remainingKeys.length >= keyCount) {
     throw new Error(`The replica read none of ${keyCount} requested keys`);

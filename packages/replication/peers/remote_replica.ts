@@ -65,9 +65,9 @@ export function inSyncPartitionsOf({ status }: { status?: ReplicaStatus }): Part
  * 100,000 requests or 64 MiB.
  */
 export class RemoteReplica {
-  /** RPCs go through {@linkcode call}, which checks them. */
+  /** The link without its `call`, so that no RPC bypasses the checks in {@linkcode call}. */
   readonly link: Omit<Link, "call">;
-  /** The share of the peer's pacer, according to its last acknowledgement of a write. */
+  /** The fraction of time that the peer allows background work, as of its last write response. */
   backgroundShare = 1;
   readonly #link: Link;
   readonly #node: RemoteReplicaOptions;
@@ -124,11 +124,13 @@ export class RemoteReplica {
     const { placement, quarantine } = this.#node;
     const { signal } = options;
     quarantine.checkRpc(name);
-    // Only the requests that carry entries have this field.
+    // Send `repairedAt`, so that the peer can refuse entries from an outdated store. It is encoded
+    // only for the requests that carry entries, because the others have no such field.
     const message = Object.assign({ cleanAtMs: quarantine.repairedAt }, request);
     const response = await this.#link.call<Name>(name, message, options);
 
-    // A peer that has not understood a request responds as if it had none of the keys.
+    // Reject a read response that does not account for every key. Otherwise a peer that has not
+    // understood the request would seem to have none of the keys.
     const isIncomplete =
       name === "Read" &&
       unansweredKeys(request as RpcRequest<"Read">, response as RpcResponse<"Read">).length > 0;
@@ -143,7 +145,7 @@ export class RemoteReplica {
       await withTimeout(this.#enqueueTableSync(status.routingDigest, { signal }), { signal });
     }
 
-    // This follows the exchange, because this node may have learned the purge horizon only now.
+    // Check for an outdated peer only after the merge, which may have brought a newer horizon.
     quarantine.checkSource(name, status?.cleanAtMs);
     return response;
   }
@@ -243,7 +245,10 @@ export class RemoteReplica {
     });
   }
 
-  /** Writes go only to live peers, and the routing table can name a member before gossip does. */
+  /**
+   * Returns the routing digest, which tells the peer that this write goes to all replicas. Returns
+   * undefined if a replica is down or not yet known to gossip, because the write skips that one.
+   */
   #routingDigestFor({ key }: Entry): number | undefined {
     const { placement } = this.#node;
     const replicaIds = placement.routingTable.replicasOf(partitionOf(key));
@@ -255,7 +260,8 @@ export class RemoteReplica {
     const entries = writes.map(({ entry }) => entry);
     let response: RpcResponse<"Replicate">;
     try {
-      // A write queued under an earlier table has not been sent to the replicas added since.
+      // Send the digest only if every write was queued under the current routing table. An earlier
+      // write has missed the replicas added since, so the peer may have to forward it.
       const { digest } = this.#node.placement.routingTable;
       const routingDigest = writes.every((write) => write.routingDigest === digest)
         ? digest
@@ -264,7 +270,8 @@ export class RemoteReplica {
         update: { entries },
         priority: batchPriority(writes),
         routingDigest,
-        // Behind slow transfers, a write can wait until its key has been deleted and purged.
+        // Send the oldest `repairedAt` at which a write was queued, so that the peer can refuse a
+        // write that has waited so long that its key may have been deleted and purged.
         cleanAtMs: Math.min(...writes.map(({ repairedAt }) => repairedAt)),
       });
       if (response.status === undefined) {

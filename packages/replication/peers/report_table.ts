@@ -26,7 +26,7 @@ const MAX_AGE_MS = 2 ** 48;
 
 interface Row {
   readonly report: MemberReport;
-  /** The report as a line of the digest's text. */
+  /** The report as text, from which the digest is computed. */
   readonly line: string;
   /** A monotonic time at which the member was in this state. */
   readonly observedAt: number;
@@ -67,7 +67,7 @@ export class ReportTable {
     return memberIds.some((id) => hintedIds.includes(id));
   }
 
-  /** Keeps only the reports of these peers. That of a peer that is down would be outdated later. */
+  /** Drops the reports of all other peers, which would be stale by the time those return. */
   setLivePeers(ids: ReadonlySet<string>): void {
     this.#livePeerIds = ids;
     for (const id of this.#rows.keys()) {
@@ -124,7 +124,7 @@ export class ReportTable {
   }
 }
 
-/** A report is passed on, so an oversized one would burden every heartbeat in the cluster. */
+/** Limits a report's size. Reports are relayed, so an oversized one would spread to all nodes. */
 function isWithinLimits({ unreachableIds, hintedIds }: MemberReport, ageMs: number): boolean {
   const isValidList = (ids: readonly string[]) =>
     ids.length <= MAX_IDS_PER_LIST && ids.every((id) => id.length <= MAX_ID_LENGTH);

@@ -16,7 +16,7 @@ export const ENTRY_OVERHEAD_BYTES = 200;
 export interface Write {
   entry: Entry;
   priority: Priority;
-  /** The routing table to all of whose replicas the write was sent, if there is one. */
+  /** The digest of the routing table, if the write was sent to all replicas in that table. */
   routingDigest: number | undefined;
   /** The store's `repairedAt` when the write was queued. */
   repairedAt: number;
@@ -76,8 +76,8 @@ export class WriteQueue {
   }
 
   /**
-   * How much older a write in flight is than the newest of its lane, at most. It grows while writes
-   * arrive faster than they leave, but not while a burst drains.
+   * The largest gap, in either lane, between the queueing of a write in flight and of the newest
+   * write. It grows while writes arrive faster than they leave, but not while a burst drains.
    */
   get delayMs(): number {
     const delays = [...this.#batchesInFlight].map(([oldest]) =>
@@ -97,7 +97,8 @@ export class WriteQueue {
 
   /** Queues a write. The caller has checked {@linkcode hasRoomFor}. */
   add({ entry, priority, routingDigest, repairedAt }: Write): Promise<ReplicaResponse> {
-    // While a value is on its way, every read of its key would repair the peer with another copy.
+    // If the same value is already queued or in flight, share its response. Otherwise every read of
+    // the key would queue another copy as a read repair until the first one arrives.
     const latest = this.#latest.get(entry.key);
     if (latest?.response !== undefined && isSameValue(latest.entry, entry)) {
       return latest.response;
@@ -132,7 +133,7 @@ export class WriteQueue {
   /** Resolves once the writes queued so far, of one key or of all, have succeeded or failed. */
   async settled(key?: string): Promise<void> {
     if (key !== undefined) {
-      // A failed write is reported to its own caller.
+      // Ignoring the error is safe: the caller that queued the write receives it.
       await this.#latest.get(key)?.response?.catch(() => undefined);
       return;
     }

@@ -68,7 +68,8 @@ export function preferenceList<T extends PlacementMember>(
     chosen.push(best);
   }
 
-  // In the order of their groups, the only member of a group would be first for twice its share.
+  // Order the list by the members' own scores. In the order of the group scores, a member that is
+  // alone in its group would come first for more than its share of the partitions.
   return chosen.sort(byOwnScore).map(({ member }) => member);
 }
 
@@ -127,7 +128,7 @@ function scoreOf(partition: number, seed: number, weight = 1): number {
   return -weight / Math.log(uniform);
 }
 
-/** Hashes a member's names once. A SHA-1 for each member and partition would be too slow. */
+/** Returns the cached hashes of a member's id and group. A SHA-1 per score would be too slow. */
 function seedsOf(member: PlacementMember): { own: number; group: number } {
   let memberSeeds = seeds.get(member);
   if (memberSeeds === undefined) {

@@ -10,7 +10,7 @@ export type HorizonHold = Messages["HorizonHold"];
 /** Beyond this, the oldest holds are dropped, and their members are quarantined if they return. */
 const MAX_HOLDS = 256;
 
-/** The horizon trails each `repairedAt` by this, for writes in flight and clocks that disagree. */
+/** How far the horizon trails each `repairedAt`, to allow for writes in flight and clock skew. */
 export const HORIZON_MARGIN_MS: number = HOUR_MS;
 
 /** The lowest `repairedAt` of a store that is not outdated. A horizon of 0 stands for none. */
@@ -37,7 +37,10 @@ export class HorizonState {
     return this.#generation;
   }
 
-  /** Latest first. A released hold stays until the horizon passes it, to overrule its copies. */
+  /**
+   * The holds, latest first. A released hold is kept until the horizon passes it, or a merge with a
+   * peer's unreleased copy would bring it back.
+   */
   get holds(): readonly HorizonHold[] {
     return this.#holds;
   }

@@ -204,7 +204,7 @@ export class PartitionStates {
     partitions.forEach((partition) => this.#purging.delete(partition));
   }
 
-  /** Replaces all states. In-sync partitions start to lag: writes may have been missed since. */
+  /** Replaces all states. In-sync partitions become `lagging`, as they may have missed writes. */
   restore({ registered, inSync }: PersistedStates): void {
     for (const partition of ALL_PARTITIONS) {
       if (registered.has(partition)) {

@@ -242,7 +242,7 @@ export class Placement {
    */
   async markOutOfSync(partitions: readonly number[]): Promise<void> {
     if (this.transition("markOutOfSync", partitions)) {
-      // The disk may be too full to save the placement. The maintenance loop then saves it later.
+      // Ignore a failed save, as on a full disk. The maintenance loop retries it.
       await this.save().catch(() => undefined);
     }
   }
@@ -270,8 +270,8 @@ export class Placement {
       return;
     }
 
-    // Peers change this node's registration only when they have removed it from the cluster.
-    // Quorums have been formed without it since then, so it is no longer in sync.
+    // If the merge has changed this node's own registration, mark all partitions as out of sync.
+    // Peers change it only when they remove this node, so quorums have been formed without it.
     const registered = this.#routingTable.partitionsOf(this.self.id);
     if (registered !== ownRegistration) {
       this.#states.restore({ registered, inSync: PartitionSet.of([]) });
@@ -354,7 +354,7 @@ export class Placement {
       this.#savedHorizon = horizon;
     } catch (cause) {
       this.#hasUnsavedChanges = true;
-      // Any RPC can cause a save, so clients see this error. Only its cause names the file.
+      // Keep the file path out of the message. Any RPC can cause a save, so clients may see it.
       throw new DndError("storage-failed", "Cannot save the placement: I/O error", { cause });
     }
   }

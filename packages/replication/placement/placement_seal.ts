@@ -38,11 +38,11 @@ export interface SealOptions extends PlacementOptions {
 export class PlacementSeal {
   readonly problem: SealProblem | undefined;
   /**
-   * The options for a `Placement`. Its saved placement has no seal, and no claim that failed the
-   * check.
+   * The options for a `Placement`. Their saved placement is unsealed, and lists no partition as in
+   * sync if the verification has found a problem.
    */
   readonly placementOptions: PlacementOptions;
-  /** The partitions whose claim has failed the check, although the store is not damaged. */
+  /** The partitions that have lost their in-sync state, although the store is not damaged. */
   readonly unconfirmedPartitions: readonly number[] = [];
   /**
    * The id of the store when the placement was last saved. A store that loses data takes a new id,

@@ -218,8 +218,9 @@ export class RoutingTable {
   }
 
   #recordReleases(previous: Registration, next: Registration): void {
-    // In a revision that this node has missed, the member may have released any partition, and may
-    // have registered for it again since.
+    // If this node has missed a revision, count all of the member's previous partitions as
+    // released. The member may have released any of them in that revision, and registered for it
+    // again since.
     const hasMissedRevision = next.revision > previous.revision + 1;
     this.#changeCount++;
     for (const partition of previous.partitions.toArray()) {

@@ -45,7 +45,10 @@ export function beginAttempt({ map, placement }: NodeContext, partition: number)
   };
 }
 
-/** Returns where an attempt stands. Nothing may be awaited before the transition that follows. */
+/**
+ * Collects the input of `decideTransfer`. The caller must apply the decision without awaiting
+ * anything, or a write could invalidate it.
+ */
 export function assess(
   { map, placement }: NodeContext,
   { partition, digest, assigned, partnerIds }: Attempt,
@@ -64,7 +67,10 @@ export function assess(
   return { selfId: self.id, peers, assigned, partners, hasHeardFromAllPeers, drain };
 }
 
-/** Reads the partners' states from sessions, by peer id. Those of an earlier epoch are void. */
+/**
+ * Derives the partners' states from repair sessions, by peer id. A session from an earlier epoch of
+ * the store is ignored, because its comparison no longer holds.
+ */
 export function statesIn(
   { map }: NodeContext,
   sessions: ReadonlyMap<string, SyncResult>,

@@ -20,17 +20,20 @@ import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
 import { mergeReplicated } from "../replica/write.ts";
 import { type BetweenCycles, FileCopy, isWanted } from "./file_copy.ts";
 
-/** Sessions are cheaper for fewer keys, or for a smaller part of the source's keys. */
+/**
+ * A copy pass needs this many missing keys, both in number and as a fraction of the source's keys.
+ * Below either limit, repair sessions are cheaper.
+ */
 const MIN_MISSING_KEYS = 1_000;
 const MIN_PART_OF_SOURCE = 0.05;
 
 /**
- * If clients write ascending keys faster than a pass copies them, it never reaches the end. Once it
- * has brought this multiple of the expected keys, it therefore leaves the rest to the sessions.
+ * A copy pass stops at this multiple of the expected keys, and leaves the rest to repair sessions.
+ * Otherwise it would never end while clients write ascending keys faster than it copies them.
  */
 const MAX_GROWTH_FACTOR = 2;
 
-/** A crash repeats about this much of a copy. Each save costs a few fsyncs. */
+/** How often the cursors are saved. A crash repeats the work since, but each save costs fsyncs. */
 const SAVE_INTERVAL_MS = 250;
 
 interface CopyPass {
@@ -46,7 +49,7 @@ interface CopyPass {
 export class BulkCopy {
   readonly files: FileCopy;
   readonly #context: NodeContext;
-  /** Where the partitions continue whose pass was interrupted. Undefined once it is complete. */
+  /** The key after which each partition's copy resumes. A stored `undefined` means complete. */
   readonly #cursors = new Map<number, string | undefined>();
   #savedAt = -Infinity;
   #waiting = new Set<number>();
@@ -56,8 +59,8 @@ export class BulkCopy {
 
   constructor(context: NodeContext, betweenCycles: BetweenCycles) {
     this.#context = context;
-    // Record the files as a complete pass. They lack the registers, which could otherwise look like
-    // enough missing keys for a scan of all values.
+    // Record installed files as a complete copy pass. They lack the Paxos registers, which could
+    // otherwise count as enough missing keys to start a scan of all values.
     const onInstalled = (partitions: ReadonlySet<number>) =>
       partitions.forEach((partition) => this.#cursors.set(partition, undefined));
     this.files = new FileCopy(context, { betweenCycles, onInstalled });
@@ -77,7 +80,7 @@ export class BulkCopy {
     return this.#waiting.has(partition) && this.#isWanted(partition);
   }
 
-  /** Starts the next pass in the background, if the sessions of a cycle show that it pays. */
+  /** Starts the next copy pass in the background, if the sessions show enough missing keys. */
   startIfWorthwhile(sessions: ReadonlyMap<string, SyncResult>, signal: AbortSignal): void {
     if (this.#running !== undefined) {
       return;
@@ -157,14 +160,15 @@ export class BulkCopy {
 
     const rank = ({ source, partitions }: CopyPass) =>
       source.id === this.#failedSourceId ? 0 : partitions.length;
-    // A member that is leaving has time, because it is the only one without a copy of its own.
+    // On a tie, prefer a source that is leaving, because it is not busy receiving partitions.
     const isLeaving = ({ source }: CopyPass) => Number(source.isLeaving === true);
     return passes.sort((a, b) => rank(b) - rank(a) || isLeaving(b) - isLeaving(a))[0];
   }
 
   async #run(pass: CopyPass, task: Task, signal: AbortSignal): Promise<void> {
     const { partitions, keysPerPartition } = pass;
-    // The copy brings no tombstones, but the filter also holds those that the store has already.
+    // Size the bulk load's key filter for the expected values plus the local tombstones. The copy
+    // brings no tombstones, but the filter also holds those that are already stored.
     const keyCount = keysPerPartition * partitions.length + this.#context.map.tombstoneCount;
     const load = { partitions, keyCount };
     try {
@@ -188,7 +192,7 @@ export class BulkCopy {
     const fetchPage = () => {
       const request = { partitions: PartitionSet.of(partitions).toBytes(), after };
       const page = rpc.to(source).call("Copy", request, { signal });
-      // A failure is thrown when the page is awaited, unless the pass has ended by then.
+      // Avoid an unhandled rejection of a prefetched page. Awaiting the page still throws.
       page.catch(() => undefined);
       return page;
     };
@@ -228,7 +232,7 @@ export class BulkCopy {
   }
 
   async #store(entries: Entry[]): Promise<void> {
-    // A partition may have been reassigned since its page was requested.
+    // Skip the entries of partitions that were reassigned after the page was requested.
     const wanted = entries.filter(({ key }) => this.#isWanted(partitionOf(key)));
     const stored = await mergeReplicated(this.#context, wanted);
     this.#context.events.emit("entriesRepaired", { direction: "pulled", count: stored.length });

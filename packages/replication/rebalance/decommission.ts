@@ -52,7 +52,8 @@ export async function decommission(
   signal: AbortSignal | undefined,
 ): Promise<void> {
   const { placement } = context;
-  // A node that has joined, but not met a peer yet, may have sloppy writes to hand off.
+  // Skip the handoff only if there is no other member. An empty peer list does not prove that: a
+  // node that has joined, but not met a peer yet, may have sloppy writes to hand off.
   const hasNoCluster = !placement.hasJoined && placement.peers.length === 0;
   if (hasNoCluster || placement.isSoleMember) {
     return;
@@ -75,8 +76,8 @@ export async function decommission(
 }
 
 /**
- * If nothing is left to hand off, drains all partitions and returns true. Otherwise this node could
- * still accept a sloppy write as a fallback, which would be lost when it leaves.
+ * If nothing is left to hand off, drains all partitions and returns true. Without the drain, this
+ * node could still accept a sloppy write as a fallback, which would be lost when it leaves.
  */
 async function tryFinalDrain(
   { map, placement }: NodeContext,
@@ -88,7 +89,7 @@ async function tryFinalDrain(
   }
 
   placement.states.startDraining(ALL_PARTITIONS);
-  // A write that was accepted just before may still be waiting for its group commit.
+  // Flush and check again: a write accepted just before the drain may not be committed yet.
   await map.writer.flush();
   if (isEmpty()) {
     return true;

@@ -16,20 +16,29 @@ import { inSyncPartitionsOf } from "../peers/remote_replica.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { SnapshotDownload } from "./snapshot_download.ts";
 
-/** A smaller store is copied by keys within seconds. */
+/** A smaller store is copied key by key, which takes only seconds. */
 const MIN_SOURCE_BYTES = 64_000_000;
 
-/** The unwanted partitions are removed key by key, and this node's own records are copied so. */
+/**
+ * This node must want most of the source's partitions, and have few records of its own. The install
+ * works key by key to remove the unwanted partitions and to carry over the local records.
+ */
 const MIN_WANTED_FRACTION = 2 / 3;
 const MAX_OWN_FRACTION = 0.1;
 
-/** Leaves room for a copy of this node's own records, and for compactions. */
+/** The required free space per snapshot byte, allowing for the local records and compactions. */
 const SPACE_FACTOR = 1.25;
 
-/** Beyond this gain of partitions, a new snapshot is faster than copying those by keys. */
+/**
+ * If the number of wanted partitions grows by more than this factor, the copy starts over. A new
+ * snapshot is then faster than copying the additional partitions key by key.
+ */
 const MAX_GAIN_FACTOR = 1.1;
 
-/** Far less than the week after which a tombstone goes even while the horizon is held. */
+/**
+ * An older snapshot is abandoned. Tombstones are purged after a week even while the horizon is
+ * held, so a snapshot of that age could bring deleted keys back.
+ */
 const MAX_AGE_MS = 24 * HOUR_MS;
 
 /** Runs a function while no maintenance cycle does, so that no session or handoff overlaps it. */
@@ -95,12 +104,12 @@ export class FileCopy {
     this.#options = options;
   }
 
-  /** All other bootstrap work waits meanwhile, or its records would have to be copied once more. */
+  /** While true, other bootstrap work waits, or the install would have to copy its records too. */
   get isRunning(): boolean {
     return this.#state.name === "running";
   }
 
-  /** Looks for a source, and starts the copy in the background if it pays. */
+  /** Starts the copy in the background if a peer qualifies as its source. */
   async startIfWorthwhile(signal: AbortSignal): Promise<void> {
     const { map, quarantine } = this.#context;
     const wanted = ALL_PARTITIONS.filter((partition) => isWanted(this.#context, partition));
@@ -115,7 +124,8 @@ export class FileCopy {
     }
 
     const source = await this.#chooseSource(wanted, signal);
-    // The responses may have brought a new horizon. Save the attempt for after the quarantine.
+    // Do not start if the store is outdated, which the responses may only just have revealed. The
+    // copy would fail, and use up the single attempt that is needed after the quarantine.
     if (source !== undefined && !quarantine.isOutdated) {
       this.#state = { name: "running", ended: this.#run(source, signal) };
     }
@@ -159,7 +169,8 @@ export class FileCopy {
         return;
       }
 
-      // Only the sizes matter, so ask for few digests. The call also delivers the registration.
+      // Only the sizes in the response matter, so request the digests of just one partition. The
+      // call also syncs the routing tables, so the peer learns of this node's registration.
       const response = await rpc.to(peer).call("GetDigests", { partitions: [0] }, { signal });
       const bytes = response.snapshotBytes ?? 0;
       if (bytes <= MIN_SOURCE_BYTES) {
@@ -190,7 +201,7 @@ class SnapshotTransfer {
   readonly #context: NodeContext;
   readonly #source: Source;
   readonly #signal: AbortSignal;
-  /** What held before the snapshot was taken. */
+  /** This node's state just before the snapshot was taken. */
   readonly #start: { at: number; time: number; repairedAt: number; sharedCount: number };
   readonly #hasKeptState: (partition: number) => boolean;
   /** The partitions to install. The list only shrinks. */
@@ -224,7 +235,7 @@ class SnapshotTransfer {
     }
   }
 
-  /** Returns the size of the files. */
+  /** Downloads the files into `snapshot`, and returns their total size in bytes. */
   async #download(snapshot: IncomingSnapshot): Promise<number> {
     const { rpc, tasks } = this.#context;
     const download = new SnapshotDownload(rpc.to(this.#source.peer), this.#signal);
@@ -243,7 +254,8 @@ class SnapshotTransfer {
       for await (const { name, content } of download.files(onChunk)) {
         await stored;
         this.#review();
-        // Store this file while the next one arrives. A failure is thrown where it is awaited.
+        // Store this file while the next one downloads. The `catch` only avoids an unhandled
+        // rejection: the next `await stored` still throws.
         stored = snapshot.addFile(name, content);
         stored.catch(() => undefined);
       }
@@ -317,7 +329,8 @@ class SnapshotTransfer {
     const start = this.#start;
     this.#signal.throwIfAborted();
 
-    // A bootstrap blocks repair passes, so a new `repairedAt` shows a quarantine that has ended.
+    // Give up if a quarantine is due or has happened, because the snapshot may have deleted keys. A
+    // bootstrap blocks repair passes, so only a quarantine can have changed `repairedAt`.
     if (quarantine.isOutdated || quarantine.isRejoining || map.repairedAt !== start.repairedAt) {
       throw new Error("The cluster has gone on without this node since the snapshot was taken");
     }

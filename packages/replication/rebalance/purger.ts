@@ -13,7 +13,10 @@ export class Purger {
     this.#context = context;
   }
 
-  /** The partitions must have been draining since their last sync, and their release be saved. */
+  /**
+   * Queues partitions for deletion. They must have been draining since their last sync, and their
+   * release must have been saved.
+   */
   add(partitions: readonly number[], signal: AbortSignal): void {
     this.#context.placement.states.startPurging(partitions);
     this.#running ??= this.#run(signal);
@@ -23,7 +26,8 @@ export class Purger {
   async cancel(partitions: readonly number[]): Promise<void> {
     this.#context.placement.states.stopPurging(partitions);
     if (this.#lastSlice !== undefined && partitions.includes(this.#lastSlice.partition)) {
-      // The last slice may still be queued, and a session would take its entries for present.
+      // Wait for the last batch of deletions to commit. Otherwise a repair session could count
+      // entries as present that are about to disappear.
       await Promise.allSettled([this.#lastSlice.committed]);
     }
   }
@@ -65,7 +69,8 @@ export class Purger {
     const priority = (await map.disk.isFull()) ? "unpaced" : "paced";
 
     const purgeBatch = async (batch: KeyVersion[]) => {
-      // Once the purge is cancelled, the scan may have seen a write that only this node has.
+      // Stop if the purge was cancelled. The partition accepts writes again then, so the batch may
+      // include a new write that only this node has.
       const isWanted = placement.states.isPurging(partition);
       if (isWanted) {
         this.#lastSlice = { partition, committed: map.purge(batch) };

@@ -80,7 +80,7 @@ export class Rebalancer {
   async startBootstraps(): Promise<void> {
     const { placement } = this.#context;
     const partitions = ALL_PARTITIONS.filter((partition) => placement.shouldReplicate(partition));
-    // A partition may have become this node's responsibility again during its handoff.
+    // Cancel any handoff of these partitions, which may have been assigned back to this node.
     await this.#purger.cancel(partitions);
     placement.states.stopDraining(partitions);
     if (placement.transition("startBootstrap", partitions)) {
@@ -88,7 +88,10 @@ export class Rebalancer {
     }
   }
 
-  /** Call this before the sessions, which would soon leave this node too full for a file copy. */
+  /**
+   * Starts a file copy if it is worthwhile. Call this before the cycle's repair sessions, which
+   * would soon store too many records for this node to qualify.
+   */
   considerFileCopy(signal: AbortSignal): Promise<void> {
     return this.#copy.files.startIfWorthwhile(signal);
   }
@@ -129,7 +132,8 @@ export class Rebalancer {
   ): Promise<boolean> {
     const { map, placement } = this.#context;
 
-    // On a slow disk, a write that was accepted before the drain may not be in the digests yet.
+    // Flush, so that the digests include every write that was accepted before the drain. Otherwise
+    // a partition could look unchanged, and be released with a write that was never handed off.
     if (placement.states.draining.length > 0) {
       await map.writer.flush();
     }
@@ -230,7 +234,7 @@ export class Rebalancer {
     const since = this.#drainableSince.get(partition) ?? performance.now();
     this.#drainableSince.set(partition, since);
 
-    // A fallback counts in no quorum, so its drain delays no write.
+    // Let a fallback drain at once. It counts in no quorum, so its drain delays no write.
     const isFallback = states.stateOf(partition) === "absent";
     if (isFallback || !shouldDeferDrain(transfer, performance.now() - since)) {
       states.startDraining([partition]);

@@ -49,7 +49,7 @@ export class ReplacementMonitor {
   readonly #context: NodeContext;
   readonly #heartbeats: Pick<Heartbeats, "reachableMembers">;
   readonly #options: ReplacementOptions | undefined;
-  /** Measured by this process, so a restart delays a replacement and never hastens it. */
+  /** When this process saw each member go down. It is not saved, so a restart resets the timers. */
   readonly #downSince = new Map<string, number>();
   /** Since when each registration has been without a known member. */
   #unknownSince = new Map<string, number>();
@@ -115,7 +115,7 @@ export class ReplacementMonitor {
     }
   }
 
-  /** After a pause of this process, it is unknown whether members stayed down throughout. */
+  /** Call this after a pause of this process, during which members may have been up unnoticed. */
   restartTimers(): void {
     this.#downSince.clear();
     this.#unknownSince.clear();
@@ -160,8 +160,8 @@ export class ReplacementMonitor {
   /** Keeps the tombstones that a member would need if it returned after its removal. */
   async holdHorizon(member: Peer): Promise<void> {
     const { map, placement } = this.#context;
-    // Other nodes may have reached the member until now. A hold that dated from when this node lost
-    // contact could lie behind their horizon, and would be dropped.
+    // Date the hold from now, and not from when this node lost contact. Other nodes may have
+    // reached the member since and advanced the horizon, and a hold before the horizon is dropped.
     const sinceMs = Math.max(Math.floor(map.clock.now()), placement.routingTable.horizon.time);
     const hold = { memberId: member.id, name: displayName(member), sinceMs, isReleased: false };
     await placement.mergeHorizon({ holds: [hold] });
@@ -202,9 +202,9 @@ export class ReplacementMonitor {
     const hasMajority = census.size > countPossiblyRunning(placement.peers) / 2;
     const orphanedIds = this.#orphanedIds();
 
-    // An orphaned registration counts as a silent replica, so two of them in one partition could
-    // each keep the other from being cleared. They are left out of the count if every known member
-    // has responded, because then there is no network partition that their members could be behind.
+    // If every known member has responded, leave the orphaned registrations out of the count: there
+    // is no network partition for their members to be behind. Otherwise they count as silent
+    // replicas, and two in one partition could each keep the other from being cleared.
     const ignoredIds = new Set(census.size > placement.peers.length ? orphanedIds : []);
     const isSafe = (partition: number) => this.#hasInSyncMajority(partition, census, ignoredIds);
     const clearable = orphanedIds.filter((id) =>

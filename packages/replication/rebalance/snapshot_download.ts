@@ -16,17 +16,17 @@ const MIN_CHUNK_BYTES = 16 * 1024;
 const MAX_CHUNK_BYTES = 2 * 1024 * 1024;
 const TARGET_DELAY_MS = 100;
 
-/** A file is verified in memory. A store's own files are far smaller than this. */
+/** Bounds the memory for a file, which is verified whole. Real store files are far smaller. */
 const MAX_FILE_BYTES = 256 * 1024 * 1024;
 
-/** The source is silent while it links its files, or verifies one of them. */
+/** Longer than usual, because the source sends nothing while it links or verifies files. */
 const SOURCE_TIMEOUT_MS = 4 * RPC_TIMEOUT_MS;
 
-/** A large download takes thousands of calls, and must outlast a brief outage. */
+/** How long a failed read is retried, so that a brief outage does not end a large download. */
 const RETRY_PERIOD_MS = 5_000;
 const RETRY_DELAY_MS = 500;
 
-/** A shutdown waits for this. */
+/** Short, because a shutdown waits for the `CloseSnapshot` call. */
 const CLOSE_TIMEOUT_MS = 1_000;
 
 /** @param delayMs how much longer than the shortest round trip the last chunk has taken */
@@ -102,8 +102,8 @@ export class SnapshotDownload {
   }
 
   async #fetchChunk(file: number, offset: number): Promise<RpcResponse<"ReadSnapshot">> {
-    // The first chunk may wait for the verification of its file, and so says nothing about the
-    // link. Keep it small, so that the others do.
+    // Keep a file's first chunk small, and do not adapt the size to it. Its delay may include the
+    // source's verification of the file, so only the later chunks measure the link.
     const maxBytes = offset === 0 ? MIN_CHUNK_BYTES : this.#chunkBytes;
     const startedAt = performance.now();
     const response = await this.#readWithRetries({ id: this.#id, file, offset, maxBytes });

@@ -44,7 +44,7 @@ export type TransferDecision =
   /** No replica is in sync. This node will be the first, once it has the entries of all others. */
   | "merge-survivors"
   | "initialize"
-  /** A handoff ends only after a cycle without a write, so it takes a second cycle, drained. */
+  /** Refuse writes and sync once more. A handoff ends only after a cycle without a write. */
   | "drain"
   | "release"
   | "start-over";
@@ -63,8 +63,9 @@ export function decideTransfer(transfer: Transfer): TransferDecision {
     return isMajority(transfer, ["synced", "draining", "full"]) ? "finish-bootstrap" : "wait";
   }
 
-  // If all replicas have lost data, each may have the only copy of some writes. A replica without
-  // partners has nothing to compare, so it needs neither a session nor digests.
+  // Initialize the partition only after merging the entries of every partner. If all replicas have
+  // lost data, each may have the only copy of some writes. Without partners the condition holds at
+  // once, so a sole replica needs neither a repair session nor digests.
   const hasMergedSurvivors = count(transfer, ["merged"]) === partners.size;
   return hasHeardFromAllPeers && hasMergedSurvivors ? "initialize" : "merge-survivors";
 }
@@ -82,7 +83,8 @@ export function decideTransfer(transfer: Transfer): TransferDecision {
  */
 export function shouldDeferDrain(transfer: Transfer, deferredMs: number): boolean {
   const { selfId, assigned, partners } = transfer;
-  // A sole assigned member is no majority beside the last outgoing replica, whatever the order.
+  // With a single assigned member, taking turns cannot help: when the last outgoing replica drains,
+  // only one of two replicas accepts writes, which is no majority.
   if (assigned.length === 1 || deferredMs >= MAX_DRAIN_DEFERRAL_MS) {
     return false;
   }

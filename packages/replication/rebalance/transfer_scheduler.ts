@@ -17,7 +17,7 @@ import { PartitionSet } from "../placement/partition_set.ts";
 import { assess, type Attempt } from "./attempt.ts";
 import { count, decideTransfer, type PartnerState, type Transfer } from "./transfer.ts";
 
-/** How long handoffs that could finish wait for others, with which they would share sessions. */
+/** How long ready handoffs wait for further ones, so that they can share repair sessions. */
 const HANDOFF_BATCH_DELAY_MS = 10_000;
 
 /** A transfer as it would be after a cycle in which no partner has changed. */
@@ -25,7 +25,7 @@ type Forecast = Transfer & Attempt;
 
 /** What this node last heard of a live peer. */
 interface PartnerNews {
-  /** Either the report or the last session may be newer. */
+  /** The in-sync partitions in the peer's report, which may be older or newer than the session. */
   reportedInSync: PartitionSet | undefined;
   lastSession: SyncResult | undefined;
   hasSessionFailed: boolean;
@@ -37,7 +37,7 @@ interface PartnerNews {
 export class TransferScheduler {
   readonly #context: NodeContext;
   readonly #reports: ReportTable;
-  /** By id. Empty while there is nothing to transfer. */
+  /** The news of each live peer, by id. Empty while there is nothing to transfer. */
   #partners = new Map<string, PartnerNews>();
   #batchStartedAt: number | undefined;
 
@@ -53,7 +53,8 @@ export class TransferScheduler {
       [...partners.keys()].filter((id) => partners.get(id) === "unknown"),
     );
 
-    // Initializing a partition that has no in-sync replica depends on all members.
+    // If a partition has no known in-sync replica, list all peers. Initializing it requires a live
+    // majority of the members, and a response from every live one.
     if (blocked.some((forecast) => count(forecast, ["synced", "full"]) === 0)) {
       ids.push(...this.#context.placement.peers.map(({ id }) => id));
     }
@@ -122,7 +123,7 @@ export class TransferScheduler {
 
   #forecast(attempts: Attempt[], hasHeardFromAllPeers: boolean): Forecast[] {
     const evidence = { stateOf: this.#expectedState.bind(this), hasHeardFromAllPeers };
-    // This runs for hundreds of partitions in every cycle, and spreading two objects is slow.
+    // Use `Object.assign`, because a spread is too slow for hundreds of partitions in every cycle.
     return attempts.map((attempt) =>
       Object.assign(assess(this.#context, attempt, evidence), attempt),
     );

@@ -40,7 +40,8 @@ export async function withdraw(
       const replicaCount = placement.routingTable.replicasOf(partition).length;
       return isNewcomer && replicaCount > placement.preferenceList(partition).length;
     }
-    // Even an empty partition may yet get a sloppy write, which would leave with a newcomer.
+    // A newcomer also drains the partitions that it does not replicate, even empty ones. It could
+    // otherwise still accept a sloppy write as a fallback, and leave with it.
     const mayBeFallback = isNewcomer && states.stateOf(partition) === "absent";
     return (
       mayBeFallback || mayHaveData(map, partition) || states.stateOf(partition) === "bootstrapping"
@@ -61,8 +62,8 @@ export async function withdraw(
 
   const isDispensable = (attempt: Attempt) => {
     if (!states.isInSync(attempt.partition)) {
-      // A quorum counts a bootstrapping replica only together with all others, so one in-sync peer
-      // is enough.
+      // Give up a bootstrapping replica if any peer is in sync. A quorum counts such a replica only
+      // when all replicas respond, so that peer has every quorum write that relied on it.
       return peersInSync.some((inSync) => inSync.has(attempt.partition));
     }
     const transfer = assess(context, attempt, evidence);
@@ -74,7 +75,8 @@ export async function withdraw(
   const isHandedOff = ({ partition, partnerIds }: Attempt) =>
     !mayHaveData(map, partition) ||
     partnerIds.some((id) => evidence.stateOf(id, partition) === "synced");
-  // Without any session, a slow disk may still be committing writes that the digests do not show.
+  // Require a successful session, which proves that the flush has finished. Otherwise a partition
+  // could look empty while a slow disk is still committing its writes.
   const hasHandedOff = sessions.size > 0 && attempts.every(isHandedOff);
 
   if (placement.transition("release", withdrawn)) {
@@ -103,7 +105,7 @@ async function pushToPartners(
   const sessions = new Map<string, SyncResult>();
 
   const pushTo = async (peer: Peer, signal: AbortSignal) => {
-    // Writes that were accepted before the drain must be in the digests.
+    // Flush first, or the push would miss accepted writes that are not in the digests yet.
     await context.map.writer.flush();
     const shared = attempts.filter(({ partnerIds }) => partnerIds.includes(peer.id));
     const partitions = new Map(shared.map(({ partition }) => [partition, PUSH]));
@@ -113,7 +115,8 @@ async function pushToPartners(
     );
   };
 
-  // A shutdown must not hang on a peer. What is not pushed now is handed off after the restart.
+  // Ignore failures and timeouts, so that no peer can block the shutdown. Entries that are not
+  // pushed now are handed off after the restart.
   await Promise.allSettled(
     context.placement.livePeers.map((peer) =>
       withTimeout((signal) => pushTo(peer, signal), { timeoutMs: PUSH_TIMEOUT_MS }),

@@ -58,8 +58,9 @@ export async function voteOnAll(
   const promiseKeys = admitted.map(({ key }) => promiseKey(key));
   const promises = await reader.readAll(promiseKeys, "header", onUnreadable);
 
-  // The clock is read after the promises, in case the process has paused. The earlier of two
-  // disputed clocks counts, as for their removal, so that a fast clock refuses no valid ballot.
+  // Read the clock after the promises, or a pause of this process could hide that a ballot has
+  // expired meanwhile. If the members' clocks disagree, use the earlier time, so that a fast clock
+  // does not reject a valid ballot.
   const now = clock.earliest();
   const promised: PaxosMessage[] = [];
   admitted.forEach((message, position) => {
@@ -78,7 +79,8 @@ export async function voteOnAll(
       : await answerPrepares({ map, placement }, promised, isDiskFull, onUnreadable);
   promised.forEach((message, position) => votes.set(message, answers[position] ?? DEFERRED_VOTE));
 
-  // The votes above take an unreadable record for absent, which could hide a promise or a decision.
+  // Abstain for every key with an unreadable record. The votes above treat such a record as absent,
+  // which could hide a promise or a decided value.
   const voteOn = (message: PaxosMessage) => {
     const vote = votes.get(message);
     assertInvariant(vote !== undefined, "an acceptor answers every message");
@@ -88,14 +90,14 @@ export async function voteOnAll(
 }
 
 /**
- * Brings the rows that Prepares need into the cache, with one trip to the disk instead of one for
- * each step. The reads that count still follow the stored promise.
+ * Loads the rows that Prepares need into the cache, with one trip to the disk instead of one for
+ * each step. A vote is still based on reads that are made after its promise has been stored.
  */
 export function prefetchForPrepares(
   { reader }: VersionedMap,
   keys: readonly string[],
 ): Promise<void> {
-  // Most keys have no proposal, so its value is wanted only if the cache knows of one.
+  // Prefetch a proposal's value only if the cache knows that it exists. Most keys have none.
   const knownProposalKeys = keys
     .map(proposalKey)
     .filter((key) => reader.peekVersion(key) !== undefined);
@@ -116,7 +118,8 @@ async function answerPrepares(
   const isSuspect = trackSuspects(context);
   const unlessSuspect = (entry: Entry | undefined) => (isSuspect(entry) ? undefined : entry);
 
-  // The headers give the sizes, and save looking for the values that do not exist.
+  // Read the headers first. Their sizes show how many votes fit into the response, and the reads
+  // below can then skip the values that do not exist.
   const keys = prepares.map(({ key }) => key);
   const proposalKeys = keys.map(proposalKey);
   const headers = await reader.readAll([...keys, ...proposalKeys], "header", onUnreadable);

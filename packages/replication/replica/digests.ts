@@ -15,7 +15,7 @@ import { type ReplicaContext, replicaStatus } from "./replica.ts";
 /** The digest of a partition or bucket that has neither entries nor tombstones. */
 export const EMPTY_DIGEST = 0n;
 
-/** Enough for a small store. The rebuild of a large one takes longer than any RPC may. */
+/** How long to wait for a digest rebuild. That of a large store would outlast any RPC timeout. */
 const REBUILD_WAIT_MS = 1_000;
 
 /** Whether a partition may have entries or tombstones. Without digests, every partition may. */
@@ -23,7 +23,7 @@ export function mayHaveData({ digests }: VersionedMap, partition: number): boole
   return digests === undefined || digests.partitions[partition] !== EMPTY_DIGEST;
 }
 
-/** The values and registers of a store, which are the rows that a bulk copy meets. */
+/** Counts the values and Paxos registers of a store, which are the rows that a bulk copy scans. */
 export function valueRowCount(map: VersionedMap): number {
   return map.recordCount - map.tombstoneCount;
 }
@@ -59,7 +59,8 @@ export async function handleGetDigests(
       ? [local.partitions]
       : partitions.map((partition) => local.bucketsOf(partition, { valuesOnly }));
   const { inSync, registered, purging } = placement.states;
-  // Errs on the low side while this node has partitions that are only partly copied or purged.
+  // Scale the counts to the in-sync partitions. The result is an underestimate while other
+  // partitions are only partly copied or purged.
   const inSyncShare = inSync.size / Math.max(registered.size + purging.length, 1);
   return {
     digests: encodeDigests(digests),
@@ -82,13 +83,13 @@ function encodeDigests(digests: readonly BigUint64Array[]): Uint8Array {
 }
 
 export function decodeDigests(bytes: Uint8Array): BigUint64Array {
-  // A BigUint64Array must start at a multiple of 8 bytes, and a view of a message may not.
+  // Copy the bytes. A BigUint64Array must be 8-byte aligned, and a view of a message may not be.
   return new BigUint64Array(new Uint8Array(bytes).buffer);
 }
 
 /** The root of the tree for some partitions: the XOR of their digests, encoded like one of them. */
 export function combineDigests(digests: BigUint64Array, partitions: PartitionSet): Uint8Array {
-  // This runs for every heartbeat, so it works on 32-bit halves: each XOR of bigints allocates.
+  // XOR 32-bit halves, because each XOR of bigints allocates, and this runs for every heartbeat.
   const halves = new Int32Array(digests.buffer, digests.byteOffset, 2 * PARTITION_COUNT);
   let low = 0;
   let high = 0;

@@ -11,7 +11,7 @@ import type { VersionedMap } from "@dnd/store";
 /** A claim ends after this long unless it is renewed, because its sender may have failed. */
 export const CLAIM_MS = 6_000;
 
-/** Bounds the memory that faulty peers can take. Further values are wanted without a claim. */
+/** Bounds the memory that faulty peers can take. Further offers are accepted without a claim. */
 const MAX_CLAIMS = 10_000;
 
 export class InboundValues {
@@ -34,14 +34,15 @@ export class InboundValues {
     }
     this.#dropExpired();
 
-    // Claim before reading, or a value that arrives during the read would be wanted again.
+    // Claim the keys before reading their versions. Otherwise a value that arrives during the read
+    // could look both missing and unclaimed, and would be requested again.
     const free = versions.filter(({ key }) => !this.#claims.has(key));
     const keys = free.map(({ key }) => key);
     for (const key of keys.slice(0, MAX_CLAIMS - this.#claims.size)) {
       this.#claims.set(key, now);
     }
 
-    // An unreadable key counts as absent. Storing its value then reports the failure.
+    // Treat an unreadable key as absent. The attempt to store its value then reports the failure.
     const headers = await this.#map.reader.readAll(keys, "header", () => {});
     const stored = free.filter(({ version }, index) => version <= (headers[index]?.version ?? ""));
     this.release(stored.map(({ key }) => key));

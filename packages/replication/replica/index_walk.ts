@@ -16,13 +16,13 @@ import type { ReplicaContext } from "./replica.ts";
 /** About how many index rows one slice of the pacer can read. */
 export const INDEX_ROWS_PER_SLICE = 2_000;
 
-/** The store reads each row of a long range twice, so a range is planned to have no more. */
+/** The most rows to plan for one range, because the store reads each row of a long range twice. */
 export const MAX_RANGE_ROWS = 1_000;
 
-/** Many walks end after a few rows. */
+/** The first range is small, because many walks end after a few rows. */
 const FIRST_RANGE_ROWS = 150;
 
-/** How many values an estimate for a progress display is based on, if they can be found. */
+/** The sample size that `estimateCount` aims for. */
 const SAMPLE_VALUES = 1_000;
 
 /** How many buckets of this node's partitions one index row stands for, on average. */
@@ -40,7 +40,8 @@ export async function* walkIndex(
   let plannedRows = FIRST_RANGE_ROWS;
 
   for (let from = fromBucket; from < BUCKET_COUNT;) {
-    // A range that had grown across other nodes' partitions would take in far too many rows.
+    // Skip empty partitions. Scanning them would keep doubling the range, which would then cover
+    // far too many rows in the next partition with data.
     const partition = Math.floor(from / BUCKETS_PER_PARTITION);
     if (!mayHaveData(context.map, partition)) {
       from = (partition + 1) * BUCKETS_PER_PARTITION;
@@ -54,7 +55,8 @@ export async function* walkIndex(
       yield headers;
     }
 
-    // While the digests are being rebuilt, empty partitions have to be crossed after all.
+    // After an empty range, double the size without a limit. Empty partitions cannot be skipped
+    // while the digests are being rebuilt, and would otherwise take many scans to cross.
     plannedRows = isEmpty ? 2 * plannedRows : Math.min(2 * plannedRows, MAX_RANGE_ROWS);
     from = to;
   }
@@ -74,7 +76,7 @@ export class PrefixSample {
     this.#prefix = prefix;
   }
 
-  /** Assumes that the next value matches, or a sample of tombstones would suggest no keys. */
+  /** Adds one match to the sample, or a sample of only tombstones would suggest no keys. */
   get estimatedKeys(): number {
     return (this.#map.size * (this.#matchCount + 1)) / (this.valueCount + 1);
   }

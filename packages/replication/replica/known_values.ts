@@ -32,7 +32,7 @@ export function restoreKnownValues(vote: Vote, known: Entry | undefined): void {
   }
 }
 
-/** An entry that was left without its value would pass for a tombstone. */
+/** Restores an omitted value, or throws: an entry without one would look like a tombstone. */
 function copyValue(source: Entry | undefined, target: Entry | undefined): void {
   if (source?.value === undefined || source.version !== target?.version) {
     throw new Error("The vote omits a value that the proposer does not have");

@@ -13,7 +13,7 @@ export const MAX_PAGE_ENTRIES = 1000;
 /** Limits the bytes that a page reads from disk, including the values that it does not return. */
 export const MAX_SCANNED_BYTES: number = 64 * 1024 * 1024;
 
-/** Limits the keys that a page examines. It skips other partitions, and might never fill up. */
+/** Limits the keys that a page examines, because most may belong to unrequested partitions. */
 export const MAX_SCANNED_ENTRIES = 50_000;
 
 /** The range and size of one page of `RequestCoordinator.list`. */
@@ -70,7 +70,8 @@ async function readPage(
   const { prefix, after, includeValues, upTo } = request;
   const { inSync, caughtUp } = placement.states;
   const partitions = requested.intersection(request.allowLagging === true ? inSync : caughtUp);
-  // A full page continues after its last entry. Without one, it would pass for the end of the list.
+  // Allow at least one entry. The cursor of a full page is its last key, so with a limit of 0 the
+  // page would have no cursor, and would look like the end of the list.
   const maxEntries = Math.min(Math.max(request.limit, 1), MAX_PAGE_ENTRIES);
   const maxBytes = Math.min(request.maxBytes ?? Infinity, MAX_MESSAGE_BYTES);
   if (partitions.size === 0) {

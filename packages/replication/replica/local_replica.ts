@@ -34,7 +34,7 @@ export class LocalReplica {
     this.#context = context;
   }
 
-  /** It is never `slow`, because asking a peer would not help a node that is slow itself. */
+  /** The local replica is never `slow`: asking a peer would not help a node that is slow itself. */
   get health(): "healthy" | "silent" {
     return this.isResponsive ? "healthy" : "silent";
   }

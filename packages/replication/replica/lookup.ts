@@ -66,7 +66,8 @@ export async function lookUp(
     if (fits && omitsValue(record)) {
       keysToRead.entry.push(record.key);
     } else if (!fits && !omitsValue(record)) {
-      // Reading the header caches it, so the next lookup does not load the value in vain.
+      // The value was loaded but does not fit, so return only its header. Read that from the store,
+      // which caches it, so that the next lookup does not load the value in vain.
       keysToRead.header.push(record.key);
     } else {
       records.push(record);

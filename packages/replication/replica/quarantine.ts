@@ -92,7 +92,7 @@ export class Quarantine {
     this.#lastObservedAt = map.clock.now();
   }
 
-  /** What this node states in its pushes and responses. */
+  /** The store's `repairedAt`, which this node sends with its pushes and responses. */
   get repairedAt(): number {
     return this.#map.repairedAt;
   }
@@ -130,7 +130,8 @@ export class Quarantine {
     const memberCount = 1 + peers.length;
     const liveCount = 1 + peers.filter(({ isAlive }) => isAlive).length;
 
-    // Right after a suspension, the states of the peers are as old as the absence itself.
+    // Ignore the first observation after a suspension. The peers' states date from before it, so
+    // they could show a majority and hide this node's absence.
     const wasSuspended = now - this.#lastObservedAt > MAX_OBSERVATION_GAP_MS;
     this.#lastObservedAt = now;
 
@@ -146,7 +147,7 @@ export class Quarantine {
    * @throws {DndError} `unavailable` if the RPC could spread outdated values
    */
   checkRpc(name: RpcName, senderId?: string): void {
-    // A forgotten member needs `GetTime` to measure its absence.
+    // Always allow diagnostic RPCs. A forgotten member needs `GetTime` to measure its absence.
     if (RPCS[name].access === "diagnostic") {
       return;
     }
@@ -157,12 +158,13 @@ export class Quarantine {
         "Cannot replicate until this node has confirmed its time and checked for outdated data",
       );
     }
-    // The other RPCs tell an outdated node the horizon, and who can refill it.
+    // On an outdated node, refuse only the RPCs that carry entries. The node needs the others to
+    // learn the horizon, and to find replicas from which it can restore its data.
     if (this.isOutdated && carriesEntries(name)) {
       throw new DndError("unavailable", OUTDATED_MESSAGE);
     }
-    // A returning member starts anti-entropy before gossip tells it of its removal, so it is the
-    // receiver that has to refuse.
+    // Refuse RPCs from a removed member. The sender cannot check this itself, because it starts
+    // anti-entropy before gossip tells it of its removal.
     if (senderId !== undefined && this.#options.hasDeparted?.(senderId) === true) {
       const message = `Member ${senderId} was removed and must rejoin before it replicates`;
       throw new DndError("unavailable", message);
@@ -199,7 +201,8 @@ export class Quarantine {
     this.#readersInFlight++;
     try {
       const result = await read();
-      // A plain read may have learned the horizon from its peers, and fallen back to this store.
+      // Check again after a read. A read at `r=one` may have learned a newer horizon from a peer,
+      // and then fallen back to this store, whose value may have been deleted.
       if (isReadOnly && this.isOutdated) {
         throw new DndError("not-ready", OUTDATED_MESSAGE);
       }
@@ -269,7 +272,8 @@ export class Quarantine {
   }
 
   #precedesHorizon(repairedAt: number): boolean {
-    // Every request comes here, and the first comparison spares it a reading of the clock.
+    // Compare with the stored horizon first: every request runs this check, and `purgeHorizonOf`
+    // reads the clock.
     const { time } = this.#replica.placement.routingTable.horizon;
     return repairedAt < requiredRepairedAt(time) && purgeHorizonOf(this.#replica) > 0;
   }
@@ -317,7 +321,7 @@ export class Quarantine {
         quarantineStore ??= await this.#openStore(cutoff);
         await quarantineStore.merge(batch.value);
       }
-      // This keeps a key that a client has overwritten since it was scanned.
+      // `purge` matches versions, so it keeps a key that a client has overwritten since the scan.
       await this.#map.purge(batch.value);
       movedCount += batch.value.length;
       return true;
@@ -325,7 +329,7 @@ export class Quarantine {
 
     try {
       while (await this.#options.pacer.run(moveBatch, { signal })) {
-        // Clients may add keys meanwhile.
+        // Keep the progress within its total, because clients may have added keys since the start.
         task.total = Math.max(task.total, task.done);
       }
     } finally {
@@ -359,8 +363,9 @@ async function* scanOutdated(
   for await (const page of reader.scanHeaderPages(0, BUCKET_COUNT)) {
     while (page.length > 0) {
       const headers = page.splice(0, SLICE_ENTRIES);
-      // A value is left only if its row is damaged, or was written behind the first scan. The
-      // header of a register does not show the age of the entry inside it.
+      // Read the whole entry of an old value or a Paxos register. Such a value remains only if its
+      // row is damaged, or was written after the first scan had passed its key. A register is read
+      // at any age, because its header does not show the age of the entry inside it.
       const entries = await Promise.all(
         headers
           .filter((header) => isOutdated(header) || isInternalKey(header.key))

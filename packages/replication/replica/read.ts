@@ -86,8 +86,8 @@ export async function readBatch(
       keysRead++;
     }
 
-    // A value that does not fit is read in vain. Go by the largest recent one, because an average
-    // would hide it among the small ones before it.
+    // Read only as many keys as are likely to fit, because the excess would be read in vain.
+    // Estimate from the largest recent value: an average would be too low after many small ones.
     const expectedToFit = Math.floor((MAX_MESSAGE_BYTES - bytes) / expectedBytes);
     concurrency = Math.min(MAX_CONCURRENCY, expectedToFit);
     expectedBytes = Math.ceil(expectedBytes / 2);
@@ -133,7 +133,7 @@ export async function handleRead(
       ? (key: string) => response.unreadableKeys.push(key)
       : undefined;
 
-  // Headers are small, so all of them fit into the response.
+  // Read all requested headers without a size limit. They are small enough to always fit.
   const [found, lookedUp] = await Promise.all([
     map.reader.readAll(headerKeys, "header", onUnreadable),
     lookups.length === 0 ? [] : lookUp(map.reader, lookups, onUnreadable),
@@ -157,7 +157,7 @@ export async function handleRead(
   return response;
 }
 
-/** Answers the `keys` of a request: for a transfer, a large value or a content type. */
+/** Adds the `keys` of a request, which need whole entries for their values or content types. */
 async function addWholeEntries(
   context: ReplicaContext,
   { keys, omitValues, allowUnreadable, salvagedPartitions }: Messages["ReadRequest"],
@@ -210,8 +210,8 @@ export async function handleCopy(
   const scanned: Entry[] = [];
   let nextCursor: string | undefined;
 
-  // The last values must come without a cursor. If only an empty page ended the copy, one new key
-  // in each round trip would keep it going forever.
+  // Set a cursor only on a full page, so that a partial page ends the copy. If only an empty page
+  // ended it, one new key in each round trip would keep it going forever.
   for await (const page of map.reader.scanValues(after)) {
     scanned.push(...page);
     if (fillsCopyPage(scanned)) {

@@ -19,7 +19,7 @@ export function hasExpired(map: VersionedMap, ballot: string): boolean {
   return versionTime(ballot) < expiryHorizon(map);
 }
 
-/** Whether a replica can do without a register. */
+/** Whether a register has expired, and has no proposal that still needs to be committed. */
 export async function isObsolete(map: VersionedMap, register: Entry): Promise<boolean> {
   if (!hasExpired(map, register.version)) {
     return false;

@@ -78,7 +78,7 @@ export function trackCoverage(
   return () => before.intersection(eligible());
 }
 
-/** Reads a local page: as a slice if it is part of long work, and otherwise at once. */
+/** Reads a local page: through the pacer if the priority is `paced`, and otherwise at once. */
 export function inTurn<T>({ pacer, priority }: ReplicaContext, read: () => Promise<T>): Promise<T> {
   return priority === "paced" ? pacer.run(read) : read();
 }
@@ -101,7 +101,7 @@ export function purgeHorizonOf({
   return time + HOUR_MS / 2 <= map.clock.now() ? time : 0;
 }
 
-/** The RPC handler adds the store's `repairedAt`. */
+/** Returns the status for a response. The RPC handler adds the store's `repairedAt` to it. */
 export function replicaStatus(
   { states, routingTable }: Placement,
   inSync: PartitionSet = states.inSync,

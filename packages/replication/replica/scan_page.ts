@@ -82,7 +82,7 @@ export class PageBuilder {
       return;
     }
 
-    // The bucket is much cheaper to compute than the position, and rules out most keys.
+    // Check the bucket first. It is much cheaper than the position, and rules out most keys.
     const bucketStart = bucketOf(key) * POSITIONS_PER_BUCKET;
     if (bucketStart >= this.#end || bucketStart + POSITIONS_PER_BUCKET <= this.#start) {
       return;
@@ -137,7 +137,8 @@ async function readPage(context: ReplicaContext, request: ScanRequest): Promise<
   let maxRows = request.priority === "paced" ? INDEX_ROWS_PER_SLICE : MAX_SCANNED_ENTRIES;
   let mayReadPrefix = true;
 
-  // The rows of a bucket are in key order, so a page can end only at the start of a bucket.
+  // End a page only at the start of a bucket. Within a bucket, rows are ordered by key and not by
+  // position, so stopping there could skip keys.
   for await (const headers of walkIndex(context, firstBucket)) {
     for (const header of headers) {
       const previousBucket = bucket;
@@ -159,7 +160,8 @@ async function readPage(context: ReplicaContext, request: ScanRequest): Promise<
       if (range !== undefined) {
         return range;
       }
-      // Every page will read the prefix in vain, so there should be few pages.
+      // The prefix was larger than estimated, so continue the walk, with the highest row limit.
+      // Each later page may repeat the wasted read, and longer pages make that rarer.
       maxRows = MAX_SCANNED_ENTRIES;
       mayReadPrefix = false;
     }
@@ -175,7 +177,10 @@ function costInRows(valueCount: number, bytes: number): number {
   return valueCount + bytes / BYTES_PER_ROW;
 }
 
-/** Every page reads the prefix again, so this gives up once it has cost as much as the walk. */
+/**
+ * Builds the page by reading the whole prefix in key order. Returns undefined as soon as that has
+ * cost more than walking `rowsToWalk` index rows.
+ */
 async function readPrefix(
   map: VersionedMap,
   request: ScanRequest,

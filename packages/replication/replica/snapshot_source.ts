@@ -91,7 +91,7 @@ export class SnapshotSource {
       const file = files
         .next()
         .then((step) => (step.done === true ? undefined : step.value), refuse);
-      // A failure is thrown when the file is requested, unless the reader has given up by then.
+      // Avoid an unhandled rejection of a prefetched file. The request for the file still fails.
       file.catch(() => undefined);
       return file;
     };
@@ -100,7 +100,7 @@ export class SnapshotSource {
   }
 }
 
-/** Passes the store's reason on to the peer. It names no key and no path. */
+/** Rethrows a store error as `unavailable` for the peer. Its message names no key or path. */
 function refuse(cause: unknown): never {
   throw cause instanceof DndError ? new DndError("unavailable", cause.message, { cause }) : cause;
 }

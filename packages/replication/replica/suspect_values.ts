@@ -47,14 +47,17 @@ export function trackSuspects(context: Context): SuspectTest {
 
 /** Whether a record is a value so old that a later tombstone of its key may have been purged. */
 export function mayHaveOutlivedTombstone(context: Context, record: Entry | EntryHeader): boolean {
-  // While this node was down, the horizon may have advanced to an hour before its last repair pass.
+  // Assume the latest horizon that the cluster can have reached. While this node was down, the
+  // horizon may have advanced to an hour before its last repair pass.
   const { repairedAt, clock } = context.map;
   const horizon = Math.max(
     purgeHorizonOf(context),
     Math.min(repairedAt, clock.now()) - HORIZON_MARGIN_MS,
   );
 
-  // A delete also overrules later updates by replicas that had missed it, until their next pass.
+  // Judge an updated value by its original write, because a delete also overrules later updates by
+  // replicas that had missed it. Such updates end with those replicas' next repair pass, so a
+  // version from after the horizon's margin is not suspect.
   const isOld =
     originTime(record) <= horizon && versionTime(record.version) <= horizon + HORIZON_MARGIN_MS;
   return hasValue(record) && isOld;
@@ -65,15 +68,17 @@ export function watchForDamage({ map, placement }: Context): void {
   let saved = Promise.resolve();
   map.on("corruption", (partition) => {
     if (placement.markDamaged(partition === undefined ? ALL_PARTITIONS : [partition])) {
-      // The disk may be too full to save the placement. The maintenance loop then saves it later.
+      // Ignore a failed save, as on a full disk. The maintenance loop retries it.
       saved = placement.save().catch(() => undefined);
     }
   });
-  // A repaired key looks intact, so after a crash only the saved placement can tell of the damage.
+  // Make the store wait for that save before it repairs a key. A repaired key looks intact, so
+  // after a crash only the saved placement would show the damage.
   map.writer.beforeRepair = () => saved;
 
-  // The process that found the damage may have ended before it had checked every key. A bootstrap
-  // compares only the index, and would miss a revealed value that has no index row.
+  // After a restart with all partitions damaged, check every key again: the previous process may
+  // not have finished its check. A bootstrap cannot replace that, because it compares only the
+  // index, and would miss a revealed value that has no index row.
   const isAllDamaged = placement.states.damaged.size === ALL_PARTITIONS.length;
   if (isAllDamaged && map.dataLoss?.cause !== "corruption") {
     map.recheckKeys();

@@ -17,7 +17,7 @@ import { countFitting, headerBytes } from "./message_size.ts";
 
 const MAX_VERSIONS_PER_PAGE = 2_000;
 
-/** A page is not filled up, because the rows that did not fit would have to be read again. */
+/** A page stops reading at this size. Aiming for the maximum would read rows that do not fit. */
 export const MIN_VERSIONS_PER_PAGE = 1_000;
 
 /** Starting a scan costs about as much as reading this many keys. */

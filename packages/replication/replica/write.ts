@@ -20,7 +20,7 @@ interface MergeResult {
   refused: Entry[];
   /** Those of `refused` whose keys cannot be read. For the others, the disk had no space. */
   unreadable: Entry[];
-  /** The writes to draining partitions, and the old entries of which this node is no replica. */
+  /** The writes to draining partitions, and old entries of partitions not replicated here. */
   dropped: Entry[];
 }
 
@@ -37,7 +37,8 @@ export async function mergeWhatFits(
   origin: "write" | "repair" = "repair",
 ): Promise<MergeResult> {
   const { map, placement, publish } = context;
-  // Nearly always there are none, and the write is then queued without a wait.
+  // Drop old entries of partitions that this node does not replicate, unless it has their keys.
+  // Await that lookup only if there are any, so that a normal write is queued synchronously.
   const candidates = received.filter((entry) => isOldAndForeign(context, entry));
   const strays =
     candidates.length > 0 ? new Set(await withoutStoredKeys(context, candidates)) : undefined;
@@ -71,9 +72,10 @@ export async function mergeWhatFits(
 }
 
 /**
- * A push or a read repair can arrive after this node has released its partition, and with it the
- * tombstones. The node's last repair pass would not cover an old value that it stored now, so the
- * replicas could purge that value's tombstone before the handoff.
+ * Whether an entry is older than the horizon's margin, and in a partition that this node does not
+ * replicate. A push or a read repair can deliver one after the partition and its tombstones were
+ * released. This node's last repair pass would not cover the entry, so the replicas could purge its
+ * tombstone before the handoff, which would then bring a deleted key back.
  */
 function isOldAndForeign({ map, placement }: ReplicaContext, entry: Entry): boolean {
   return (
@@ -82,10 +84,13 @@ function isOldAndForeign({ map, placement }: ReplicaContext, entry: Entry): bool
   );
 }
 
-/** A key that a fallback already keeps holds up its pass, and may be updated at any age. */
+/**
+ * Returns the entries whose keys are not in the store. A fallback may update a stored key at any
+ * age, because that key already blocks its repair pass until the handoff.
+ */
 async function withoutStoredKeys({ map }: ReplicaContext, entries: Entry[]): Promise<Entry[]> {
   const keys = entries.map(({ key }) => key);
-  // An unreadable key counts as absent, which only refuses its entry.
+  // Treat an unreadable key as absent. That is safe, because its entry is then only dropped.
   const headers = await map.reader.readAll(keys, "header", () => {});
   return entries.filter((_, position) => headers[position] === undefined);
 }
@@ -116,8 +121,9 @@ export async function handleReplicate(
   const { stored, refused, unreadable, dropped } = await mergeWhatFits(context, entries, "write");
 
   for (const entry of stored) {
-    // While this node hands a partition off, the coordinator may not know the new replicas yet. If
-    // this node is only a fallback, the coordinator has not reached them.
+    // If this node is not meant to keep the entry, forward it to the replicas, unless the
+    // coordinator has sent it to all of them. During a handoff, the coordinator may not know the
+    // new replicas yet. If this node is a fallback, the coordinator has not reached them.
     const partition = partitionOf(entry.key);
     const isSentToAll =
       routingDigest === placement.routingTable.digest && placement.states.acceptsWrites(partition);
