@@ -85,9 +85,9 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
   #sequence = 0;
 
   // The subscription to the peers' changes.
-  /** One for each polled peer. Each resolves when the first poll has succeeded or failed. */
+  /** For each polled peer, a promise that resolves when its first poll has succeeded or failed. */
   readonly #pollers = new Map<string, Promise<void>>();
-  /** Kept while a peer is absent, so that polling resumes where it stopped. */
+  /** The cursors by peer id. They outlast a peer's absence, so that polling can resume. */
   readonly #cursors = new Map<string, Cursor>();
   /** The last emitted change of the most recently changed keys. */
   readonly #lastEmitted = new Map<string, ChangeMessage>();
@@ -100,8 +100,8 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
     this.#placement = placement;
     this.#rpc = rpc;
 
-    // Expirations are not replicated: each replica observes them in its own store. Those from
-    // before this process started have already been reported.
+    // Publish expirations from the local store, because they do not arrive as replicated writes.
+    // Skip those from before this process started, which watchers could otherwise see twice.
     map.on("change", (entries) => {
       const startedAt = map.clock.now() - (performance.now() - this.#startedAt);
       const isNewExpiration = ({ value, expiresAt = 0 }: Entry) =>
@@ -142,7 +142,7 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
     const now = performance.now();
     if (!this.#isSubscribed) {
       if (this.#subscribedAt !== undefined) {
-        // Changes were made between the previous subscription and this one.
+        // Report a gap, because no changes were emitted since the previous subscription expired.
         this.emit("gap");
       }
       this.#subscribedAt = now;
@@ -177,11 +177,12 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
     const hasValidCursor = epoch === this.#epoch && afterSequence <= this.#sequence;
     if (hasValidCursor && afterSequence === this.#sequence && !this.#isClosed) {
       const nextAppend = (signal: AbortSignal) => once(this.#bufferEvents, "append", { signal });
-      // A long poll that times out returns no changes.
+      // A timeout is not an error here: the poll then returns no changes.
       await withTimeout(nextAppend, { timeoutMs: LONG_POLL_MS }).catch(() => undefined);
     }
 
-    // If this node started after the caller subscribed, all of its changes are new to the caller.
+    // A caller without a valid cursor gets only future changes. If it subscribed before this node
+    // started, send it all changes instead, or it would miss those before its first poll.
     const isNewerThanSubscription = performance.now() - this.#startedAt < subscribedMs;
     const initialSequence = isNewerThanSubscription ? 0 : this.#sequence;
     const requested = hasValidCursor ? afterSequence : initialSequence;
@@ -208,7 +209,7 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
     const isRecent = (entry?: KeyRecord) =>
       entry !== undefined && toClientEntry(entry).version >= version;
     const fetchFrom = async (peers: Peer[]) => {
-      // The peers that have a large value take turns, so that it is sent only once.
+      // Fetch from one peer at a time, so that a large value is transferred only once.
       const turns = new Semaphore(1);
       let found: Entry | undefined;
       const reads = peers.map(async (peer) => {
@@ -231,7 +232,7 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
       return toClientEntry(local);
     }
 
-    // A sloppy write may be waiting for its handoff on a member that is not a replica.
+    // Ask the replicas, and then all peers: a fallback may have a sloppy write awaiting handoff.
     const fromReplica = await fetchFrom(this.#placement.liveReplicas(partitionOf(key)));
     const remote = fromReplica ?? (await fetchFrom(this.#placement.livePeers));
     return remote && toClientEntry(remote);
@@ -263,16 +264,16 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
         const response = await this.#rpc.to(peer).call("PollChanges", { ...cursor, subscribedMs });
         this.#cursors.set(id, { epoch: response.epoch, afterSequence: response.sequence });
 
-        // A new epoch means that the peer has restarted. If polls timed out before that, it may
-        // have been storing writes behind a network partition, and the restart has lost those
-        // changes.
+        // Also report a gap if the peer has restarted (a new epoch) after polls timed out. It may
+        // have stored writes behind a network partition, and the restart has emptied its buffer.
         if (response.hasGap || (hasTimedOut && response.epoch !== cursor?.epoch)) {
           this.emit("gap");
         }
         hasTimedOut = false;
         this.#emitNew(response.changes);
       } catch (error) {
-        // A peer that refuses connections is not running. One that times out may still be.
+        // Remember only timeouts. A peer that refuses connections is not running, whereas one that
+        // times out may still be storing writes.
         hasTimedOut ||= hasCode(error, "timeout");
         await sleep(RETRY_DELAY_MS);
       }
@@ -315,7 +316,7 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
   }
 }
 
-/** An expiration has the same version as the put that has expired. */
+/** Whether a change is newer. An expiration supersedes its put, which has the same version. */
 function supersedes(change: ChangeMessage, previous: ChangeMessage): boolean {
   if (change.version === previous.version) {
     return previous.type === ChangeType.put && change.type !== ChangeType.put;
@@ -329,8 +330,8 @@ function toChange({ key, version, contentType = "", value, expiresAt }: Entry): 
     return { type, key, version, contentType, size: 0, expiresAt };
   }
 
-  // Watchers fetch a larger value on demand. A tiny one is copied, because a view would keep the
-  // whole buffer of its request in memory.
+  // Include only a tiny value; watchers fetch larger ones on demand. Copy it, because a view would
+  // keep the whole buffer of its request in memory.
   const inlineValue = value.length <= TINY_VALUE_BYTES ? new Uint8Array(value) : undefined;
   const size = value.length;
   return { type: ChangeType.put, key, version, contentType, size, expiresAt, value: inlineValue };

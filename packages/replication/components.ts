@@ -28,7 +28,9 @@ export interface ComponentOptions extends QuarantineOptions {
   map: VersionedMap;
   /** Delivers RPCs to peers. The peers pass them to their own `handleRpc`. */
   transport: PeerTransport;
-  /** Whether members may be far apart, so that distance is no issue to report. Default: false. */
+  /**
+   * Whether members may be far apart. Distant peers are then not reported as slow. Default: false.
+   */
   spansRegions?: boolean;
 }
 

@@ -149,7 +149,7 @@ function toMemberStatus(status: StatusResponse): MemberStatus {
   return {
     ...status,
     inSyncPartitions: PartitionSet.fromBytes(status.inSyncPartitions).size,
-    // A peer with a newer release may report codes that this one does not know.
+    // The cast is unchecked, because a peer with a newer release may report unknown codes.
     issues: status.issues as Issue[],
   };
 }

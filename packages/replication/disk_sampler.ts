@@ -1,10 +1,13 @@
 import { performance, resultWithin } from "@dnd/async";
 import type { VersionedMap } from "@dnd/store";
 
-/** A measurement inspects every file of the store, so status requests share it for this long. */
+/** How long a sample is reused. Measuring is expensive, as it inspects every file of the store. */
 const MAX_SAMPLE_AGE_MS = 2_000;
 
-/** Rebalancing also relies on status requests, so a slow disk must not make them time out. */
+/**
+ * How long a status request waits for a measurement. Rebalancing relies on those requests, so a
+ * slow disk must not make them time out.
+ */
 const MAX_WAIT_MS = 200;
 
 type Disk = Pick<VersionedMap["disk"], "availableBytes" | "diskUsage">;
@@ -45,7 +48,7 @@ export class DiskSampler {
       const hasDirectory = Number.isFinite(diskAvailableBytes);
       this.#latest = hasDirectory ? { diskUsedBytes, diskAvailableBytes } : {};
     } catch {
-      // The store reports its own failures.
+      // Omit the figures. Ignoring the error is safe, because the store reports disk failures.
       this.#latest = {};
     } finally {
       this.#measuredAt = performance.now();

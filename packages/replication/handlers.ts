@@ -165,7 +165,7 @@ async function serve(
   senderId: string | undefined,
 ): Promise<Uint8Array> {
   const { quarantine } = context;
-  // Either side may have been removed from the cluster while the request was waiting for its turn.
+  // Check again: either node may have been removed from the cluster while the request was queued.
   quarantine.checkRpc(name, senderId);
   quarantine.checkSource(name, (request as { cleanAtMs?: number }).cleanAtMs);
 
@@ -175,7 +175,8 @@ async function serve(
     request: unknown,
   ) => Promise<RpcResponse<RpcName>>;
 
-  // The response states the time from before its read, in case a quarantine ends meanwhile.
+  // Read `repairedAt` before the handler runs. If a quarantine ended meanwhile, the response would
+  // otherwise carry outdated entries with a current `repairedAt`, and the peer would accept them.
   const { repairedAt } = quarantine;
   const response = await handler(context, request);
   const { status } = response as { status?: ReplicaStatus };

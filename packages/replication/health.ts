@@ -19,9 +19,9 @@ export type ClusterHealth = Pick<
 >;
 
 /**
- * Returns {@linkcode assessHealth} for one node, which repeats its result until an input changes.
- * An assessment costs as much as several requests, and every client asks for one while its call is
- * slow. Those health checks alone could keep the node slow.
+ * Memoizes {@linkcode assessHealth} until one of its inputs changes. An assessment costs as much as
+ * several requests, and every client checks the health while its call is slow. Without the cache,
+ * those checks alone could keep the node overloaded.
  */
 export function memoizeHealth(
   placement: Placement,
@@ -52,8 +52,8 @@ export function assessHealth(
 
   for (const partition of ALL_PARTITIONS) {
     const replicas = membersById.filter(([, { inSync }]) => inSync.has(partition));
-    // A replica stays in sync if it cannot write, or if the writes of another do not reach it, but
-    // it has no copy of the newer values.
+    // Do not count a replica that cannot write, or that another replica cannot reach. It still
+    // reports itself as in sync, but is missing new writes.
     const cutOffIds = replicas.flatMap(([, { unreachableIds }]) => unreachableIds);
     const writable = replicas.filter(
       ([id, { isWritable }]) => isWritable && !cutOffIds.includes(id),
@@ -76,7 +76,8 @@ export function assessHealth(
   const spares = ALL_PARTITIONS.map((partition) => spareReplicas(placement, partition, reachable));
   const partitionsWithoutQuorum = spares.filter((count) => count < 0).length;
 
-  // Every member coordinates requests, and can use only the replicas that it reaches itself.
+  // Also count the spare replicas as seen by each member that cannot reach some of the others. Any
+  // member may coordinate a request, so the worst view determines the failure tolerance.
   const sparesOfOthers = members
     .filter(({ unreachableIds }) => unreachableIds.some((id) => reachable.has(id)))
     .map(({ unreachableIds }) => {

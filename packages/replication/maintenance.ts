@@ -69,7 +69,7 @@ export class MaintenanceLoop {
   constructor(context: MaintenanceContext, options: MaintenanceOptions) {
     const { hintDelivery, heartbeats, reports } = context;
     const { replicationFactor, replacement } = options;
-    // RPCs to all peers may be in flight at once.
+    // Disable the listener warning, because RPCs to all peers may listen to this signal at once.
     setMaxListeners(0, this.#shutdown.signal);
 
     this.#context = context;
@@ -132,7 +132,8 @@ export class MaintenanceLoop {
     const blocking = blockingPeerIds.size > 0 && this.pendingPartitions > 0 ? blockingPeerIds : [];
     const peerIds = new Set([...unreachable.map(({ id }) => id), ...blocking]);
 
-    // On a failing link the circuit keeps opening and closing, and its issue would come and go.
+    // Prefer the link monitor's issue for a peer. On a flaky link the circuit breaker keeps opening
+    // and closing, so an issue that depends on it would come and go.
     const { issues } = this.#context.heartbeats.links;
     const otherIds = [...peerIds].filter((id) => !issues.some(({ member }) => member === id));
     issues.push(...otherIds.flatMap((id) => this.#peerIssue(id) ?? []));
@@ -144,7 +145,8 @@ export class MaintenanceLoop {
       const message = `Anti-entropy failed: ${publicReason(this.#lastCycleError)}`;
       issues.unshift({ code: "sync-failed", message });
     }
-    // A replica that only lags has no blocking peers, but its failed sessions explain a stall.
+    // Pass on every live peer's failure as a possible cause of a stall. `blockingPeerIds` does not
+    // cover a lagging replica whose repair sessions keep failing.
     const failures = placement.livePeers.flatMap(({ id }) => this.#peerIssue(id) ?? []);
     return [...issues, ...this.#progress.issues([...issues, ...failures])];
   }
@@ -190,7 +192,7 @@ export class MaintenanceLoop {
         if (signal.aborted) {
           return;
         }
-        // The disk may be full or failing. The next cycle tries again.
+        // Report the error, such as a full or failing disk, and try again in the next cycle.
         this.#lastCycleError = error as Error;
         this.#context.events.emit("syncFailure", { error: this.#lastCycleError });
       }
@@ -208,7 +210,7 @@ export class MaintenanceLoop {
       await placement.save();
     }
 
-    // Until it has met a peer, this node would consider every partition assigned to itself.
+    // Wait for a peer or the end of discovery, or this node would assign every partition to itself.
     if (placement.peers.length === 0 && !this.#discovery.isComplete) {
       return CYCLE_INTERVAL_MS;
     }
@@ -265,13 +267,15 @@ export class MaintenanceLoop {
 
   async #quarantineOutdated(signal: AbortSignal): Promise<void> {
     const { placement, quarantine } = this.#context;
-    // Unless this is saved first, a crash could leave an empty replica that claims to be in sync.
+    // Mark all partitions as out of sync, and save that before removing any entry. A crash could
+    // otherwise leave an empty replica that claims to be in sync.
     if (placement.transition("markOutOfSync", ALL_PARTITIONS)) {
       await placement.save();
     }
 
-    // A sweep or a request may have read an old entry, which the peers would accept after the
-    // quarantine. One that is already in a send queue keeps the old `repairedAt`, and is refused.
+    // Wait for the running sweep and requests. They may have read an outdated entry, which the
+    // peers would accept if it were sent after the quarantine. Entries that are already in a send
+    // queue are safe: they carry the old `repairedAt`, so the peers refuse them.
     await this.#sweeper.idle();
     await quarantine.awaitReaders(signal);
 
@@ -286,10 +290,9 @@ export class MaintenanceLoop {
   }
 
   /**
-   * Marks a lagging replica as caught up if it has no replica to catch up from, because the others
-   * are down or bootstrapping. Plain reads then stay available, and the node becomes ready. With a
-   * full disk, this node may have refused writes for days, so it then does that only for the
-   * partitions of which it is the sole replica.
+   * Marks a lagging partition as caught up if its other replicas are all down or bootstrapping, so
+   * that reads at `r=one` stay available and the node becomes ready. With a full disk, this node
+   * may have refused writes for days, so only partitions without any other replica qualify.
    */
   #serveIsolatedPartitions(
     sessions: CycleResult["sessions"],

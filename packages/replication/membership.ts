@@ -72,9 +72,11 @@ export class Membership {
     const { map, placement } = this.#context;
     if (!placement.hasJoined) {
       placement.setReplicationFactor(this.#options.replicationFactor, map.clock.now());
-      // A joiner must find this node in the table, or it would take itself for the sole member.
+      // Register for all partitions now. A joining node that found an empty routing table would
+      // consider itself the sole member.
       placement.transition("startBootstrap", ALL_PARTITIONS);
-      // The rebalancer reports any partition that it finds without an in-sync replica as lost.
+      // Mark the complete partitions as in sync at once. The rebalancer would otherwise find them
+      // without an in-sync replica, and report them as lost.
       const isComplete = (partition: number) =>
         !isSurvivor && !placement.states.isDamaged(partition);
       placement.transition("finishBootstrap", ALL_PARTITIONS.filter(isComplete));
@@ -99,9 +101,10 @@ export class Membership {
     { isMoving = false }: { isMoving?: boolean } = {},
   ): Promise<void> {
     const { map } = this.#context;
-    // The horizon may advance before the members know this node, and must not pass the entries that
-    // it brings. A time in the future counts as no repair pass, and the first repair pass replaces
-    // it.
+    // Give a new or moving store a `repairedAt` that the cluster does not consider outdated. If the
+    // store has entries, use a future time: the purge horizon may advance before the members know
+    // this node, and the entries would then be quarantined. A future time does not count as a
+    // repair pass, and the first real pass replaces it.
     const required = requiredRepairedAt(table.horizon?.timeMs ?? 0);
     const hour = Math.floor(map.clock.now() / HOUR_MS) * HOUR_MS;
     const repairedAt = map.size > 0 ? Math.max(hour, required) + TOMBSTONE_GRACE_MS : required;
@@ -112,7 +115,8 @@ export class Membership {
     }
 
     if (isMoving) {
-      // The new replicas lack all old values, which must not count as proof that they were deleted.
+      // Clear the damage marks. In a damaged partition, an old value that the other replicas lack
+      // is assumed to have been deleted, and the new cluster lacks all of this node's values.
       this.#context.placement.states.clearDamaged(ALL_PARTITIONS);
     }
 
@@ -197,7 +201,9 @@ export class Membership {
    * @throws {DndError} `timeout` if the signal aborts first; `storage-failed`
    */
   async decommission(signal?: AbortSignal): Promise<void> {
-    // A hold from a recent replacement would take effect again. The handoffs spread its release.
+    // Release any hold on the purge horizon that remains from an earlier replacement of this node.
+    // It would take effect again once the node has left. The peers learn of this during the
+    // handoffs.
     await this.#context.maintenance.horizon.release(this.#context.placement.self.id);
     await decommission(this.#context, this.#context.maintenance, signal);
   }

@@ -74,8 +74,8 @@ export class Replicator {
 
     if (seal.problem !== undefined) {
       // Save the downgraded placement at once. If the store is an older copy, new writes would soon
-      // raise its commit number to that of the old saved placement, and the next start would trust
-      // that saved placement. Ignoring a failure is safe, because the maintenance loop retries the
+      // raise its commit number to the one in the saved placement, and the next start would not
+      // detect the problem. Ignoring a failure is safe, because the maintenance loop retries the
       // save.
       placement.save().catch(() => undefined);
     }

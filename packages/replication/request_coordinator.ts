@@ -63,13 +63,19 @@ type CoordinatorContext = NodeContext & { readonly updates: UpdateQueue };
  * that it needs is full.
  */
 export class RequestCoordinator {
-  /** How many of its clients' operations on single keys this node has run, by its own role. */
+  /**
+   * How many single-key client operations this node has coordinated, split by whether it was an
+   * in-sync replica of the key.
+   */
   readonly operationCounts = { replica: 0, "non-replica": 0 };
   readonly #context: CoordinatorContext;
   readonly #startupGate: StartupGate;
   readonly #readRate = new EwmaRate();
   readonly #writeRate = new EwmaRate();
-  /** The grace period lets RPCs in flight end, so that a request can report its outcome. */
+  /**
+   * The deadlines of requests without a signal. The grace period lets RPCs in flight end, so that a
+   * request can report its outcome.
+   */
   readonly #defaultDeadlines = new SharedDeadlines({
     timeoutMs: DEFAULT_TIMEOUT_MS,
     graceMs: 2 * RPC_TIMEOUT_MS,
@@ -260,7 +266,7 @@ export class RequestCoordinator {
     }
   }
 
-  /** Returns the context for an operation, and records it as a request unless it is long work. */
+  /** Returns the context for a priority, and reports a client's request to the pacer as load. */
   #begin(priority: Priority = "client"): CoordinatorContext {
     if (priority !== "client") {
       return { ...this.#context, priority };
@@ -287,7 +293,7 @@ export class RequestCoordinator {
         writesTo,
       });
 
-    // The startup gate and the quorums have no limits of their own on the requests that wait there.
+    // Limit the requests here, because the startup gate and the quorums would queue any number.
     if (this.#requestsInFlight >= MAX_QUEUED_ITEMS) {
       const message = `Overloaded: ${MAX_QUEUED_ITEMS} requests are in progress. Retry later`;
       throw new DndError("too-many-requests", message);
@@ -295,7 +301,8 @@ export class RequestCoordinator {
 
     this.#requestsInFlight++;
     try {
-      // A cached read needs no I/O, so a caller's loop could otherwise starve the event loop.
+      // Yield periodically. Cached reads need no I/O, so a loop of them would starve the event
+      // loop.
       if (writesTo === undefined && ++this.#readCount % READS_PER_YIELD === 0) {
         await new Promise((resolve) => setImmediate(resolve));
       }

@@ -4,7 +4,7 @@
 /** A value up to this size travels with its header, because a second request would cost more. */
 export const TINY_VALUE_BYTES = 1024;
 
-/** A value up to this size crosses any supported link in a moment. */
+/** A value up to this size is small: its transfer time is negligible on any supported link. */
 export const SMALL_VALUE_BYTES: number = 16 * 1024;
 
 /** A value above this size is large. */

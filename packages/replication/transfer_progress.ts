@@ -17,7 +17,10 @@ import { publicReason } from "./rpc/transport.ts";
 
 const CHECK_INTERVAL_MS = 15_000;
 
-/** They span a minute. Unlike the time, their count does not grow while the process is paused. */
+/**
+ * How many checks without progress, spanning a minute, indicate a stall. Counting checks instead of
+ * elapsed time keeps a pause of the process from looking like a stall.
+ */
 const IDLE_CHECKS_OF_STALL = 5;
 
 const PARTITION_KINDS = ["bootstrap", "catch-up", "handoff"] as const;
@@ -31,7 +34,7 @@ const TRANSFER_KINDS: readonly string[] = [
   "purge",
 ];
 
-/** Whether the work that the transfers wait for advances, and otherwise why not, if known. */
+/** Whether the work on which the transfers depend is advancing, and if not, the known cause. */
 interface Finding {
   isAdvancing: boolean;
   cause?: string | undefined;
@@ -82,7 +85,11 @@ export class TransferProgress {
     }
   }
 
-  /** @param cycleIssues those of the maintenance loop, of which the first may be the cause */
+  /**
+   * Returns an issue if the transfers have stalled.
+   *
+   * @param cycleIssues the maintenance loop's issues, the first of which may be named as the cause
+   */
   issues(cycleIssues: readonly Issue[]): Issue[] {
     const tasks = this.#tasks;
     if (this.#idleChecks < IDLE_CHECKS_OF_STALL || tasks.length === 0) {
@@ -122,7 +129,8 @@ export class TransferProgress {
       return "bootstrap";
     }
 
-    // Until the digests are rebuilt, every partition may have data, although most have none.
+    // Do not show a handoff for an absent partition while the digests are being rebuilt. Until
+    // then, `needsTransfer` assumes that every partition has data, although most have none.
     const isUnknown = state === "absent" && map.digests === undefined;
     return isUnknown || placement.states.isPurging(partition) ? undefined : "handoff";
   }
@@ -139,8 +147,8 @@ export class TransferProgress {
       return;
     }
 
-    // Partitions finish only at the end of a cycle. Its repairs do not count as an advance,
-    // because routine anti-entropy would then hide every stall.
+    // Skip this check during a long cycle that is still repairing, because partitions finish only
+    // when it ends. Do not reset the idle count, or routine anti-entropy would hide every stall.
     const isInLongCycle = hasRepaired && !hasNewCycle;
     const isRebuildingDigests = map.digests === undefined && map.digestsError === undefined;
     if (isInLongCycle || isRebuildingDigests) {
@@ -180,7 +188,8 @@ export class TransferProgress {
       return { isAdvancing: false, cause: `The disk of ${displayName(peer)} is full or stalled` };
     }
 
-    // A node that bootstraps relies on no other bootstrap, or two could vouch for each other.
+    // Count a peer's bootstrap as progress only if this node is not bootstrapping itself. Two
+    // stalled nodes could otherwise each wait for the other, and neither would report the stall.
     const isAwaited = !this.#pending.has("bootstrap") && shared.some((each) => !inSync.has(each));
     if (!isAwaited) {
       return { isAdvancing: isDeliveringHints(status.tasks) };

@@ -10,7 +10,7 @@ export class Ballots {
   readonly #signal: AbortSignal;
   #current = "";
   #highestSeen: string | undefined;
-  /** How far ahead of the time the next ballot is dated. */
+  /** How far into the future the next ballot is dated. */
   #leadMs = 0;
   #conflicts = 0;
   #startedAt = 0;

@@ -8,15 +8,18 @@ import type { Draft } from "./merge_patch.ts";
 /** A key and the function to apply to it. */
 export interface UpdateRequest {
   key: string;
-  /** A `ChangeFunction` whose current value may be a patched object that only the draft has. */
+  /**
+   * Like a `ChangeFunction`, except that after a patch in the same round, `current.value` may be a
+   * placeholder. `draft.encode` returns its bytes.
+   */
   change: (current: StoredValue | undefined, now: number, draft: Draft) => Changed<unknown>;
   /**
    * The size of the function's value or patch, which counts against the queue's limit. Default: 0.
    */
   inputBytes?: number | undefined;
-  /** Whether only an error can leave the key as it is. Default: false. */
+  /** Whether the update changes the key unless it fails. Default: false. */
   alwaysChanges?: boolean;
-  /** Whether it will probably leave the key as it is. Default: false. */
+  /** Whether the caller expects the update to leave the key unchanged. Default: false. */
   isLikelyRead?: boolean | undefined;
   /** Whether the result may be purged an hour after it expires. Default: false. */
   mayLeaveShortTombstone?: boolean;
@@ -61,12 +64,14 @@ export function runChange(
       }
     }
 
-    // A failed proposer may have left a renewal of an expired value on a minority of the replicas.
-    // Unless the delete writes a tombstone, a later round would finish that renewal.
+    // Write a tombstone even if the value has already expired. A failed proposer may have left a
+    // proposal that renews its TTL on a minority of the replicas, and a later round would otherwise
+    // commit that proposal and bring the value back.
     const needsTombstone = current !== undefined || state?.expiresAt !== undefined;
     return needsTombstone ? { outcome, next: null } : { outcome };
   } catch (cause) {
-    // A change that throws has no effect, whatever outcome its error states.
+    // A change function that throws has no effect. Report `not-applied` even if its error states
+    // another outcome, or the client would assume that the key may have changed.
     const claimsPossibleEffect = cause instanceof DndError && cause.outcome !== "not-applied";
     const reason = claimsPossibleEffect
       ? new DndError(cause.code, cause.message, { outcome: "not-applied", cause })

@@ -19,7 +19,7 @@ import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
 import { type ChangeOutcome, runChange, type UpdateRequest } from "./change.ts";
 import { Draft } from "./merge_patch.ts";
 
-/** A round does not yield between its changes, so it takes on no more after this long. */
+/** Evaluation blocks the event loop, so the remaining commands are deferred after this long. */
 const TIME_SLICE_MS = 50;
 
 /** An update in a batch for one key. */
@@ -27,7 +27,7 @@ export interface PendingUpdate {
   readonly request: UpdateRequest;
   /** Aborts when the update no longer waits for this batch. */
   readonly signal: AbortSignal;
-  /** Whether its effect has been sent, so that it may be applied even after a failure. */
+  /** Whether the update's result was sent to a replica, and so may take effect despite an error. */
   wasProposed: boolean;
 }
 
@@ -35,7 +35,7 @@ export interface PendingUpdate {
 export interface CommandResult {
   status: "applied" | "unchanged";
   outcome: ChangeOutcome;
-  /** Its value is valid only if the command returns one. */
+  /** After a patch that does not return its document, the value may be a `Draft` placeholder. */
   entry: Entry;
 }
 
@@ -76,7 +76,7 @@ export function evaluateAll(
 
   const results = commands.map(({ request, signal }): Evaluated["results"][number] => {
     // Skip a command whose client has given up: the state may include that client's later writes,
-    // which the command would overwrite. Also defer the rest once the round has processed enough.
+    // which the command would overwrite. Also defer commands beyond the round's size or time limit.
     if (signal.aborted || processedBytes > MAX_MESSAGE_BYTES || elapsedMs > TIME_SLICE_MS) {
       return { status: "deferred" };
     }
@@ -92,7 +92,8 @@ export function evaluateAll(
     const wasEmpty = draft.isEmpty;
     const { outcome, next } = runChange(request, state, now, draft);
     if (wasEmpty && !draft.isEmpty) {
-      // If parsing a large document used up the time slice, each patch would need its own round.
+      // Restart the time slice after the first patch has parsed the document. Parsing a large one
+      // could otherwise use up the slice, and each patch would need its own round.
       startedAt = performance.now();
     }
     elapsedMs = performance.now() - startedAt;
@@ -113,10 +114,10 @@ export function evaluateAll(
 }
 
 /**
- * Advances a time to the expiry of a value that a change will find expired, or a lease could begin
- * before the previous one ends. The value may have expired since `now` was read, or on replicas
- * whose clocks are slightly ahead. A time that only a wrong clock can have reached is not adopted,
- * because it would lengthen the next TTL by that clock's error.
+ * Returns `now`, or the expiry time of an expired value if that is later. A new lease could
+ * otherwise begin before the previous one ends: the value may have expired since `now` was read, or
+ * on replicas whose clocks are slightly ahead. An expiry time further in the future points to a
+ * wrong clock, and is ignored, because it would lengthen the next TTL by that clock's error.
  */
 function notBeforeExpiry(now: number, state: Entry | undefined, clock: Clock): number {
   if (state?.expiresAt === undefined || state.value !== undefined || state.expiresAt <= now) {
@@ -139,11 +140,12 @@ export function markProposed(
 }
 
 /**
- * Returns a state as it is proposed under a ballot. If the state is deleted or has expired, its
- * grace period restarts at the ballot's time, because its tombstone must outlast the proposals that
- * it supersedes. For the same reason, a short tombstone from an unconditional write becomes a long
- * one. One from an update stays short, or every conflict between two rate limiters would leave a
- * long one.
+ * Returns a state with the ballot in its version, ready to be proposed.
+ *
+ * A tombstone must outlast the proposals that it supersedes. The grace period of a deleted or
+ * expired state therefore restarts at the ballot's time, and a short tombstone from an
+ * unconditional write gets the full grace period. A short tombstone from an update stays short, or
+ * every conflict between two rate limiters would leave a long-lived tombstone.
  */
 function underBallot(state: Entry, ballot: string): Entry {
   const ballotTime = Math.floor(versionTime(ballot));

@@ -1,5 +1,5 @@
-// What the coordinator's own replica has of a key. It may be stale, so it decides nothing: it only
-// saves work, and an update goes on without it if the disk is slow.
+// Reads the coordinator's own copy of a key. The copy may be stale, so an update uses it only to
+// save work, and continues without it if the disk is slow.
 import { resultWithin } from "@dnd/async";
 import { type Entry, ownerOf, partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../context.ts";
@@ -25,7 +25,7 @@ export async function readLocalCopy(
   }
 
   const read = async () => {
-    // The other rows of the key's round share this trip to the disk.
+    // Load the key and its registers in one disk access, so that the Prepare finds them cached.
     await prefetchForPrepares(map, [ownerOf(key)]);
     return { record: await map.reader.read(key, "entry") };
   };

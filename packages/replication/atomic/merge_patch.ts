@@ -9,17 +9,20 @@ import { checkJsonDepth, decodeUtf8, scanJson } from "@dnd/api";
 /** The members of an object, or the source text of any other value. */
 type Node = Map<string, Node> | string;
 
-/** Stands for the value of a key while only a `Draft` has it. That value is always an object. */
+/** A placeholder for a patched JSON object that its `Draft` has not serialized yet. */
 const UNENCODED = new Uint8Array();
 
 /**
- * The document that the updates of one round patch. It is parsed once, and encoded only when its
- * bytes are needed, so that any further patch costs as much as its own size.
+ * The JSON document that the updates of one round patch. It is parsed once, and encoded only when
+ * its bytes are needed, so the cost of a further patch does not depend on the document's size.
  */
 export class Draft {
   #root: Node | undefined;
   #encoded: Uint8Array | undefined;
-  /** Until it is measured, the size includes the whitespace and duplicates of the source. */
+  /**
+   * The size of the encoded document. Until `isMeasured`, this is an estimate that includes the
+   * whitespace and duplicate members of the source text.
+   */
   #size = { bytes: 0, isMeasured: true };
 
   get isEmpty(): boolean {
@@ -78,7 +81,7 @@ function growthOf(target: Node | undefined, patch: Node): number {
     bytes += addedCount * sizeOf(`${JSON.stringify(name)}:,`);
     bytes += value === "null" ? -sizeOf(target.get(name)) : growthOf(target.get(name), value);
   }
-  // The last member has no comma.
+  // The loop counts one comma per member, but the last member of an object has none.
   return bytes + Number(target.size > 0) - Number(memberCount > 0);
 }
 
@@ -155,7 +158,7 @@ function serialize(node: Node = ""): string {
     return node;
   }
 
-  // `join` would copy a nested value once for each level around it. Concatenation copies nothing.
+  // Concatenate instead of calling `join`, which would copy a value once per level of nesting.
   let members = "";
   for (const [name, value] of node) {
     members += `${members === "" ? "" : ","}${JSON.stringify(name)}:${serialize(value)}`;

@@ -16,7 +16,7 @@ import type { Draft } from "./merge_patch.ts";
 /** A JSON number (RFC 8259, section 6), with optional whitespace around it. */
 const JSON_NUMBER = /^[ \t\r\n]*(-?)((?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)[ \t\r\n]*$/;
 
-/** A longer value is not examined, so that a failing increment is as cheap as any other. */
+/** An increment rejects a longer value without decoding it, so that the failure is cheap. */
 const MAX_COUNTER_BYTES = 1024;
 
 /** Returns the update for an operation. Except for `modify`, it reports whether the key existed. */
@@ -114,7 +114,7 @@ function integerOf(current: StoredValue): number | undefined {
     return undefined;
   }
 
-  // Parsing would round a number such as 1.00000000000000001 to an integer.
+  // Check the digits too, because `Number` rounds 1.00000000000000001 to an integer.
   const magnitude = Number(digits);
   const isInteger = Number.isInteger(magnitude) && !hasInexactNumber(digits);
   if (!isInteger && magnitude <= Number.MAX_SAFE_INTEGER) {

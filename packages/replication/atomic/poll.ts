@@ -16,7 +16,10 @@ import { TINY_VALUE_BYTES } from "../size_classes.ts";
 import { readLocalCopy } from "./local_copy.ts";
 
 export interface PollOptions extends Pick<QuorumHooks, "onNoMajority"> {
-  /** Whether a Prepare also looks for plain writes that no majority has. Default: false. */
+  /**
+   * Whether a Prepare briefly waits for the replicas beyond a majority, to find a write at `w=one`
+   * that has reached only a minority. Default: false.
+   */
   awaitsAllReplicas?: boolean;
 }
 
@@ -68,7 +71,10 @@ export async function pollQuorum(
   return [...responses.map(({ vote }) => vote), ...extraVotes];
 }
 
-/** Returns the local entry, unless it is tiny, so that the acceptors need not send their copies. */
+/**
+ * Returns the local entry, whose version the Prepare names so that acceptors can omit that value
+ * from their votes. Returns undefined for a tiny value, for which the saving is negligible.
+ */
 async function readKnownValue(context: NodeContext, key: string): Promise<Entry | undefined> {
   if (context.placement.liveReplicas(partitionOf(key)).length === 0) {
     return undefined;

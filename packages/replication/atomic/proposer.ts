@@ -73,14 +73,16 @@ export async function propose(
     const writeBackError =
       kind === "written" ? await writeBack().catch((error: Error) => error) : undefined;
 
-    // 2. Evaluate. Nothing is awaited between this and the Accept, or a client could give up on a
-    // command that has been evaluated, and be told that it was not applied.
+    // 2. Evaluate. Do not await anything between here and the Accept. A command could time out
+    // during that wait and be reported as `not-applied`, although its result is about to be
+    // proposed.
     const earlierResults = adoptedResults(round, current);
     const pending = earlierResults === undefined ? commands : [];
     const { entry, results } = evaluateAll(key, current.entry, pending, ballot, map.clock);
     const hasChanges = results.some(isApplied);
 
-    // Full disks refuse the write-back of a value, but must still allow its deletion.
+    // A failed write-back ends the round, unless the disks are full and the result is a delete.
+    // Clients must still be able to delete values in order to free space.
     const isDelete = hasChanges && entry.value === undefined;
     if (writeBackError !== undefined && !(isDelete && hasCode(writeBackError, "storage-full"))) {
       throw writeBackError;

@@ -34,8 +34,8 @@ export async function tryReadOnly(
   const readQuorum = () => readStored(context, key, "quorum", signal);
   const local = await readLocalCopy(context, key);
   if (local === undefined && commands.every(({ request }) => request.isLikelyRead)) {
-    // Without a copy, this node knows of no proposal, so it never reports that a value is gone.
-    // That is checked last, because the value can expire during the evaluation.
+    // Without a local copy, this node cannot check for a pending proposal, so it answers only if
+    // the value is live. Check that after the evaluation, during which the value may expire.
     const stored = await readQuorum();
     const unchanged = evaluateIfUnchanged(key, stored, commands, clock);
     return stored !== undefined && isLive(stored, clock.latest()) ? unchanged : undefined;
@@ -60,7 +60,7 @@ function evaluateIfUnchanged(
   commands: readonly PendingUpdate[],
   clock: Clock,
 ): Decided | undefined {
-  // Nothing is stored under this ballot, and clients see none.
+  // `evaluateAll` requires a ballot. This one is neither stored nor shown to clients.
   const ballot = nextVersion(clock.earliest(), secondStamp(record?.version ?? ""));
   const { entry, results } = evaluateAll(key, record, commands, ballot, clock, {
     stopsAtChange: true,

@@ -12,10 +12,16 @@ import { BALLOT_LIFETIME_MS } from "../paxos/registers.ts";
 import { expiryHorizon, hasExpired, isObsolete } from "../replica/register_expiry.ts";
 import { propose } from "./proposer.ts";
 
-/** The slowest that a round may move its value, which crosses each link up to three times. */
+/**
+ * The transfer rate that a round's timeout assumes. It is low, because the value crosses each link
+ * up to three times.
+ */
 const MIN_BYTES_PER_MS = 4;
 
-/** All replicas sweep at once, so under load they take their time, but end well before the next. */
+/**
+ * The time over which a sweep is spread under load. All replicas sweep at once, so a sweep should
+ * be slow, but it must end well before the next one is due.
+ */
 const SWEEP_TIME_MS = BALLOT_LIFETIME_MS / 2;
 
 /** Limits the rounds that a sweep has in flight. */
@@ -53,7 +59,7 @@ export class RegisterSweeper {
     const throttle = new Throttle(pacer, {
       total: task.total,
       withinMs: SWEEP_TIME_MS,
-      // A quarantine waits for the sweep, and proposals take space.
+      // Do not throttle while a quarantine waits for this sweep, or the disk needs the space.
       isUrgent: () => quarantine.isOutdated || map.disk.isFull(),
     });
 
@@ -66,8 +72,8 @@ export class RegisterSweeper {
     try {
       for await (const page of map.reader.scanInternalEntries()) {
         signal.throwIfAborted();
-        // The rate allows only for the registers that existed at the start. If later ones were
-        // throttled too, ascending keys could be created faster than the scan passes them.
+        // Skip registers that were written after the sweep began. The throttle's rate does not
+        // allow for them, so clients that create ascending keys could keep the scan from ending.
         const counted = page.filter(({ version }) => versionTime(version) < startedAt);
         for await (const { slice, overdueMs } of throttle.slicesOf(counted)) {
           signal.throwIfAborted();
@@ -93,7 +99,7 @@ export class RegisterSweeper {
     }
   }
 
-  /** Returns the registers that have to stay. */
+  /** Purges the obsolete registers among `expired`, and returns the unfinished proposals. */
   async #purgeObsolete(expired: Entry[]): Promise<Entry[]> {
     const { map } = this.#context;
     const areObsolete = await Promise.all(expired.map((register) => isObsolete(map, register)));
@@ -102,12 +108,12 @@ export class RegisterSweeper {
   }
 
   async #finish({ key, value }: Entry, signal: AbortSignal): Promise<void> {
-    // A quorum without this replica might not see the proposal, and would leave it in place.
+    // Wait for all replicas. A quorum without this one might miss the proposal, and not finish it.
     const finish = (deadline: AbortSignal) =>
       propose(this.#context, ownerOf(key), [], deadline, { awaitsAllReplicas: true });
     const transferMs = (value?.length ?? 0) / MIN_BYTES_PER_MS;
     const timeoutMs = Math.min(RPC_TIMEOUT_MS + transferMs, BALLOT_LIFETIME_MS);
-    // Without a quorum, the proposal stays until the next sweep.
+    // Ignoring a failure is safe: the proposal stays, and the next sweep tries again.
     await withTimeout(finish, { timeoutMs, signal }).catch(() => undefined);
   }
 }

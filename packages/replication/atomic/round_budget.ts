@@ -10,10 +10,13 @@ import { queryOne } from "../coordinator/read.ts";
 import { valueSizeOf } from "../replica/replica.ts";
 import { MEDIUM_VALUE_BYTES, SMALL_VALUE_BYTES } from "../size_classes.ts";
 
-/** The limit for medium values, and again for large ones. Small ones never wait. */
+/** Medium and large values each have a budget of this size. Small values are not limited. */
 const MAX_TOTAL_VALUE_BYTES = 4 * 1024 * 1024;
 
-/** This many rounds may run without a lookup, so that it adds no latency under a light load. */
+/**
+ * How many concurrent rounds may skip the size lookup and the budget, so that the lookup adds no
+ * latency under a light load.
+ */
 const MAX_UNMEASURED_ROUNDS = 4;
 
 /** Limits the total size of the values that are being updated. */
@@ -23,7 +26,7 @@ export class RoundBudget {
   readonly #keys = new Set<string>();
   #unmeasuredCount = 0;
 
-  /** Whether the round of a key is waiting for its turn, or taking it. */
+  /** Whether a round for the key is waiting for a share of the budget, or holds one. */
   has(key: string): boolean {
     return this.#keys.has(key);
   }
@@ -40,7 +43,8 @@ export class RoundBudget {
       return round().finally(() => this.#unmeasuredCount--);
     }
 
-    // Ignoring a failure is safe, because the round asks the same replicas and reports its own.
+    // If the lookup fails, assume a small value. The round contacts the same replicas, and reports
+    // the error if it persists.
     const size = await queryOne(context, key, signal).then(
       ({ record }) => (record === undefined ? 0 : valueSizeOf(record)),
       () => 0,

@@ -40,8 +40,9 @@ export async function update(
   const allowsSloppyUpdate = w !== undefined && !needsQuorum(w);
   let required = 1;
 
-  // Updates of all levels share rounds, so a round commits only to a majority. A run that requires
-  // more replicas sends the committed entry again, once for each round, and waits for them itself.
+  // A round commits only to a majority, because updates of all consistency levels share it. If `w`
+  // requires more replicas, send the committed entry again and wait for that many. Updates from the
+  // same round share that write.
   const confirmations = new Map<Entry, ReturnType<typeof replicateToQuorum>>();
   const confirm = async (committed: Entry) => {
     const acks =
@@ -61,7 +62,7 @@ export async function update(
     const result = allowsSloppyUpdate
       ? await updates.submitWithFallback(request, signal)
       : await updates.submit(request, { signal, awaitsAllReplicas: w === undefined });
-    // A delete that finds nothing needs no write, because the replicas have confirmed the absence.
+    // An update that changed nothing, such as the delete of an absent key, has no write to confirm.
     const isConfirmed = result.status !== "applied" || result.acked >= required;
     const acked = isConfirmed ? Math.max(result.acked, required) : await confirm(result.committed);
 
@@ -101,17 +102,18 @@ async function awaitReplicas(
   const majority = requiredResponses(placement, "quorum", partitionOf(key));
 
   if (required > majority || map.clock.isAlone) {
-    // If too few replicas are up, this fails before the update has had any effect.
+    // Query the replicas first, so that the update fails without any effect if too few are up.
     await queryQuorum(context, key, required, signal);
-    // Ballots and expiry go by the time, and this node's clock alone may be wrong.
+    // Wait for a peer's time. Ballots and TTLs depend on the clock, and this node's may be wrong.
     await awaitSecondClock(context, signal);
   }
   return required;
 }
 
 /**
- * Submits all operations at once. They may still be spread over several rounds, so the first
- * failure withdraws the rest, which would otherwise overtake the retry of the failed ones.
+ * Submits all operations at once, and cancels the remaining ones at the first failure. They may be
+ * spread over several rounds, so a later operation could otherwise take effect before the client
+ * retries an earlier one.
  *
  * @throws if all of them have failed with the same outcome
  */

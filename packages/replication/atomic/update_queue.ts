@@ -39,7 +39,7 @@ interface SubmitOptions {
   signal: AbortSignal;
   /** Whether the Prepare should briefly wait for the replicas beyond a majority. Default: false. */
   awaitsAllReplicas?: boolean;
-  /** Takes the update out of this queue, and makes it a sloppy update. Default: it stays. */
+  /** Moves the update to the sloppy queue. Absent if the update requires a majority. */
   fallBack?: () => void;
 }
 
@@ -108,7 +108,7 @@ export class UpdateQueue {
     return this.#rounds.budget.has(key) || this.#sloppy.budget.has(key);
   }
 
-  /** Whether a round could succeed without waiting for a join, a peer's time or a replica. */
+  /** Whether a round can start now: a majority is responsive, and no peer's time is awaited. */
   #canPropose(key: string): boolean {
     const { map, placement } = this.#context;
     const awaitsSecondClock = map.clock.isAlone && placement.livePeers.length > 0;
@@ -128,7 +128,8 @@ export class UpdateQueue {
       await withTimeout(sloppyUpdates, { signal }).catch(() => {});
     }
 
-    // A quorum read could miss the plain write for which an update awaits all replicas.
+    // Try to decide the batch with a quorum read, unless an update waits for all replicas. Such an
+    // update must see a write at `w=one` that only a minority has, which the read could miss.
     const awaitsAllReplicas = commands.some((command) => command.awaitsAllReplicas);
     if (!awaitsAllReplicas && !commands.some(({ request }) => request.alwaysChanges)) {
       const decided = await tryReadOnly(this.#context, key, commands, signal);
@@ -217,7 +218,7 @@ class KeyQueues {
   }
 
   async #runBatch(key: string, commands: QueuedCommand[]): Promise<ItemResult<CommittedResult>[]> {
-    // A signal is expensive to create, and most batches have only one client.
+    // If all commands share one abort signal, as is usual, reuse it. Creating one is expensive.
     const { signal } = commands[0] as QueuedCommand;
     const {
       entry: committed,
@@ -231,7 +232,10 @@ class KeyQueues {
     );
   }
 
-  /** A batch runs for as long as any of its clients waits. */
+  /**
+   * Runs a batch until it ends or all its commands have aborted. A command that aborts earlier
+   * fails on its own.
+   */
   async #runWhileAwaited(key: string, commands: QueuedCommand[]): Promise<Decided> {
     const batch = new AbortController();
     const signals = new Set(commands.map(({ signal }) => signal));

@@ -18,8 +18,8 @@ import type { NodeContext } from "../context.ts";
 const ABSENT_KEY_AGE_MS = 30 * 60_000;
 
 /**
- * A first PUT is dated at most this long before the later clock, which keeps it newer than the
- * imaginary tombstone. Within that margin it keeps its own time, so mere drift changes nothing.
+ * How far the version of a key's first write may lag behind the later clock. This keeps the write
+ * newer than the imaginary tombstone, while ordinary clock drift leaves its timestamp unchanged.
  */
 const MAX_WRITE_AGE_MS = 10 * 60_000;
 

@@ -6,8 +6,9 @@ import { MIN_SHARE, performance, resultWithin, sleep, SLICE_MS } from "@dnd/asyn
 import type { NodeContext } from "../context.ts";
 
 /**
- * After this time, a batch is probably waiting for peers. It lets the other tasks go on, and is not
- * charged for the rest. As in the pacer, a batch that really works for longer exceeds its share.
+ * How long a batch may hold the pacer. A slower batch is probably waiting for peers, so it lets
+ * other tasks run, and the extra time does not lengthen its pause. If it is in fact still working,
+ * it exceeds its share of the time.
  */
 const MAX_TURN_MS = 5 * SLICE_MS;
 

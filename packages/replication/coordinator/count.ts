@@ -32,7 +32,7 @@ import {
 
 const PARTITIONS_PER_CHUNK = MAX_BUCKETS_PER_PAGE / BUCKETS_PER_PARTITION;
 
-/** Two for each of three replicas, which then decode one page while they read another. */
+/** Two chunks for each of three replicas, so that each decodes one page while it reads another. */
 const CONCURRENT_CHUNKS = 6;
 
 const RETRY_DELAY_MS = 500;
@@ -91,7 +91,7 @@ class Count {
   }
 
   async run(): Promise<KeyCount> {
-    // One paced attempt can outlast the limit, so the stall is measured from the end of the first.
+    // Start the stall timer only after an attempt, since a paced one can exceed `MAX_STALL_MS`.
     let stalledSince = Infinity;
     while (performance.now() - stalledSince < MAX_STALL_MS) {
       this.#request.signal?.throwIfAborted();
@@ -124,7 +124,8 @@ class Count {
 
     const tryChunk = async (chunk: Chunk) => {
       this.#request.signal?.throwIfAborted();
-      // Each chunk of a member that hangs would otherwise wait for its own timeout.
+      // Skip a member that has already failed in this attempt. If it hangs, each of its chunks
+      // would otherwise wait for a timeout.
       if (this.#context.rpc.isClosed || this.#failedAt(chunk.source) >= startedAt) {
         return;
       }
@@ -140,7 +141,7 @@ class Count {
     await Promise.all(chunks.map((chunk) => slots.run(() => tryChunk(chunk))));
   }
 
-  /** Returns the members that have said which partitions they can serve. */
+  /** Asks the live members which partitions they can serve, and returns the responses by id. */
   async #survey(): Promise<Map<string, Source>> {
     const { placement, rpc } = this.#context;
     const members = [placement.self, ...placement.livePeers];
@@ -150,7 +151,8 @@ class Count {
       surveyed.set(member.id, await surveyMember(this.#context, member));
     });
 
-    // Further members share the work, but they are not worth waiting for if silent.
+    // Wait for all members, so that they share the work. Stop early if the missing ones are
+    // unresponsive and every partition already has a replica to count it.
     const shouldGiveUp = () =>
       rpc.areAllUnresponsive(placement.livePeers.filter(({ id }) => !surveyed.has(id))) &&
       [...this.#remaining].every((partition) => this.#sourceOf(partition, surveyed) !== undefined);
@@ -187,7 +189,9 @@ class Count {
         hasQuorum ? covered.has(partition) : isPlain && caughtUp.has(partition),
       );
 
-    // The replicas take turns, except that a plain count prefers this node, as a plain read does.
+    // Rotate through the replicas to spread the load, but at `r=one` start with this node, as a
+    // read does. The sort then prefers replicas that have not failed, and among those the caught-up
+    // ones.
     const ownIndex = eligible.findIndex(({ id }) => id === placement.self.id);
     const turn = Math.floor(partition / PARTITIONS_PER_CHUNK) % eligible.length;
     const start = isPlain && ownIndex >= 0 ? ownIndex : turn;
@@ -204,7 +208,10 @@ class Count {
   }
 }
 
-/** Also waits for pending writes: a quorum may have acknowledged them without this member. */
+/**
+ * Asks a member for its in-sync and caught-up partitions. First waits for this node's pending
+ * writes to that member, or the count could miss writes that other replicas have acknowledged.
+ */
 async function surveyMember(context: NodeContext, member: PlacementMember): Promise<Source> {
   const { map, pacer, placement, rpc } = context;
   const { id } = member;
@@ -243,7 +250,8 @@ async function countChunk(
     signal?.throwIfAborted();
     const page = await source.countPage({ prefix, buckets, after, excludedKeys });
 
-    // A partition that has been handed off or damaged since the survey may have lost its keys.
+    // Fail the chunk if the replica is no longer in sync for one of its partitions. After a handoff
+    // or damage, keys may be missing, and the count would be too low.
     const inSync = inSyncPartitionsOf(page);
     const lost = partitions.find((partition) => !inSync.has(partition));
     if (lost !== undefined) {

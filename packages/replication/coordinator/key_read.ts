@@ -40,7 +40,7 @@ export class KeyRead {
   #failed: Set<Replica | undefined> | undefined;
   #localRead: Promise<ReadResponse> | undefined;
 
-  /** @param level counts the read in `waitingReads` during a fetch */
+  /** @param level the level under which `waitingReads` counts this read while it fetches a value */
   constructor(context: NodeContext, key: string, detail: ReadDetail, level?: ConsistencyLevel) {
     this.#context = context;
     this.key = key;
@@ -66,7 +66,8 @@ export class KeyRead {
       return this.ask(replica, options);
     }
 
-    // Only the cache is consulted, so that the request does not wait for the local disk.
+    // Send the local version, so that the peer can omit a value that this node already has. Take it
+    // only from the cache, or the request would wait for the local disk.
     const version = placement.states.isInSync(this.partition)
       ? map.reader.peekVersion(key)
       : undefined;
@@ -75,7 +76,7 @@ export class KeyRead {
       : replica.read(key, "value", options, version);
   }
 
-  /** Returns what the read may report of a record, or undefined if that takes a fetch. */
+  /** Returns the record if it has the requested detail, or undefined if a fetch is needed. */
   answerFrom(record: KeyRecord): KeyRecord | undefined {
     if (!omitsValue(record) || this.detail === "header") {
       return record;
@@ -95,7 +96,8 @@ export class KeyRead {
       return toEntry(record);
     }
 
-    // Many large values keep the local disk busy for long enough that the peers' headers win.
+    // Wait for the local read before fetching from a peer. If the disk is busy, the peers' headers
+    // arrive first, and this node would fetch a large value that it already has.
     const { placement, rpc, localReplica } = this.#context;
     if (this.#localRead !== undefined && localReplica.isResponsive) {
       const local = (await resultWithin(this.#localRead, LOCAL_READ_TIMEOUT_MS))?.record;
@@ -158,12 +160,16 @@ async function withValue(
     return response;
   }
 
-  // The response shows that the replica was in sync with this version, but not with a later one.
+  // Use the fetched entry only if it has the version that was looked up. `isInSync` describes the
+  // replica at the time of the lookup, and may not hold for a later version.
   const entry = await fetchAtLeast(replica, record, options);
   return entry.version === record.version ? { ...response, record: entry } : response;
 }
 
-/** Since its lookup, a replica may have released the partition, or lost the value to damage. */
+/**
+ * Fetches the header's entry or a newer one. Throws if the replica has neither, because it has
+ * released the partition or lost the value to damage since the lookup.
+ */
 async function fetchAtLeast(
   replica: Replica,
   header: EntryHeader,

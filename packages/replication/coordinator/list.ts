@@ -36,7 +36,7 @@ export async function list(
   let upTo: string | undefined;
 
   const merge = (part: PartialList) => {
-    // Hedged requests may return the same partition twice.
+    // Skip partitions that are already covered, or hedged requests would list their keys twice.
     const needed = PartitionSet.of(uncovered);
     entries.push(...part.entries.filter(({ key }) => needed.has(partitionOf(key))));
     uncovered = uncovered.filter((partition) => !part.covered.has(partition));
@@ -73,7 +73,8 @@ export async function list(
     candidates.delete(peer);
     signal.throwIfAborted();
 
-    // Asking another peer while a page is arriving would send the same values twice.
+    // Move on to the next peer once this one has finished, or has been silent for the hedge delay.
+    // Hedging while its page is still arriving would transfer the same values twice.
     let isArriving = false;
     const merged = ask(peer, () => (isArriving = true));
     const ended = merged.then(() => true);
@@ -84,8 +85,8 @@ export async function list(
   }
 
   if (uncovered.length > 0) {
-    // These partitions have no caught-up replica, so a quorum of the others has to answer. Unlike
-    // a quorum list, a plain one does not wait for silent replicas, and writes nothing.
+    // No caught-up replica has listed these partitions, so ask a quorum of lagging ones. At
+    // `r=one`, fail at once if that quorum would need a silent replica, and do not repair deletes.
     const mayHaveQuorum = (partition: number) =>
       placement.preferenceList(partition).length >= MIN_LAGGING_REPLICAS &&
       hasResponsiveMajority(context, partition);
@@ -106,7 +107,10 @@ export async function list(
   return toPage(entries, upTo, request.limit);
 }
 
-/** Divides the size limit of a page among its parts, which would otherwise each reach it. */
+/**
+ * Scales `maxBytes` to the share of the partitions that one member lists. Each member could
+ * otherwise return a full page.
+ */
 function shareOf(request: ListRequest, partitionCount: number): ListRequest {
   const { maxBytes = MAX_MESSAGE_BYTES } = request;
   return { ...request, maxBytes: Math.ceil((maxBytes * partitionCount) / PARTITION_COUNT) };

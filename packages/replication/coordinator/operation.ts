@@ -59,8 +59,9 @@ export type WriteOperation =
     };
 
 /**
- * Returns the result of `encode`, or undefined to save that work, and is called again if the round
- * is retried. That is safe only if all patches pass a `maxValueBytes` that the store accepts.
+ * Decides whether a patch returns the patched document: returns the result of `encode`, or
+ * undefined to skip the encoding. It is called again if the round is retried. Skipping is safe only
+ * if every patch passes a `maxValueBytes` within the store's limit.
  */
 type SelectDocument = (encode: () => Uint8Array) => Uint8Array | undefined;
 

@@ -49,13 +49,15 @@ interface Outcomes {
   errors: Map<string, Error>;
 }
 
-/** How an update varies the wait for a quorum. */
+/** Options that extend or observe the wait for a quorum. */
 export interface QuorumHooks {
   /**
    * Selects replicas to keep waiting for once there is a quorum: up to 250 ms, while responsive.
    */
   alsoAwaits?: ((memberId: string) => boolean) | undefined;
-  /** Called, possibly many times, while the responsive in-sync replicas are no majority. */
+  /**
+   * Called, possibly many times, while too few replicas are responsive and in sync for a quorum.
+   */
   onNoMajority?: (() => void) | undefined;
 }
 
@@ -76,9 +78,9 @@ interface QuorumRequest<T = ReplicaResponse> extends QuorumHooks {
 }
 
 /**
- * The fewest lagging replicas that may answer a plain read together if none is caught up, as when
- * all disks are full. They must also be a majority. A single lagging replica is never enough, even
- * if it is the only one, because a fallback may have accepted writes while it was away.
+ * The fewest lagging replicas that may answer a read at `r=one` together if none is caught up, as
+ * when all disks are full. They must also be a majority. A single lagging replica is never enough,
+ * even if it is the only one, because a fallback may have accepted writes while it was away.
  */
 export const MIN_LAGGING_REPLICAS = 2;
 
@@ -147,10 +149,11 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
   readonly #context: NodeContext;
   readonly #request: QuorumRequest<T>;
   /**
-   * When each replica may be contacted again. `Infinity` while a request is pending or has counted.
+   * When each replica may be contacted again. `Infinity` while its request is pending, and after an
+   * in-sync response.
    */
   readonly #retryAt = new Map<string, number>();
-  /** Advances the call when no response does: to hedge, to retry, and to notice new replicas. */
+  /** Advances the call between responses, in order to hedge, retry and notice new replicas. */
   readonly #recheckTimer: NodeJS.Timeout;
   #graceTimer: NodeJS.Timeout | undefined;
   /** Undefined once the call has ended. */
@@ -188,8 +191,9 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
     const registered = placement.routingTable.replicasOf(partition);
     const assigned = placement.preferenceList(partition);
 
-    // The acknowledgement of a write stays true after a release, and the caller needs it to report
-    // a partial write.
+    // Start over if a replica has released the partition. It may have handed off a write after the
+    // others responded, and the smaller quorum would miss that write. Writes are exempt: their
+    // acknowledgements stay valid, and the caller needs them to report a partial write.
     if (kind !== "write" && placement.routingTable.wasReleasedSince(partition, this.#askedAt)) {
       this.#startOver();
     }
@@ -242,7 +246,10 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
     this.#firstChoice = undefined;
   }
 
-  /** A member that fails still counts in the size of the quorum, and is retried. */
+  /**
+   * Records a replica's response or error, and schedules a retry unless the response is in sync.
+   * Ignores the outcome of a request from before the call started over.
+   */
   #record(id: string, outcome: T | Error, askedAt: number): void {
     this.#outstanding--;
     if (this.#caller === undefined || askedAt !== this.#askedAt) {
@@ -278,7 +285,7 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
       if (onNoMajority !== undefined && !hasResponsiveMajority(this.#context, partition, this)) {
         onNoMajority();
       }
-      // That hook may have aborted the signal, which ends the call.
+      // `onNoMajority` may have aborted the signal, and so ended the call.
       if (this.#caller !== undefined) {
         this.advance();
       }
@@ -333,17 +340,17 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
       errorCode: isFull ? "storage-full" : "quorum-unavailable",
     });
 
-    // A request to a slow replica outlives this call, and must not keep the values in memory.
+    // Drop the responses, or a pending request to a slow replica would keep their values in memory.
     this.#caller = undefined;
     this.responses.clear();
   }
 }
 
 /**
- * Chooses just enough replicas for a quorum: this node if it is one, then the responsive peers that
- * follow it in the order of ids. Different coordinators thus prefer different peers, which spreads
- * the load, while one coordinator keeps to the same few, so that its reads share RPCs. Slow peers
- * come last.
+ * Chooses just enough replicas for a quorum: this node if it is a replica, then the responsive
+ * peers that follow it in the order of ids. Different coordinators thus prefer different peers,
+ * which spreads the load, while each coordinator always uses the same ones, so that its reads can
+ * be batched. Slow peers come last.
  *
  * @returns undefined if too few replicas are responsive
  */
@@ -469,7 +476,8 @@ function describeShortfall(
     }
 
     const name = peer === undefined ? "this node" : displayName(peer);
-    // A peer that is still responsive at the deadline is busy, or is receiving a large value.
+    // Suggest a longer timeout if the peer is still responsive at the deadline. It is then probably
+    // busy, or receiving a large value.
     const needsTime = signal.aborted && peer !== undefined && rpc.to(peer).isResponsive;
     const pending = needsTime ? "no response yet, so use a longer timeout" : "no response";
     const status = outcomes.responses.has(id) ? "not in sync" : pending;

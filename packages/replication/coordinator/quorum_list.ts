@@ -30,7 +30,10 @@ import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
 import { awaitQuorum, isCoveredByQuorum, type PageResponse, requiredResponses } from "./quorum.ts";
 import { readDisputed } from "./read.ts";
 
-/** A value may have grown since it was listed, so the size of a page is checked between groups. */
+/**
+ * How many keys are read concurrently. The page's size is checked after each group, because a value
+ * may have grown since it was listed.
+ */
 const KEYS_PER_READ_GROUP = 64;
 
 /** How long the coordinator waits for one peer before it also queries the next. */
@@ -93,8 +96,9 @@ export async function listQuorum(
 }
 
 /**
- * Collects pages until each of the partitions has a quorum. Every replica is asked for all of them:
- * a page that omits a partition declares its replica out of sync, which makes the quorum smaller.
+ * Collects pages until each partition has a quorum. Every member is asked for all the partitions,
+ * because a member whose page omits one counts as out of sync for it. Asking for fewer would
+ * wrongly shrink the quorums of the others.
  */
 async function listVersions(
   context: NodeContext,
@@ -112,7 +116,8 @@ async function listVersions(
     const peer = placement.findPeer(id);
     const askedAt = placement.routingTable.changeCount;
     const range = { ...request, upTo: upTo ?? request.upTo, allowLagging: true };
-    // This node lists only its share of the page, or most of what the peers list would not fit.
+    // Scale the local limit to this node's share of the partitions. The local page sets the key
+    // range for the peers, and with the full limit, most of their keys would not fit on the page.
     const limit = Math.ceil((request.limit * placement.states.inSync.size) / PARTITION_COUNT);
     const page =
       peer === undefined
@@ -131,11 +136,12 @@ async function listVersions(
   const lacksQuorum = (partition: number) =>
     !isCoveredByQuorum(placement, pages, partition, requiredFor(partition));
 
-  // Large values end the local page early. List it first, so that the peers read no further.
+  // List locally first. If large values end that page early, `upTo` keeps the peers from listing
+  // keys beyond it.
   await resultWithin(requestPage(placement.self.id), LIST_HEDGE_DELAY_MS);
 
-  // A partition stays decided, and keeps its pages even if their replicas are asked again. During
-  // rebalancing, one release after another could otherwise keep the list from ever finishing.
+  // Once a partition has a quorum, keep its pages and do not check it again. During rebalancing,
+  // each release could otherwise invalidate earlier pages, and the list might never finish.
   const deciding = new Set<MemberPage>();
   let undecided = partitions.toArray();
 
@@ -199,7 +205,7 @@ function compareListings(
     const isUnanimous =
       copies.length === replicaCount && copies.every(({ version }) => version === entry?.version);
     candidates.push({ key, partition, agreed: isUnanimous ? entry : undefined });
-    // Deciding a disputed key loads its value, even for a page without values.
+    // Count a disputed key's size even on a page without values, since reading it loads its value.
     if (includeValues || !isUnanimous) {
       bytes += Math.max(...copies.map(({ size }) => size));
     }
@@ -226,7 +232,7 @@ async function fetchValues(
     const wanted = missing.filter(({ partition }) => covered.has(partition));
     if (peer !== undefined && wanted.length > 0) {
       missing = missing.filter(({ partition }) => !covered.has(partition));
-      // The size of the page has been decided, so only its last key limits this part.
+      // Limit the request by its last key only. `compareListings` has already applied `maxBytes`.
       const range = {
         ...request,
         upTo: wanted.at(-1)?.key,

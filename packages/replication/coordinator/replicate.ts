@@ -4,7 +4,10 @@ import type { NodeContext } from "../context.ts";
 import { awaitQuorum, type QuorumHooks, type QuorumResult } from "./quorum.ts";
 
 export interface ReplicateOptions extends QuorumHooks {
-  /** In-sync replicas that have just shown the entry to a read, which counts as their response. */
+  /**
+   * In-sync replicas on which a read has just found the entry. They count as having acknowledged
+   * it, and are not sent it again.
+   */
   holderIds?: readonly string[];
 }
 
@@ -34,8 +37,9 @@ export function replicateToQuorum(
 }
 
 /**
- * Like {@linkcode replicateToQuorum}, and ensures that the next plain read through this node finds
- * the entry. A quorum need not include the local replica, which is where that read would look.
+ * Like {@linkcode replicateToQuorum}, and ensures that the next read at `r=one` through this node
+ * finds the entry. That read prefers the local replica, which a quorum need not include. This
+ * function therefore waits briefly for the local replica, and otherwise marks it as lagging.
  */
 export async function commitToQuorum(
   context: NodeContext,

@@ -35,7 +35,10 @@ import { type CoordinatorReadOptions, readDisputed } from "./read.ts";
 
 const POSITIONS_PER_PARTITION = BUCKETS_PER_PARTITION * POSITIONS_PER_BUCKET;
 
-/** A store is *sparse* if it has this many index rows for each value, and is not small. */
+/**
+ * A store is *sparse* if it has more index rows per value than this, as after many deletes. A small
+ * store never counts as sparse.
+ */
 const SPARSE_ROWS_PER_VALUE = 10;
 
 /** One page of `RequestCoordinator.scan`. It may be short or empty even if more keys follow. */
@@ -76,8 +79,8 @@ export async function scan(
   }
 
   const start = Math.max(0, position);
-  // A replica avoids the tombstones by reading all values of the prefix for each page. That pays
-  // only if there are few pages.
+  // Use the largest page size in a sparse store. To avoid walking the tombstones, a replica reads
+  // all values of the prefix for every page, which would be too slow with many small pages.
   const { recordCount, size } = context.map;
   const isSparse = recordCount > SPARSE_ROWS_PER_VALUE * Math.max(size, MAX_PAGE_ENTRIES);
   const limit = isSparse ? MAX_PAGE_ENTRIES : pageLimit(count);
@@ -96,7 +99,7 @@ export async function scan(
 
   let coverage = await queryAllNodes(context, query);
   if (coverage.end <= start && !needsQuorum(r)) {
-    // No replica of the first partition is caught up, so a quorum of lagging ones has to answer.
+    // No caught-up replica has covered the first partition, so ask a quorum of lagging ones.
     const laggingRequest = { ...request, requireCaughtUp: false };
     query = { request: laggingRequest, r: "quorum", required: MIN_LAGGING_REPLICAS, signal };
     coverage = await queryAllNodes(context, query);
@@ -121,7 +124,8 @@ async function queryAllNodes(context: NodeContext, query: Query): Promise<Covera
   const pages = new Map<string, ReplicaPage & PageResponse>();
   const addPage = (id: string, page: ReplicaPage) => pages.set(id, { ...page, askedAt });
   const coverage = () => coverageOf(context, query, pages);
-  // After a release, none of these pages can decide the first partition, so stop waiting for them.
+  // Stop waiting if a replica has released the first partition. Pages that were requested before
+  // the release no longer count towards its quorum.
   const isObsolete = () =>
     needsQuorum(r) &&
     placement.routingTable.wasReleasedSince(partitionAt(request.position), askedAt);
@@ -147,8 +151,9 @@ async function queryAllNodes(context: NodeContext, query: Query): Promise<Covera
     }
   };
 
-  // Long work asks one replica after another. A needless page would cost a slice, and the requests
-  // would pile up on a busy node for which nothing waits.
+  // A paced (background) scan asks one replica at a time. Each unneeded page would cost its replica
+  // a slice of the pacer, and requests would pile up on a busy peer that the scan does not wait
+  // for.
   while (request.priority === "paced" && !signal.aborted) {
     const { end, isCutShort } = coverage();
     if (!isCutShort) {
@@ -163,7 +168,7 @@ async function queryAllNodes(context: NodeContext, query: Query): Promise<Covera
   }
 
   placement.livePeers.filter(isUnasked).forEach((peer) => void remote.set(peer.id, ask(peer)));
-  // A short page is better than waiting for a peer that has gone silent.
+  // If only silent peers are pending and part of the range is covered, return a short page.
   const shouldGiveUp = () =>
     isObsolete() || (rpc.areAllUnresponsive([...pending]) && coverage().end > request.position);
   await gatherResponses([local, ...remote.values()], { isSufficient, shouldGiveUp, signal });
@@ -257,8 +262,8 @@ async function scanRemote(
   peer: Peer,
   { request, signal }: Query,
 ): Promise<ReplicaPage> {
-  // In a plain scan, one replica's page decides a partition. Wait for the writes that this
-  // coordinator has sent to the peer, or a client could miss a key that it has just written.
+  // At `r=one`, one replica's page decides a partition. Wait for the writes that this coordinator
+  // has sent to the peer, or a client could miss a key that it has just written.
   if (request.requireCaughtUp) {
     await rpc.to(peer).awaitPendingWrites(undefined, signal);
   }

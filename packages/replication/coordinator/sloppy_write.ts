@@ -22,8 +22,9 @@ export async function sloppyWrite(
   signal: AbortSignal,
 ): Promise<void> {
   const { map, placement, rpc, hints } = context;
-  // An isolated node with a slow clock may date a delete before the purge horizon, and would purge
-  // it before any peer has it. The time of its last repair pass is known to have come.
+  // If no peer agrees with this node's clock, restart a backdated tombstone's grace period at the
+  // last repair pass, a time that is known to have passed. A slow clock could otherwise date a
+  // delete before the purge horizon, and this node would purge it before any peer has it.
   const entry = map.clock.isUnsupported ? restartGraceIfLate(written, map.repairedAt) : written;
   const partition = partitionOf(entry.key);
   const isReplica = placement.states.acceptsWrites(partition);
@@ -66,15 +67,16 @@ export async function sloppyWrite(
     }
   }
 
-  // The next read through this node goes to the preferred replica, so give it time to respond.
+  // Wait briefly for the preferred replica. The client's next read through this node goes there,
+  // and could miss the write if only another replica had acknowledged it.
   const preferred = rpc.preferredOf(peers.filter((peer) => rpc.to(peer).isResponsive));
   const preferredWrite = preferred && remoteWrites[peers.indexOf(preferred)];
   if (preferredWrite !== undefined) {
     await resultWithin(preferredWrite, HEDGE_DELAY_MS);
   }
 
-  // Giving up on the peers helps only if this node can store the write itself. If it is a replica,
-  // it has already tried that.
+  // Stop waiting for silent replicas only if this node can store the write as a fallback. If it is
+  // a replica itself, its disk has already failed the write or is stalled.
   const canStoreLocally = !isReplica && !map.writer.isStalled;
   const isIsolated = () => canStoreLocally && peers.length > 0 && rpc.areAllUnresponsive(peers);
   const acks = await gatherResponses(remoteWrites, { shouldGiveUp: isIsolated, signal });
@@ -82,7 +84,7 @@ export async function sloppyWrite(
     try {
       return await writeToFallback(context, entry, isIsolated());
     } catch (error) {
-      // A replica that was only slow may still acknowledge the write.
+      // The fallback has failed too. Keep waiting for the replicas, which may only be slow.
       const lateAcks = await gatherResponses(remoteWrites, { signal });
       if (lateAcks.length === 0) {
         throw error;
@@ -90,8 +92,8 @@ export async function sloppyWrite(
     }
   }
 
-  // Only other replicas have stored the write. If this node is a replica too, it starts to lag, so
-  // that the client's next read through it does not return the old value.
+  // Only peers have stored the write. If this node is a replica too, mark it as lagging, or the
+  // client's next read through it would return the old value.
   placement.markMissed([entry]);
 }
 
@@ -120,8 +122,8 @@ async function writeToFallback(
       continue;
     }
 
-    // A purge can take minutes, during which an isolated node would refuse the partition's writes.
-    // The entries that it leaves are handed off again, together with this one.
+    // Stop any purge of the partition. It can take minutes, during which an isolated node would
+    // have to refuse writes. The entries that remain are handed off again, together with this one.
     placement.states.stopPurging([partition]);
     if (isWritable(placement, entry.key)) {
       try {

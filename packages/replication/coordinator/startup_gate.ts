@@ -12,7 +12,7 @@ const DISCOVERY_MS = 2_000;
 
 /**
  * How long the gate keeps retrying requests after this node has caught up. Peers that started at
- * the same time may need another cycle or two.
+ * the same time may need another maintenance cycle or two.
  */
 const SETTLING_MS = 2_000;
 
@@ -128,7 +128,7 @@ export class StartupGate {
     this.#resumeAll();
   }
 
-  /** @param reason what requests fail with instead of waiting, and once the gate has closed */
+  /** Fails requests with `reason` instead of letting them wait, and after the gate has closed. */
   stopWaiting(reason: Error): void {
     this.#closeReason = reason;
     this.#resumeAll();
@@ -142,7 +142,7 @@ export class StartupGate {
 
   /**
    * Whether a request has failed without effect, for a reason that may end with the startup. A
-   * missed quorum counts only until this node has caught up: its peers may be starting as well.
+   * missed quorum is retried only until this node has caught up, as its peers may be starting too.
    */
   #isRetryable(error: unknown): boolean {
     if (!(error instanceof DndError) || error.outcome !== "not-applied") {
@@ -162,7 +162,8 @@ export class StartupGate {
       return true;
     }
 
-    // Members are discovered one by one, and the next read may go to any of the replicas.
+    // Write at once only if all replicas are known to be alive. Members are discovered one by one,
+    // and the next read could go to a replica that this write has skipped.
     const replicas = placement.routingTable.replicasOf(partition);
     if (replicas.length > 0 && placement.liveReplicas(partition).length === replicas.length) {
       return true;

@@ -10,11 +10,14 @@ export interface Tally {
   responses: ReadonlyMap<string, ReplicaResponse>;
   /** The members for which it is pointless to wait. */
   failed: readonly string[];
-  /** Whether the request concerns one key. A page has no keys of a replica that is not in sync. */
+  /**
+   * Whether the request concerns one key, so that `isKeyQuorum` applies. It does not apply to a
+   * page, because a replica lists no keys of a partition for which it is out of sync.
+   */
   isForOneKey: boolean;
 }
 
-/** A quorum is `lost` if it cannot form even when all members respond that have not failed. */
+/** A quorum is `lost` if it cannot form even when every member that has not failed responds. */
 export function countQuorum(
   { registered, assigned, responses, failed, isForOneKey }: Tally,
   required: number,
@@ -37,9 +40,9 @@ export function countQuorum(
 }
 
 /**
- * Whether the in-sync responses are a majority of the replicas that may be in sync. A replica that
- * has not responded may be, so it stays in the denominator. A response from a member that has
- * released the partition since is ignored.
+ * Whether at least `required` responses are in sync, and are a majority of the replicas that may be
+ * in sync. Those include every replica that has not responded. A response from a member that has
+ * since released the partition is ignored.
  */
 export function isQuorum(
   responses: ReadonlyMap<string, ReplicaResponse>,

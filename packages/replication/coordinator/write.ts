@@ -77,7 +77,10 @@ export async function write(
   });
 }
 
-/** Settles like the last write of a run, but claims `not-applied` only if that holds for all. */
+/**
+ * Returns the result of the last write of a run, or throws its error. That error has the outcome
+ * `not-applied` only if none of the writes had an effect.
+ */
 async function lastOf(writes: Promise<number>[]): Promise<number> {
   const results = await Promise.allSettled(writes);
   const last = results.at(-1) as PromiseSettledResult<number>;
@@ -89,8 +92,8 @@ async function lastOf(writes: Promise<number>[]): Promise<number> {
   const hadNoEffect = (result: PromiseSettledResult<number>) =>
     result.status === "rejected" && (result.reason as DndError).outcome === "not-applied";
   if (hadNoEffect(last) && !results.every(hadNoEffect)) {
-    // An earlier write of the run may have been applied, but `too-many-requests` promises no
-    // effect.
+    // An earlier write of the run may have been applied, so report an unknown outcome. Also replace
+    // `too-many-requests`, which promises that the request had no effect.
     const code = error.code === "too-many-requests" ? "not-ready" : error.code;
     throw new DndError(code, error.message, { outcome: "unknown" });
   }
@@ -106,7 +109,7 @@ export function countAcks(key: string, result: QuorumResult, required: number): 
   const { responses, reachedQuorum, shortfall, errorCode } = result;
   const acked = countInSync(responses);
   if (reachedQuorum) {
-    // If too few replicas are in sync, bootstrapping ones have made up the number.
+    // Report at least `required`: a quorum may include bootstrapping replicas, which `acked` omits.
     return Math.max(acked, required);
   }
 

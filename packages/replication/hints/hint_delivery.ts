@@ -69,7 +69,7 @@ export class HintDelivery {
   /** The running deliveries, by peer id. They never reject. */
   readonly #deliveries = new Map<string, Promise<void>>();
   readonly #waits = new Map<string, Wait>();
-  /** A shutdown has no time to wait for any pacer. */
+  /** Becomes `unpaced` in `flush`, because a shutdown cannot wait for the pacers. */
   #priority: Priority = "paced";
 
   constructor(context: DeliveryContext, reports: ReportTable) {
@@ -131,7 +131,8 @@ export class HintDelivery {
     const { placement, rpc } = this.#context;
     const memberIds = [placement.self.id, peer.id];
 
-    // A member that fails is not waited for.
+    // Treat a member that fails or times out as having no hints, so that it cannot block the
+    // repair.
     const askMember = async (member: Peer) => {
       const call = rpc.to(member).call("AwaitHints", { memberIds }, { signal });
       const response = await resultWithin(call, 2 * LONG_POLL_MS);
@@ -178,8 +179,8 @@ export class HintDelivery {
     const task = tasks.start("hints", 0);
     const delivery = { peer, task, takenCount: 0 };
 
-    // A peer with a full disk refuses every delivery, and each cycle retries. Try a single entry
-    // first, so that those retries do not read and send whole batches.
+    // Send a single entry first. A peer with a full disk refuses every delivery, and each
+    // maintenance cycle would otherwise read and send whole batches in vain.
     let isAccepted = await this.#deliverBatch(delivery, 1);
     const shouldGoOn = () => isAccepted && hints.has(peer.id) && !this.#shutdown.signal.aborted;
 
@@ -202,7 +203,8 @@ export class HintDelivery {
     const { hints, events } = this.#context;
     const { peer } = delivery;
 
-    // The hints are removed first, so that a write that is missed meanwhile leaves a new one.
+    // Remove the hints before reading their entries. If they were removed afterwards, the hint for
+    // a write that the peer misses during the delivery would be lost too.
     const keys = hints.take(peer.id, limit);
     const groups = this.#groupBySource(peer, keys);
     const pending = new Set([...groups.values()].flat());
@@ -220,7 +222,7 @@ export class HintDelivery {
       return pending.size < keys.length;
     } catch (error) {
       if (hasCode(error, "invalid-request")) {
-        // These entries will never be accepted, and must not hold up the others.
+        // Drop the batch's remaining hints. A retry would be rejected too, and delay other hints.
         events.emit("hints", { result: "dropped", count: pending.size });
         pending.clear();
       }
@@ -262,7 +264,7 @@ export class HintDelivery {
       if (placement.states.isInSync(partition)) {
         return "local";
       }
-      // Without another live replica, this node may have stored the write as a fallback.
+      // Without another live replica, read locally: this node may have the write as a fallback.
       const others = placement.liveReplicas(partition).filter(({ id }) => id !== target.id);
       return rpc.preferredOf(others) ?? "local";
     };
@@ -308,7 +310,7 @@ export class HintDelivery {
   ): Promise<RpcResponse<"Read">> {
     const { pacer, rpc } = this.#context;
     const { signal } = this.#shutdown;
-    // A flush may begin during any wait, so each step checks for it again.
+    // Read the priority anew for each request, because `flush` may change it during a delivery.
     const priority = this.#priority;
     const request = { ...EMPTY_READ, ...wanted, priority, allowUnreadable: true };
     return source === "local"

@@ -1,5 +1,5 @@
-// How hints and sessions move values over a link, in either direction: in messages of limited size,
-// and only those values that no other sender has claimed (replica/inbound_values.ts).
+// How hinted handoff and repair sessions transfer values, in either direction. Messages have a
+// limited size, and omit the values that another sender has claimed (replica/inbound_values.ts).
 import { clearInterval, setInterval, sleep, SLICE_ENTRIES } from "@dnd/async";
 import type { KeyVersion, Messages } from "@dnd/protocol";
 import { CLAIM_MS } from "../replica/inbound_values.ts";
@@ -9,21 +9,24 @@ import { BACKGROUND_MESSAGE_BYTES } from "../rpc/transport.ts";
 /** A second message in flight keeps the link busy while the receiver stores the first. */
 export const CONCURRENT_TRANSFERS = 2;
 
-/** Smaller values cost about as much to offer as to send. */
+/** Below either size, values are sent without an offer, which would cost about as much. */
 const MIN_OFFERED_AVERAGE_BYTES = 200;
 const MIN_OFFERED_BYTES = 2_000;
 
 const RENEWAL_INTERVAL_MS = CLAIM_MS / 4;
 
-/** The pauses between the offers of claimed values. A session holds up its cycle meanwhile. */
+/**
+ * The delays before values that another sender has claimed are offered again. They are short,
+ * because a waiting repair session blocks its maintenance cycle.
+ */
 const RETRY_DELAYS_MS = [0, 50, 200, 750, 1_000, 1_000];
 
 export interface ValueTransfer {
-  /** Asks the receiver. Without it, every value is sent. */
+  /** Asks the receiver which values it needs. If absent, every value is sent. */
   offer?: ((request: Messages["OfferRequest"]) => Promise<Messages["OfferResponse"]>) | undefined;
   /** Moves the current entries of these keys to the receiver. */
   send: (keys: string[]) => Promise<void>;
-  /** Receives the keys that the receiver turns out to have. */
+  /** Called with the offered keys that the receiver already has. */
   onStored?(keys: string[]): void;
   signal?: AbortSignal | undefined;
 }
@@ -76,7 +79,8 @@ async function sendMessage(versions: KeyVersion[], transfer: ValueTransfer): Pro
 
   const wantedKeys = keys.filter((_, position) => wanted.has(position));
   if (wantedKeys.length > 0) {
-    // A failed renewal at worst lets another sender repeat the values.
+    // Renew the claims during the transfer. Ignoring a failed renewal is safe: at worst, another
+    // sender transfers the same values.
     const renew = () => void offer({ versions: [], renewedKeys: wantedKeys }).catch(() => {});
     const timer = setInterval(renew, RENEWAL_INTERVAL_MS);
     await transfer.send(wantedKeys).finally(() => clearInterval(timer));

@@ -65,7 +65,7 @@ export class CircuitBreaker {
     return this.#failure === undefined && this.silenceMs <= SILENCE_THRESHOLD_MS;
   }
 
-  /** How long the peer has owed a fast response without any sign of life. */
+  /** How long the peer has been silent while a fast request is in flight, or 0 without one. */
   get silenceMs(): number {
     return this.#fastRequestsInFlight > 0 ? performance.now() - this.#silentSince : 0;
   }
@@ -130,9 +130,9 @@ export class CircuitBreaker {
     };
 
     while (this.#failure !== undefined && !this.#isStopped) {
-      // Only the probes of silent peers are limited, because those pile up on an overloaded node. A
-      // peer that has merely reset a connection is probed at once, or it would stay unreachable
-      // while its probe waits behind theirs.
+      // Limit the concurrent probes of silent peers, which pile up on an overloaded node. Probe a
+      // peer that fails quickly, as with a connection reset, without waiting for a slot. It would
+      // otherwise stay unreachable while its probe is queued behind the slow ones.
       await (isSilent ? this.#probeSlots.run(probe) : probe());
       if (this.#failure !== undefined) {
         await sleep(PROBE_INTERVAL_MS);

@@ -14,39 +14,45 @@
 // than others. So only the time beyond the fastest recent heartbeat counts there.
 import type { RpcName } from "@dnd/protocol";
 
-/** A response is *late* if it takes this many times as long as the others', plus the margin. */
+/**
+ * A response is *late* if it exceeds this multiple of the other peers' latency, plus the margin.
+ */
 const LATE_FACTOR = 3;
 const LATE_MARGIN_MS = 5;
 
 /** The time constant of the moving averages. */
 const WINDOW_MS = 500;
 
-/** One response must not make a peer slow, however long ago the previous one was. */
+/** Caps a response's weight, so that a single late one after a pause cannot mark a peer as slow. */
 const MAX_WEIGHT = 0.25;
 
 /** The share of late responses above which a peer becomes slow, and above which it remains so. */
 const SLOW_SHARE = { enter: 0.4, remain: 0.15 };
 
-/** The same for a report, with an average over about ten heartbeats. */
+/** Like `SLOW_SHARE`, for reporting a peer to operators. It averages over about ten heartbeats. */
 const REPORT_SHARE = { enter: 0.55, remain: 0.3 };
 const HEARTBEAT_WEIGHT = 0.1;
 
 /**
- * The lowest round trip is that of the current period and the previous one. A period lasts for a
- * window, and for at least this many responses, or two slow heartbeats would pass for distance.
+ * The lowest round trip is tracked over the current period and the previous one. A period lasts for
+ * at least `WINDOW_MS` and this many responses. With fewer, two slow heartbeats could make a busy
+ * peer look distant.
  */
 const MIN_PERIOD_RESPONSES = 5;
 
-/** A shorter round trip may be only the work of two busy processes. */
+/** A shorter round trip does not indicate distance, since processing alone can take this long. */
 const MIN_DISTANCE_MS = 4;
 
-/** Fewer than it takes to be reported, so that a change to a longer route is never reported. */
+/**
+ * A peer's distance is estimated from the fastest of this many heartbeats. A report takes more late
+ * heartbeats than that, so the estimate adapts to a longer route before the peer is reported.
+ */
 const DISTANCE_HEARTBEATS = 6;
 
-/** Allows for the jitter of a long route. */
+/** Scales the estimated distance, so that jitter on a long route does not count as lateness. */
 const DISTANCE_FACTOR = 1.25;
 
-/** No route between two regions has a longer round trip. */
+/** The longest round trip that is attributed to the distance between two regions. */
 const MAX_DISTANCE_MS = 400;
 
 /** TCP, TLS, the WebSocket handshake and the call itself. */
@@ -83,7 +89,7 @@ export class LatencyTracker {
     return lowestMs >= MIN_DISTANCE_MS && lowestMs > averageMs / 2 ? lowestMs : undefined;
   }
 
-  /** How long distance can delay a call that needs a new connection. Short timeouts add this. */
+  /** The estimated time for a call that must first connect. It is added to short timeouts. */
   get connectMs(): number {
     return Math.round(ROUND_TRIPS_TO_CONNECT * Math.min(this.averageMs ?? 0, MAX_DISTANCE_MS));
   }

@@ -31,9 +31,9 @@ export const RPC_TIMEOUT_MS = 5_000;
 const OUTAGE_CONFIRMATION_MS = 750;
 
 /**
- * - `healthy`: it responds about as fast as the other peers
+ * - `healthy`: the peer responds about as fast as the other peers
  * - `slow`: it responds much later than they do, and is chosen last
- * - `silent`: it has stopped responding, and plain writes no longer wait for it
+ * - `silent`: it has stopped responding, and writes at `w=one` no longer wait for it
  * - `unreachable`: gossip or failed RPCs have shown an outage, and quorums no longer wait either
  */
 export type Health = "healthy" | "slow" | "silent" | "unreachable";
@@ -53,7 +53,7 @@ export interface CallOptions {
 export interface LinkOptions {
   transport: PeerTransport;
   events: ReplicationEmitter;
-  /** Is shared by the links of a node. */
+  /** Limits the concurrent probes of silent peers, across all links of this node. */
   probeSlots: Semaphore;
   /** Returns the typical latency of the other peers, or `Infinity` without any. */
   latencyOfOthersMs: () => number;
@@ -65,7 +65,7 @@ export class Link {
   readonly #options: LinkOptions;
   readonly #breaker: CircuitBreaker;
   readonly #latency: LatencyTracker;
-  /** A signal is expensive to create, so a call that ends in time leaves its own to the next. */
+  /** The controllers of successful calls, which are reused because creating one is expensive. */
   readonly #spareControllers: AbortController[] = [];
   /** When gossip reported the peer as down. */
   #downAt: number | undefined;
@@ -98,7 +98,7 @@ export class Link {
     return this.#breaker.failure;
   }
 
-  /** How long the peer has owed a fast response without any sign of life. */
+  /** How long the peer has been silent while a fast request is in flight, or 0 without one. */
   get silenceMs(): number {
     return this.#breaker.silenceMs;
   }
@@ -174,10 +174,11 @@ export class Link {
     const peer = this.#peer;
     const controller = this.#spareControllers.pop() ?? new AbortController();
     const startedAt = performance.now();
-    // The duration of a large transfer measures its size, and that of a paced call the pacer.
+    // Do not record the latency of a large transfer or a paced call. Its duration depends on its
+    // size or on the peer's pacer, and would make a healthy peer look slow.
     let showsLatency = RPCS[name].reveals === "latency" && !isPaced && onProgress === undefined;
 
-    // The wait ends even if the transport ignores its signal.
+    // On an abort, also reject the call directly, in case the transport ignores its signal.
     let endWait: (reason: unknown) => void;
     const abort = (reason: unknown) => {
       controller.abort(reason);

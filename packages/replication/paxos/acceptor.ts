@@ -55,8 +55,9 @@ export function promise(
 }
 
 /**
- * Phase 2b: answers an Accept. Only a promise can refuse it. A higher proposal need not, because a
- * quorum has promised its ballot, and that quorum intersects the one that this Accept needs.
+ * Phase 2b: answers an Accept, which is refused if the acceptor has promised a higher ballot. The
+ * proposal register needs no check: a quorum has promised the ballot of any higher proposal, so
+ * every quorum for this Accept includes an acceptor that has made that promise.
  *
  * @param promised the ballot in the promise register, read after the proposal was stored
  */
@@ -66,7 +67,10 @@ export function accept(ballot: string, promised: string | undefined, now: number
     : { ...EMPTY_VOTE, highestBallot: later(ballot, promised) };
 }
 
-/** Whether a higher promise that should block the ballot may have expired and been removed. */
+/**
+ * Whether a ballot is too old to vote on. The acceptor may already have removed a higher promise
+ * that would have blocked it.
+ */
 function isTooOld(ballot: string, now: number): boolean {
   return versionTime(ballot) < now - BALLOT_LIFETIME_MS;
 }

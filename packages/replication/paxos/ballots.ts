@@ -15,8 +15,8 @@ import type { Vote } from "@dnd/protocol";
 import { assertInvariant, secondStamp, versionTime } from "@dnd/store/replica";
 
 /**
- * A reservation blocks the other proposers even after its round has ended, which wastes time. A
- * proposer therefore makes one only after this many conflicts.
+ * How many rounds a proposer loses without making a reservation. It does not reserve at once,
+ * because a reservation keeps blocking the other proposers after its round has ended.
  */
 const CONFLICTS_BEFORE_RESERVING = 2;
 const MAX_RESERVATION_MS = 1_000;
@@ -43,11 +43,11 @@ export interface Conflict {
 }
 
 export interface Backoff {
-  /** How far ahead of the time the next ballot is dated. */
+  /** How far into the future the next ballot is dated. */
   leadMs: number;
   /** How long the proposer waits for its competitor. */
   competitorMs: number;
-  /** The longest random wait on top of that. */
+  /** The upper bound of a random wait that is added to `competitorMs`. */
   windowMs: number;
 }
 
@@ -55,8 +55,8 @@ export interface Backoff {
 export function highestStamp(votes: readonly Pick<Vote, "highestBallot" | "entry">[]): string {
   assertInvariant(votes.length > 0, "a quorum has at least one vote");
 
-  // The ballot becomes the second stamp of the result's version. It must therefore also exceed
-  // the second stamp of every stored entry, or the result would sort before the entry that it
+  // Include the second stamp of each stored entry. The ballot becomes the second stamp of the
+  // result's version, so with a lower ballot the result would sort before the entry that it
   // replaces. First stamps do not matter, because the result inherits its own from that entry.
   const stamps = votes.flatMap(({ highestBallot, entry }) => [
     highestBallot,
@@ -75,9 +75,10 @@ export function backoffAfter(conflict: Conflict): Backoff {
   );
   const totalAheadMs = Math.max(0, versionTime(highest) - earliest);
 
-  // A ballot from the future need not be a reservation. A competitor that has sampled more clocks
-  // than this node may use any time up to `latest`, and then all its ballots seem to be ahead.
-  // Waiting for them would never end, so this proposer adds that skew to its own ballots instead.
+  // Attribute the winning ballot's lead to clock skew, up to this node's uncertainty about the
+  // time, and add that skew to the next ballot instead of waiting for it to pass. A competitor that
+  // has sampled more clocks may use any time up to `latest`. All its ballots would then look like
+  // reservations, and this proposer would never win.
   const skewMs = Math.min(totalAheadMs, latest - earliest);
   const aheadMs = totalAheadMs - skewMs;
 

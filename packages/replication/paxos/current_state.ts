@@ -25,7 +25,7 @@ export interface CurrentState {
   entry: Entry | undefined;
   /** Whether that state derives from a stored entry, and not from an absent key. */
   hasStoredBase: boolean;
-  /** The attempts that the highest proposal includes. */
+  /** The attempts whose changes are included in the proposal with the highest ballot. */
   attempts: Attempt[];
   /** The newest entry, if some of the voters lack it. */
   partialWrite: Entry | undefined;
@@ -36,7 +36,7 @@ interface Times {
   confirmedTime: number;
   /** Ballots from before this time have expired. */
   expiryHorizon: number;
-  /** Default: none. */
+  /** Tombstones from before this time may be purged. Default: no horizon. */
   purgeHorizon?: number;
 }
 
@@ -57,8 +57,8 @@ export function findCurrentState(
   const { entry: proposed, attempts = [], hasStoredBase = false } = accepted ?? {};
   const found = { entry: newest, attempts, partialWrite: isPartial ? newest : undefined };
 
-  // A tombstone that is due for purging counts as purged. A replica that has been away may still
-  // have it, although the others have purged it and may have purged later writes too.
+  // Treat a tombstone that is due for purging as already purged. A replica that was down may still
+  // have it, although the other replicas have purged it, and possibly later writes too.
   const isPurged =
     newest === undefined ||
     isDueForGc(applyExpiry(newest, confirmedTime), confirmedTime, purgeHorizon);

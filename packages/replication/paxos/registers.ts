@@ -14,7 +14,10 @@ import { decode, encode, type Entry, internalKey, isInternalKey } from "@dnd/pro
 import type { EntryHeader, KeyVersion, PaxosMessage, Proposal } from "@dnd/protocol";
 import { ballotOf, baseTime } from "@dnd/store/replica";
 
-/** Far longer than any request. Safety assumes that confirmed clocks agree to within half of it. */
+/**
+ * How long acceptors vote on a ballot, which is far longer than any request takes. Safety assumes
+ * that confirmed clocks agree to within half of this time.
+ */
 export const BALLOT_LIFETIME_MS = 300_000;
 
 const EMPTY = new Uint8Array();
@@ -44,9 +47,9 @@ export function proposalIn({ value = EMPTY }: Entry): Proposal {
 }
 
 /**
- * When the value that a record derives from was written. Any later delete overrules the record,
- * however recently a quorum that had missed the delete has updated it. A proposal also counts by
- * the entry inside it, which the next round would commit.
+ * Returns the time of the original write from which a record derives. A delete after that time
+ * supersedes the record, even if a quorum that missed the delete has updated the record since. For
+ * a proposal register, the proposed entry counts too, because the next round would commit it.
  */
 export function originTime(record: Entry | EntryHeader): number {
   let proposed: Entry | undefined;
@@ -54,7 +57,8 @@ export function originTime(record: Entry | EntryHeader): number {
     proposed =
       isInternalKey(record.key) && "value" in record ? proposalIn(record).entry : undefined;
   } catch {
-    // No round can commit a malformed proposal, and it must not keep a quarantine from ending.
+    // Date a malformed proposal by its register's version alone. That is safe, because no round can
+    // commit it, whereas an error here would keep a quarantine from finishing.
   }
   return Math.min(baseTime(record.version), baseTime((proposed ?? record).version));
 }
