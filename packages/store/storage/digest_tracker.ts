@@ -16,9 +16,9 @@ import { Digests } from "./digests.ts";
 import type { KeyChange } from "./row_layout.ts";
 
 export interface DigestTrackerOptions {
-  /** Scans a snapshot of the index. Calls `onSkip` before it has a corrupted row repaired. */
+  /** Scans a snapshot of the index. Calls `onSkip` for a corrupted row, and then repairs it. */
   scanIndex: (onSkip: (key: string) => void) => AsyncGenerator<EntryHeader[]>;
-  /** Shows the progress of a scan, in keys. It is not paced, as the node is waiting for it. */
+  /** Starts the task that reports a scan's progress, in keys. */
   startTask: () => Task;
   /** Calls a function at the next moment when no commit is running. */
   betweenCommits: (run: () => Promise<void>) => Promise<void>;
@@ -33,11 +33,11 @@ export interface DigestTrackerOptions {
 export class DigestTracker {
   readonly #options: DigestTrackerOptions;
   #state: "complete" | "rebuilding" | "waiting" = "waiting";
-  /** The digests that commits update. Undefined if they need a scan that has not begun. */
+  /** The digests that commits update, even during a scan. Undefined while they await a new scan. */
   #tracked: Digests | undefined;
-  /** The keys that the running scan has left out. Their repair does not spoil it. */
+  /** The corrupted keys that the running scan has skipped. Their repair needs no second scan. */
   readonly #skippedKeys = new Set<string>();
-  /** How often the database has lost unknown rows since it was last scrubbed. */
+  /** The number of losses of unknown rows since the last call of `scrubAll`. */
   #unscrubbedLosses = 0;
   #epoch = 0;
   #retryAt = 0;
@@ -48,7 +48,7 @@ export class DigestTracker {
     this.#options = options;
   }
 
-  /** Undefined unless they cover every key. */
+  /** The digests, or undefined while they are incomplete. */
   get digests(): Digests | undefined {
     return this.#state === "complete" ? this.#tracked : undefined;
   }
@@ -66,12 +66,12 @@ export class DigestTracker {
     return this.#rebuilt;
   }
 
-  /** Why the last rebuild has failed, until one succeeds. */
+  /** The error of the last rebuild, if it failed. */
   get error(): Error | undefined {
     return this.#error;
   }
 
-  /** Whether the keys that a damaged file has affected are still being searched for. */
+  /** Whether rows were lost, and the scrub that finds the affected keys has yet to finish. */
   get needsScrub(): boolean {
     return this.#unscrubbedLosses > 0;
   }
@@ -94,7 +94,7 @@ export class DigestTracker {
     this.#complete(this.#tracked);
   }
 
-  /** Takes the digests of the rows that have replaced all earlier ones. */
+  /** Starts a new epoch with the digests of a snapshot that has replaced the database's files. */
   replace(digestCache: Uint8Array): void {
     this.#epoch++;
     this.restore(digestCache);
@@ -119,7 +119,7 @@ export class DigestTracker {
     this.#advanceEpoch();
   }
 
-  /** Starts another rebuild if the last one has failed. */
+  /** Starts another rebuild if the last one failed and its backoff has passed. */
   retry(): void {
     if (this.#state === "waiting" && performance.now() >= this.#retryAt) {
       this.#advanceEpoch();
@@ -143,16 +143,16 @@ export class DigestTracker {
       while (this.#state === "rebuilding") {
         const epoch = this.#epoch;
 
-        // The index may list values that are lost. Digests that include them would hide the loss
-        // from anti-entropy.
+        // After a loss, scrub before scanning. The index may still list values that are gone, and
+        // digests that included them would hide the loss from anti-entropy.
         const losses = this.#unscrubbedLosses;
         if (losses > 0) {
           await betweenCommits(scrubAll);
           this.#unscrubbedLosses -= losses;
         }
 
-        // If a batch were in flight, both the scan and its commit could apply it, and XOR would
-        // cancel them.
+        // Start the scan between commits. Otherwise both the scan and the running commit could add
+        // the same entry, and the two XORs would cancel out.
         await betweenCommits(() => this.#scanIfNeeded());
         if (epoch === this.#epoch && this.#tracked !== undefined) {
           this.#complete(this.#tracked);
@@ -161,8 +161,8 @@ export class DigestTracker {
     } catch (error) {
       this.#state = "waiting";
       this.#tracked = undefined;
-      // A scan learns of an error only at its end. Without a pause as long as the scan, a large
-      // store would read its failing disk all the time.
+      // Back off for as long as this attempt took. A scan may report an error only at its end, so
+      // immediate retries would read a failing disk continuously.
       const failedAt = performance.now();
       this.#retryAt = failedAt + (failedAt - startedAt);
       this.#error = error as Error;
@@ -175,7 +175,8 @@ export class DigestTracker {
       return;
     }
 
-    // Nothing may be awaited between here and the loop, whose first step takes the snapshot.
+    // Do not await before the loop, whose first step takes the snapshot. A commit in that gap would
+    // be counted twice: by `recordChanges` and by the scan.
     const digests = new Digests();
     this.#tracked = digests;
     const task = this.#options.startTask();

@@ -63,7 +63,7 @@ export class Digests {
 
   /** Replaces the state with the output of {@linkcode Digests.serialize}. */
   restore(serialized: Uint8Array): void {
-    // Copying aligns the bytes to a word boundary.
+    // Copy the bytes, because a BigUint64Array must start at a multiple of 8 in its buffer.
     const words = new BigUint64Array(new Uint8Array(serialized).buffer);
     const bucketsOffset = COUNT_WORDS + PARTITION_COUNT;
 

@@ -20,8 +20,8 @@ import { dueTimeOf, gcRange, isMarkedAsTombstone, keyOfRow } from "./row_layout.
 import type { Decision, Mutation } from "./write_group.ts";
 
 /**
- * This soon after a start or a jump in time, only the horizon purges tombstones. If a grace period
- * has ended in the gap, anti-entropy still gets a chance to deliver that tombstone.
+ * For this long after a start or a clock jump, only tombstones behind the purge horizon are purged.
+ * That gives anti-entropy time to deliver those whose grace period ended during the gap.
  */
 const PURGE_DELAY_MS = HOUR_MS;
 
@@ -31,7 +31,7 @@ const PURGE_DELAY_MS = HOUR_MS;
  */
 const LOOKAHEAD_MS = 10_000;
 
-/** While there are requests, a purge may take this long. */
+/** The time over which a large purge is spread while the node is serving requests. */
 const PURGE_TIME_MS = 20 * 60_000;
 
 /** An expiry of fewer keys is routine, and is not shown as a task. */
@@ -49,14 +49,14 @@ export interface GarbageCollectorOptions extends WorkContext {
 /** Removes expired values and old tombstones. Two runs of the same method must not overlap. */
 export class GarbageCollector {
   readonly #options: GarbageCollectorOptions;
-  /** The time up to which the last successful run read the GC rows. */
+  /** The time up to which the last successful `expire` read the GC rows. */
   #collectedUpTo = 0;
   /** The full hour and the horizon of the latest purge, which may still be running. */
   #purgedHour = 0;
   #purgedHorizon = 0;
-  /** Unless there has been a commit, no GC row is due before this time. */
+  /** No GC row is due before this time. Valid only until the next commit. */
   #nothingDueBefore = 0;
-  /** Whether there has been a commit since the last run that read the GC rows began. */
+  /** Whether there has been a commit since `expire` last began a scan. */
   #hasCommitted = true;
   #mustRestart = false;
 
@@ -69,7 +69,7 @@ export class GarbageCollector {
     this.#hasCommitted = true;
   }
 
-  /** Makes the next runs read all GC rows, because some have appeared without a commit. */
+  /** Makes the next runs rescan all due GC rows. Call it if rows changed outside a commit. */
   restart(): void {
     this.#mustRestart = true;
     this.#purgedHour = 0;
@@ -80,8 +80,8 @@ export class GarbageCollector {
   async expire(): Promise<void> {
     const { database, writer, clock } = this.#options;
 
-    // Expired values are normally kept until the time is confirmed. On a full disk that would block
-    // writes, because the expired keys are hidden and no client could delete them to make room.
+    // On a full disk, expire values even though the time is unconfirmed. Clients cannot see expired
+    // keys and so would not delete them, and the disk would stay full.
     const mustFreeSpace = !clock.isConfirmed && (await database.isFull());
     const confirmedTime = clock.confirmed();
     const upTo = mustFreeSpace ? clock.earliest() : confirmedTime;
@@ -100,8 +100,8 @@ export class GarbageCollector {
     this.#hasCommitted = false;
     this.#nothingDueBefore = 0;
 
-    // A write that is still in flight may already have expired. Without the flush, the scan would
-    // miss its GC row and the next run would start after it.
+    // Wait for queued writes, whose values may have expired already. Otherwise this scan would miss
+    // their GC rows, and the next scan would start beyond them.
     await writer.flush();
 
     const decide = (current: EntryHeader | undefined) => this.#decide(current, upTo, confirmedTime);
@@ -117,7 +117,8 @@ export class GarbageCollector {
   async purge(): Promise<void> {
     const { writer, clock } = this.#options;
     const hour = Math.floor(clock.confirmed() / HOUR_MS) * HOUR_MS;
-    // While no horizon is in force, commits store tombstones from the hours that were finished.
+    // Ignore a horizon that is less than an hour before the confirmed time. Some tombstones behind
+    // it are not due yet, and later purges would skip them if their hours counted as finished.
     const horizon = writer.purgeHorizon + HOUR_MS > clock.confirmed() ? 0 : writer.purgeHorizon;
     if (hour === this.#purgedHour && horizon === this.#purgedHorizon) {
       return;
@@ -127,7 +128,8 @@ export class GarbageCollector {
     this.#purgedHour = hour;
     this.#purgedHorizon = horizon;
     try {
-      // Later commits store no tombstone behind this horizon, but a running one may.
+      // Wait for the running commit, which may use an older horizon. It could otherwise store a
+      // tombstone behind the new horizon after the scan has passed that row.
       await writer.flush();
       const finishedHour = Math.max(hour, finishedHorizon + TOMBSTONE_GRACE_MS);
       const behindHorizon = await this.#findFullHours(finishedHour, horizon + TOMBSTONE_GRACE_MS);
@@ -139,20 +141,21 @@ export class GarbageCollector {
     }
   }
 
-  /** Returns the range of each full hour that may have GC rows. */
+  /** Returns a range for each full hour in (`finishedHour`, `lastHour`] that may have GC rows. */
   async #findFullHours(finishedHour: number, lastHour: number): Promise<RowRange[]> {
     const ranges: RowRange[] = [];
     let hour = finishedHour;
     while (hour < lastHour) {
       const nextRowAt = (await this.#firstDueTime(hour + 1, lastHour)) ?? lastHour;
-      // A corrupted row name can yield any time, or none.
+      // Advance by at least an hour. A corrupted row name can yield an earlier time, which could
+      // make this loop endless, or NaN, which would end it early.
       hour = Math.ceil((nextRowAt > hour ? nextRowAt : hour + 1) / HOUR_MS) * HOUR_MS;
       ranges.push(gcRange(hour, hour));
     }
     return ranges;
   }
 
-  /** All ranges are one task, so that its rate and its estimate cover the whole backlog. */
+  /** Purges all ranges as one task, so that the rate and the progress cover the whole backlog. */
   async #purgeRanges(ranges: RowRange[]): Promise<void> {
     const { database, clock, pacer, tasks, digestTracker } = this.#options;
     const decide = (current: EntryHeader | undefined) =>
@@ -160,8 +163,8 @@ export class GarbageCollector {
     const task = tasks.start("expiry", 0);
 
     try {
-      // The node is not ready until it has its digests, and a purge would slow their rebuild down.
-      // A rebuild that fails reports that itself.
+      // Wait for any rebuild of the digests, because competing with it would delay the node's
+      // readiness. The tracker reports a failed rebuild, so the error can be ignored here.
       await digestTracker.ready.catch(() => undefined);
       const dueAt = clock.now();
       for (const range of ranges) {
@@ -243,7 +246,7 @@ export class GarbageCollector {
     task?.advance(rows.length);
   }
 
-  /** Expiry must keep up with the writes, and on a full disk the writes are waiting for it. */
+  /** Runs a slice through the pacer, or at once on a full disk, where writes need the space. */
   async #pace<T>(slice: () => Promise<T>, overdueMs: number): Promise<T> {
     const { database, pacer, signal } = this.#options;
     const priority = (await database.isFull()) ? "unpaced" : "paced";
@@ -271,20 +274,22 @@ export class GarbageCollector {
 
   #decide(current: EntryHeader | undefined, upTo: number, confirmedTime: number): Decision {
     const { purgeHorizon } = this.#options.writer;
-    // The key may have been overwritten since its GC row was read.
+    // Check again that the key is due, because it may have been overwritten since the scan.
     if (current === undefined || !isDueForGc(current, upTo, purgeHorizon)) {
       return { action: "skip" };
     }
     if (hasValue(current)) {
       if (isBehindHorizon(current, this.#purgedHorizon)) {
-        // The value has arrived long after its expiry, and leaves a tombstone in a finished hour.
+        // This value expired before the horizon, so its tombstone falls into an hour that has been
+        // purged already. Make the next purge revisit those hours, or the tombstone would stay for
+        // a week.
         this.#purgedHorizon = 0;
       }
       return { action: "put", entry: tombstoneOf(current) };
     }
 
-    // A node that is cut off may have the only copy of a tombstone. If no peer shares its time, the
-    // week may have passed only by a wrong clock.
+    // Rely on the grace period only if this node has no peers or one shares its time. An isolated
+    // node with a fast clock could otherwise purge the only copy of a tombstone.
     const { settledAt = Infinity, isUnsupported } = this.#options.clock;
     const hasHadItsChance = !isUnsupported && confirmedTime - settledAt >= PURGE_DELAY_MS;
     const wasDelivered = isBehindHorizon(current, purgeHorizon) || hasHadItsChance;

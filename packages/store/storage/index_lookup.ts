@@ -10,7 +10,7 @@ import { bucketOf, BUCKETS_PER_PARTITION, partitionOf } from "@dnd/protocol";
 import { type Database, type Row, sortsBefore, successorOf } from "../database.ts";
 import { indexRange, indexRow, keyOfRow } from "./row_layout.ts";
 
-/** With one hash function, the filter then fails to rule out at most 6% of the new keys. */
+/** With one hash function, this gives the Bloom filter a false positive rate of about 6%. */
 const FILTER_BYTES_PER_KEY = 2;
 const MAX_FILTER_BYTES = 32 * 1024 * 1024;
 
@@ -18,7 +18,7 @@ const LOADED_KEYS_PER_SLICE = 2_000;
 
 const MIN_KEYS_PER_SCAN = 8;
 
-/** If the wanted rows are further apart than this, point reads are cheaper. */
+/** A scan stops after this many rows per wanted key, because point reads are then cheaper. */
 const MAX_SCANNED_ROWS_PER_KEY = 4;
 
 /** Many new keys that are about to be written. */
@@ -30,7 +30,7 @@ export interface BulkLoad {
 
 /** A Bloom filter of the keys in the index, including those of tombstones. */
 class KeyFilter {
-  /** The partitions of which it also has the keys from before its creation. */
+  /** The partitions whose existing keys have been added. Only their keys can be ruled out. */
   readonly partitions = new Set<number>();
   readonly #bytes: Uint8Array;
 
@@ -80,12 +80,12 @@ export class IndexLookup {
     return contents;
   }
 
-  /** Must be called before the key's row is written. */
+  /** Adds a key to the filter. Call it before writing the key, or a lookup could miss the row. */
   recordWrite(key: string): void {
     this.#filter?.add(key);
   }
 
-  /** Replaces the filter. Call it between commits, or it could miss the keys of the running one. */
+  /** Builds a new filter. Call it between commits, or it could miss the running commit's keys. */
   async loadFilter(load: BulkLoad, pacer: Pacer, signal: AbortSignal): Promise<void> {
     const filter = new KeyFilter(load.keyCount);
     this.#filter = filter;
@@ -101,7 +101,7 @@ export class IndexLookup {
     this.#filter = undefined;
   }
 
-  /** Yields after each slice. Usually the partitions are almost empty, and take only one. */
+  /** Adds the stored keys of the partitions to the filter, and yields after each slice of keys. */
   async *#addExistingKeys(
     filter: KeyFilter,
     partitions: readonly number[],
@@ -148,7 +148,7 @@ export class IndexLookup {
   }
 }
 
-/** Splits keys wherever one is neither in the bucket of the previous key, nor in the next. */
+/** Splits keys into runs in which each key is in the previous key's bucket, or the next bucket. */
 function groupAdjacent(keys: readonly string[]): string[][] {
   const groups: string[][] = [];
   let previous = -Infinity;

@@ -27,7 +27,7 @@ export class KeyCounter {
       const [content] = await this.#database.getEach([SIZE_ROW]);
       const storedCount = decodeCounter(content);
 
-      // A repair may have dropped rows that the stored count includes.
+      // Recount the values after a database repair, which may have dropped rows that were counted.
       const isReliable =
         storedCount !== undefined && !mayHaveLostRows(this.#database.recovery.health);
       this.counts = {
@@ -36,7 +36,8 @@ export class KeyCounter {
         internal: decodeCounter(content, 2) ?? 0,
       };
     } catch {
-      // The database has recorded any corruption, and the count is loaded again after the repair.
+      // Keep the current counts. The database has recorded any corruption, and they are loaded
+      // again after its repair.
     }
   }
 
@@ -48,8 +49,8 @@ export class KeyCounter {
   deltaOf(changes: KeyChange[], corruptedKeys: ReadonlySet<string>): RecordCounts {
     const delta = { values: 0, tombstones: 0, internal: 0 };
     for (const { key, before, after } of changes) {
-      // If the index row is lost, `before` is unknown, but the count still includes the old value.
-      // Read the value row instead, or overwriting the key would count it twice.
+      // If the index row is lost, take the previous state from the value row. The count still
+      // includes the old value, so overwriting the key would otherwise count it twice.
       const isIndexRowLost = before === undefined && corruptedKeys.has(key);
       const previous = isIndexRowLost
         ? decodeValueRow(this.#database.getSync(valueRow(key)), key)
@@ -76,7 +77,7 @@ export class KeyCounter {
   }
 
   #countsAfter(delta: RecordCounts): RecordCounts {
-    // A count that the rebuild has yet to correct may be lower than the number of removed records.
+    // Clamp at zero, because a count can be too low until the digest rebuild corrects it.
     const sum = (kind: keyof RecordCounts) => Math.max(this.counts[kind] + delta[kind], 0);
     return { values: sum("values"), tombstones: sum("tombstones"), internal: sum("internal") };
   }

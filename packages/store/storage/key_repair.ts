@@ -28,21 +28,23 @@ export async function repairKey(key: string, context: KeyRepairContext): Promise
     const indexed = decodeIndexRow(indexContent, key);
     const stored = decodeValueRow(valueContent, key);
 
-    // An earlier mutation in this group has changed the key, and is about to replace both rows.
+    // Skip a key that an earlier mutation in this group has changed: that replaces both rows.
     const isBeingOverwritten = current?.version !== indexed?.version;
-    // A key without rows has normally been purged by an earlier repair.
+    // A key without rows counts as intact, because an earlier repair may have purged it. The
+    // exception is a key whose row a scan has found under a corrupted name.
     const records = decodeRows(key, valueContent, indexContent);
     const isIntact = records !== undefined && (records.header !== undefined || !hasMisnamedRow);
     if (isBeingOverwritten || isIntact) {
       return { action: "skip" };
     }
 
-    // An index row that is older than the value has reappeared from beneath a lost one.
+    // An index row that is older than the value also counts as lost: LevelDB has dropped the
+    // current row and exposed its predecessor.
     const isIndexRowLost = indexed === undefined || (stored?.version ?? "") > indexed.version;
     writer.reportCorruption(key, { isIndexRowLost });
 
-    // A bad checksum affects only one row, but a missing row may still exist under a corrupted
-    // name. That breaks LevelDB's sort order and can hide any number of other rows.
+    // If a row is missing, mark the whole database as inconsistent. The row may still exist under a
+    // corrupted name, which breaks LevelDB's sort order and can hide any number of other rows.
     const isIndexRowMissing = valueContent !== undefined && indexContent === undefined;
     const isValueRowMissing = valueContent === undefined && hasValue(current);
     if (isIndexRowMissing || isValueRowMissing) {

@@ -7,7 +7,7 @@ export type BackgroundTask = "garbage-collection" | "scrub" | "compaction" | "re
 export interface CommitEvent {
   /** The time from the start of the commit until it was durable, without the wait in the queue. */
   durationMs: number;
-  /** The number of keys that the commit changed. At least 1. */
+  /** The number of keys that the commit changed. 0 if it only saved `repairedAt`. */
   mutationCount: number;
 }
 

@@ -43,7 +43,7 @@ interface CachedEntry extends Omit<Entry, "value"> {
 export class RecordCache {
   readonly #headers = new LRUCache<string, CacheHit<EntryHeader>>({ maxSize: INDEX_CACHE_BYTES });
   readonly #entries = new LRUCache<string, CachedEntry>({ maxSize: VALUE_CACHE_BYTES });
-  /** A token for each row that is being read. A write removes it, so the read is not cached. */
+  /** A token for each row being read. A write removes it, so that a stale result is not cached. */
   readonly #readTokens = {
     header: new InFlightMap<string, object>(),
     entry: new InFlightMap<string, object>(),
@@ -75,7 +75,7 @@ export class RecordCache {
     return cached && { record: toEntry(cached) };
   }
 
-  /** Returns the version in either cached row, without copying a value. */
+  /** Returns a key's cached version: "" if the key is cached as absent, undefined on a miss. */
   versionOf(key: string): string | undefined {
     const entry = this.#entries.peek(key);
     if (entry !== undefined) {
@@ -85,7 +85,7 @@ export class RecordCache {
     return hit && (hit.record?.version ?? "");
   }
 
-  /** Whether a row is not cached, and as far as the cache knows exists and would fit. */
+  /** Whether a row is uncached. False for a value known to be absent or too large. */
   lacks(key: string, form: RecordForm): boolean {
     const indexed = this.#headers.get(key);
     if (form === "header") {
@@ -129,7 +129,7 @@ export class RecordCache {
     try {
       await write();
     } catch (error) {
-      // The write may have reached the disk.
+      // Clear the cache, because the failed write may have reached the disk and made it stale.
       this.clear();
       throw error;
     } finally {
@@ -138,7 +138,7 @@ export class RecordCache {
 
     const addsKeys = changes.length <= MAX_ADDED_KEYS_PER_WRITE;
     for (const { key, after } of changes) {
-      // An acceptor reads a register right after it has written it.
+      // Always cache the header of a Paxos register, because the acceptor is about to read it.
       const isRegister = after !== undefined && isInternalKey(key);
       if (addsKeys || isRegister || this.#headers.has(key)) {
         this.#setters.header(key, after && headerOf(after));

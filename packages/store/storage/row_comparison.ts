@@ -18,7 +18,7 @@ import {
   valueRow,
 } from "./row_layout.ts";
 
-/** Bounds the memory of a scan that is not being advanced. */
+/** Limits `#writtenRows`, which would otherwise grow for as long as the scan is paused. */
 const MAX_WRITTEN_ROWS = 100_000;
 
 export interface SavedComparison {
@@ -35,7 +35,10 @@ export class RowComparison {
   /** How many rows the scan has read, including those before a restart. */
   rowCount = 0;
   readonly #balances = new Int32Array(BUCKET_COUNT);
-  /** The recently written rows ahead of the cursor. The next page may have been read earlier. */
+  /**
+   * The rows ahead of the cursor that were written since the last page. They override the rows of
+   * the next page, which may have been read before those writes.
+   */
   readonly #writtenRows = new Map<string, { key: string; hash: number }>();
   #cursor = VALUE_AND_INDEX_RANGE.gte;
 
@@ -52,7 +55,7 @@ export class RowComparison {
     return this.#cursor;
   }
 
-  /** Valid once all rows have been counted. */
+  /** The buckets whose value rows and index rows may disagree. Valid once the scan has ended. */
   get unbalancedBuckets(): Set<number> {
     return new Set([...this.#balances.keys()].filter((bucket) => this.#balances[bucket] !== 0));
   }

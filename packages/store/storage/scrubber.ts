@@ -40,12 +40,12 @@ import type { Decision } from "./write_group.ts";
 
 const SCRUB_INTERVAL_MS = 24 * HOUR_MS;
 
-/** A smaller store is scrubbed within seconds, so it starts over whenever it is opened. */
+/** A store with fewer keys does not save its progress, because a new scrub takes only seconds. */
 const MIN_LARGE_KEYS = 10_000;
 
 /**
- * Ascending keys can arrive faster than housekeeping reads them, and the scrub would never get past
- * them. It stops pausing once it has read this multiple of the rows that it expected.
+ * A scrub raises its priority once it has read this multiple of the expected rows. Otherwise it
+ * might never finish while clients append ascending keys faster than it reads them.
  */
 const MAX_GROWTH_FACTOR = 2;
 
@@ -87,9 +87,7 @@ export class Scrubber {
   #periodicComparison: RowComparison | undefined;
   #immediateComparison: RowComparison | undefined;
   #mustRestart = false;
-  /**
-   * Whether reads may be wrong until the rows have been checked, or the scrub has fallen behind.
-   */
+  /** Set if reads may be wrong until the rows are checked, or if the scrub has fallen behind. */
   #areRowsUrgent = false;
   #hasUncheckedFiles = false;
 
@@ -99,18 +97,18 @@ export class Scrubber {
   }
 
   /**
-   * The files that the open has left unchecked are urgent, but do not make the rows so. In a large
-   * store, those would take half of the time from the repairs that follow a restart.
+   * The priority of the next slice. It is raised for the files that were not verified on opening,
+   * but drops again for the rows, which would otherwise slow down anti-entropy after a restart.
    */
   get priority(): Priority {
     return this.#hasUncheckedFiles || this.#areRowsUrgent ? "paced" : "housekeeping";
   }
 
-  /** Continues from the previous run. No commit may have happened yet. */
+  /** Restores the progress that was saved before a restart. Call it before the first commit. */
   async load(): Promise<void> {
     this.#hasUncheckedFiles = this.#database.hasUncheckedFiles;
 
-    // A missing or damaged file only costs a scrub.
+    // Ignore a missing or damaged progress file: the scrub then starts from the beginning.
     const file = this.#progressFile;
     const content = file === undefined ? undefined : await readFile(file).catch(() => undefined);
     const payload = content && verifyChecksum(content);
@@ -144,7 +142,7 @@ export class Scrubber {
     }
   }
 
-  /** Makes the next slice begin a new periodic scrub, because the results so far are void. */
+  /** Discards the progress of the periodic scrub, so that the next slice starts a new one. */
   restart(): void {
     this.#mustRestart = true;
     this.#progress.endedAt = undefined;
@@ -153,7 +151,7 @@ export class Scrubber {
   /** Checks every key without pauses, beside the periodic scrub. Calls must not overlap. */
   async scrubAll(): Promise<void> {
     assertInvariant(this.#immediateComparison === undefined, "one immediate scrub runs at a time");
-    // If this is interrupted, the next run must scrub the store.
+    // Mark a periodic scrub as due, so that the store is still checked if this one is interrupted.
     this.#progress.endedAt = undefined;
     this.#immediateComparison = new RowComparison();
     try {
@@ -170,7 +168,7 @@ export class Scrubber {
   /** Advances the periodic scrub by one paced slice. Resolves to false if it had nothing to do. */
   runSliceIfDue(): Promise<boolean> {
     const slice = this.#lastSlice.then(() => this.#runSliceIfDue());
-    // The caller receives the failure.
+    // Keep a failure out of the chain, or all later slices would fail. The caller still gets it.
     this.#lastSlice = slice.catch(() => undefined);
     return slice;
   }
@@ -209,7 +207,8 @@ export class Scrubber {
   }
 
   async #runStep(): Promise<void> {
-    // The steps are put back only if this one succeeds. New ones continue from the cursor.
+    // Keep the generator only if this step succeeds, because one that has thrown cannot continue.
+    // After a failure, a new generator resumes at the comparison's cursor.
     const steps = this.#steps ?? this.#scrub();
     this.#steps = undefined;
 
@@ -218,7 +217,7 @@ export class Scrubber {
     }
   }
 
-  /** Lets the steps end their task. */
+  /** Ends the generator, so that its `finally` block removes the scrub from the task list. */
   async #abandonSteps(): Promise<void> {
     await this.#steps?.return(undefined);
     this.#steps = undefined;
@@ -228,7 +227,7 @@ export class Scrubber {
     this.#progress.endedAt = undefined;
     if (this.#periodicComparison === undefined) {
       yield* this.#verifyFiles();
-      // If a file is damaged, the flush runs the pending repair before the rows are read.
+      // Force a commit before reading the rows. The commit repairs any file found to be damaged.
       await this.#options.writer.flush();
       this.#periodicComparison = new RowComparison();
     }
@@ -279,7 +278,7 @@ export class Scrubber {
     }
   }
 
-  /** Returns the intact rows, once the others have been repaired. */
+  /** Repairs a page's corrupted rows, purges keys that expired too early, and returns the rest. */
   async #verifyPage(rows: Row[]): Promise<DecodedRow[]> {
     const { reader, clock } = this.#options;
     const intact: DecodedRow[] = [];
@@ -302,7 +301,10 @@ export class Scrubber {
     return intact;
   }
 
-  /** Checks each key of some buckets. Only a scan of all names finds a value without index row. */
+  /**
+   * Compares the two rows of each key in these buckets. It scans all row names, because the
+   * buckets' index ranges would not show a value that has lost its index row.
+   */
   async *#checkBuckets(buckets: ReadonlySet<number>): Steps {
     const database = this.#database;
     const { writer } = this.#options;
@@ -311,7 +313,8 @@ export class Scrubber {
       const keys = rows.map(([name]) => keyOfRow(name)).filter((key) => buckets.has(bucketOf(key)));
       const damagedKeys: string[] = [];
       for (const key of keys) {
-        // A write between the two reads raises a false alarm, which the repair recognizes.
+        // These reads need not be atomic. If a write comes between them, `repairKey` checks again
+        // and finds the key intact.
         const [value, index] = await database.getEach([valueRow(key), indexRow(key)]);
         if (decodeRows(key, value, index) === undefined) {
           damagedKeys.push(key);
@@ -344,7 +347,7 @@ export class Scrubber {
         comparison,
       };
       const content = prependChecksum(Buffer.from(JSON.stringify(saved)));
-      // The disk may be full. A torn file only costs a scrub.
+      // Ignore a failed write, as on a full disk. At worst, the scrub starts over after a restart.
       this.#lastSave = this.#lastSave.then(() => writeFile(file, content)).catch(() => undefined);
     }
     return this.#lastSave;

@@ -105,7 +105,7 @@ export class Snapshots {
     return this.#engine.stage();
   }
 
-  /** Revokes the streams that must not go on. Call it periodically. */
+  /** Revokes streams after data loss, reader inactivity or low disk space. Call it periodically. */
   async enforceLimits(): Promise<void> {
     for (const lease of this.#leases) {
       if (lease.epoch !== this.#options.digestTracker.epoch) {
@@ -119,7 +119,7 @@ export class Snapshots {
     }
   }
 
-  /** Never rejects: the next open deletes whatever remains. */
+  /** Revokes all streams. Ignores errors, because the next open deletes any leftover files. */
   async close(): Promise<void> {
     await Promise.allSettled([...this.#leases].map((lease) => this.#revoke(lease, closedError())));
   }
@@ -137,7 +137,10 @@ export class Snapshots {
     return database.snapshots;
   }
 
-  /** The pause fails if the epoch has changed, because the files that were linked may be void. */
+  /**
+   * Returns a function that pauses commits for a snapshot. It fails if the epoch has changed since
+   * this call, because a recovery or a swap may have replaced the files that were linked.
+   */
   #preparePause(figures = { keyCount: 0, pauseMs: 0 }): CommitPause {
     const { writer, digestTracker } = this.#options;
     const { epoch } = digestTracker;
@@ -169,7 +172,8 @@ export class Snapshots {
 
   async *#read(files: SnapshotFiles, { revocation, epoch }: Lease): SnapshotStream["files"] {
     for (const name of files.names) {
-      // A revocation deletes the files, so its reason replaces the error of the read.
+      // If the stream was revoked, throw the reason. Revoking deletes the files, so the reader
+      // would otherwise see only a missing file.
       const content = await files
         .take(name, this.#options.pacer)
         .finally(() => revocation.signal.throwIfAborted());

@@ -40,7 +40,7 @@ const MAINTENANCE_INTERVAL_MS = 1000;
 
 type CollectorStep = "expire" | "purge";
 
-/** Why the rows may have changed outside a commit. A swap that has failed brings no digests. */
+/** Why rows may have changed outside a commit. `digestCache` is absent if the swap failed. */
 type RowChange = { cause: "reopen" | "loss" } | { cause: "swap"; digestCache?: Uint8Array };
 
 type Job = BackgroundTask | CollectorStep | "snapshots";
@@ -53,7 +53,7 @@ export class StorageEngine {
   readonly keyCounter: KeyCounter;
   readonly digestTracker: DigestTracker;
   readonly snapshots: Snapshots;
-  /** Receives the changes of every commit, for as long as the epoch lasts. */
+  /** Receives each commit's changes. A change that bypasses this advances the digests' epoch. */
   onWritten: ((changes: KeyChange[]) => void) | undefined;
   readonly #cache = new RecordCache();
   readonly #index: IndexLookup;
@@ -157,12 +157,13 @@ export class StorageEngine {
     }
 
     this.database.recovery.onCorruption = () => {
-      // The listeners must not compare the old digests, which include the lost entries.
+      // Discard the digests before emitting the event. They still include the lost entries, so a
+      // listener that compared them with a peer's would find nothing to repair.
       this.#discardDerivedState({ cause: "loss" });
       this.#reportCorruption();
     };
     if (mayHaveLostRows(this.database.recovery.health)) {
-      // Deferred, so that the caller of `open()` can add a listener first.
+      // Defer the event, so that the caller of `open()` can add a listener first.
       setImmediate(() => this.#reportCorruption());
     }
   }
@@ -174,7 +175,7 @@ export class StorageEngine {
       this.#startJob("snapshots", () =>
         this.#runTask("garbage-collection", () => this.snapshots.enforceLimits()),
       );
-      // Each of these can take minutes, so they run side by side.
+      // Run these as separate jobs, because each can take minutes and would delay the others.
       this.#startJob("expire", async () => {
         await this.#collectGarbage("expire");
         this.#startJob("purge", () => this.#collectGarbage("purge"));
@@ -198,7 +199,7 @@ export class StorageEngine {
     });
   }
 
-  /** Continues on other files, which have these digests. Commits must be paused. */
+  /** Replaces the database's files and digests with a snapshot's. Commits must be paused. */
   async swap(files: StagedFiles, digestCache: Uint8Array): Promise<void> {
     const { epoch } = this.digestTracker;
     try {
@@ -219,7 +220,7 @@ export class StorageEngine {
     return this.#closed;
   }
 
-  /** Discards all that memory holds about the rows, because they have changed outside a commit. */
+  /** Discards the in-memory state derived from the rows, after a change outside a commit. */
   #discardDerivedState(change: RowChange): void {
     this.#cache.clear();
     this.#index.dropFilter();
@@ -244,19 +245,19 @@ export class StorageEngine {
   #startJob(name: Job, run: () => Promise<void>): void {
     if (!this.#runningJobs.has(name)) {
       this.#runningJobs.add(name);
-      // A failure has been emitted as an event, and the next run repeats the work.
+      // Ignore a failure: the job has emitted `backgroundError`, and its next run tries again.
       const end = () => this.#runningJobs.delete(name);
       run().then(end, end);
     }
   }
 
   #collectGarbage(step: CollectorStep): Promise<void> {
-    // A failure of the previous run has been reported to that run's caller.
+    // Wait for the previous run, because runs must not overlap. Its own caller handles its error.
     const previousRun = this.#lastCollection[step].catch(() => undefined);
 
     this.#lastCollection[step] = previousRun.then(async () => {
-      // Recovery runs at the start of a commit. A node that is not ready receives no writes, so
-      // without this empty commit it would never recover.
+      // Trigger a pending recovery with an empty commit. Only commits run the recovery, and a node
+      // that is not ready receives no writes, so it would otherwise never recover.
       if (needsRecovery(this.database.recovery.health)) {
         await this.#runTask("recovery", () => this.writer.flush());
       }
@@ -266,7 +267,7 @@ export class StorageEngine {
   }
 
   async #scrubInBackground(): Promise<void> {
-    // The node is not ready until it has recovered, and the scrub would compete with that.
+    // Suspend the scrub during a recovery, or it would delay the node's readiness.
     const isRecovering = () =>
       this.digestTracker.isRebuilding || needsRecovery(this.database.recovery.health);
     const startedAt = performance.now();
@@ -274,18 +275,19 @@ export class StorageEngine {
       while (!isRecovering() && (await this.#scrubber.runSliceIfDue())) {
         const isHousekeeping = this.#scrubber.priority === "housekeeping";
         const pauseMs = isHousekeeping ? this.#work.pacer.pauseAfterHousekeeping(SLICE_MS) : 0;
-        // Even a pause of 0 matters: with a read always in flight, a script that has not closed its
-        // map could not exit.
+        // Sleep even for 0 ms, on a timer that does not keep the process alive. With a read always
+        // in flight, a script that has not closed its map could not exit.
         await sleepInBackground(pauseMs);
       }
     } catch (error) {
       this.#reportFailure("scrub", error as Error);
-      // The check of the files starts over, and would otherwise read a failing disk all the time.
+      // Back off for as long as this run took. File verification starts over after a failure, so
+      // immediate retries would read a failing disk continuously.
       await sleepInBackground(performance.now() - startedAt);
     }
   }
 
-  /** A loss must not go unnoticed, so it becomes a process warning if there is no listener. */
+  /** Emits `corruption` for the whole store, or a process warning if there is no listener. */
   #reportCorruption(): void {
     if (!this.#events.emit("corruption", undefined)) {
       const { description } = this.database.recovery.dataLoss ?? {};
@@ -319,7 +321,7 @@ export class StorageEngine {
     await this.snapshots.close();
     this.#cache.clear();
 
-    // Only now, after the last commit, do the digests describe the final contents of the database.
+    // Serialize the digests after the last commit, so that the digest cache matches the files.
     await this.database.close(this.digestTracker.digests?.serialize());
   }
 }
