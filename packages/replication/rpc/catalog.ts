@@ -22,13 +22,13 @@ import {
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-/** Two bytes on the wire can decode to a whole object, so a limit in bytes is not enough. */
+/** Limits a request's fields. A byte limit is not enough: two bytes can decode to an object. */
 const MAX_FIELDS = 100_000;
 
 interface RpcPolicy<Name extends RpcName> {
-  /** Applies unless the request states its own. */
+  /** The default priority, which a request can override. */
   priority: Priority;
-  /** The connections that it shares. A paced request uses those of the lane `paced` instead. */
+  /** The group of pooled connections that carries the RPC. Paced requests use `paced` instead. */
   lane: "prompt" | "pages" | "longPolls";
   /**
    * What it does with entries:
@@ -50,7 +50,7 @@ interface RpcPolicy<Name extends RpcName> {
   reveals: "latency" | "silence" | "failure" | "nothing";
   /** Whether a small request can take megabytes to answer, so that only a few may run at once. */
   isExpensive: boolean;
-  /** "Limits" in SPEC.md. A node never exceeds them: they stop a faulty or hostile caller. */
+  /** Protects against faulty or hostile callers. See "Limits" in SPEC.md. */
   limits: {
     /** The size of the encoded request. */
     bytes: number;
@@ -68,13 +68,13 @@ const UPDATE_LIMITS: RpcPolicy<"Replicate" | "Repair">["limits"] = {
   check: ({ update }) => checkCount(update?.entries ?? [], "entries"),
 };
 
-/** Returns a page of a scan of the peer's store. */
+/** Defaults for an RPC that returns one page of a scan of the peer's store. */
 const PAGE = { lane: "pages", access: "read", reveals: "failure", isExpensive: true } as const;
 
-/** Is answered from memory, or after a small read or write. */
+/** Defaults for an RPC that the peer answers from memory, or after a small read or write. */
 const CONTROL = { priority: "unpaced", lane: "prompt", isExpensive: false } as const;
 
-/** Waits on the peer until something happens. */
+/** Defaults for an RPC that the peer holds open until an event occurs. */
 const LONG_POLL = { ...CONTROL, lane: "longPolls", access: "read" } as const;
 
 export const RPCS: { readonly [Name in RpcName]: RpcPolicy<Name> } = {
@@ -148,7 +148,8 @@ export const RPCS: { readonly [Name in RpcName]: RpcPolicy<Name> } = {
     },
   },
 
-  // The store paces a snapshot as it verifies the files, and one slice must not wait for another.
+  // The snapshot RPCs are unpaced, because the store already paces the verification of the files. A
+  // paced handler would hold the pacer's turn while the store waits for it.
   OpenSnapshot: { ...PAGE, priority: "unpaced", limits: { bytes: 64 * KIB } },
   ReadSnapshot: {
     ...PAGE,

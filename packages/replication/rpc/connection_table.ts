@@ -18,7 +18,7 @@ export interface ConnectionLimits {
   /** How many connections may be on probation. */
   maxOnProbation: number;
   maxEstablished: number;
-  /** The time for the TLS handshake and the first request, unless that keeps arriving. */
+  /** The time limit for the TLS handshake and first request. Progress on its body extends it. */
   probationMs: number;
   /** How long a handler may run, and how long a request or a response may make no progress. */
   requestMs: number;
@@ -37,7 +37,7 @@ export const DEFAULT_LIMITS: ConnectionLimits = {
   maxBytes: 128 * 1024 * 1024,
 };
 
-/** Callers must not pipeline, but a request can arrive before the last response counts as sent. */
+/** Pipelining is forbidden, but a request can arrive before Node.js reports the last reply sent. */
 const MAX_EXCHANGES_PER_CONNECTION = 2;
 
 /** Charged for each request, so that the budget also bounds the number of small ones. */
@@ -50,13 +50,13 @@ interface Connection {
   readonly id: string;
   readonly socket: Socket;
   exchanges: Exchange[];
-  /** When the connection is closed, by the monotonic clock. */
+  /** When the connection times out, by the monotonic clock. */
   expiresAt: number;
   /** The socket's `bytesRead` at the last progress. */
   countedBytes: number;
   /** When the running handler began, or was last reported to the caller. */
   notifiedAt: number;
-  /** Only a WebSocket can carry notices. */
+  /** Sends a progress notice to the caller. Undefined unless the connection is a WebSocket. */
   notify: ((notice: Notice) => void) | undefined;
 }
 
@@ -64,7 +64,7 @@ interface Connection {
 export interface Exchange {
   readonly connection: Connection;
   bytes: number;
-  /** While the handler runs, closing the connection does not free the request's memory. */
+  /** Whether the handler is running. If so, closing the connection would not free the bytes. */
   isExecuting: boolean;
 }
 
@@ -76,7 +76,7 @@ export class ConnectionTable {
   readonly #onProbation = new Map<string, Connection>();
   /** Least recently used first. */
   readonly #established = new Map<string, Connection>();
-  /** Longest without progress first. */
+  /** In eviction order: the exchange that has gone longest without progress is first. */
   readonly #exchanges = new InFlightMap<Exchange, Connection>();
   #bytes = 0;
   #sweepTimer: NodeJS.Timeout | undefined;
@@ -97,7 +97,8 @@ export class ConnectionTable {
       notifiedAt: 0,
       notify: undefined,
     };
-    // The caller may have reused the port of a connection whose end has not been noticed yet.
+    // Close any connection with the same id, which would otherwise stay open but untracked. A
+    // caller can reuse its port before this node notices that the old connection has ended.
     const previous = this.#find(connection.id);
     if (previous !== undefined) {
       this.#close(previous);
@@ -109,7 +110,7 @@ export class ConnectionTable {
     socket.once("close", () => this.#close(connection));
   }
 
-  /** Registers how to tell the caller about a slow call on a connection that is now a WebSocket. */
+  /** Records that a connection is now a WebSocket, on which `notify` sends progress notices. */
   upgrade(socket: Socket, notify: (notice: Notice) => void): void {
     const connection = this.#find(idOf(socket));
     if (connection !== undefined) {
@@ -118,7 +119,7 @@ export class ConnectionTable {
     }
   }
 
-  /** Restarts a connection's time limit, and makes it the last to be closed at another limit. */
+  /** Restarts a connection's timeout, and moves it to the end of the eviction order. */
   recordProgress(connection: Connection): void {
     connection.countedBytes = connection.socket.bytesRead;
     connection.expiresAt = performance.now() + this.#limits.requestMs;
@@ -254,13 +255,14 @@ export class ConnectionTable {
     }
   }
 
-  /** Reports on slow calls, and enforces the time limits. */
+  /** Sends progress notices for slow calls, and closes the connections that have timed out. */
   #sweep(): void {
     const now = performance.now();
     for (const connection of [...this.#onProbation.values(), ...this.#established.values()]) {
       const { id, socket, exchanges, notify } = connection;
       const isExecuting = exchanges.some((exchange) => exchange.isExecuting);
-      // Headers and handshakes are small, so they get no more time for arriving slowly.
+      // Extend the timeout only while a body is arriving. Headers and handshakes are small, so a
+      // caller that sends them slowly is only occupying a connection.
       const awaitsBody = !isExecuting && (notify !== undefined || exchanges.length > 0);
 
       if (awaitsBody && socket.bytesRead - connection.countedBytes >= PROGRESS_BYTES) {
@@ -304,7 +306,7 @@ export function overloadedError(): DndError {
   return new DndError("overloaded", "This node has too many RPCs in progress: retry later");
 }
 
-/** A TLS socket does not expose the TCP socket that it wraps, but has the same addresses. */
+/** Identifies a connection by its addresses, because a TLS socket hides its TCP socket. */
 function idOf({ localAddress, remoteAddress, remotePort }: Socket): string {
   return `${localAddress} ${remoteAddress} ${remotePort}`;
 }

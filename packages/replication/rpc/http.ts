@@ -21,10 +21,10 @@ export const TLS_OPTIONS = {
   ciphers: "TLS_AES_128_GCM_SHA256",
 } as const;
 
-/** The line with which a node states its revision in the response to a handshake. */
+/** The header line that gives this node's protocol revision in a handshake response. */
 export const REVISION_HEADER: string = `${RPC_HEADERS.revision}: ${PROTOCOL_REVISION}`;
 
-/** Returns the error for a node that has sent this message, unless it has this node's revision. */
+/** Returns an error if the message's protocol revision is missing, or differs from this node's. */
 export function findRevisionMismatch({ headers }: IncomingMessage): DndError | undefined {
   const stated = headers[RPC_HEADERS.revision.toLowerCase()]?.toString();
   if (stated === String(PROTOCOL_REVISION)) {

@@ -14,7 +14,10 @@ import { notDeliveredError, type PeerTransport } from "./transport.ts";
 import { MAX_BODY_BYTES, supportsWebSockets, unsupportedRuntimeError } from "./websocket.ts";
 import { WebSocketPool } from "./websocket_pool.ts";
 
-/** In an overloaded cluster all peers fall silent at once, and handshakes would add to the load. */
+/**
+ * Limits how many silent peers are probed at once (see websocket_pool.ts). In an overloaded cluster
+ * all peers fall silent together, and the probes' handshakes would add to the load.
+ */
 const MAX_CONCURRENT_CHECKS = 4;
 
 /** Sends peer RPCs over WebSockets. */
@@ -40,7 +43,7 @@ export class PeerClient {
    *   errors come from the network
    */
   readonly send: PeerTransport = async (peer, request) => {
-    // The peer would close the connection without giving a reason.
+    // Reject an oversized request here, or the peer would close the connection without a reason.
     if (request.body.length > MAX_BODY_BYTES) {
       const size = `${request.body.length} bytes, but the limit is ${MAX_BODY_BYTES}`;
       throw new DndError("invalid-request", `The ${request.name} request has ${size}: split it`);
@@ -62,7 +65,7 @@ export class PeerClient {
   /** Checks whether the member with this id responds at this address. */
   async probe(member: Pick<Peer, "id" | "address">, signal: AbortSignal): Promise<boolean> {
     try {
-      // An empty body is a read of no keys.
+      // An empty body decodes to a Read of no keys, which the peer answers without using its disk.
       await this.send({ ...member, isAlive: true }, { name: "Read", body: Buffer.of(), signal });
       return true;
     } catch {
@@ -70,12 +73,12 @@ export class PeerClient {
     }
   }
 
-  /** Whether a connection to a member is open or opening. A crash closes them all at once. */
+  /** Whether any connection to a member is open or opening. All close if its process crashes. */
   isConnectedTo(id: string): boolean {
     return [...this.#pools.values()].some(({ pool, peerId }) => peerId === id && !pool.isUnused);
   }
 
-  /** Switches to new keys. Only the requests whose key is not among them fail. */
+  /** Switches to new pre-shared keys. Requests in flight fail only if their key was removed. */
   setKeys(psks: readonly Psk[]): void {
     this.#activeKey = psks[0];
     for (const [poolId, { pool, keyId }] of this.#pools) {
@@ -102,7 +105,8 @@ export class PeerClient {
 
     const key = this.#activeKey;
     const { address, id } = peer;
-    // Both ids are stated in the handshake, so a change of either needs new connections.
+    // Key the pool by everything in the handshake that can change. An open connection would keep
+    // using the old node id, cluster id or pre-shared key.
     const poolId = `${address} ${id} ${this.#identity.clusterId?.()} ${key?.identity}`;
     const existing = this.#pools.get(poolId)?.pool;
     if (existing !== undefined) {

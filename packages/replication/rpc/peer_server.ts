@@ -39,7 +39,7 @@ import { type Admit, isRpcError, publicReason, type RpcHandler } from "./transpo
 import { type Call, supportsWebSockets, unsupportedRuntimeError } from "./websocket.ts";
 import { acceptWebSocket, UpgradableRequest } from "./websocket_server.ts";
 
-/** These apply to the RPCs that are expensive. */
+/** Concurrency limits for the RPCs marked `isExpensive`. All paced requests share the second. */
 const MAX_CONCURRENT_PER_RPC = 8;
 const MAX_CONCURRENT_PACED = 16;
 
@@ -89,14 +89,14 @@ export class PeerServer {
           ...httpOptions,
           ...TLS_OPTIONS,
           pskCallback: (socket, keyId) => this.#selectKey(socket, keyId),
-          // A session ticket would let a client in without a key, even after its key was removed.
+          // Disable session tickets, which would let a client reconnect after its key was removed.
           secureOptions: constants.SSL_OP_NO_TICKET,
         })
       : http.createServer(httpOptions);
     this.#server.keepAliveTimeout = limits.idleMs;
     this.#server.on("connection", (socket: Socket) => this.#connections.add(socket));
     this.#server.on("error", (error) => {
-      // An error before the server is listening is reported by `listen()`, which rejects with it.
+      // Skip errors from before the server is listening, because `listen()` rejects with them.
       if (this.#server.listening) {
         this.#options.onError?.(error);
       }
@@ -166,7 +166,7 @@ export class PeerServer {
     } catch (error) {
       const { code, body } = this.#refuse(request, error);
 
-      // Closing the connection saves reading the rest of a refused request.
+      // Close the connection, so that the rest of the refused request need not be read.
       if (!request.readableEnded) {
         response.setHeader("Connection", "close");
       }
@@ -175,7 +175,8 @@ export class PeerServer {
   }
 
   #upgrade(request: IncomingMessage, head: Buffer): void {
-    // Node.js has removed its own listener, so a reset would be an uncaught exception.
+    // Ignore socket errors, which close the socket anyway. Node.js removes its own listener on an
+    // upgrade, so a connection reset would otherwise be an uncaught exception.
     request.socket.on("error", () => {});
     try {
       if (request.url !== RPC_WEBSOCKET_PATH) {
@@ -205,7 +206,7 @@ export class PeerServer {
       throw new DndError("unknown-rpc", `Expected one of the RPCs ${RPC_NAMES.join(", ")}`);
     }
     checkSize(name, body.length);
-    // This node may have moved to another cluster since the handshake of a WebSocket.
+    // Check the cluster id on every call, because it may have changed since the handshake.
     this.#checkClusterId(request);
 
     const senderId = headerOf(request, RPC_HEADERS.from);
@@ -254,10 +255,11 @@ export class PeerServer {
     });
   }
 
-  /** Returns how a request waits for its turn, or undefined if it runs at once. */
+  /** Returns a function that applies the RPC's concurrency limit, or undefined if none applies. */
   #admission({ socket }: IncomingMessage, name: RpcName, body: Uint8Array): Admit | undefined {
     const slots = this.#slots.get(name);
-    // A probe reads no keys, and must not wait behind reads from a stalled disk.
+    // Exempt a probe, which is a Read of no keys. If it queued behind reads from a stalled disk,
+    // the caller would consider this node unreachable.
     const isProbe = name === "Read" && body.length === 0;
     if (slots === undefined || isProbe) {
       return undefined;
@@ -275,13 +277,14 @@ export class PeerServer {
   #checkHeaders(request: IncomingMessage): void {
     const { cluster, id } = this.#identity;
 
-    // A web page cannot set the headers below on a cross-origin request. With DNS rebinding it can
-    // make a same-origin request, but the browser then adds this header.
+    // Refuse browsers, which send an Origin header. With DNS rebinding, a web page could otherwise
+    // make a same-origin request, and set the headers that are checked below.
     if (request.headers.origin !== undefined) {
       throw new DndError("browser-request", "The peer port does not accept browser requests");
     }
 
-    // A tool states neither header, and needs only the schema.
+    // Check the protocol revision only for members. Tools send neither of these headers, and depend
+    // only on the message schema.
     const isFromMember =
       (headerOf(request, RPC_HEADERS.from) ?? headerOf(request, RPC_HEADERS.revision)) !==
       undefined;

@@ -7,8 +7,8 @@ import type { Peer } from "../peer.ts";
 export const MAX_MESSAGE_BYTES: number = 4 * 1024 * 1024;
 
 /**
- * The same for hints and sessions. Clients' requests share the link with these messages, each of
- * which occupies it for 0.4 s at 5 Mbit/s.
+ * The approximate size limit of a message for hinted handoff or a repair session. It is small
+ * because client requests share the link: at 5 Mbit/s, one such message delays them by 0.4 s.
  */
 export const BACKGROUND_MESSAGE_BYTES: number = 256 * 1024;
 
@@ -17,7 +17,7 @@ export const MAX_MESSAGE_ENTRIES = 500;
 
 export const MAX_BUCKETS_PER_PAGE = 1_024;
 
-/** A batch is never `paced`, because the clients' requests in its queue would wait behind it. */
+/** Returns a batch's priority. Never `paced`, which would delay client requests behind it. */
 export function batchPriority(requests: readonly { priority?: Priority | undefined }[]): Priority {
   return requests.some(({ priority = "client" }) => priority === "client") ? "client" : "unpaced";
 }
@@ -46,7 +46,7 @@ export interface TransportRequest {
  */
 export type PeerTransport = (peer: Peer, request: TransportRequest) => Promise<Uint8Array>;
 
-/** Serves a decoded request when it is its turn. */
+/** Calls `serve` once the concurrency limit admits a request of this priority. */
 export type Admit = (serve: () => Promise<Uint8Array>, priority: Priority) => Promise<Uint8Array>;
 
 /**
@@ -67,7 +67,7 @@ export function notDeliveredError(message: string, cause?: unknown): DndError {
   return new DndError("unreachable", message, { outcome: "not-applied", cause });
 }
 
-/** Whether an error has the code of an RPC's error response. A handler throws it to refuse. */
+/** Whether an error's code is valid in an RPC response. Handlers throw these to refuse a call. */
 export function isRpcError(error: unknown): error is DndError & { code: RpcErrorCode } {
   return error instanceof DndError && Object.hasOwn(RPC_ERROR_STATUS, error.code);
 }

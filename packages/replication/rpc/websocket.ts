@@ -12,7 +12,7 @@ import process from "node:process";
 import { DndError } from "@dnd/api";
 import { RPCS } from "./catalog.ts";
 
-/** Bun replaces `ws` with its own module, which hides the bytes that the port's limits count. */
+/** False on Bun, whose replacement for `ws` hides the bytes that `ConnectionTable` counts. */
 export function supportsWebSockets(): boolean {
   return !("bun" in process.versions);
 }
@@ -37,9 +37,9 @@ export const MAX_BODY_BYTES: number = Math.max(
 /** The most bytes that precede the body in a message. */
 export const MAX_PREFIX_BYTES = 256;
 
-/** How often both ends look for progress. It is well below the circuit breaker's patience. */
+/** How often both ends poll for progress. Must be well below the silence that opens a circuit. */
 export const PROGRESS_INTERVAL_MS = 100;
-/** Fewer bytes are not progress, or a caller could hold a connection with a trickle. */
+/** The fewest bytes that count as progress, so that a trickle cannot keep a connection open. */
 export const PROGRESS_BYTES = 1024;
 
 /** The payloads of the pongs: more of a message has arrived, or its handler is still running. */

@@ -20,9 +20,9 @@ import {
 
 const MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
 const MAX_REFUSAL_BYTES = 64 * 1024;
-/** It finds the idle connections to a host that has vanished. More probes would tax a thin link. */
+/** Detects idle connections to a vanished host. A shorter delay would load slow links. */
 const TCP_KEEP_ALIVE_MS = 10_000;
-/** A handshake takes several round trips. One that took this long counts as progress. */
+/** A handshake slower than this restarts the RPC's timeout, which it could otherwise use up. */
 const SLOW_HANDSHAKE_MS = 1_000;
 
 export interface Destination {
@@ -32,7 +32,7 @@ export interface Destination {
   key: Psk | undefined;
 }
 
-/** A reused connection gave no response: the peer has closed it as idle, or it is dead. */
+/** A reused connection gave no response: the peer closed it as idle, or the network dropped it. */
 export class ReusedConnectionError extends Error {}
 
 interface PendingCall {
@@ -45,10 +45,13 @@ interface PendingCall {
 export class Connection {
   /** When the peer was last heard on this connection, by the monotonic clock. */
   heardAt: number = performance.now();
-  /** For how many polls the call has been silent. Unlike time, they stop while this node stalls. */
+  /**
+   * The number of polls of a call since the peer was last heard. Counting polls instead of time
+   * keeps a stall of this node's event loop from looking like a silent peer.
+   */
   silentPolls = 0;
   readonly #webSocket: WebSocket;
-  /** The TCP socket, also beneath TLS. */
+  /** The underlying TCP socket, even if the connection uses TLS. */
   readonly #socket: Socket;
   /** The socket's `bytesRead` at `heardAt`. */
   #countedBytes = 0;
@@ -63,17 +66,20 @@ export class Connection {
       key === undefined ? socket : tls.connect({ ...endpoint, socket, ...clientTlsOptions(key) });
     this.#socket = socket;
 
-    // The URL's host is not used. It could not hold an IPv6 address with a zone.
+    // Use a placeholder host, because a URL cannot hold an IPv6 address with a zone.
+    // `createConnection` supplies the real socket.
     this.#webSocket = new WebSocket(`ws://peer${RPC_WEBSOCKET_PATH}`, {
       ...WEBSOCKET_OPTIONS,
       createConnection,
       headers: { ...headers, Host: address },
       maxPayload: MAX_PREFIX_BYTES + MAX_RESPONSE_BYTES,
-      // Masking protects caching proxies from web pages. Zeros save two passes over the body.
+      // Use a zero mask, which saves each end a pass over the body. Masking only protects caching
+      // proxies from malicious web pages.
       generateMask: (mask) => void mask.fill(0),
     });
 
-    // A peer with another revision may place keys elsewhere, so do not rely on its own check.
+    // Check the protocol revision on this side too, in case the peer's build does not. Nodes with
+    // different revisions may disagree about where keys belong.
     this.#webSocket.on("upgrade", (response) => {
       const mismatch = findRevisionMismatch(response);
       if (mismatch !== undefined) {
@@ -83,7 +89,8 @@ export class Connection {
     this.#webSocket.on("message", (message: Buffer) => this.#resolve(decodeReply(message)));
     this.#webSocket.on("pong", (payload) => {
       this.#recordHeard();
-      // A running handler proves the connection, but may be stuck on a disk, and must time out.
+      // Restart the RPC's timeout only for a `receiving` notice. If `executing` did so too, the
+      // caller would keep waiting for a handler that is stuck on its disk.
       if (payload.equals(NOTICES.receiving)) {
         this.#recordProgress();
       }
@@ -117,14 +124,14 @@ export class Connection {
   }
 
   /**
-   * Whether there is a call that a new connection might serve better. A transfer that has begun is
-   * left to its timeout, because a few lost packets must not make it start over.
+   * Whether the pending call may be retried on a new connection. A call that has made progress may
+   * not, or a few lost packets would restart a large transfer.
    */
   get hasMovableCall(): boolean {
     return this.#pending !== undefined && this.#isReused && !this.#hasProgressed;
   }
 
-  /** A call can be cancelled only by closing its connection, which its signal therefore does. */
+  /** Sends a request and waits for its reply. Aborting its signal closes the connection. */
   call(request: TransportRequest): Promise<Reply> {
     const message = encodeCall(request.name, request.body);
     this.#isReused = this.isIdle;
@@ -151,7 +158,7 @@ export class Connection {
     });
   }
 
-  /** Tells the caller and the peer if more of a response has arrived. */
+  /** Reports progress to the caller and the peer if more of a response has arrived. */
   poll(): void {
     if (this.#pending === undefined || this.#webSocket.readyState !== WebSocket.OPEN) {
       return;
@@ -194,7 +201,8 @@ export class Connection {
 
   #resolve(reply: Reply): void {
     if (this.#pending === undefined) {
-      // After a message that answers no call, replies can no longer be matched by their order.
+      // Close the connection after an unsolicited message. Replies are matched to calls by order,
+      // so a later call could otherwise get the wrong reply.
       this.#webSocket.terminate();
       return;
     }
@@ -218,7 +226,8 @@ async function readRefusal(response: IncomingMessage, address: string): Promise<
     }
   });
 
-  // Whatever reason another build has given, removing it would not make the call work.
+  // Report a revision mismatch instead of the peer's own reason, because the call would still fail
+  // after that reason was fixed.
   const mismatch = findRevisionMismatch(response);
   if (mismatch !== undefined) {
     throw mismatch;
@@ -228,7 +237,7 @@ async function readRefusal(response: IncomingMessage, address: string): Promise<
 
 function splitAddress(address: string): { host: string; port: number } {
   const colon = address.lastIndexOf(":");
-  // An address has its IPv6 host in brackets, but a socket does not.
+  // Strip the brackets from an IPv6 host, because `net.connect` does not accept them.
   const host = address.startsWith("[") ? address.slice(1, colon - 1) : address.slice(0, colon);
   return { host, port: Number(address.slice(colon + 1)) };
 }
@@ -237,8 +246,8 @@ export function clientTlsOptions(key: Psk): ConnectionOptions {
   return {
     ...TLS_OPTIONS,
     pskCallback: () => key,
-    // A server without the key can ignore it and present a certificate instead, so no certificate
-    // is trusted, whatever the environment says. A handshake with the key involves none.
+    // Trust no certificate, regardless of environment variables. A server that lacks the pre-shared
+    // key could otherwise authenticate with a certificate. A PSK handshake needs none.
     ca: [],
     rejectUnauthorized: true,
   };

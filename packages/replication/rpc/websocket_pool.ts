@@ -14,21 +14,21 @@ import { notDeliveredError, type TransportRequest } from "./transport.ts";
 import { PROGRESS_INTERVAL_MS, type Reply } from "./websocket.ts";
 import { Connection, type Destination, ReusedConnectionError } from "./websocket_client.ts";
 
-/** By lane. `prompt` has room for all the batches that a `RemoteReplica` can have in flight. */
+/** The limit for each lane. `prompt` fits all batches that a `RemoteReplica` can have in flight. */
 export const MAX_CONNECTIONS = { prompt: 48, pages: 8, paced: 8, longPolls: 8 } as const;
 type LaneName = keyof typeof MAX_CONNECTIONS;
 
-/** A working connection is heard within this many polls, plus a round trip. */
+/** A call that is silent for this many polls starts a `Check`. A healthy peer reports sooner. */
 const SUSPICIOUS_POLLS = 5;
-/** A call that is abandoned after this much silence has timed out, and was not just cancelled. */
+/** A call aborted after this many silent polls counts as timed out rather than cancelled. */
 const TIMED_OUT_POLLS = 30;
 const CHECK_TIMEOUT_MS = 4_000;
-/** The least time between two checks of a peer that was only slow. */
+/** The minimum interval between checks, after one that failed or found the peer merely slow. */
 const CHECK_PAUSE_MS = 5_000;
 
 interface Lane {
   readonly slots: Semaphore;
-  /** The first idle connection is used, so that the others expire after a burst. */
+  /** Calls take the first idle connection, so that the surplus from a burst can time out. */
   connections: Connection[];
 }
 
@@ -50,7 +50,7 @@ export class WebSocketPool {
   #check: Check | undefined;
   #nextCheckAt = 0;
 
-  /** @param checkSlots is shared by the pools of a node */
+  /** @param checkSlots limits the concurrent checks of all the pools of a node */
   constructor(destination: Destination, checkSlots: Semaphore) {
     this.#destination = destination;
     this.#checkSlots = checkSlots;
@@ -108,12 +108,13 @@ export class WebSocketPool {
     }
   }
 
-  /** All RPCs are idempotent, so a request can be sent again on a new connection. */
+  /** Sends a request again on a new connection, which is safe because all RPCs are idempotent. */
   async #repeat(lane: Lane, request: TransportRequest, firstError: Error): Promise<Reply> {
     try {
       return await this.#connect(lane).call(request);
     } catch (error) {
-      // The peer may have applied the request and crashed, so it must not count as undelivered.
+      // If the retry cannot connect, throw the first error. A connect error would mark the request
+      // as undelivered, but the peer may have applied the first attempt and then crashed.
       const { syscall, code } = error as NodeJS.ErrnoException;
       throw syscall === "connect" || code === "unreachable" ? firstError : error;
     }
@@ -129,7 +130,10 @@ export class WebSocketPool {
     return connection;
   }
 
-  /** After a timeout, a retry or a probe must not get another connection that may be dead. */
+  /**
+   * After a timeout, closes the idle connections that have not heard from the peer recently. They
+   * may be dead too, and each would cost a later call another timeout.
+   */
   #closeUnproven(reason: Error): void {
     const since = performance.now() - TIMED_OUT_POLLS * PROGRESS_INTERVAL_MS;
     const unproven = this.#connections.filter(({ isIdle, heardAt }) => isIdle && heardAt < since);
@@ -169,13 +173,13 @@ export class WebSocketPool {
       });
       check.answeredAfter = check.polls;
     } catch {
-      // New connections are no better, so the calls are left to their timeouts.
+      // The probe failed too, so reconnecting would not help. Leave the calls to their timeouts.
       this.#check = undefined;
       this.#nextCheckAt = check.startedAt + CHECK_PAUSE_MS;
     }
   }
 
-  /** Sends a read of no keys on a connection of its own. */
+  /** Sends a Read of no keys on a new connection, outside the pool. */
   async #probe(signal: AbortSignal): Promise<void> {
     const connection = new Connection(this.#destination);
     try {
@@ -186,7 +190,8 @@ export class WebSocketPool {
   }
 
   #advanceCheck(check: Check): void {
-    // A peer that has just woken up needs a moment to report on the calls that were waiting.
+    // Wait for the probe's answer, and then a few more polls. A peer that resumes after a stall
+    // needs that time to send its notices, or its working connections would be closed as dead.
     if (++check.polls < (check.answeredAfter ?? Infinity) + SUSPICIOUS_POLLS) {
       return;
     }

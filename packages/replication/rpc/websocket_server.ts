@@ -33,11 +33,12 @@ interface Service {
 }
 
 /**
- * Some HTTP clients offer an upgrade to HTTP/2 with every POST. Node.js would pass those to the
- * `upgrade` listener without their bodies, and version 20 has no `shouldUpgradeCallback`.
+ * A request that ignores the Upgrade header of a POST, with which some clients offer HTTP/2.
+ * Node.js would pass it to the `upgrade` listener without its body, and version 20 has no
+ * `shouldUpgradeCallback` to prevent that.
  */
 export class UpgradableRequest extends IncomingMessage {
-  /** The constructor of the base class sets this before a private field would exist. */
+  /** Not a private field, because the base constructor sets `upgrade` before those exist. */
   declare offersUpgrade: boolean;
 
   get upgrade(): boolean {
@@ -66,9 +67,9 @@ function serve(webSocket: WebSocket, socket: Socket, service: Service): void {
   const { connections } = service;
   /** The exchange whose request is arriving. */
   let arriving: Exchange | undefined;
-  /** How many bytes of that exchange were notices about the previous response. */
+  /** How many bytes charged to `arriving` were progress notices for the previous response. */
   let noticeBytes = 0;
-  /** How many more notices the size of the previous response can justify. */
+  /** How many more notices the caller may send, so that notices alone cannot hold a connection. */
   let noticesLeft = 0;
   let isExecuting = false;
 
@@ -86,7 +87,7 @@ function serve(webSocket: WebSocket, socket: Socket, service: Service): void {
 
     arriving ??= connections.begin(socket);
     if (arriving !== undefined && !connections.charge(arriving, chunk.length)) {
-      // `ws` cannot skip the rest of a message, so the connection ends with the refusal.
+      // Refuse the call and close the connection, because `ws` cannot skip the rest of a message.
       webSocket.pause();
       const body = service.refuse(overloadedError());
       webSocket.send(encodeReply({ isError: true, body }), () => socket.destroy());
@@ -105,7 +106,8 @@ function serve(webSocket: WebSocket, socket: Socket, service: Service): void {
     noticesLeft--;
     noticeBytes += EMPTY_FRAME_BYTES;
     connections.recordProgress(arriving.connection);
-    // Otherwise the same chunk also holds the start of another notice or of the next call.
+    // End the exchange if it consisted only of notices. Any further bytes are the start of another
+    // notice or of the next call, and must stay charged.
     if (arriving.bytes === noticeBytes) {
       connections.end(arriving);
       arriving = undefined;
@@ -125,7 +127,8 @@ function serve(webSocket: WebSocket, socket: Socket, service: Service): void {
     if (!isBinary) {
       closeAsInvalid();
     } else if (exchange === undefined || exchange.bytes > maxBytes) {
-      // The start of a further message would stay in memory after this exchange released its bytes.
+      // Reject a caller that has sent bytes beyond this message. `ws` would keep them buffered
+      // after this exchange has ended, outside the byte budget.
       connections.reject(socket, "pipelining");
     } else {
       void answer(message, exchange);
@@ -141,13 +144,13 @@ function serve(webSocket: WebSocket, socket: Socket, service: Service): void {
       reply = { isError: true, body: service.refuse(error) };
     }
     isExecuting = false;
-    // The factor leaves room for the framing, which the caller counts too.
+    // Allow one notice per `PROGRESS_BYTES`, doubled because the caller also counts framing bytes.
     noticesLeft = (2 * reply.body.length) / PROGRESS_BYTES;
     webSocket.send(encodeReply(reply), () => connections.end(exchange));
   }
 
   connections.upgrade(socket, (notice) => {
-    // Notices must not pile up for a caller that does not read them.
+    // Skip the notice if earlier output is unsent, or notices would pile up for a stalled caller.
     if (webSocket.bufferedAmount === 0) {
       webSocket.pong(NOTICES[notice]);
     }
