@@ -127,7 +127,7 @@ export class Connection {
    * Whether the pending call may be retried on a new connection. A call that has made progress may
    * not, or a few lost packets would restart a large transfer.
    */
-  get hasMovableCall(): boolean {
+  get hasRetryableCall(): boolean {
     return this.#pending !== undefined && this.#isReused && !this.#hasProgressed;
   }
 

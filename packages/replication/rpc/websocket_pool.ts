@@ -88,10 +88,10 @@ export class WebSocketPool {
       return await connection.call(request);
     } catch (error) {
       if (error instanceof ReusedConnectionError) {
-        return await this.#repeat(lane, request, error);
+        return await this.#retry(lane, request, error);
       }
       if (request.signal.aborted && (connection?.silentPolls ?? 0) >= TIMED_OUT_POLLS) {
-        this.#closeUnproven(error as Error);
+        this.#closeStaleIdleConnections(error as Error);
       }
       throw error;
     } finally {
@@ -109,7 +109,7 @@ export class WebSocketPool {
   }
 
   /** Sends a request again on a new connection, which is safe because all RPCs are idempotent. */
-  async #repeat(lane: Lane, request: TransportRequest, firstError: Error): Promise<Reply> {
+  async #retry(lane: Lane, request: TransportRequest, firstError: Error): Promise<Reply> {
     try {
       return await this.#connect(lane).call(request);
     } catch (error) {
@@ -134,10 +134,10 @@ export class WebSocketPool {
    * After a timeout, closes the idle connections that have not heard from the peer recently. They
    * may be dead too, and each would cost a later call another timeout.
    */
-  #closeUnproven(reason: Error): void {
+  #closeStaleIdleConnections(reason: Error): void {
     const since = performance.now() - TIMED_OUT_POLLS * PROGRESS_INTERVAL_MS;
-    const unproven = this.#connections.filter(({ isIdle, heardAt }) => isIdle && heardAt < since);
-    unproven.forEach((connection) => connection.close(reason));
+    const stale = this.#connections.filter(({ isIdle, heardAt }) => isIdle && heardAt < since);
+    stale.forEach((connection) => connection.close(reason));
   }
 
   #poll(): void {
@@ -159,7 +159,7 @@ export class WebSocketPool {
 
   #findSilent(polls: number): Connection | undefined {
     return this.#connections.find(
-      ({ hasMovableCall, silentPolls }) => hasMovableCall && silentPolls >= polls,
+      ({ hasRetryableCall, silentPolls }) => hasRetryableCall && silentPolls >= polls,
     );
   }
 
@@ -190,9 +190,11 @@ export class WebSocketPool {
   }
 
   #advanceCheck(check: Check): void {
+    check.polls++;
+
     // Wait for the probe's answer, and then a few more polls. A peer that resumes after a stall
     // needs that time to send its notices, or its working connections would be closed as dead.
-    if (++check.polls < (check.answeredAfter ?? Infinity) + SUSPICIOUS_POLLS) {
+    if (check.answeredAfter === undefined || check.polls < check.answeredAfter + SUSPICIOUS_POLLS) {
       return;
     }
 
@@ -201,7 +203,7 @@ export class WebSocketPool {
       const error = new ReusedConnectionError("The network has dropped the connection");
       this.#connections
         .filter(({ heardAt }) => heardAt < check.startedAt)
-        .filter(({ isIdle, hasMovableCall }) => isIdle || hasMovableCall)
+        .filter(({ isIdle, hasRetryableCall }) => isIdle || hasRetryableCall)
         .forEach((connection) => connection.close(error));
     } else if (check.suspect.heardAt > check.startedAt) {
       this.#nextCheckAt = check.startedAt + CHECK_PAUSE_MS;

@@ -119,7 +119,8 @@ export class GarbageCollector {
     const hour = Math.floor(clock.confirmed() / HOUR_MS) * HOUR_MS;
     // Ignore a horizon that is less than an hour before the confirmed time. Some tombstones behind
     // it are not due yet, and later purges would skip them if their hours counted as finished.
-    const horizon = writer.purgeHorizon + HOUR_MS > clock.confirmed() ? 0 : writer.purgeHorizon;
+    const isHorizonTooRecent = writer.purgeHorizon + HOUR_MS > clock.confirmed();
+    const horizon = isHorizonTooRecent ? 0 : writer.purgeHorizon;
     if (hour === this.#purgedHour && horizon === this.#purgedHorizon) {
       return;
     }
@@ -291,8 +292,8 @@ export class GarbageCollector {
     // Rely on the grace period only if this node has no peers or one shares its time. An isolated
     // node with a fast clock could otherwise purge the only copy of a tombstone.
     const { settledAt = Infinity, isUnsupported } = this.#options.clock;
-    const hasHadItsChance = !isUnsupported && confirmedTime - settledAt >= PURGE_DELAY_MS;
-    const wasDelivered = isBehindHorizon(current, purgeHorizon) || hasHadItsChance;
+    const hadTimeToReplicate = !isUnsupported && confirmedTime - settledAt >= PURGE_DELAY_MS;
+    const wasDelivered = isBehindHorizon(current, purgeHorizon) || hadTimeToReplicate;
     const mayPurge = isDueForGc(current, confirmedTime, purgeHorizon) && wasDelivered;
     return { action: mayPurge ? "purge" : "skip" };
   }

@@ -86,7 +86,7 @@ export class RecordCache {
   }
 
   /** Whether a row is uncached. False for a value known to be absent or too large. */
-  lacks(key: string, form: RecordForm): boolean {
+  shouldPrefetch(key: string, form: RecordForm): boolean {
     const indexed = this.#headers.get(key);
     if (form === "header") {
       return indexed === undefined;
@@ -122,7 +122,7 @@ export class RecordCache {
   /** Runs the write of a group commit, and updates the cache if it succeeds. */
   async write(changes: readonly KeyChange[], write: () => Promise<void>): Promise<void> {
     for (const { key } of changes) {
-      this.#spoilReads(key);
+      this.#invalidateReads(key);
       this.#keysBeingWritten.add(key);
     }
 
@@ -154,7 +154,7 @@ export class RecordCache {
   invalidate(key: string): void {
     this.#headers.delete(key);
     this.#entries.delete(key);
-    this.#spoilReads(key);
+    this.#invalidateReads(key);
   }
 
   clear(): void {
@@ -164,7 +164,7 @@ export class RecordCache {
     this.#readTokens.entry.clear();
   }
 
-  #spoilReads(key: string): void {
+  #invalidateReads(key: string): void {
     this.#readTokens.header.delete(key);
     this.#readTokens.entry.delete(key);
   }
