@@ -249,11 +249,11 @@ class SnapshotTransfer {
 
       const onChunk = (count: number) => {
         task.advance(count);
-        this.#review();
+        this.#revalidate();
       };
       for await (const { name, content } of download.files(onChunk)) {
         await stored;
-        this.#review();
+        this.#revalidate();
         // Store this file while the next one downloads. The `catch` only avoids an unhandled
         // rejection: the next `await stored` still throws.
         stored = snapshot.addFile(name, content);
@@ -269,36 +269,28 @@ class SnapshotTransfer {
 
   async #install(
     snapshot: IncomingSnapshot,
-    { betweenCycles, onInstalled }: FileCopyOptions,
+    options: FileCopyOptions,
   ): Promise<{ pauseMs: number }> {
-    const { map, quarantine, tasks } = this.#context;
+    const { map, tasks } = this.#context;
     const { recordCount, partitionCount } = this.#source;
     const unwantedRecords = recordCount * (1 - this.#partitions.length / partitionCount);
     const task = tasks.start("install", Math.round(unwantedRecords) + map.recordCount);
+    const onProgress = (count: number) => {
+      task.advance(count);
+      this.#revalidate();
+    };
 
     try {
-      // Each further round has fewer partitions, until the review gives up.
+      // Prepare the snapshot again if a partition was dropped in the meantime. The loop ends,
+      // because the list only shrinks, and `#revalidate` throws once it is too short.
       while (true) {
-        const partitions = new Set(this.#review());
-        await snapshot.prepare(partitions, (count) => {
-          task.advance(count);
-          this.#review();
-        });
+        this.#revalidate();
+        const prepared = new Set(this.#partitions);
+        await snapshot.prepare(prepared, onProgress);
 
-        const isCurrent = () => this.#review().length === partitions.size;
-        const confirm = () => {
-          quarantine.checkSource("OpenSnapshot", snapshot.repairedAt);
-          if (!isCurrent()) {
-            throw new Error("This node's partitions have changed at the last moment");
-          }
-        };
-        const install = async () => {
-          const result = await snapshot.install(confirm);
-          onInstalled(partitions);
-          return result;
-        };
-
-        const result = await betweenCycles(async () => (isCurrent() ? install() : undefined));
+        const result = await options.betweenCycles(() =>
+          this.#tryInstall(snapshot, prepared, options),
+        );
         if (result !== undefined) {
           return result;
         }
@@ -306,6 +298,36 @@ class SnapshotTransfer {
     } finally {
       task.end();
     }
+  }
+
+  /** Installs the snapshot, or returns undefined if it must be prepared for fewer partitions. */
+  async #tryInstall(
+    snapshot: IncomingSnapshot,
+    partitions: ReadonlySet<number>,
+    { onInstalled }: FileCopyOptions,
+  ): Promise<{ pauseMs: number } | undefined> {
+    this.#revalidate();
+    if (this.#hasDroppedAny(partitions)) {
+      return undefined;
+    }
+
+    const result = await snapshot.install(() => this.#confirmInstall(snapshot, partitions));
+    onInstalled(partitions);
+    return result;
+  }
+
+  /** Runs just before the store swaps its files. Throwing here leaves the store unchanged. */
+  #confirmInstall(snapshot: IncomingSnapshot, partitions: ReadonlySet<number>): void {
+    const { quarantine } = this.#context;
+    quarantine.checkSource("OpenSnapshot", snapshot.repairedAt);
+    this.#revalidate();
+    if (this.#hasDroppedAny(partitions)) {
+      throw new Error("This node's partitions have changed at the last moment");
+    }
+  }
+
+  #hasDroppedAny(prepared: ReadonlySet<number>): boolean {
+    return this.#partitions.length < prepared.size;
   }
 
   /** How many of the source's partitions this node wants now. */
@@ -318,13 +340,14 @@ class SnapshotTransfer {
     return this.#hasKeptState(partition) && isWanted(this.#context, partition);
   }
 
-  /**
-   * Drops the partitions that may no longer be installed, and returns the others. The snapshot
-   * itself watches the epoch of the store.
-   *
-   * @throws {Error} if the whole snapshot must be given up
-   */
-  #review(): number[] {
+  /** Drops the partitions that may no longer be installed, and throws if the copy must end. */
+  #revalidate(): void {
+    this.#partitions = this.#partitions.filter((partition) => this.#isInstallable(partition));
+    this.#throwIfUnusable();
+  }
+
+  /** Throws if the snapshot must be abandoned. The snapshot checks the store's epoch itself. */
+  #throwIfUnusable(): void {
     const { map, quarantine } = this.#context;
     const start = this.#start;
     this.#signal.throwIfAborted();
@@ -341,13 +364,10 @@ class SnapshotTransfer {
     if (this.#countShared() > MAX_GAIN_FACTOR * this.#start.sharedCount) {
       throw new OutgrownError();
     }
-
-    this.#partitions = this.#partitions.filter((partition) => this.#isInstallable(partition));
     if (!wantsMost(this.#partitions.length, this.#source.partitionCount)) {
       throw new Error(
         `This node needs only ${this.#partitions.length} of the snapshot's partitions`,
       );
     }
-    return this.#partitions;
   }
 }

@@ -209,8 +209,8 @@ export const FILE_COPY_MUTANTS: Record<string, Mutant> = {
   },
   "files: a reassignment at the last moment is ignored": {
     file: FILE_COPY,
-    original: "if (!isCurrent())",
-    replacement: "if (false)",
+    original: "if (this.#hasDroppedAny(partitions)) { throw",
+    replacement: "if (false) { throw",
     caughtBy: "install-after-losing-some",
   },
   "files: a new epoch is ignored": {
