@@ -21,7 +21,7 @@ const CHECK_INTERVAL_MS = 15_000;
  * How many checks without progress, spanning a minute, indicate a stall. Counting checks instead of
  * elapsed time keeps a pause of the process from looking like a stall.
  */
-const IDLE_CHECKS_OF_STALL = 5;
+const IDLE_CHECKS_BEFORE_STALL = 5;
 
 const PARTITION_KINDS = ["bootstrap", "catch-up", "handoff"] as const;
 type PartitionKind = (typeof PARTITION_KINDS)[number];
@@ -92,7 +92,7 @@ export class TransferProgress {
    */
   issues(cycleIssues: readonly Issue[]): Issue[] {
     const tasks = this.#tasks;
-    if (this.#idleChecks < IDLE_CHECKS_OF_STALL || tasks.length === 0) {
+    if (this.#idleChecks < IDLE_CHECKS_BEFORE_STALL || tasks.length === 0) {
       return [];
     }
 
@@ -190,8 +190,9 @@ export class TransferProgress {
 
     // Count a peer's bootstrap as progress only if this node is not bootstrapping itself. Two
     // stalled nodes could otherwise each wait for the other, and neither would report the stall.
-    const isAwaited = !this.#pending.has("bootstrap") && shared.some((each) => !inSync.has(each));
-    if (!isAwaited) {
+    const awaitsPeerBootstrap =
+      !this.#pending.has("bootstrap") && shared.some((each) => !inSync.has(each));
+    if (!awaitsPeerBootstrap) {
       return { isAdvancing: isDeliveringHints(status.tasks) };
     }
 

@@ -80,7 +80,8 @@ export function evaluateAll(
     if (signal.aborted || processedBytes > MAX_MESSAGE_BYTES || elapsedMs > TIME_SLICE_MS) {
       return { status: "deferred" };
     }
-    if (stopsAtChange && replaced !== current) {
+    const hasChanged = replaced !== current;
+    if (stopsAtChange && hasChanged) {
       return { status: "deferred" };
     }
 
@@ -89,9 +90,9 @@ export function evaluateAll(
     now = Math.max(now, Math.floor(clock.latest()));
     const state = stateForUpdate(replaced, clock);
     now = notBeforeExpiry(now, state, clock);
-    const wasEmpty = draft.isEmpty;
+    const wasDraftEmpty = draft.isEmpty;
     const { outcome, next } = runChange(request, state, now, draft);
-    if (wasEmpty && !draft.isEmpty) {
+    if (wasDraftEmpty && !draft.isEmpty) {
       // Restart the time slice after the first patch has parsed the document. Parsing a large one
       // could otherwise use up the slice, and each patch would need its own round.
       startedAt = performance.now();

@@ -201,8 +201,8 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
     // Do not declare the quorum lost until the first recheck, or until all responses are in. The
     // error would otherwise list healthy replicas, whose responses are on their way, as missing.
     const mayGiveUp = this.#isOverdue || (this.errors.size > 0 && this.#outstanding === 0);
-    const suspects = mayGiveUp ? [...new Set([...registered, ...assigned])] : [];
-    const failed = suspects.filter((id) => hasFailed(this.#context, id, this));
+    const checkedIds = mayGiveUp ? [...new Set([...registered, ...assigned])] : [];
+    const failed = checkedIds.filter((id) => hasFailed(this.#context, id, this));
     const verdict = countQuorum(
       { registered, assigned, responses: this.responses, failed, isForOneKey: kind !== "page" },
       required,

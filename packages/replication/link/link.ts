@@ -144,8 +144,8 @@ export class Link {
       response = await this.#send(name, body, isPaced, options);
     } catch (error) {
       const { signal, timeoutMs = RPC_TIMEOUT_MS } = options;
-      const wasImpatient = timeoutMs < RPC_TIMEOUT_MS && hasCode(error, "timeout");
-      const isAbandoned = signal?.aborted === true || wasImpatient;
+      const hitShortTimeout = timeoutMs < RPC_TIMEOUT_MS && hasCode(error, "timeout");
+      const isAbandoned = signal?.aborted === true || hitShortTimeout;
       this.#breaker.end(attempt, isAbandoned ? "abandoned" : (error as Error));
       throw error;
     }
