@@ -154,8 +154,11 @@ async function throttleDuring(run: Promise<unknown>, pid: number): Promise<void>
 }
 
 /** Lets deferred work, such as replication, count against its own run instead of the next one. */
-export async function waitUntilIdle(deployment: Pick<Deployment, "pids">): Promise<void> {
-  for (let poll = 0; poll < MAX_IDLE_POLLS; poll++) {
+export async function waitUntilIdle(
+  deployment: Pick<Deployment, "pids">,
+  maxPolls = MAX_IDLE_POLLS,
+): Promise<void> {
+  for (let poll = 0; poll < maxPolls; poll++) {
     const startMs = serverCpuMs(deployment);
     await setTimeout(IDLE_POLL_MS);
     if (serverCpuMs(deployment) - startMs <= IDLE_CPU_MS_PER_POLL) {

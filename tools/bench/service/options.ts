@@ -37,7 +37,7 @@ const USAGE = `npx nx run bench:service -- --memory-mib 1024 --phases steady,res
 --missed-writes 50000 for the phase repair
 --steady-seconds 60   the length of the steady phase, and of each step of the curve
 --curve-rates <list>  default: ${CURVE_RATES}
---limit-seconds 3600  for each phase, except the fill, steady and curve
+--limit-seconds 3600  for each phase, except the fill and the steady one
 --expiring-keys <n>   default: a tenth of --keys
 --data-dir <path>     the data and logs, which are kept; default: in the temporary directory
 --checkout <path>     the nodes run the build of another checkout

@@ -79,6 +79,8 @@ export function startMembers(cluster: Cluster, members: readonly Member[]) {
       `--listen-peer-urls=${peerUrls[index]}`,
       `--initial-advertise-peer-urls=${peerUrls[index]}`,
       `--initial-cluster=${initialCluster}`,
+      // Nothing compacts the history, which a long run would take beyond the default quota.
+      `--quota-backend-bytes=${8 * 2 ** 30}`,
       "--log-level=error",
     ]);
     return { host, pid: cluster.spawnServer(...command) };

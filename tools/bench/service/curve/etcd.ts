@@ -1,6 +1,6 @@
 // Three etcd members with the data set of the uniform workload, and that workload's commands in
-// etcd's terms. Where the two stores differ, etcd gets the cheaper task: its keys have no leases,
-// and every request goes to its leader.
+// etcd's terms. Its keys have no leases, and every request goes to its leader, both of which save
+// it work. An increment takes two requests.
 import { once } from "node:events";
 import { type ClientHttp2Session, connect } from "node:http2";
 import type { Cluster } from "@dnd/harness";
@@ -13,13 +13,18 @@ import { createValue, sessionKey } from "../data_set.ts";
 /** The default of etcd's `--max-txn-ops`. */
 const PUTS_PER_TRANSACTION = 128;
 
+/** With the default of Node.js, the client itself would refuse requests during a backlog. */
+const MAX_BACKLOG_MEGABYTES = 1000;
+
 /** Starts and fills the members, which run until `cluster` is closed. */
 export async function startEtcd(
   cluster: Cluster,
   keyCount: number,
 ): Promise<{ pids: number[]; send: Send }> {
   const deployment = await deployEtcd(cluster);
-  const session = connect(`http://${HOST}:${await deployment.findPort()}`);
+  const session = connect(`http://${HOST}:${await deployment.findPort()}`, {
+    maxSessionMemory: MAX_BACKLOG_MEGABYTES,
+  });
   await once(session, "connect");
   // The calls on a broken connection report the failure.
   session.on("error", () => undefined);

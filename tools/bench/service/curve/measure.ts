@@ -15,6 +15,9 @@ import { type Curve, formatPoint, isSaturated, type Point } from "./points.ts";
 /** The JIT compiler needs tens of thousands of commands, so the warm-up lasts for several steps. */
 const WARM_UP_STEPS = 2;
 
+/** Allows 20 s for the work that a step leaves behind, which would slow the other system down. */
+const MAX_IDLE_POLLS = 200;
+
 interface System {
   name: Point["system"];
   pids: number[];
@@ -26,15 +29,16 @@ export const CURVE_PHASE = {
 
   async run(bench: Bench): Promise<void> {
     await bench.load.stop();
-    await bench.recorder.measure(
-      "curve",
-      async ({ note }) => note({ curve: await measureCurve(bench) }),
-      { hasTimeLimit: false },
+    await bench.recorder.measure("curve", async ({ note, signal }) =>
+      note({ curve: await measureCurve(bench, signal) }),
     );
   },
 };
 
-async function measureCurve({ deployment, load, options }: Bench): Promise<Curve> {
+async function measureCurve(
+  { deployment, load, options }: Bench,
+  signal: AbortSignal,
+): Promise<Curve> {
   const isComparable = options.workload === "uniform" && options.nodes === 3;
   const cases = withInstalledDrivers(isComparable ? [{ drivers: [{ programs: ["etcd"] }] }] : []);
   const environment = describeEnvironment(cases);
@@ -62,6 +66,7 @@ async function measureCurve({ deployment, load, options }: Bench): Promise<Curve
   const points: Point[] = [];
   for (const rate of options.curveRates) {
     for (const system of systems) {
+      signal.throwIfAborted();
       const point = await measureStep(system, rate, options.steadySeconds);
       console.log(formatPoint(point));
       points.push(point);
@@ -88,7 +93,7 @@ async function measureStep(system: System, rate: number, seconds: number): Promi
   const elapsedMs = performance.now() - startedAt;
   const serverCores = (serverCpuMs(system) - cpuMsBefore.servers) / elapsedMs;
   const generatorCores = (cpuTimeMs(process.pid) - cpuMsBefore.generator) / elapsedMs;
-  await waitUntilIdle(system);
+  await waitUntilIdle(system, MAX_IDLE_POLLS);
 
   const wrong = outcomes.find(({ isWrong }) => isWrong);
   if (wrong !== undefined) {
@@ -101,6 +106,7 @@ async function measureStep(system: System, rate: number, seconds: number): Promi
     offeredRate: rate,
     achievedRate: (1000 * (summary.commands - countErrors(summary))) / elapsedMs,
     failed: countErrors(summary),
+    errors: summary.errors,
     p50Ms: summary.p50Ms,
     p99Ms: summary.p99Ms,
     serverCores,

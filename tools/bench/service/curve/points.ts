@@ -13,6 +13,8 @@ export interface Point {
   /** Counts only the commands that have succeeded. */
   achievedRate: number;
   failed: number;
+  /** The number of failed commands, by the kind of error. */
+  errors: Record<string, number>;
   p50Ms: number;
   p99Ms: number;
   /** For all servers together. */

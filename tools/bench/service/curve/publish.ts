@@ -20,7 +20,7 @@ export async function publish(reportPath: string, docsDirectory: string): Promis
 
   const conditions = renderEnvironment(
     curve,
-    `Each row is one step of ${options.steadySeconds} s.`,
+    `Each row is ${options.steadySeconds} s of the ${options.workload} workload.`,
   );
   const markdown = joinBlocks([conditions, renderPoints(curve.points)]);
   await replaceResults(join(docsDirectory, "benchmarks.md"), "service", markdown);
