@@ -181,8 +181,8 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
       await withTimeout(nextAppend, { timeoutMs: LONG_POLL_MS }).catch(() => undefined);
     }
 
-    // A caller without a valid cursor gets only future changes. If it subscribed before this node
-    // started, send it all changes instead, or it would miss those before its first poll.
+    // Without a valid cursor, start from now. If the subscription is older than this process, start
+    // from 0 instead, so that the caller misses no change before its first poll.
     const isNewerThanSubscription = performance.now() - this.#startedAt < subscribedMs;
     const initialSequence = isNewerThanSubscription ? 0 : this.#sequence;
     const requested = hasValidCursor ? afterSequence : initialSequence;

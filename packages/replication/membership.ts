@@ -115,8 +115,8 @@ export class Membership {
     }
 
     if (isMoving) {
-      // Clear the damage marks. In a damaged partition, an old value that the other replicas lack
-      // is assumed to have been deleted, and the new cluster lacks all of this node's values.
+      // Clear the damage marks. Otherwise repair would treat this node's old values as deleted,
+      // because the new cluster has none of them.
       this.#context.placement.states.clearDamaged(ALL_PARTITIONS);
     }
 

@@ -82,8 +82,8 @@ export function backoffAfter(conflict: Conflict): Backoff {
   const skewMs = Math.min(totalAheadMs, latest - earliest);
   const aheadMs = totalAheadMs - skewMs;
 
-  // A stamp that is further ahead than any reservation comes from a wrong clock. This proposer
-  // does not wait for that time, but dates its next ballot equally far ahead.
+  // A ballot that is further ahead than any reservation comes from a wrong clock. Match its lead
+  // instead of waiting for that time.
   const isReservation = aheadMs <= MAX_RESERVATION_MS;
   const leadMs = skewMs + (isReservation ? reservationMs : aheadMs);
 

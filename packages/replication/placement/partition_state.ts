@@ -45,7 +45,7 @@ const TRANSITIONS: Record<Transition, { from: PartitionState[]; to: PartitionSta
   finishBootstrap: { from: ["bootstrapping"], to: "caught-up" },
   // This process was paused, or has missed a write.
   markLagging: { from: ["caught-up"], to: "lagging" },
-  // This node has synced it with another replica, or no other replica is alive.
+  // This node has synced it with another replica, or all the others are down or bootstrapping.
   catchUp: { from: ["lagging"], to: "caught-up" },
   // This node has lost some of its entries.
   markOutOfSync: { from: ["lagging", "caught-up"], to: "bootstrapping" },

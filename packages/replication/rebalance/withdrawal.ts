@@ -41,7 +41,7 @@ export async function withdraw(
       return isNewcomer && replicaCount > placement.preferenceList(partition).length;
     }
     // A newcomer also drains the partitions that it does not replicate, even empty ones. It could
-    // otherwise still accept a sloppy write as a fallback, and leave with it.
+    // otherwise accept a write as a fallback, and leave before it has handed that write off.
     const mayBeFallback = isNewcomer && states.stateOf(partition) === "absent";
     return (
       mayBeFallback || mayHaveData(map, partition) || states.stateOf(partition) === "bootstrapping"

@@ -66,8 +66,8 @@ export async function lookUp(
     if (fits && omitsValue(record)) {
       keysToRead.entry.push(record.key);
     } else if (!fits && !omitsValue(record)) {
-      // The value was loaded but does not fit, so return only its header. Read that from the store,
-      // which caches it, so that the next lookup does not load the value in vain.
+      // The value does not fit, so return its header. Reading the header from the store caches it,
+      // so that the next lookup can skip the value.
       keysToRead.header.push(record.key);
     } else {
       records.push(record);

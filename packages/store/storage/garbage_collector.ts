@@ -117,8 +117,8 @@ export class GarbageCollector {
   async purge(): Promise<void> {
     const { writer, clock } = this.#options;
     const hour = Math.floor(clock.confirmed() / HOUR_MS) * HOUR_MS;
-    // Ignore a horizon that is less than an hour before the confirmed time. Some tombstones behind
-    // it are not due yet, and later purges would skip them if their hours counted as finished.
+    // Ignore a horizon that is less than an hour old. Purging up to it would mark hours as finished
+    // that still have tombstones to purge later.
     const isHorizonTooRecent = writer.purgeHorizon + HOUR_MS > clock.confirmed();
     const horizon = isHorizonTooRecent ? 0 : writer.purgeHorizon;
     if (hour === this.#purgedHour && horizon === this.#purgedHorizon) {
@@ -289,8 +289,8 @@ export class GarbageCollector {
       return { action: "put", entry: tombstoneOf(current) };
     }
 
-    // Rely on the grace period only if this node has no peers or one shares its time. An isolated
-    // node with a fast clock could otherwise purge the only copy of a tombstone.
+    // Trust the elapsed time only if a peer confirms this node's clock, or there are no peers. An
+    // isolated node with a fast clock could otherwise purge the only copy of a tombstone.
     const { settledAt = Infinity, isUnsupported } = this.#options.clock;
     const hadTimeToReplicate = !isUnsupported && confirmedTime - settledAt >= PURGE_DELAY_MS;
     const wasDelivered = isBehindHorizon(current, purgeHorizon) || hadTimeToReplicate;

@@ -85,7 +85,7 @@ export class RecordCache {
     return hit && (hit.record?.version ?? "");
   }
 
-  /** Whether a row is uncached. False for a value known to be absent or too large. */
+  /** True for an uncached row, unless its value is known to be absent or too large to cache. */
   shouldPrefetch(key: string, form: RecordForm): boolean {
     const indexed = this.#headers.get(key);
     if (form === "header") {
