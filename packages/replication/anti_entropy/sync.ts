@@ -70,12 +70,18 @@ export function isSettled({ status }: PartitionOutcome): boolean {
   return status === "identical" || status === "reconciled" || status === "refused";
 }
 
+/** Whether a partition counts as refused by the peer's full disk after a session. */
+export function isRefusedAfter(outcome: PartitionOutcome, wasRefused: boolean): boolean {
+  const isResolved = outcome.isPeerInSync && isSettled(outcome);
+  return outcome.status === "refused" || (wasRefused && !isResolved);
+}
+
 /** Updates the set of the partitions whose last repair a peer's full disk has refused. */
 export function trackRefusals(refused: Set<number>, { outcomes }: SyncResult): void {
   outcomes.forEach((outcome, partition) => {
-    if (outcome.status === "refused") {
+    if (isRefusedAfter(outcome, refused.has(partition))) {
       refused.add(partition);
-    } else if (outcome.isPeerInSync && isSettled(outcome)) {
+    } else {
       refused.delete(partition);
     }
   });

@@ -10,7 +10,8 @@
 // replicas after a membership change and the fallbacks of sloppy writes.
 import { performance } from "@dnd/async";
 import { assertInvariant } from "@dnd/store/replica";
-import type { CyclePlan, TransferSessions } from "../anti_entropy/scheduler.ts";
+import type { TransferSessions } from "../anti_entropy/planner.ts";
+import type { CyclePlan } from "../anti_entropy/scheduler.ts";
 import type { SyncResult } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../context.ts";
 import type { ReportTable } from "../peers/report_table.ts";

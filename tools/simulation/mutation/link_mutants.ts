@@ -21,7 +21,7 @@ export const LINK_MUTANTS: Record<string, Mutant> = {
     caughtBy: "many-values-by-hints",
   },
   "sessions with nothing to repair run in every cycle": {
-    file: "replication/anti_entropy/scheduler.ts",
+    file: "replication/anti_entropy/peer_state.ts",
     original: "IDLE_SESSION_SPACING = 10",
     replacement: "IDLE_SESSION_SPACING = 0",
     caughtBy: "digests-on-narrow-link",

@@ -15,9 +15,9 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
     caughtBy: "sweep-under-ascending-keys",
   },
   "routine repair leaves out tombstones although a replica is down": {
-    file: "replication/anti_entropy/scheduler.ts",
-    original: "&& this.#areAllReplicasLive(partition)",
-    replacement: "&& (!isAwaited || this.#areAllReplicasLive(partition))",
+    file: "replication/anti_entropy/planner.ts",
+    original: "!facts.areAllReplicasLive",
+    replacement: "isUrgent(facts) && !facts.areAllReplicasLive",
     caughtBy: "sweep-with-replica-down",
   },
   "a catch-up scans for the tombstones of a purge": {
@@ -33,7 +33,7 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
     caughtBy: "catch-up-with-replica-down",
   },
   "a transfer compares only the values": {
-    file: "replication/anti_entropy/scheduler.ts",
+    file: "replication/anti_entropy/planner.ts",
     original: "yieldsToSweep: transfer === undefined &&",
     replacement: "yieldsToSweep: transfer !== undefined ||",
     caughtBy: "handoff-during-tombstone-purge",
@@ -45,8 +45,8 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
     caughtBy: "pass-after-catch-up",
   },
   "the backoff of a repair outlasts the sweep": {
-    file: "replication/anti_entropy/scheduler.ts",
-    original: "!valuesOnly && yieldingSince.has(partition)",
+    file: "replication/anti_entropy/peer_state.ts",
+    original: "!valuesOnly && history.yieldingSince !== undefined",
     replacement: "false",
     caughtBy: "churn 12",
   },
@@ -279,8 +279,8 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
     caughtBy: "repair-during-sweep",
   },
   "a sweep defers repair without a limit": {
-    file: "replication/anti_entropy/scheduler.ts",
-    original: "!hasYieldedTooLong(state, partition)",
+    file: "replication/anti_entropy/planner.ts",
+    original: "now - yieldingSince < MAX_SWEEP_DEFERRAL_MS",
     replacement: "true",
     caughtBy: "alternating-sweeps",
   },

@@ -646,7 +646,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "waiting-handoffs",
   },
   "the timeouts of a session do not grow": {
-    file: "replication/anti_entropy/scheduler.ts",
+    file: "replication/anti_entropy/peer_state.ts",
     original: "2 * state.timeoutMs",
     replacement: "state.timeoutMs",
     caughtBy: "growth-with-slow-disks",
@@ -916,9 +916,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
 
   // Heartbeats
   "heartbeats: a difference in the replicas goes unnoticed": {
-    file: "replication/anti_entropy/scheduler.ts",
-    original: "state.mayDiffer = !isIdentical;",
-    replacement: "state.mayDiffer = false;",
+    file: "replication/anti_entropy/peer_state.ts",
+    original: 'finding === "different" && state.agreement === "settled"',
+    replacement: "false",
     caughtBy: "scan-without-hints",
   },
   "heartbeats: a scan asks every member for hints": {
@@ -965,7 +965,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "heartbeats: writes in flight count as a backlog": {
     file: "replication/anti_entropy/scheduler.ts",
-    original: "partitions.get(partition)?.isRepairDue",
+    original: "plan?.isRepairDue === true",
     replacement: "true",
     caughtBy: "writes-in-flight",
   },

@@ -87,8 +87,8 @@ export const STORAGE_MUTANTS: Record<string, Mutant> = {
     caughtBy: "unreadable-on-source-push",
   },
   "partitions with unreadable keys starve the others": {
-    file: "replication/anti_entropy/scheduler.ts",
-    original: "state.unreadable.has(partition)",
+    file: "replication/anti_entropy/planner.ts",
+    original: "history.wasUnreadable === true",
     replacement: "false",
     caughtBy: "many-unreadable-partitions",
   },

@@ -1,4 +1,4 @@
-// The cost of anti-entropy. These scenarios test anti_entropy/scheduler.ts and
+// The cost of anti-entropy. These scenarios test anti_entropy/planner.ts and
 // replica/version_pages.ts of @dnd/replication.
 import { decode, partitionOf } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
