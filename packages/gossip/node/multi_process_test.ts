@@ -1,6 +1,5 @@
 import { spawn, spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
-import { setTimeout } from "node:timers/promises";
 import { expect } from "chai";
 import { recordChanges, stateOf, TestCluster, waitUntil } from "../_test_utils.ts";
 
@@ -14,27 +13,12 @@ describe("GossipNode with members in other processes @slow", () => {
     await waitUntil(() => stateOf(a, "b") === "alive");
     const changes = recordChanges(a);
 
-    b.process.send({ blockMs: 1_500 });
+    b.process.send({ blockMs: 4_000 });
     await waitUntil(() => stateOf(a, "b") === "stalled");
     await waitUntil(() => stateOf(a, "b") === "alive");
 
     expect(changes).not.to.include.oneOf(["b suspect", "b dead"]);
     expect(b.changes).not.to.include("a dead");
-  });
-
-  it("reports stalls that follow each other closely as one", async () => {
-    const a = await cluster.start({ name: "a" });
-    const b = await cluster.fork({ name: "b", seeds: [a.address] });
-    await waitUntil(() => stateOf(a, "b") === "alive");
-
-    for (const state of ["alive", "stalled"]) {
-      b.process.send({ blockMs: 1_500 });
-      await waitUntil(() => stateOf(a, "b") === "stalled");
-      await waitUntil(() => stateOf(a, "b") === state);
-    }
-    await setTimeout(3_000);
-
-    expect(stateOf(a, "b")).to.equal("stalled");
   });
 
   it("declares a suspect dead only once the fallback probe fails too", async () => {

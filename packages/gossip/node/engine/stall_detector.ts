@@ -19,6 +19,13 @@ const STALL_THRESHOLDS_MS: Readonly<Record<Profile, number>> = {
 };
 
 /**
+ * A node that has just started runs its code for the first time, often beside others that do the
+ * same, so short pauses are normal. For this long, only a longer pause counts as a stall.
+ */
+const WARM_UP_MS = 30_000;
+const WARM_UP_THRESHOLD_MS = 3_000;
+
+/**
  * A stall is measured from the last heartbeat, which may be a whole interval before it began. With
  * fewer heartbeats, a stall much shorter than the threshold could be reported.
  */
@@ -56,13 +63,16 @@ export function watchHeartbeat(
   { profile, onChange }: { profile: Profile; onChange: (isStalled: boolean) => void },
 ): void {
   const thresholdMs = STALL_THRESHOLDS_MS[profile];
+  const warmAtMs = monotonicMs() + WARM_UP_MS;
   let wasStalled = false;
   let lastBlockedAtMs = -Infinity;
   let isFlapping = false;
 
   const check = (dueAtMs: number) => {
     const nowMs = monotonicMs();
-    const remainingMs = Number(Atomics.load(timestamp, 0)) + thresholdMs - nowMs;
+    const lastBeatAtMs = Number(Atomics.load(timestamp, 0));
+    const graceEndsAtMs = Math.min(lastBeatAtMs + WARM_UP_THRESHOLD_MS, warmAtMs);
+    const remainingMs = Math.max(lastBeatAtMs + thresholdMs, graceEndsAtMs) - nowMs;
     const isBlocked = remainingMs <= 0;
     const wasBlockedRecently = nowMs - lastBlockedAtMs < FLAP_WINDOW_MS;
 
