@@ -29,7 +29,7 @@ const MAX_STALL_MS = 15_000;
  */
 const PULL: PartitionPlan = { mode: "exchange", isRepairDue: true };
 
-/** Establishes which partitions a snapshot of the local store can stand for. */
+/** Determines which partitions a snapshot of the local store covers. */
 export class BackupSync {
   readonly #context: NodeContext;
   readonly #epoch: number;
@@ -165,7 +165,8 @@ export class BackupSync {
   async #pullFrom(peer: Peer, partitions: number[], signal: AbortSignal): Promise<void> {
     const context = this.#context;
     const plan = { partitions: new Map(partitions.map((partition) => [partition, PULL])), signal };
-    // The session also pushes, so a quarantine has to wait for its end.
+    // Make a quarantine wait for this session. The session also pushes, and could otherwise send a
+    // deleted value after the quarantine has removed it.
     const { outcomes } = await context.quarantine.guard(() => syncWithPeer(context, peer, plan));
 
     for (const partition of partitions) {

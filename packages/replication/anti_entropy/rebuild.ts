@@ -28,7 +28,8 @@ export async function rebuildFromReplicas(
     return;
   }
 
-  // This node may have the only copy of writes that it accepted during a network partition.
+  // Push all readable entries that the peers lack. This node may have the only copy of writes that
+  // it accepted during a network partition.
   const push = (versions: KeyVersion[]) =>
     Promise.all(placement.livePeers.map((peer) => pushNewer(context, peer, versions, signal)));
   const batch: KeyVersion[] = [];
@@ -66,7 +67,8 @@ async function* readableVersions(map: VersionedMap): AsyncGenerator<KeyVersion[]
       continue;
     }
 
-    // A scan cannot pass an unreadable block, but a new one can start behind it.
+    // Scan the partition again, bucket by bucket. A scan ends at an unreadable block, but a new
+    // scan can start after that block.
     isIndexComplete = false;
     for (let bucket = from; bucket < to; bucket++) {
       yield* untilUnreadable(map.reader.scanHeaderPages(bucket, bucket + 1));
@@ -106,12 +108,13 @@ async function pushNewer(
   const { headers } = await rpc.to(peer).call("Read", { headerKeys }, { signal });
   const peerVersions = new Map(headers.map(({ key, version }) => [key, version]));
 
-  // One unreadable value would fail the read of a whole batch.
+  // Read the entries one by one, because one unreadable value would fail a whole batch.
   const newer: KeyVersion[] = [];
   for (const { key, version } of shared) {
     const isNewer = version > (peerVersions.get(key) ?? "");
     const entry = isNewer ? await map.reader.read(key, "entry").catch(ignoreUnreadable) : undefined;
-    // The corruption may have revealed deleted values in any partition, marked as damaged or not.
+    // Skip values whose tombstone may have been purged. The corruption may have revealed deleted
+    // values in any partition, even one that is not marked as damaged.
     if (entry !== undefined && !mayHaveOutlivedTombstone({ map, placement }, entry)) {
       newer.push({ key, version, size: entry.value?.length });
     }
@@ -127,7 +130,7 @@ async function pushNewer(
   await transferValues(newer, { send });
 }
 
-/** What the local store cannot read is lost already, and must not prevent the rebuild. */
+/** Ignores disk errors. An unreadable entry is already lost, and must not prevent the rebuild. */
 function ignoreUnreadable(error: unknown): undefined {
   if (!isDiskError(error)) {
     throw error;

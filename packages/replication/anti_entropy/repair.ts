@@ -80,7 +80,8 @@ async function repairPage(
     upTo: response.nextCursor,
   });
 
-  // This node may have far more keys in the range than the peer, so they are pushed as they come.
+  // Push newer entries after each local page. This node may have far more keys in the range than
+  // the peer, too many to collect in memory.
   let headers: EntryHeader[];
   do {
     headers = await paced(session, () => takePage(scan));
@@ -123,7 +124,8 @@ async function moveValues(
           send: (keys) => pushValues(session, keys),
         };
 
-  // A drain or a shutdown cannot wait for another sender.
+  // Offer the values first, so that none is transferred by two senders at once. Skip the offer in a
+  // drain or a shutdown, which cannot wait for another sender to finish.
   const canWait = session.priority === "paced";
   const claimed = await transferValues(values, { send, signal, ...(canWait && { offer }) });
   claimed.forEach(({ key }) => session.unfinished.add(partitionOf(key)));
@@ -181,7 +183,8 @@ async function push(session: Session, headers: EntryHeader[]): Promise<void> {
   for (const slice of chunksOf(headers.filter(hasValue), SLICE_ENTRIES)) {
     const values: EntryHeader[] = [];
     for (const header of slice) {
-      // Once the peer's full disk has refused a value, sending more values is pointless.
+      // Stop sending values once the peer's full disk has refused one. Suspect values still go to
+      // `pushValues`, which quarantines them.
       if (session.isPeerFull && isCounted(header) && !isSuspect(header)) {
         session.outcomeOf(partitionOf(header.key)).status = "refused";
       } else if (yieldsToCatchUp(session, partitionOf(header.key))) {
@@ -195,8 +198,9 @@ async function push(session: Session, headers: EntryHeader[]): Promise<void> {
 }
 
 /**
- * A cycle lasts as long as its slowest session. If this node pushed a peer's backlog over a narrow
- * link while it catches up from another peer, it would be ready no sooner than the first.
+ * Whether to postpone the push of a partition until this node has caught up on the others. A cycle
+ * lasts as long as its slowest session, so pushing a peer's backlog over a narrow link would delay
+ * this node's own readiness.
  */
 function yieldsToCatchUp(session: Session, partition: number): boolean {
   const isCaughtUp = session.placement.states.stateOf(partition) === "caught-up";
@@ -223,14 +227,15 @@ async function sendRepair(session: Session, entries: Entry[]): Promise<void> {
     const { storedCount } = await callPeer(session, "Repair", { update: { entries }, priority });
     recordRepair(session, "pushed", entries, storedCount);
   } catch (error) {
-    // The peer stores the keys that it can read. The next digests show which those were.
+    // Leave all these partitions unsettled, and continue. The peer has stored the entries whose
+    // keys it can read, and the next session's digests show which partitions still differ.
     if (hasCode(error, "storage-failed")) {
       entries.forEach(({ key }) => leaveUnsettled(session, key));
       return;
     }
 
-    // A full disk on the peer does not fail the session. Otherwise a new node with a value that
-    // the peer lacks could never finish its bootstrap from that peer.
+    // Continue the session if the peer's disk is full. Otherwise a new node with a value that the
+    // peer lacks could never finish its bootstrap from that peer.
     if (!hasCode(error, "storage-full")) {
       throw error;
     }
@@ -243,7 +248,8 @@ async function sendRepair(session: Session, entries: Entry[]): Promise<void> {
 async function quarantineSuspects(session: Session, suspects: Entry[]): Promise<void> {
   suspects.forEach(({ key }) => session.suspected.add(partitionOf(key)));
 
-  // A peer that has released the partition or lost data during the session may lack live values.
+  // Quarantine a value only if the peer is still in sync. A peer that has released the partition or
+  // lost data during the session also lacks values that were never deleted.
   const deleted = suspects.filter(({ key }) => session.stillInSync.has(partitionOf(key)));
   if (deleted.length > 0) {
     await paced(session, () => session.quarantine.moveSuspects(deleted));

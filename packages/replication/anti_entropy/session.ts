@@ -11,7 +11,10 @@ import type { SizeEstimate } from "./size_estimate.ts";
 
 /** What a session does if the two replicas of a partition differ. It is fixed for the session. */
 export interface PartitionPlan {
-  /** A handoff only has to `push`. To `merge` is to pull even from a peer that is not in sync. */
+  /**
+   * `push` only sends entries, as in a handoff. `exchange` also pulls them. `merge` pulls even from
+   * a peer that is not in sync.
+   */
   mode: "push" | "exchange" | "merge";
   /** If false, the difference is only reported. */
   isRepairDue: boolean;
@@ -30,7 +33,7 @@ export interface SharedRepairs {
   admitted: Set<number>;
   /** How much of `MAX_PARTITIONS_PER_CYCLE` they take. */
   cost: number;
-  /** Sessions that repaired at the same time would each fetch the same missing entries. */
+  /** Lets one session repair at a time. Otherwise each would fetch the same missing entries. */
   lock: Semaphore;
   /** Whether some partitions have caught up in this cycle, and others are waiting for the next. */
   isCatchingUp: boolean;
@@ -42,7 +45,7 @@ export interface SessionPlan {
   partitions: ReadonlyMap<number, PartitionPlan>;
   /** Without it, the session repairs everything at once, and does not wait for hints. */
   shared?: SharedRepairs;
-  /** Applies to both sides. Default: `paced`. */
+  /** The priority of the work on this node and on the peer. Default: `paced`. */
   readonly priority?: Priority;
   /** The timeout of each RPC. Default: `RPC_TIMEOUT_MS`. */
   timeoutMs?: number;

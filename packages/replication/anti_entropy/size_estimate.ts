@@ -1,5 +1,6 @@
-// How much data this node lacks. Keys are spread evenly over the partitions, so the size of any
-// peer tells. The estimate only chooses how to fetch the data, so it may be wrong.
+// Estimates how much data this node lacks. Keys are spread evenly over the partitions, so any
+// peer's key count gives the size of a partition. The estimate only chooses how to fetch the data,
+// so an error costs only time.
 import { BUCKETS_PER_PARTITION, type RpcResponse } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import { inSyncPartitionsOf } from "../peers/remote_replica.ts";
@@ -33,7 +34,8 @@ export function estimateSize(
   const shortfall =
     keysPerPartition * (registeredCount + states.purging.length) - valueRowCount(map);
   const bySize = Math.min(shortfall, keysPerPartition * bootstrapCount);
-  // In a takeover, the peer lacks as much as this node, so their sizes show no shortfall.
+  // Also estimate from the empty buckets. When both nodes take over a lost member's partitions, the
+  // peer lacks as much as this node, so their sizes show no shortfall.
   const byBuckets = estimateFromEmptyBuckets(map, bootstrapping, keysPerPartition);
   const missingKeys = Math.max(bySize, byBuckets, 0);
   const missingKeysPerPartition = missingKeys / Math.max(bootstrapCount, 1);
@@ -46,7 +48,7 @@ export function estimateSize(
   };
 }
 
-/** Errs on the low side, because it takes a bucket with any entry for complete. */
+/** Estimates the missing keys. The result is low, as a bucket with any entry counts as complete. */
 function estimateFromEmptyBuckets(
   map: VersionedMap,
   partitions: number[],
@@ -62,7 +64,8 @@ function estimateFromEmptyBuckets(
     usedBuckets += used?.length ?? BUCKETS_PER_PARTITION;
   }
 
-  // The number of keys in a bucket has a Poisson distribution, so some are empty on every replica.
+  // Use the mean size of a non-empty bucket. Bucket sizes have a Poisson distribution, so some
+  // buckets are empty on every replica, and would otherwise count as missing keys.
   const keysPerBucket = keysPerPartition / BUCKETS_PER_PARTITION;
   const keysPerUsedBucket = keysPerBucket / (1 - Math.exp(-keysPerBucket));
   return keysPerPartition * partitions.length - keysPerUsedBucket * usedBuckets;

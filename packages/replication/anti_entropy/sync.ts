@@ -28,8 +28,9 @@ import {
 import { estimateSize, type SizeEstimate } from "./size_estimate.ts";
 
 /**
- * How often a session polls for hints, for a second each, before it gives way to the next cycle.
- * Every new session fetches digests, over the link that the hints need.
+ * How many times a session waits a second for pending hints before it leaves its repairs to the
+ * next cycle. Giving up sooner would mean more sessions, whose digests compete with the hints for
+ * the link.
  */
 const MAX_HINT_POLLS = 3;
 
@@ -45,7 +46,7 @@ const FETCH_BUDGET_MS = 1_000;
 /** Short cycles disturb clients less, and let transferred partitions go into service sooner. */
 const MAX_PARTITIONS_PER_CYCLE = 128;
 
-/** Towards that limit, a partition counts once more for each such number of missing keys. */
+/** A partition counts once more towards that limit for every this many keys that it lacks. */
 const MISSING_KEYS_PER_PARTITION = 40;
 
 /** About how many tombstones are transferred in the time of one value. */
@@ -102,7 +103,8 @@ export async function syncWithPeer(
   const digests = requireDigests(map);
   const { epoch } = map;
 
-  // The routing table goes along, because during rebalancing it differs in almost every session.
+  // Send the routing table with the request. During rebalancing, the peer's table differs in almost
+  // every session.
   const request = { table: placement.routingTable.toMessage() };
   const response = await rpc.to(peer).call("GetDigests", request, { signal, timeoutMs });
   const peerInSync = inSyncPartitionsOf(response);
@@ -138,12 +140,14 @@ export async function syncWithPeer(
 async function compareAndRepair(session: Session): Promise<void> {
   const { digests, placement, peer, peerDigests } = session;
 
-  // The peer is probably repairing the same backlog. Starting from opposite ends divides the work.
+  // Start from the opposite end to the peer. The peer is probably repairing the same backlog, and
+  // both would otherwise pick the same partitions.
   const compared = [...session.partitions];
   if (placement.self.id > peer.id) {
     compared.reverse();
   }
-  // Partitions that keep failing would otherwise use up the limit each time, and starve the rest.
+  // Put partitions with unreadable keys last. They differ in every session, so they would otherwise
+  // use up the cycle's limit and starve the rest.
   compared.sort(
     ([, a], [, b]) => Number(a.wasUnreadable === true) - Number(b.wasUnreadable === true),
   );
@@ -162,7 +166,7 @@ async function compareAndRepair(session: Session): Promise<void> {
     }
   }
 
-  // `ListVersions` pages through buckets in ascending order, so undo the reversal.
+  // Restore the ascending order, which `ListVersions` needs to page through the buckets.
   toRepair.sort((a, b) => a - b);
 
   const shares = Array.from({ length: CONCURRENT_TRANSFERS }, (_, worker) =>
@@ -196,14 +200,14 @@ function tombstonesAsKeys({ tombstonesPerPartition }: SizeEstimate): number {
   return tombstonesPerPartition / TOMBSTONES_PER_KEY;
 }
 
-/** @returns the partitions that it has not left to a later session */
+/** Repairs partitions, and returns those that were not left to a later session. */
 async function repairPartitions(session: Session, partitions: number[]): Promise<number[]> {
   const { digests, peerDigests } = session;
   const partitionDigests = digests.partitions;
   const inScope = (valuesOnly: boolean) => (partition: number) =>
     session.outcomeOf(partition).valuesOnly === valuesOnly;
 
-  // An empty partition lacks every bucket, so there are no digests to compare.
+  // Fetch empty partitions whole. They lack every bucket, so comparing digests would save nothing.
   const empty = partitions
     .filter(inScope(false))
     .filter(
@@ -258,11 +262,13 @@ function recordOutcomes(session: Session, repaired: number[]): void {
   for (const partition of repaired) {
     const outcome = session.outcomeOf(partition);
     if (outcome.isPeerInSync && !session.stillInSync.has(partition)) {
-      // The peer has released the partition meanwhile, and may have deleted what was to be copied.
+      // Do not count the repair. The peer has released the partition during the session, and may
+      // have deleted entries before they were copied.
       outcome.status = "deferred";
     } else if (session.suspected.has(partition)) {
-      // Another replica may have a quarantined value after all, as an import keeps old versions. If
-      // its session has already matched, a bootstrap that finished now would lack that value.
+      // Compare the partition again after a quarantine. Another replica may have the value that
+      // this peer lacks. If the session with that replica matched before the quarantine, a
+      // bootstrap that finished now would be missing the value.
       outcome.status = "deferred";
     } else if (session.unreadable.has(partition)) {
       outcome.status = "unreadable";
@@ -275,9 +281,9 @@ function recordOutcomes(session: Session, repaired: number[]): void {
 }
 
 /**
- * Fetches partitions, about a slice at a time, and returns those left when time is up. The other
- * limits of a cycle count keys, and a few hundred large values are too few for a bulk copy. Without
- * this one, a cycle could take many minutes, and would put no partition into service until its end.
+ * Fetches whole partitions, about a slice at a time, and returns those left when time is up. The
+ * other limits of a cycle only count keys. Without a time limit, a few hundred large values could
+ * make a cycle take many minutes, and no partition goes into service until the cycle ends.
  */
 async function fetchWhole(session: Session, partitions: number[]): Promise<number[]> {
   const { size } = session;
@@ -335,7 +341,8 @@ async function findDifferingBuckets(
     const isPulling = shouldPull(session, partition);
     for (const [offset, digest] of digests.bucketsOf(partition, { valuesOnly }).entries()) {
       const differs = digest !== peerDigests[index * BUCKETS_PER_PARTITION + offset];
-      // An empty bucket has nothing to push, but one without values may have a tombstone.
+      // When only pushing, skip the buckets that are empty on this node. A digest of values alone
+      // cannot show that, because the bucket may still have a tombstone.
       if (differs && (isPulling || valuesOnly === true || digest !== EMPTY_DIGEST)) {
         buckets.push(partition * BUCKETS_PER_PARTITION + offset);
       }
