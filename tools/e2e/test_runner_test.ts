@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { expect } from "chai";
@@ -26,6 +26,15 @@ const SKIPPING_SUITES = {
   });`,
 };
 
+function spawnMocha(args: string[], env: NodeJS.ProcessEnv) {
+  return spawnSync(process.execPath, ["node_modules/mocha/bin/mocha.js", "--parallel", ...args], {
+    cwd: ROOT,
+    env,
+    encoding: "utf8",
+    timeout: 60_000,
+  });
+}
+
 describe("A parallel test run", () => {
   let directory: string;
   before(() => (directory = mkdtempSync(join(tmpdir(), "dnd-test-runner-"))));
@@ -35,12 +44,7 @@ describe("A parallel test run", () => {
     const file = join(directory, "suite.cjs");
     writeFileSync(file, source);
 
-    return spawnSync(process.execPath, ["node_modules/mocha/bin/mocha.js", "--parallel", file], {
-      cwd: ROOT,
-      env: { ...process.env, ...env },
-      encoding: "utf8",
-      timeout: 60_000,
-    });
+    return spawnMocha([file], { ...process.env, ...env });
   }
 
   for (const [place, source] of Object.entries(SKIPPING_SUITES)) {
@@ -58,14 +62,45 @@ describe("A parallel test run", () => {
     expect(stdout).to.include("1 passed, 2 failed");
   });
 
+  it("prints a failure before its file has ended", () => {
+    const { stdout } = runMocha(`
+      it("fails", () => { throw new Error("the reason"); });
+      it("prints", () => console.log("the next test"));`);
+
+    expect(stdout).to.include("FAILED fails: the reason\nthe next test");
+  });
+
+  it("names each package with its result, and ends with the only total", () => {
+    const sources = {
+      "good/dist/first.cjs": `it("passes", () => {});`,
+      "good/dist/nested/second.cjs": `it("passes", () => {});`,
+      "good/dist/filtered.cjs": `it("is left out @slow", () => {});`,
+      "bad/dist/failing.cjs": FAILING_SUITE,
+      "broken/dist/passing.cjs": `it("passes", () => {});`,
+      "broken/dist/unloadable.cjs": `throw new Error("Cannot load");`,
+    };
+    for (const [path, source] of Object.entries(sources)) {
+      const file = join(directory, path);
+      mkdirSync(dirname(file), { recursive: true });
+      writeFileSync(file, source);
+    }
+
+    const files = join(directory, "*/dist/**/*.cjs");
+    const { stdout } = spawnMocha(["--fgrep", "@slow", "--invert", files], process.env);
+
+    expect(stdout).to.match(/^ok .*good +2 passed, 0 failed$/m);
+    expect(stdout).to.match(/^FAIL .*bad +1 passed, 2 failed$/m);
+    expect(stdout).to.match(/^FAIL .*broken /m);
+    expect(stdout.match(/^\d+ passed, /gm)).to.have.length(1);
+    expect(stdout).to.match(/\n4 passed, 3 failed\n$/);
+  });
+
   it("hides the variables that would lead a test to a real cluster", () => {
     const file = join(directory, "environment.cjs");
     writeFileSync(file, `it("prints", () => console.log(JSON.stringify(process.env)));`);
 
-    const args = ["node_modules/mocha/bin/mocha.js", "--parallel", file];
     const env = { DND_URL: "db1:6080", DND_SEEDS: "db1:5000", DND_DATA_DIR: "db1", DND_SEED: "7" };
-    const options = { cwd: ROOT, env, encoding: "utf8", timeout: 60_000 } as const;
-    const { stdout } = spawnSync(process.execPath, args, options);
+    const { stdout } = spawnMocha([file], env);
 
     expect(stdout.match(/DND_[A-Z_]+(?=":)/g)).to.deep.equal(["DND_SEED"]);
   });
