@@ -3,7 +3,7 @@ import { expect } from "chai";
 import { useNodeProcesses } from "../support/fixtures.ts";
 import { expectKeys, generateKeys, populate } from "../support/steps.ts";
 
-describe("Leaving while other members are down @slow", function () {
+describe("Leaving while other members are down", function () {
   const { define } = useNodeProcesses(this);
   const [a, b, c, d] = [define("a"), define("b"), define("c"), define("d")];
   const keys = generateKeys(100);

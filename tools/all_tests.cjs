@@ -1,0 +1,12 @@
+// What `npm run test:all` runs. The simulation's scenarios take longest and use one core, so they
+// start first. The patterns must not overlap, because Mocha runs a file once for each match.
+module.exports = {
+  ...require("../.mocharc.cjs"),
+  spec: [
+    "tools/simulation/dist/scenarios/**/*_test.js",
+    "tools/simulation/dist/!(scenarios)/**/*_test.js",
+    "tools/simulation/dist/*_test.js",
+    "packages/*/dist/**/*_test.js",
+    "tools/!(simulation)/dist/**/*_test.js",
+  ],
+};
