@@ -43,7 +43,7 @@ it from the doc comments, and restart the node.
 const ASSET_PATHS = {
   "style.css": "site/style.css",
   "search.js": "dist/site/search.js",
-  "service.svg": "service.svg",
+  "load.svg": "load.svg",
   "scaling.svg": "scaling.svg",
   "benchmarks.svg": "benchmarks.svg",
   "benchmarks.json": "benchmarks.json",
