@@ -4,10 +4,15 @@
 #     rule_files: [alerts.yaml]
 #     scrape_configs:
 #       - job_name: dnd
+#         scheme: https
+#         tls_config: { ca_file: ca.pem }
 #         authorization: { credentials_file: dnd_token }
 #         static_configs: [{ targets: ["10.0.0.7:6000", "10.0.0.8:6000", "10.0.0.9:6000"] }]
 #
-# Every node serves the runbook. In each `runbook_url`, replace dnd:6080 with an address at which
+# For nodes without TLS, omit `scheme` and `tls_config`. The token, which can read every key, then
+# crosses the network in clear text.
+#
+# Every node serves the runbook. In each `runbook_url`, replace http://dnd:6080 with a URL at which
 # your browser can reach the web port of a node, preferably through a load balancer.
 
 groups:

@@ -26,7 +26,7 @@ export function renderRedisCommands(): string {
   return joinBlocks([
     "## Redis commands",
     "These have the arguments, replies and error texts of Redis 7, apart from the " +
-      "[differences](redis.md#differences-from-redis).",
+      "[differences](redis_compatibility.md#differences-from-redis).",
     ...sections,
   ]);
 }

@@ -1,14 +1,27 @@
 import { highlightCodeBlocks } from "./highlight.ts";
 import type { SitePage } from "./page.ts";
 
+/** The pages that the navigation lists under one task. */
+export interface NavigationGroup {
+  task: string;
+  pages: readonly SitePage[];
+}
+
 /** Wraps a page in a complete HTML document. A page that is not listed comes last in the list. */
-export function renderLayout(page: SitePage, listedPages: readonly SitePage[]): string {
+export function renderLayout(page: SitePage, groups: readonly NavigationGroup[]): string {
   const root = "../".repeat(page.name.split("/").length - 1);
-  const navigationItems = [...new Set([...listedPages, page])].flatMap((other) =>
+  const itemsOf = (other: SitePage) =>
     other === page
       ? currentPageItems(page, root)
-      : [`<li><a href="${root}${other.name}">${other.title}</a>`],
-  );
+      : [`<li><a href="${root}${other.name}">${other.title}</a>`];
+
+  const navigationItems = groups.flatMap(({ task, pages }) => [
+    `<li class="task">${task}`,
+    ...pages.flatMap(itemsOf),
+  ]);
+  if (!groups.some(({ pages }) => pages.includes(page))) {
+    navigationItems.push(...itemsOf(page));
+  }
 
   // The search field stays hidden unless search.js runs.
   return `<!doctype html>

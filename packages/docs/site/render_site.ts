@@ -3,34 +3,30 @@ import { renderLayout } from "./layout.ts";
 import { type SitePage, parsePage } from "./page.ts";
 import type { SearchEntry } from "./search.ts";
 
-/** The pages, in the order of the navigation. */
-const PAGE_NAMES = [
-  "getting_started.md",
-  "guide.md",
-  "locks.md",
-  "embedding.md",
-  "integrations.md",
-  "languages.md",
-  "redis.md",
-  "redis_migration.md",
-  "deployment.md",
-  "proxies.md",
-  "private_ca.md",
-  "kubernetes.md",
-  "operations.md",
-  "backup.md",
-  "scaling.md",
-  "monitoring.md",
-  "capacity.md",
-  "guarantees.md",
-  "how_it_works.md",
-  "comparison.md",
-  "benchmarks.md",
-  "reference.md",
-];
-
 /** The navigation lists only the index of the API reference, which links to its other pages. */
 const API_INDEX_NAME = "api/index.md";
+
+/** The pages by task, in the order of the navigation. */
+const PAGE_NAMES_BY_TASK = {
+  Evaluate: [
+    "getting_started.md",
+    "guarantees.md",
+    "capacity.md",
+    "comparison.md",
+    "benchmarks.md",
+  ],
+  "Build an application": [
+    "guide.md",
+    "locks.md",
+    "integrations.md",
+    "embedding.md",
+    "languages.md",
+  ],
+  "Replace Redis": ["redis.md", "redis_compatibility.md", "redis_migration.md"],
+  Deploy: ["security.md", "deployment.md", "kubernetes.md", "proxies.md"],
+  Operate: ["operations.md", "backup.md", "monitoring.md", "scaling.md"],
+  "Look up": ["how_it_works.md", "reference.md", API_INDEX_NAME],
+};
 
 /** Replaces the API reference until it is generated, which is too slow for every build. */
 const API_PLACEHOLDER = `# TypeScript API
@@ -53,14 +49,18 @@ const PACKAGE_ROOT = new URL("../../", import.meta.url);
 
 /** Returns the contents of every file of the site, by path. */
 export function renderSite(): Map<string, string> {
-  const pages = [...PAGE_NAMES.map(readPage), ...readApiPages()];
-  const listedPages = pages.filter(
-    ({ name }) => PAGE_NAMES.includes(name) || name === API_INDEX_NAME,
-  );
+  const writtenNames = Object.values(PAGE_NAMES_BY_TASK)
+    .flat()
+    .filter((name) => name !== API_INDEX_NAME);
+  const pages = [...writtenNames.map(readPage), ...readApiPages()];
+  const groups = Object.entries(PAGE_NAMES_BY_TASK).map(([task, names]) => ({
+    task,
+    pages: pages.filter(({ name }) => names.includes(name)),
+  }));
 
   const files = new Map<string, string>();
   for (const page of pages) {
-    files.set(page.name.replace(/\.md$/, ".html"), renderLayout(page, listedPages));
+    files.set(page.name.replace(/\.md$/, ".html"), renderLayout(page, groups));
   }
   for (const [name, path] of Object.entries(ASSET_PATHS)) {
     files.set(name, readPackageFile(path));

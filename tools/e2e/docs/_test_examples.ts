@@ -3,6 +3,7 @@
 // - A `sh` block runs as written. A `ts` block is compiled, and runs at its position in the page.
 // - A `python` or `go` block that starts with a file name in a comment is saved under that name.
 // - `<!-- run: command -->` performs a step that the reader does by hand, such as killing a node.
+// - `<!-- include: page.md, Heading -->` runs the examples of that section of another page.
 // - A comment of the form `# prints text` or `// prints text` states expected output.
 // - A `bash` block does not run here. It is for steps that rebuild the repository, or that need
 //   Kubernetes, a Redis server (see redis/migration_test.ts) or the
@@ -11,7 +12,7 @@
 //   other pages have the `dnd` command and the workspace's packages.
 import { spawn, spawnSync } from "node:child_process";
 import { randomInt } from "node:crypto";
-import { mkdirSync, symlinkSync, unlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, symlinkSync, unlinkSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
 import process from "node:process";
@@ -24,6 +25,7 @@ const NODE_MODULES = join(REPOSITORY, "node_modules");
 export const PAGE_TIMEOUT_MS = 240_000;
 
 const EXAMPLE_PATTERN = /^(?:```(ts|sh)\n(.*?)^```|<!-- run: (.*?) -->)$/gms;
+const INCLUDE_PATTERN = /^<!-- include: (\S+), (.*) -->$/gm;
 const FILE_PATTERN = /^```(?:python|go)\n((?:#|\/\/) (\w+\.\w+)\n.*?)^```$/gms;
 const EXPECTED_OUTPUT_PATTERN = /(?<=(?:#|\/\/) prints ).*$/gm;
 const NODE_COMMAND_PATTERN = /^dnd (?:start|join)\b/gm;
@@ -31,13 +33,13 @@ const NODE_COMMAND_PATTERN = /^dnd (?:start|join)\b/gm;
 /**
  * Stands in for the reader's terminals. A command that the reader would leave running in its
  * own terminal moves to the background after its first line of output. `stop N` and `crash N` end
- * the Nth background process, counted from 0.
+ * the Nth background process, counted from 0. A node's terminal lacks the clients' `DND_TLS_CA`.
  */
 const SHELL_PRELUDE = `
 set -euo pipefail
 pids=()
 background() {
-  exec {output}< <(exec "$@")
+  exec {output}< <(unset DND_TLS_CA; exec "$@")
   pids+=($!)
   read -r first_line <&$output
   cat <&$output &
@@ -80,12 +82,25 @@ export interface ScriptResult {
   stderr: string;
 }
 
+/** Returns a section of a page, with its subsections. */
+function readSection(pageName: string, heading: string): string {
+  const markdown = readFileSync(join(REPOSITORY, "packages/docs", pageName), "utf8");
+  const [, marker = "", rest] = new RegExp(`^(##+) ${heading}\n(.*)`, "ms").exec(markdown) ?? [];
+  if (rest === undefined) {
+    throw new Error(`${pageName} has no heading "${heading}"`);
+  }
+
+  const [section = ""] = rest.split(new RegExp(`^#{2,${marker.length}} `, "m"));
+  return section;
+}
+
 /** Extracts the examples of a page, and writes its TypeScript blocks to a new directory. */
 export function extractExamples(markdown: string, directory: string): PageScript {
   // The examples use the default ports, so each page gets its own range of loopback addresses.
   const subnet = `127.${randomInt(1, 251)}.${randomInt(250)}`;
   const host = `${subnet}.1`;
   const page = markdown
+    .replace(INCLUDE_PATTERN, (_, name: string, heading: string) => readSection(name, heading))
     .replace(/localhost|127\.0\.0\.1/g, host)
     .replaceAll("10.0.0.", `${subnet}.`);
 
