@@ -15,6 +15,9 @@ const OPTION_LINE =
 /** Flags of `dnd start` that are not options of a node. */
 const COMMAND_LINE_ONLY = /--(verbose|quiet|help)$/;
 
+/** Many commands have these options of `dnd put`, so the page describes them only once. */
+const REQUEST_FLAGS = /^--(if-match|if-absent|consistency)\b/;
+
 const EXIT_CODES = [
   ["0", "Success"],
   ["1", "The key or member was not found, the request was rejected, or a check failed"],
@@ -65,6 +68,7 @@ export function renderCommands(): string {
   const clientOptionLines = helpOf(["members"]).filter((line) => OPTION_LINE.test(line));
   const sharedLines = [...clientOptionLines, ...helpOf(["start"])];
   const sharedFlags = new Set(sharedLines.flatMap((line) => parseOption(line)?.flags ?? []));
+  const requestLines = helpOf(["put"]).filter((line) => REQUEST_FLAGS.test(line.trim()));
 
   return joinBlocks([
     "## Commands",
@@ -72,16 +76,23 @@ export function renderCommands(): string {
       "`-q` (`--quiet`) to set the log level. Commands that send requests to a node take these " +
       "options:",
     codeBlock(clientOptionLines.join("\n")),
+    "Where a command lists one of the following options without a description, it means:",
+    codeBlock(requestLines.join("\n")),
     table(["Exit code", "Meaning"], EXIT_CODES),
-    ...subcommandsOf(helpOf([])).map((name) => renderCommand([name], sharedFlags)),
+    ...subcommandsOf(helpOf([])).map((name) => renderCommand([name], sharedFlags, requestLines)),
   ]);
 }
 
 /** Renders a command, such as `["ring", "set"]`, and its subcommands. */
-function renderCommand(command: string[], sharedFlags: ReadonlySet<string | undefined>): string {
+function renderCommand(
+  command: string[],
+  sharedFlags: ReadonlySet<string | undefined>,
+  requestLines: readonly string[],
+): string {
   const lines = helpOf(command);
   const help = lines
     .filter((line) => !sharedFlags.has(parseOption(line)?.flags))
+    .map((line) => (requestLines.includes(line) ? `  ${parseOption(line)?.flags}` : line))
     .join("\n")
     // Drop the heading if no option remains under it.
     .replace(/\nOptions:\n(?! {2})/, "")
@@ -91,7 +102,9 @@ function renderCommand(command: string[], sharedFlags: ReadonlySet<string | unde
   return joinBlocks([
     `### ${inlineCode(`dnd ${command.join(" ")}`)}`,
     codeBlock(help),
-    ...subcommandsOf(lines).map((name) => renderCommand([...command, name], sharedFlags)),
+    ...subcommandsOf(lines).map((name) =>
+      renderCommand([...command, name], sharedFlags, requestLines),
+    ),
   ]);
 }
 

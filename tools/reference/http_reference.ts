@@ -9,6 +9,9 @@ const COMMON_HEADERS = ["Dnd-Node", "X-Request-Id"];
 /** Many operations have these parameters, so the page describes them only once. */
 const COMMON_PARAMETERS = ["w", "r", "timeout", "ttl", "prefix", "if-match", "if-none-match"];
 
+/** An object type with more fields is shown only once. */
+const MAX_REPEATED_FIELDS = 2;
+
 /** The parts of an OpenAPI document that the page uses. */
 export interface OpenApiDocument {
   /** The operations, by path and then by lower-case method. */
@@ -63,6 +66,7 @@ export function renderHttpApi({ paths, components }: OpenApiDocument): string {
     const named = parameters.filter((parameter) => parameter.name === name);
     return named.find((parameter, index) => isAmong(named.slice(index + 1), parameter)) ?? [];
   });
+  const firstUses = new Map<string, string>();
 
   return joinBlocks([
     "## HTTP API",
@@ -72,7 +76,7 @@ export function renderHttpApi({ paths, components }: OpenApiDocument): string {
     "### Common parameters",
     renderParameters(common),
     ...Object.entries(inlinedPaths).flatMap(([path, operations]) =>
-      renderPath(path, operations, common),
+      renderPath(path, operations, common, firstUses),
     ),
   ]);
 }
@@ -109,11 +113,43 @@ function renderPath(
   path: string,
   operations: Record<string, Operation>,
   common: Parameter[],
+  firstUses: Map<string, string>,
 ): string[] {
   return Object.entries(operations).map(([method, operation]) => {
-    const heading = inlineCode(`${method.toUpperCase()} ${path}`);
-    return joinBlocks([`### ${heading}`, renderOperation(operation, common)]);
+    const route = `${method.toUpperCase()} ${path}`;
+    const abridged = referToRepeatedTypes(operation, route, firstUses);
+    return joinBlocks([`### ${inlineCode(route)}`, renderOperation(abridged, common)]);
   });
+}
+
+/**
+ * Replaces each object type that the page has already shown with the route where it did so.
+ * `firstUses` maps those types to their routes, and gains the new types of this operation.
+ */
+function referToRepeatedTypes(
+  operation: Operation,
+  route: string,
+  firstUses: Map<string, string>,
+): Operation {
+  const json = JSON.stringify(operation, (_name, schema: JsonSchema | null) => {
+    if (schema === null || Object.keys(schema.properties ?? {}).length <= MAX_REPEATED_FIELDS) {
+      return schema;
+    }
+
+    const type = formatType(schema);
+    const firstUse = firstUses.get(type);
+    if (firstUse === undefined) {
+      firstUses.set(type, route);
+      return schema;
+    }
+
+    const place = firstUse === route ? "above" : `in ${firstUse}`;
+    return {
+      ...(schema.description !== undefined && { description: schema.description }),
+      type: `(as ${place})`,
+    };
+  });
+  return JSON.parse(json) as Operation;
 }
 
 function renderOperation(operation: Operation, common: Parameter[]): string {
