@@ -23,7 +23,7 @@ export function register(program: Command): void {
         "changes nothing if that node or a seed already has a cluster",
     )
     .option("--expect <nodes>", "wait for at least this many nodes in total", parseNodeCount)
-    .addHelpText("after", "\nExample: dnd init --expect 3 --url http://10.0.0.7:6080")
+    .addHelpText("after", "\nExample: dnd init --expect 3 --url https://10.0.0.7:6080")
     .action(init);
 }
 

@@ -14,13 +14,13 @@ export function register(program: Command): void {
   addClientCommand(program, "members")
     .summary("list the members of the cluster")
     .description("list the members of the cluster; * marks the node that responded")
-    .addHelpText("after", "\nExample: dnd members --url http://10.0.0.7:6080")
+    .addHelpText("after", "\nExample: dnd members --url https://10.0.0.7:6080")
     .action(listMembers);
 
   addClientCommand(program, "leave")
     .summary("decommission a running node")
     .description("decommission the node at --url: it hands off its partitions, then stops")
-    .addHelpText("after", "\nExample: dnd leave --url http://10.0.0.9:6080")
+    .addHelpText("after", "\nExample: dnd leave --url https://10.0.0.9:6080")
     .action(leave);
 
   addClientCommand(program, "forget <node>")
