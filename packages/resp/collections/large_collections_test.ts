@@ -3,6 +3,7 @@ import { mock } from "node:test";
 import { performance } from "@dnd/async";
 import { expect } from "chai";
 import { connect, MemoryHost, type Send } from "../_test_host.ts";
+import { extendTimeLimit } from "../scripting/_test_utils.ts";
 import { scriptTimeoutMs } from "../scripting/invocation.ts";
 import { HASH, SET, SORTED_SET } from "./encoding.ts";
 
@@ -79,6 +80,7 @@ for (const { type, add, remove, scan } of [
     });
 
     it("limits the bytes that all the commands of a script take", async () => {
+      extendTimeLimit();
       const script = `for _ = 1, 17 do redis.call('${remove}', 'k', ARGV[1]) end`;
 
       const replies = await send(["eval", script, "1", "k", "x".repeat(2 ** 20)]);

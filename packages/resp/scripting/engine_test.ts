@@ -1,8 +1,8 @@
 // What a script cannot do. Its conversions are compared with redis-server in tools/e2e/redis.
 import { mock } from "node:test";
-import { type Context, Script } from "node:vm";
 import { expect } from "chai";
 import { connect, MemoryHost, type Send } from "../_test_host.ts";
+import { extendTimeLimit } from "./_test_utils.ts";
 
 const TIME = /^-ERR the script has exceeded its time limit/;
 const MEMORY = /^-ERR the script has exceeded its memory limit/;
@@ -31,14 +31,6 @@ const HOSTILE_SCRIPTS: Record<string, [source: string, error: RegExp]> = {
     MEMORY,
   ],
 };
-
-/** On a busy machine, a script would otherwise run out of time before it has filled its memory. */
-function extendTimeLimit(): void {
-  const run = Reflect.get(Script.prototype, "runInContext");
-  mock.method(Script.prototype, "runInContext", function (this: Script, context: Context) {
-    run.call(this, context, { timeout: 60_000 });
-  });
-}
 
 describe("The Lua engine", () => {
   let host: MemoryHost;
