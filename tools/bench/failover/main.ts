@@ -1,5 +1,5 @@
 // Measures what the failure of one node costs the clients of dnd, Redis Cluster and etcd.
-// packages/docs/benchmarks.md describes the method and the flags.
+// packages/docs/benchmarks.md describes the method. `--from <report.json>` shows a saved run.
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";

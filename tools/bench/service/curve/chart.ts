@@ -5,7 +5,7 @@ import type { Point } from "./points.ts";
 const SIZE = { width: 760, height: 330 };
 const PANEL = { width: 295, top: 66, bottom: 280 };
 const SYSTEM_COLORS = { dnd: COLORS.primary, etcd: COLORS.secondary };
-const LATENCY_TICKS = ["1 ms", "10 ms", "100 ms", "1 s", "10 s"];
+const LATENCY_TICKS = ["1 ms", "10 ms", "100 ms", "1 s", "≥ 10 s"];
 const TICK_FRACTIONS = [0, 0.25, 0.5, 0.75, 1];
 
 interface Panel {
@@ -25,7 +25,7 @@ export function renderChart(title: string, points: readonly Point[]): string {
   const panels: Panel[] = [
     {
       title: "Median and 99th percentile (dashed)",
-      left: 58,
+      left: 62,
       ticks: LATENCY_TICKS,
       lines: [
         { heightOf: ({ p50Ms }) => latencyHeight(p50Ms), dashes: "none" },

@@ -7,10 +7,11 @@ import { describeEnvironment, withInstalledDrivers } from "../../comparison/envi
 import { serverCpuMs, waitUntilIdle } from "../../comparison/measure.ts";
 import { type Outcome, runCommand, schedule } from "../load.ts";
 import type { Bench } from "../phases.ts";
+import type { PhaseControl } from "../recorder.ts";
 import { countErrors, summarize } from "../report.ts";
 import { createWorkload } from "../workload.ts";
 import { startEtcd } from "./etcd.ts";
-import { type Curve, formatPoint, isSaturated, type Point } from "./points.ts";
+import { formatPoint, isSaturated, type Point } from "./points.ts";
 
 /** The JIT compiler needs tens of thousands of commands, so the warm-up lasts for several steps. */
 const WARM_UP_STEPS = 2;
@@ -29,16 +30,14 @@ export const CURVE_PHASE = {
 
   async run(bench: Bench): Promise<void> {
     await bench.load.stop();
-    await bench.recorder.measure("curve", async ({ note, signal }) =>
-      note({ curve: await measureCurve(bench, signal) }),
-    );
+    await bench.recorder.measure("curve", (control) => measureCurve(bench, control));
   },
 };
 
 async function measureCurve(
   { deployment, load, options }: Bench,
-  signal: AbortSignal,
-): Promise<Curve> {
+  { note, signal }: PhaseControl,
+): Promise<void> {
   const isComparable = options.workload === "uniform" && options.nodes === 3;
   const cases = withInstalledDrivers(isComparable ? [{ drivers: [{ programs: ["etcd"] }] }] : []);
   const environment = describeEnvironment(cases);
@@ -70,12 +69,12 @@ async function measureCurve(
       const point = await measureStep(system, rate, options.steadySeconds);
       console.log(formatPoint(point));
       points.push(point);
+      note({ curve: { ...environment, points } });
       if (isSaturated(point)) {
         systems.delete(system);
       }
     }
   }
-  return { ...environment, points };
 }
 
 /** @throws after a wrong reply */
