@@ -1,5 +1,5 @@
-// Runs the examples of every page of @dnd/docs against real nodes. _test_examples.ts describes the
-// conventions that the pages follow.
+// Runs the examples of every page of @dnd/docs, and of the repository's README, against real nodes.
+// _test_examples.ts describes the conventions that the pages follow.
 import { expect } from "chai";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -17,6 +17,10 @@ const DOCS_ROOT = new URL("../", import.meta.resolve("@dnd/docs"));
 const PAGE_NAMES = readdirSync(DOCS_ROOT).filter(
   (name) => name.endsWith(".md") && name !== "reference.md" && name !== "CHANGELOG.md",
 );
+const PAGES = new Map([
+  ...PAGE_NAMES.map((name) => [name, new URL(name, DOCS_ROOT)] as const),
+  ["repository-README.md", new URL("../../README.md", DOCS_ROOT)],
+]);
 
 const OPTIONAL_PROGRAMS = /\b(?:redis-cli|openssl)\b|^python3\b|^go\b/gm;
 
@@ -44,8 +48,8 @@ describe("documentation examples", () => {
 
   before(() => {
     directory = mkdtempSync(join(tmpdir(), "dnd-docs-"));
-    for (const name of PAGE_NAMES) {
-      const markdown = readFileSync(new URL(name, DOCS_ROOT), "utf8");
+    for (const [name, url] of PAGES) {
+      const markdown = readFileSync(url, "utf8");
       scripts.set(name, extractExamples(markdown, join(directory, name)));
     }
     compileExamples(directory);
@@ -53,7 +57,7 @@ describe("documentation examples", () => {
 
   after(() => rmSync(directory, { recursive: true, force: true }));
 
-  for (const name of PAGE_NAMES) {
+  for (const name of PAGES.keys()) {
     it(`work as described in ${name}`, async function () {
       const script = scripts.get(name) as PageScript;
       requirePrograms(this, [...new Set(script.commands.match(OPTIONAL_PROGRAMS))]);

@@ -35,7 +35,7 @@ export function healthRoutes({ core, metrics }: ApiContext): Route[] {
       method: "get",
       path: "/health",
       summary: "Check liveness",
-      description: "Succeeds whenever the node is running, even if it is not ready.",
+      description: "Succeeds once the node has started, even if it is not ready.",
       role: "public",
       responses: { 200: { description: "The node is running", contentType: "text/plain" } },
       handle(ctx) {
