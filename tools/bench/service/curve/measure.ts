@@ -28,7 +28,7 @@ interface System {
 export const CURVE_PHASE = {
   name: "curve",
 
-  async run(bench: Bench): Promise<void> {
+  run: async (bench: Bench): Promise<void> => {
     await bench.load.stop();
     await bench.recorder.measure("curve", (control) => measureCurve(bench, control));
   },
