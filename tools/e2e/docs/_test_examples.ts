@@ -45,7 +45,7 @@ background() {
   cat <&$output &
 }
 curl() {
-  if [ "$1" = -N ]; then background curl -s "$@"; else command curl -sS "$@"; echo; fi
+  if [ "$1" = -N ]; then background curl -s "$@"; else command curl -sS "$@" && echo; fi
 }
 stop() { kill "\${pids[$1]}"; tail --pid="\${pids[$1]}" -f /dev/null; }
 crash() { kill -9 "\${pids[$1]}"; }
