@@ -92,7 +92,7 @@ describe("Client", () => {
   for (const body of ['{"status":"UP"}', '"ok"', "null"]) {
     it(`rejects ${body} from another JSON service, whatever the call`, async () => {
       const fetch = () => Promise.resolve(new Response(body));
-      const client = createClient({ urls: ["http://other"], fetch });
+      await using client = createClient({ urls: ["http://other"], fetch });
       const calls = [
         () => client.cluster(),
         () => client.history(),

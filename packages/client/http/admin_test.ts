@@ -9,7 +9,7 @@ describe("readiness", () => {
   it("reports a node that refuses every request as not ready", async () => {
     const problem = { status: 503, code: "not-ready", detail: "The node is still starting" };
     const fetch = () => Promise.resolve(nodeResponse(problem, { status: 503 }));
-    const client = createClient({ urls: ["http://node"], fetch });
+    await using client = createClient({ urls: ["http://node"], fetch });
 
     expect(await client.readiness()).to.deep.equal({ ready: false });
   });
@@ -21,7 +21,7 @@ describe("readiness", () => {
       clock.tick(59_950);
       return nodeResponse({ ready: false }, { status: 503 });
     };
-    const client = createClient({ urls: ["http://node"], fetch });
+    await using client = createClient({ urls: ["http://node"], fetch });
     const ready = client.ready({ timeoutMs: 60_000 }).finally(() => clock.uninstall());
 
     await assert.rejects(ready, { code: "not-ready" });
@@ -41,7 +41,8 @@ describe("init", () => {
         return nodeResponse({ code: "timeout", detail: "db3", outcome }, { status: 504 });
       };
 
-      const init = createClient({ urls, fetch }).init({ timeoutMs: 10 });
+      await using client = createClient({ urls, fetch });
+      const init = client.init({ timeoutMs: 10 });
 
       await assert.rejects(init, { code: "timeout", message: "db3" });
       expect(requestCount).to.equal(1);
@@ -55,7 +56,8 @@ describe("init", () => {
       return Promise.reject(new Error("Connection reset"));
     };
 
-    await assert.rejects(createClient({ urls, fetch }).init(), { outcome: "unknown" });
+    await using client = createClient({ urls, fetch });
+    await assert.rejects(client.init(), { outcome: "unknown" });
     expect(requestCount).to.equal(1);
   });
 });
@@ -67,7 +69,7 @@ describe("leave", () => {
       init?.signal?.throwIfAborted();
       return nodeResponse({ ok: true });
     };
-    const client = createClient({ urls: ["http://node"], fetch, timeoutMs: 10 });
+    await using client = createClient({ urls: ["http://node"], fetch, timeoutMs: 10 });
 
     expect(await client.leave()).to.deep.equal({});
     await assert.rejects(client.leave({ timeoutMs: 10 }), { code: "timeout" });

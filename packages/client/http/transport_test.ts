@@ -100,7 +100,8 @@ describe("Transport", () => {
         return Promise.reject(new TypeError("fetch failed", { cause }));
       };
 
-      const error = await rejectionOf(createClient({ urls, fetch }).put("CERT", 1));
+      await using failing = createClient({ urls, fetch });
+      const error = await rejectionOf(failing.put("CERT", 1));
 
       expect(error.outcome).to.equal("unknown");
       expect(attempts).to.equal(1);
