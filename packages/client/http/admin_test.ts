@@ -65,7 +65,7 @@ describe("init", () => {
 describe("leave", () => {
   it("outlasts the client's default timeout, but not its own", async () => {
     const fetch = async (_url: unknown, init?: RequestInit) => {
-      await sleep(50);
+      await sleep(50, init?.signal ?? undefined);
       init?.signal?.throwIfAborted();
       return nodeResponse({ ok: true });
     };

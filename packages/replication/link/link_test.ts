@@ -29,7 +29,11 @@ describe("Link", () => {
 
   beforeEach(() => {
     setTimerSource(globalThis);
-    clock = install({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+    // A circuit breaker that an earlier test has stopped may still clear its last real timer.
+    clock = install({
+      toFake: ["setTimeout", "clearTimeout", "performance"],
+      shouldClearNativeTimers: true,
+    });
     link = new Link(PEER, {
       transport: (peer, request) => transport(peer, request),
       events: new EventEmitter(),
