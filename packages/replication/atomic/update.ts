@@ -54,9 +54,9 @@ export async function update(
 
   const apply = async (operation: WriteOperation, signal: AbortSignal): Promise<Result> => {
     const request = toUpdateRequest(operation, maxValueBytes);
-    // Only an increment at `w=one` may leave a short tombstone, because rate limiters create such
-    // keys all the time. Any other key may be a lock. Its fencing token could go down if a replica
-    // returned with an old tombstone after the others had purged the newer ones.
+    // Allow a short-lived tombstone only for an increment at `w=one`, since rate limiters create
+    // many such keys. Any other key may be a lock, whose fencing token could go down if its newest
+    // tombstone were purged while an absent replica kept an older one.
     request.mayLeaveShortTombstone = operation.op === "increment" && allowsSloppyUpdate;
 
     const result = allowsSloppyUpdate

@@ -191,9 +191,10 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
     const registered = placement.routingTable.replicasOf(partition);
     const assigned = placement.preferenceList(partition);
 
-    // Start over if a replica has released the partition. It may have handed off a write after the
-    // others responded, and the smaller quorum would miss that write. Writes are exempt: their
-    // acknowledgements stay valid, and the caller needs them to report a partial write.
+    // Discard the responses if a replica has released the partition since they were requested. That
+    // replica may have handed a write to one that had already responded, and the smaller quorum
+    // would miss it. A write keeps its acknowledgements, which stay valid, and which the caller
+    // needs in order to report a partial write.
     if (kind !== "write" && placement.routingTable.wasReleasedSince(partition, this.#askedAt)) {
       this.#startOver();
     }

@@ -82,8 +82,8 @@ export function backoffAfter(conflict: Conflict): Backoff {
   const skewMs = Math.min(totalAheadMs, latest - earliest);
   const aheadMs = totalAheadMs - skewMs;
 
-  // A ballot that is further ahead than any reservation comes from a wrong clock. Match its lead
-  // instead of waiting for that time.
+  // A proposer reserves at most `MAX_RESERVATION_MS`, so a ballot that is further ahead comes from
+  // a wrong clock. Date the next ballot equally far ahead, instead of waiting for that time.
   const isReservation = aheadMs <= MAX_RESERVATION_MS;
   const leadMs = skewMs + (isReservation ? reservationMs : aheadMs);
 

@@ -352,8 +352,9 @@ class SnapshotTransfer {
     const start = this.#start;
     this.#signal.throwIfAborted();
 
-    // Give up if a quarantine is due or has happened, because the snapshot may have deleted keys. A
-    // bootstrap blocks repair passes, so only a quarantine can have changed `repairedAt`.
+    // Give up if a quarantine is due or has happened, because the snapshot may contain keys that
+    // have since been deleted. A bootstrap blocks repair passes, so only a quarantine can have
+    // changed `repairedAt`.
     if (quarantine.isOutdated || quarantine.isRejoining || map.repairedAt !== start.repairedAt) {
       throw new Error("The cluster has gone on without this node since the snapshot was taken");
     }

@@ -59,8 +59,8 @@ export async function handleGetDigests(
       ? [local.partitions]
       : partitions.map((partition) => local.bucketsOf(partition, { valuesOnly }));
   const { inSync, registered, purging } = placement.states;
-  // Scale the counts to the in-sync partitions. The result is an underestimate while other
-  // partitions are only partly copied or purged.
+  // Report only the share of the keys that is in in-sync partitions. Partly copied or purged
+  // partitions have fewer keys than the average, so the result is too low while there are any.
   const inSyncShare = inSync.size / Math.max(registered.size + purging.length, 1);
   return {
     digests: encodeDigests(digests),

@@ -47,8 +47,8 @@ export function trackSuspects(context: Context): SuspectTest {
 
 /** Whether a record is a value so old that a later tombstone of its key may have been purged. */
 export function mayHaveOutlivedTombstone(context: Context, record: Entry | EntryHeader): boolean {
-  // Assume the latest horizon that the cluster can have reached. While this node was down, the
-  // horizon may have advanced to an hour before its last repair pass.
+  // This node's purge horizon may be stale. While the node was down, its peers may have advanced
+  // the horizon up to an hour before this node's `repairedAt`, so use the later of the two times.
   const { repairedAt, clock } = context.map;
   const horizon = Math.max(
     purgeHorizonOf(context),

@@ -20,7 +20,8 @@ const STALL_THRESHOLDS_MS: Readonly<Record<Profile, number>> = {
 
 /**
  * A node that has just started runs its code for the first time, often beside others that do the
- * same, so short pauses are normal. For this long, only a longer pause counts as a stall.
+ * same, so short pauses are normal. For this long, only a longer pause counts as a stall. The cost
+ * is that peers which route around stalled nodes take longer to avoid this one.
  */
 const WARM_UP_MS = 30_000;
 const WARM_UP_THRESHOLD_MS = 3_000;
