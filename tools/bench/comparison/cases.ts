@@ -104,5 +104,3 @@ export const CASES = [
     drivers: [dndWithRedisPort, etcd],
   },
 ] as const satisfies Case[];
-
-export type CaseName = (typeof CASES)[number]["name"];

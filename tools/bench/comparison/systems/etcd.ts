@@ -1,5 +1,6 @@
-// Three etcd members with the default options, which fsync the Raft log before each commit, driven
-// by etcd's own `benchmark` tool. Requests go to the leader, which saves them a hop.
+// Three etcd members, driven by etcd's own `benchmark` tool. Apart from a larger quota, they have
+// the default options, which fsync the Raft log before each commit. Requests go to the leader,
+// which saves them a hop.
 import { join } from "node:path";
 import { type Cluster, eventually, type Host, localHost } from "@dnd/harness";
 import {
