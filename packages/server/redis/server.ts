@@ -144,15 +144,18 @@ export class RedisServer {
         destroySockets();
       }
     }, CLIENT_DRAIN_TIMEOUT_MS);
-    const remainingMs = Math.max(deadline - performance.now(), FLUSH_TIMEOUT_MS);
+    // Start the flush timer only after the interruption. If both timers ran from now, a busy node
+    // could fire them together, and destroy the sockets before it has written the replies.
+    let flushTimer: NodeJS.Timeout | undefined;
+    const interruptInMs = Math.max(deadline - FLUSH_TIMEOUT_MS - performance.now(), 0);
     const interruptTimer = setTimeout(() => {
       this.#clients.forEach(({ connection }) => connection.interrupt());
-    }, remainingMs - FLUSH_TIMEOUT_MS);
-    const drainTimer = setTimeout(destroySockets, remainingMs);
+      flushTimer = setTimeout(destroySockets, FLUSH_TIMEOUT_MS);
+    }, interruptInMs);
 
     await closed;
     await Promise.all([...this.#clients.values()].map(({ connection }) => connection.closed));
-    [clientTimer, interruptTimer, drainTimer].forEach((timer) => clearTimeout(timer));
+    [clientTimer, interruptTimer, flushTimer].forEach((timer) => clearTimeout(timer));
   }
 
   #accept(socket: Socket): void {

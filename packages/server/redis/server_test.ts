@@ -3,6 +3,7 @@ import { expect } from "chai";
 import { eventually, GENEROUS_TIMEOUT, TEST_TIMEOUT_MS } from "../_test_utils.ts";
 import { Credentials } from "../access/credentials.ts";
 import { openSocket } from "../http/_test_utils.ts";
+import { DRAIN_TIMEOUT_MS } from "../limits/client_port.ts";
 import { createNode } from "../node/create_node.ts";
 import { type Logger, resolveNodeOptions } from "../options.ts";
 import { encode, RawClient, useRedisNodes } from "./_test_utils.ts";
@@ -95,6 +96,22 @@ describe("The Redis port", function () {
     await eventually(async () => {
       expect(await connect().call("GET", "n")).to.equal(String(1 + replies.length));
     });
+  });
+
+  it("answers its commands in progress after a pause past the shutdown's deadline @slow", async () => {
+    const { node } = await start({ replicas: "all" });
+    const peer = await start({ seeds: [node.gossipAddress] });
+    await peer.node.ready(GENEROUS_TIMEOUT);
+    const client = peer.connect();
+
+    // Both commands start together, and INCR needs several round trips more than PING.
+    client.socket.write(encode("PING") + encode("INCR", "n"));
+    await client.read();
+    const closing = peer.node.close();
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, DRAIN_TIMEOUT_MS);
+
+    expect(await client.read()).to.match(/^(-ERR outcome unknown|:1)/);
+    await closing;
   });
 
   it("counts commands and connections", async () => {
