@@ -1,5 +1,6 @@
-// What `npm run test:all` runs. The simulation's scenarios take longest and use one core, so they
-// start first. The patterns must not overlap, because Mocha runs a file once for each match.
+// What `npm run test:all` runs in parallel. The simulation's scenarios take longest and use one
+// core, so they start first. The patterns must not overlap, because Mocha runs a file once for each
+// match.
 module.exports = {
   ...require("../.mocharc.cjs"),
   spec: [
@@ -9,4 +10,5 @@ module.exports = {
     "packages/*/dist/**/*_test.js",
     "tools/!(simulation)/dist/**/*_test.js",
   ],
+  ignore: require("./exclusive_tests.cjs").spec,
 };
