@@ -60,6 +60,9 @@ spec:
   # This CronJob never runs. It is the template for `kubectl create job --from`.
   schedule: "@yearly"
   suspend: true
+  # The Job that lists the backups always fails. With the default limit of one, it and a failed
+  # restore would delete each other, together with the logs that the operator needs.
+  failedJobsHistoryLimit: 10
   {{- end }}
   concurrencyPolicy: Forbid
   jobTemplate:
