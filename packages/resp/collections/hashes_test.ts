@@ -73,7 +73,8 @@ describe("A hash", () => {
     Object.assign(host.keyspace, { maxValueBytes: 2 ** 20 });
     store(`{${names.join(",")}}`);
 
-    await send("hincrby h count 1", ...Array<string>(20).fill("hkeys h"));
+    // The pipeline must take several time slices even on a fast machine with optimized code.
+    await send("hincrby h count 1", ...Array<string>(200).fill("hkeys h"));
 
     expect(host.keyspace.operations).to.have.length.above(1);
   });
