@@ -110,8 +110,8 @@ describe("The Redis port", function () {
     const closing = peer.node.close();
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, DRAIN_TIMEOUT_MS);
 
-    // The outcome depends on how far INCR had got, so any reply will do.
-    expect(await client.read()).to.be.a("string");
+    // The outcome depends on how far INCR had got, so it may be its result or an error.
+    expect(await client.read()).to.match(/^(:1$|-)/);
     await closing;
   });
 
