@@ -77,6 +77,7 @@ export type { ClusterStatus, MemberStatus, ReplicaReport } from "./diagnostics.t
 export { REJECTION_REASONS, type RejectionReason, type ReplicationEvents } from "./events.ts";
 export type { FoundingHandlers } from "./handlers.ts";
 export type { ClusterHealth } from "./health.ts";
+export type { ReachOptions } from "./heartbeat/heartbeats.ts";
 export type { Membership } from "./membership.ts";
 export type { NodeStatus } from "./node_status.ts";
 export type { Peer, PlacementMember } from "./peer.ts";

@@ -40,6 +40,11 @@ export interface HeartbeatResult {
 export interface ReachOptions {
   /** Excludes a peer that has been silent for longer than this, even if no RPC has failed yet. */
   maxSilenceMs?: number | undefined;
+  /**
+   * Does not require a report from a peer that has just joined, unlike one that returns after a
+   * failure. Until its first report, it counts as writable, and as in sync for no partition.
+   */
+  includesNewPeers?: boolean | undefined;
 }
 
 interface HeartbeatEvents {
@@ -49,6 +54,8 @@ interface HeartbeatEvents {
 
 interface Contact {
   readonly peerId: string;
+  /** False if the peer was down before. */
+  readonly isNew: boolean;
   /** When the last heartbeat was sent. */
   sentAt: number;
   isInFlight: boolean;
@@ -62,6 +69,8 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
   readonly #hintDelivery: HintDelivery;
   /** The heartbeat state of each live peer, by id. */
   readonly #contacts = new Map<string, Contact>();
+  /** The peers that were down at the last change of the members. */
+  #downIds = new Set<string>();
   #turnTimer: NodeJS.Timeout | undefined;
   #isDiskFull = false;
   #isCheckingDisk = false;
@@ -76,7 +85,8 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
   }
 
   /** What this node and the peers that it reaches have reported, by member id. It costs no RPC. */
-  reachableMembers({ maxSilenceMs = Infinity }: ReachOptions = {}): Map<string, MemberReplicas> {
+  reachableMembers(options: ReachOptions = {}): Map<string, MemberReplicas> {
+    const { maxSilenceMs = Infinity, includesNewPeers = false } = options;
     const { placement, rpc } = this.#context;
     this.#updateOwnReport();
 
@@ -88,6 +98,8 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
       const report = this.#reports.get(id);
       if (report !== undefined) {
         reachable.set(id, { ...report, inSync: PartitionSet.fromBytes(report.inSyncPartitions) });
+      } else if (includesNewPeers && this.#contacts.get(id)?.isNew === true) {
+        reachable.set(id, { inSync: PartitionSet.of([]), isWritable: true, unreachableIds: [] });
       }
     }
     return reachable;
@@ -112,10 +124,12 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
     this.links.membersChanged();
     placement.retainLivePeers(this.#contacts);
     for (const peerId of [...liveIds].filter((id) => !this.#contacts.has(id))) {
-      const contact = { peerId, sentAt: -Infinity, isInFlight: false, hasFailed: false };
+      const isNew = !this.#downIds.has(peerId);
+      const contact = { peerId, isNew, sentAt: -Infinity, isInFlight: false, hasFailed: false };
       this.#contacts.set(peerId, contact);
       void this.#send(contact);
     }
+    this.#downIds = new Set(placement.peers.filter(({ isAlive }) => !isAlive).map(({ id }) => id));
   }
 
   /** Serves a peer's heartbeat from memory, so that a stalled disk cannot delay the response. */

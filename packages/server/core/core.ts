@@ -1,7 +1,7 @@
 import type { Readiness } from "@dnd/api";
 import type { WorkContext } from "@dnd/async";
 import type { GossipNode } from "@dnd/gossip";
-import type { Replicator } from "@dnd/replication";
+import type { ReachOptions, Replicator } from "@dnd/replication";
 import type { VersionedMap } from "@dnd/store";
 import type { Credentials } from "../access/credentials.ts";
 import type { Logger, NodeSettings } from "../options.ts";
@@ -43,7 +43,7 @@ export interface Core extends WorkContext {
   /** Reports whether this node has caught up and its storage works, and lists its issues. */
   readiness(options?: { quorum?: boolean }): Promise<Readiness>;
   /** Whether this node reaches too few members to coordinate requests at `quorum`. */
-  isCutOff(): boolean;
+  isCutOff(reach?: Pick<ReachOptions, "includesNewPeers">): boolean;
   /** Whether there is not even an unconfirmed sign that a peer has failed. */
   seemsAlive(peerId: string): boolean;
   /** See {@linkcode Founding.init}. */

@@ -10,7 +10,7 @@
 import { setTimeout } from "node:timers/promises";
 import { DndError, type Issue, type IssueCode, type Readiness } from "@dnd/api";
 import { PARTITION_COUNT } from "@dnd/protocol";
-import type { Replicator } from "@dnd/replication";
+import type { ReachOptions, Replicator } from "@dnd/replication";
 import type { VersionedMap } from "@dnd/store";
 import type { Core } from "./core.ts";
 import type { Lifecycle } from "./startup/lifecycle.ts";
@@ -62,7 +62,7 @@ export async function checkReadiness(
     issues.unshift(catchingUpIssue(replicator.status.partitionsBehind, map.recordCount));
   }
   if (quorum) {
-    const reach = { maxSilenceMs: MAX_PEER_SILENCE_MS };
+    const reach = { maxSilenceMs: MAX_PEER_SILENCE_MS, includesNewPeers: true };
     const { partitionsWithoutQuorum } = replicator.status.reportedHealth(reach);
     if (lacksQuorums(sources, partitionsWithoutQuorum, reach)) {
       issues.unshift(noQuorumIssue(partitionsWithoutQuorum));
@@ -118,16 +118,22 @@ export function logReadiness(core: Core, lifecycle: Lifecycle): void {
 }
 
 /** Whether the node lacks quorums because of failed peers. Silence or a bad disk is not enough. */
-export function isCutOff(sources: ReadinessSources): boolean {
+export function isCutOff(
+  sources: ReadinessSources,
+  reach?: Pick<ReachOptions, "includesNewPeers">,
+): boolean {
   const { status } = sources.replicator;
-  const reachesAll = status.reachableReplicas().size > sources.membership.peers.length;
-  return !reachesAll && lacksQuorums(sources, status.reportedHealth().partitionsWithoutQuorum);
+  const reachesAll = status.reachableReplicas(reach).size > sources.membership.peers.length;
+  return (
+    !reachesAll &&
+    lacksQuorums(sources, status.reportedHealth(reach).partitionsWithoutQuorum, reach)
+  );
 }
 
 function lacksQuorums(
   { replicator, membership }: ReadinessSources,
   partitionsWithoutQuorum: number,
-  reach?: { maxSilenceMs: number },
+  reach?: ReachOptions,
 ): boolean {
   const isInMinority =
     replicator.status.reachableReplicas(reach).size < (membership.peers.length + 1) / 2;

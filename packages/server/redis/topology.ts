@@ -134,18 +134,23 @@ export class Topology {
 
   #refresh(): void {
     const core = this.#core;
-    const { membership, status, quarantine } = core.replicator;
+    const { status, quarantine } = core.replicator;
     const now = this.#recordProgress();
     if (core.isClosed()) {
       return;
     }
 
-    const needsQuorum = core.settings.redisConsistency === "quorum";
-    const seesQuorum = membership.hasJoined && !(needsQuorum && core.isCutOff());
+    // It takes the reports of peers to gain a quorum, and their failure to lose it. A single node
+    // would otherwise drop its clients while it waits for the first report of a joining peer.
+    const seesQuorum = this.#seesQuorum();
     if (seesQuorum) {
       this.#hasQuorum = true;
       this.#quorumSeenAt = now;
-    } else if (this.#hasQuorum && now - this.#quorumSeenAt >= QUORUM_LOSS_CONFIRMATION_MS) {
+    } else if (
+      this.#hasQuorum &&
+      now - this.#quorumSeenAt >= QUORUM_LOSS_CONFIRMATION_MS &&
+      !this.#seesQuorum({ includesNewPeers: true })
+    ) {
       this.#hasQuorum = false;
       this.#onQuorumLoss();
     }
@@ -164,6 +169,12 @@ export class Topology {
     if (seesQuorum) {
       this.#updateMap({ id: core.id, weight: core.settings.weight, ...own });
     }
+  }
+
+  #seesQuorum(reach?: { includesNewPeers: boolean }): boolean {
+    const core = this.#core;
+    const needsQuorum = core.settings.redisConsistency === "quorum";
+    return core.replicator.membership.hasJoined && !(needsQuorum && core.isCutOff(reach));
   }
 
   #updateMap(own: Member): void {

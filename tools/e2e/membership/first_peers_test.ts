@@ -4,7 +4,7 @@ import { expect } from "chai";
 import { RawConnection } from "../redis/_test_connection.ts";
 import { useNodeProcesses } from "../support/fixtures.ts";
 
-const STALL_URL = new URL("_test_stalled_bootstrap.js", import.meta.url);
+const SLOW_JOINER_URL = new URL("_test_slow_joiner.js", import.meta.url);
 
 async function isReady({ url }: NodeProcess): Promise<boolean> {
   const response = await fetch(`${url}/health/ready?quorum=true`);
@@ -19,7 +19,7 @@ describe("A single node that gains its first peers", function () {
     const ports = { redis: true, redisCluster: true };
     const first = define("first", ports);
     const peers = ["second", "third"].map((name) =>
-      define(name, { ...ports, execArgv: [`--import=${STALL_URL.href}`] }),
+      define(name, { ...ports, execArgv: [`--import=${SLOW_JOINER_URL.href}`] }),
     );
     await first.start();
     await eventually(async () => expect(await isReady(first)).to.equal(true));
@@ -40,8 +40,8 @@ describe("A single node that gains its first peers", function () {
       while (Date.now() < until) {
         await increment(plain);
         await increment(clustered);
+        expect(await isReady(first)).to.equal(true);
       }
-      expect(await isReady(first)).to.equal(true);
 
       using throughPeer = await RawConnection.open(peer);
       await increment(throughPeer);

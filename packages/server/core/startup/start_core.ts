@@ -139,7 +139,7 @@ function createCore(
     refusal: components.founding.refusal,
     corruptionCount: components.corruptionCount,
     readiness: (options) => checkReadiness(components, options),
-    isCutOff: () => isCutOff(components),
+    isCutOff: (reach) => isCutOff(components, reach),
     seemsAlive(peerId) {
       const member = gossip.members().find(({ id }) => id === peerId);
       return member?.state === "alive" && !member.stalled && peerClient.isConnectedTo(peerId);

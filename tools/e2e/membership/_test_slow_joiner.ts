@@ -1,0 +1,28 @@
+// Preloaded into a node, this makes it slow to join. It delays the node's first report, as a busy
+// machine does, and keeps its bootstraps from finishing until it receives SIGUSR2.
+import process from "node:process";
+
+const REPORT_DELAY_MS = 1_200;
+
+const importInternal = (path: string): Promise<unknown> =>
+  import(new URL(path, import.meta.resolve("@dnd/replication")).href);
+
+const { ReportTable } = (await importInternal("peers/report_table.js")) as {
+  ReportTable: { prototype: { all: () => unknown[] } };
+};
+const { Rebalancer } = (await importInternal("rebalance/rebalancer.js")) as {
+  Rebalancer: { prototype: { finishTransfers: () => Promise<boolean> } };
+};
+
+const { all } = ReportTable.prototype;
+let firstAskedAt: number | undefined;
+ReportTable.prototype.all = function () {
+  firstAskedAt ??= performance.now();
+  return performance.now() - firstAskedAt < REPORT_DELAY_MS ? [] : all.call(this);
+};
+
+const { finishTransfers } = Rebalancer.prototype;
+Rebalancer.prototype.finishTransfers = () => Promise.resolve(false);
+process.once("SIGUSR2", () => {
+  Rebalancer.prototype.finishTransfers = finishTransfers;
+});
