@@ -41,8 +41,8 @@ export interface ReachOptions {
   /** Excludes a peer that has been silent for longer than this, even if no RPC has failed yet. */
   maxSilenceMs?: number | undefined;
   /**
-   * Does not require a report from a peer that has just joined, unlike one that returns after a
-   * failure. Until its first report, it counts as writable, and as in sync for no partition.
+   * Requires no report from a peer that this process has not seen down, such as one that has just
+   * joined. Until its first report, it counts as writable, and as in sync for no partition.
    */
   includesNewPeers?: boolean | undefined;
 }
@@ -54,7 +54,7 @@ interface HeartbeatEvents {
 
 interface Contact {
   readonly peerId: string;
-  /** False if the peer was down before. */
+  /** False if this process has seen the peer down before it came up. */
   readonly isNew: boolean;
   /** When the last heartbeat was sent. */
   sentAt: number;

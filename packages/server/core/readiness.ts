@@ -117,7 +117,10 @@ export function logReadiness(core: Core, lifecycle: Lifecycle): void {
   lifecycle.repeat(logStatus, { name: "log-readiness", intervalMs: LOG_INTERVAL_MS });
 }
 
-/** Whether the node lacks quorums because of failed peers. Silence or a bad disk is not enough. */
+/**
+ * Whether the node lacks quorums because peers have failed or have not reported yet. Silence or a
+ * bad disk is not enough.
+ */
 export function isCutOff(
   sources: ReadinessSources,
   reach?: Pick<ReachOptions, "includesNewPeers">,

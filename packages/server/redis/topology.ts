@@ -140,8 +140,8 @@ export class Topology {
       return;
     }
 
-    // It takes the reports of peers to gain a quorum, and their failure to lose it. A single node
-    // would otherwise drop its clients while it waits for the first report of a joining peer.
+    // Gaining a quorum takes the reports of peers, but a new peer that has yet to report does not
+    // end one. A single node would otherwise drop its clients when a slow peer joins it.
     const seesQuorum = this.#seesQuorum();
     if (seesQuorum) {
       this.#hasQuorum = true;

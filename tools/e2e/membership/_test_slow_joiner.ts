@@ -1,5 +1,5 @@
-// Preloaded into a node, this makes it slow to join. It delays the node's first report, as a busy
-// machine does, and keeps its bootstraps from finishing until it receives SIGUSR2.
+// Preloaded into a node, this makes it slow to join. It omits the reports from its first heartbeat
+// responses, and keeps its bootstraps from finishing until it receives SIGUSR2.
 import process from "node:process";
 
 const REPORT_DELAY_MS = 1_200;
