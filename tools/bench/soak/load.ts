@@ -6,7 +6,12 @@ import { requireOnDemand } from "../on_demand.ts";
 import { WRITE_TOKEN } from "./requests.ts";
 import type { RowContext } from "./row.ts";
 
-const MAX_PACED_CONNECTIONS = 3000;
+/**
+ * A connection has one request in flight, and a node rejects none until its slots and `burstSlots`
+ * are taken. With too few connections for that, the load would merely slow down. A low rate uses
+ * fewer connections than this target, and rounding can double it.
+ */
+const TARGET_PACED_CONNECTIONS = 4500;
 const PACED_GROUPS = 48;
 
 export interface Workload {
@@ -126,7 +131,7 @@ export class Load {
     nodes: readonly NodeProcess[],
     { rate, duration }: { rate: number; duration: number },
   ): Promise<number> {
-    const connectionRate = Math.ceil(rate / MAX_PACED_CONNECTIONS);
+    const connectionRate = Math.max(1, Math.floor(rate / TARGET_PACED_CONNECTIONS));
     const connections = Math.ceil(rate / connectionRate / PACED_GROUPS);
     const targets = Array.from({ length: PACED_GROUPS / nodes.length }, () => nodes).flat();
 

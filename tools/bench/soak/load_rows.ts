@@ -96,6 +96,7 @@ export function overloadRow(minutes: number): Row {
       }
       const p99 = p99Of(load);
       expect(p99 < MAX_P99_MS, `p99 of accepted requests: ${p99.toFixed(0)} ms`);
+      expect(load.rejected > 0, `requests that the nodes shed: ${load.rejected}`);
       expectCleanRejections(context, load);
 
       const lost = await countLostWrites(context, load.acknowledgedPaths);

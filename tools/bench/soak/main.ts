@@ -1,6 +1,6 @@
 // Checks that no client can exhaust a node. Each row abuses fresh `dnd` processes in one way, while
 // a monitor watches their memory, `/health` and a well-behaved client. Exits with code 1 if a row
-// misses a target. Linux only; needs a limit of at least 8,192 open files.
+// misses a target. Linux only; needs a limit of at least 16,384 open files.
 //
 //     npx nx run bench:soak                                    all rows
 //     npx nx run bench:soak -- --only pipelining,peer-port     some rows
