@@ -7,6 +7,9 @@ const HOUR_MS = 3_600_000;
 const REAP_AFTER_MS = 6 * 24 * HOUR_MS;
 const REAP_EPHEMERAL_AFTER_MS = HOUR_MS;
 
+/** How many ephemeral members that are down a node keeps while it has no majority. */
+const MAX_DOWN_EPHEMERAL_MEMBERS = 256;
+
 /**
  * Proposes to forget the members that have been down for too long (Serf calls this reaping), and
  * those that this node appears to replace. The application decides, since it may depend on them.
@@ -14,11 +17,9 @@ const REAP_EPHEMERAL_AFTER_MS = HOUR_MS;
 export function reapMembers({ environment, table }: SwimContext): void {
   // The minority side of a network partition must not remove the majority.
   const isInMajority = table.clusterSize > table.down.length;
-  if (!isInMajority) {
-    return;
-  }
+  const candidates = isInMajority ? table.down : excessEphemeralMembers(table.down);
 
-  for (const member of table.down) {
+  for (const member of candidates) {
     const downForMs = environment.uptimeMs() - member.stateChangedAtMs;
     const limitMs = member.update.ephemeral ? REAP_EPHEMERAL_AFTER_MS : REAP_AFTER_MS;
 
@@ -26,6 +27,20 @@ export function reapMembers({ environment, table }: SwimContext): void {
       environment.notify({ type: "member-forgettable", memberId: member.update.id });
     }
   }
+}
+
+/**
+ * Returns the ephemeral members that exceed the limit, choosing those that have been down longest.
+ *
+ * A crashed ephemeral member never returns, so a cluster in which half of the members have crashed
+ * looks like a minority from then on. Every later crash would add a member, until the table is full
+ * and refuses new ones. The latest deaths are kept, because they may be due to a network partition.
+ */
+function excessEphemeralMembers(down: readonly MemberRecord[]): MemberRecord[] {
+  return down
+    .filter(({ update }) => update.ephemeral)
+    .sort((a, b) => a.stateChangedAtMs - b.stateChangedAtMs)
+    .slice(0, -MAX_DOWN_EPHEMERAL_MEMBERS);
 }
 
 /**

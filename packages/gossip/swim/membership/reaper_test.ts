@@ -1,6 +1,13 @@
+import { MemberState } from "@dnd/protocol";
 import { expect } from "chai";
-import type { SimulatedNode, Simulation } from "../../simulation/mod.ts";
-import { haveConverged, namesInState, startCluster } from "../_test_utils.ts";
+import { createSimulation, type SimulatedNode, type Simulation } from "../../simulation/mod.ts";
+import {
+  haveConverged,
+  memberUpdate,
+  namesInState,
+  savedMembershipOf,
+  startCluster,
+} from "../_test_utils.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -102,6 +109,45 @@ describe("Reaping", () => {
 
     dead.start();
     simulation.runUntil(() => haveConverged(nodes), 10_000);
+  });
+});
+
+describe("Reaping without a majority", () => {
+  const names = Array.from({ length: 300 }, (_, index) => String(index).padStart(3, "0"));
+
+  /** Returns the members that a lone node keeps of 300 that died in the order of their names. */
+  function keptNames({ ephemeral, deadForMs }: { ephemeral: boolean; deadForMs: number }) {
+    const members = names.map((name, index) => ({
+      update: memberUpdate({
+        id: name.padStart(32, "0"),
+        name,
+        ephemeral,
+        state: MemberState.dead,
+      }),
+      stateChangedAtMs: index,
+    }));
+    const savedMembership = {
+      ...savedMembershipOf([]),
+      members: members.toReversed(),
+      uptimeMs: deadForMs,
+    };
+
+    const simulation = createSimulation();
+    const node = simulation.add({ ephemeral, savedMembership });
+    simulation.run(5_000);
+    return namesInState(node, "dead");
+  }
+
+  it("keeps only the 256 ephemeral members that died last", () => {
+    expect(keptNames({ ephemeral: true, deadForMs: DAY_MS })).to.deep.equal(names.slice(-256));
+  });
+
+  it("keeps every ephemeral member for an hour", () => {
+    expect(keptNames({ ephemeral: true, deadForMs: 3_500_000 })).to.deep.equal(names);
+  });
+
+  it("keeps every persistent member", () => {
+    expect(keptNames({ ephemeral: false, deadForMs: 7 * DAY_MS })).to.deep.equal(names);
   });
 });
 
