@@ -109,6 +109,7 @@ export class PurgeHorizon {
   membersChanged(): void {
     const { placement } = this.#context;
     placement.retainLivePeers(this.#heartbeats);
+    this.#pass?.membersChanged();
 
     // When the members change, require a new heartbeat to every peer before the horizon advances.
     // Gossip may report a removal before the routing table brings the removed member's hold. The

@@ -50,6 +50,18 @@ export class RepairPass {
   }
 
   /**
+   * Drops the results of removed members. A member that is down can block a pass indefinitely, and
+   * the pass would meanwhile keep a result for every member that comes and goes.
+   */
+  membersChanged(): void {
+    for (const peerId of this.#reconciled.keys()) {
+      if (this.#context.placement.findPeer(peerId) === undefined) {
+        this.#reconciled.delete(peerId);
+      }
+    }
+  }
+
+  /**
    * Returns undefined if the pass is complete.
    *
    * @param sweptUpTo this node has no register from before this time
