@@ -14,6 +14,9 @@ import type { Logger } from "../options.ts";
 
 const REPORT_FILE = "DATA-LOSS";
 
+/** Beyond this, a report is final. Crashed members never return, so their ids would pile up. */
+const MAX_MISSING_MEMBERS = 1_024;
+
 const DURABLE_MESSAGE =
   "Some partitions lost every in-sync replica, because disks were damaged, lost or restored, or " +
   "members were forgotten. Keys may be missing, outdated or undeleted";
@@ -82,7 +85,15 @@ export class DataLossReport {
     if (this.#file === undefined) {
       const recentIds = this.#deadIds().filter((id) => !this.#replacedIds.has(id));
       recentIds.forEach((id) => this.#missingIds.add(id));
-      this.#state = recentIds.length === 0 || this.#state === "unsaved" ? "unsaved" : "provisional";
+
+      const isFinal =
+        recentIds.length === 0 ||
+        this.#state === "unsaved" ||
+        this.#missingIds.size > MAX_MISSING_MEMBERS;
+      this.#state = isFinal ? "unsaved" : "provisional";
+      if (isFinal) {
+        this.#missingIds.clear();
+      }
       return;
     }
 

@@ -35,4 +35,18 @@ describe("The DataLossReport of an ephemeral node", () => {
       expect(report.issues()).to.have.length(isReported ? 1 : 0);
     });
   }
+
+  it("stops waiting for missing members after more than 1,024 losses in turn", async () => {
+    const ids = Array.from({ length: 1_025 }, (_, index) => String(index));
+    let members: GossipMember[] = [];
+    const report = new DataLossReport(undefined, pino({ level: "silent" }), () => members);
+    for (const id of ids) {
+      members = [{ id, state: "dead" } as GossipMember];
+      await report.record(1);
+    }
+
+    members = ids.map((id) => ({ id, state: "alive" }) as GossipMember);
+
+    expect(report.issues()).to.have.length(1);
+  });
 });
