@@ -53,7 +53,9 @@ const PACKAGE_FILES = [
   "store/dist/incoming_snapshot",
   "store/dist/leveldb/compaction_scheduler",
   "store/dist/leveldb/log_tracker",
+  "store/dist/leveldb/manifest_rotation",
   "store/dist/leveldb/recovery/*",
+  "store/dist/storage/row_check",
   "store/dist/storage/scrubber",
   "store/dist/storage/snapshots",
 ];

@@ -11,6 +11,10 @@ process.stderr.on("error", () => {});
 // A static import would delay the listeners above.
 const { tuneV8 } = await import("./cli/v8_tuning.ts");
 tuneV8();
+const { IGNORES_HANGUP } = await import("./cli/signals.ts");
+if (IGNORES_HANGUP) {
+  process.on("SIGHUP", () => {});
+}
 const { run } = await import("./cli/run.ts");
 process.exitCode = await run(process.argv.slice(2));
 

@@ -117,7 +117,7 @@ export async function transferSnapshot(
   edit: (file: { name: string; content: Buffer }) => void = () => {},
 ): Promise<IncomingSnapshot> {
   await Promise.all([source.digestsReady, target.digestsReady]);
-  const stream = await source.streamSnapshot();
+  const stream = await source.streamSnapshot({ checksRows: false });
   const snapshot = await target.receiveSnapshot();
   try {
     for await (const file of stream.files) {

@@ -112,6 +112,11 @@ export interface Database {
   diskUsage(): Promise<number>;
   /** Frees the space of obsolete rows, if that is worthwhile now. It may take minutes. */
   reclaimSpace(context: WorkContext): Promise<void>;
+  /**
+   * Reopens the database if the engine's own bookkeeping has grown large. No row changes, and no
+   * read fails. It must not overlap `reclaimSpace`.
+   */
+  rotateManifestIfDue(whilePaused: WhilePaused): Promise<void>;
   /** Verifies the checksums of the files in short steps, and records any corruption. */
   verifyFiles(tasks: TaskList): AsyncGenerator<void>;
   /** Moves the rows of the write-ahead log to a table, so that the next open need not replay it. */
@@ -128,15 +133,25 @@ export interface Database {
   close(digestCache?: Uint8Array): Promise<void>;
 }
 
-/** Calls `run` with the current digest cache, and holds back all commits until it has ended. */
+/** Calls `run` between two commits, and holds back later ones until it has ended. */
+export type WhilePaused = <T>(run: () => Promise<T>) => Promise<T>;
+
+/** Like {@linkcode WhilePaused}, and passes the current digest cache. */
 export type CommitPause = <T>(run: (digestCache: Uint8Array) => Promise<T>) => Promise<T>;
 
 /** Copies of the database's files. Damage that they reveal is recorded for the recovery. */
 export interface DatabaseSnapshots {
   /** About how large a snapshot would be now. */
   readonly estimatedBytes: number;
-  /** Creates a directory with a verified store, which has the rows at the time of the pause. */
-  write(directory: string, pause: CommitPause, pacer: Pacer): Promise<void>;
+  /**
+   * Creates a directory with a store that has the rows at the time of the pause. It verifies the
+   * files and calls `verifyRows`. If either fails, it removes the directory.
+   */
+  write(
+    directory: string,
+    pause: CommitPause,
+    options: { pacer: Pacer; verifyRows: () => Promise<void> },
+  ): Promise<void>;
   /** Like `write`, in a place of the engine's own that the next open clears. `take` verifies. */
   writeTemporary(pause: CommitPause): Promise<SnapshotFiles>;
   /** Whether the disk can afford to keep the files of a snapshot for a while longer. */

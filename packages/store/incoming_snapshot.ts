@@ -64,16 +64,20 @@ export class IncomingSnapshot {
   }
 
   /**
-   * Reduces the snapshot to some partitions, and copies the map's own records over it. It may be
+   * Checks every row, reduces the snapshot to some partitions, and copies the map's own records over it. It may be
    * repeated with fewer partitions.
    *
-   * @param onProgress receives the number of records of each slice. It may throw to give up.
+   * @param onProgress receives the number of rows checked or records changed in each slice. It may throw to give up.
    */
   async prepare(
     partitions: ReadonlySet<number>,
     onProgress: (recordCount: number) => void,
   ): Promise<void> {
-    this.#staged ??= await StagedStore.open(this.#files.location, { isIncoming: true });
+    this.#staged ??= await StagedStore.open(this.#files.location, {
+      isIncoming: true,
+      pacer: this.#pacer,
+      onProgress,
+    });
     const staged = this.#staged;
     this.#partitions = partitions;
     await staged.retain(partitions, async (keys) => {

@@ -1,50 +1,53 @@
-// The receiving side of a snapshot. Its files are verified before LevelDB sees them, and are never
-// salvaged: dropping a block can reveal deleted values in a store that then looks undamaged.
+// The receiving side of a snapshot. Its blocks are verified before LevelDB sees them, and its rows
+// before anything changes them. A damaged snapshot is never repaired in place: dropping a row can
+// reveal a deleted value in a store that then looks undamaged. It can only be copied from.
 import { EventEmitter } from "node:events";
 import { DndError, invalidArgument } from "@dnd/api";
 import { Pacer, TaskList } from "@dnd/async";
-import {
-  BUCKETS_PER_PARTITION,
-  type Entry,
-  isInternalKey,
-  PARTITION_COUNT,
-  partitionOf,
-} from "@dnd/protocol";
+import { BUCKETS_PER_PARTITION, type Entry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import type { Database } from "./database.ts";
-import {
-  isSnapshotFile,
-  type Level,
-  openDatabase,
-  verifySnapshotFile,
-} from "./leveldb/open_database.ts";
+import { type Level, openDatabase } from "./leveldb/open_database.ts";
 import { Clock } from "./model/clock.ts";
 import { hasSoundFiles } from "./model/health.ts";
+import { assertInvariant } from "./model/invariant.ts";
 import type { StorePosition } from "./model/position.ts";
 import type { Digests } from "./storage/digests.ts";
 import type { MapEvents } from "./storage/map_events.ts";
+import { RowCheck, type RowDamage, scanCurrentValues } from "./storage/row_check.ts";
 import { StorageEngine } from "./storage/storage_engine.ts";
 import type { Mutation } from "./storage/write_group.ts";
 
-/** Whether a received file has a name that a snapshot can have, and only intact blocks. */
-export function isValidSnapshotFile(name: string, content: Buffer): boolean {
-  try {
-    return isSnapshotFile(name) && [...verifySnapshotFile(name, content)].every(Boolean);
-  } catch {
-    // A forged index can have a valid checksum, and point outside the table.
-    return false;
-  }
+interface OpenOptions {
+  /**
+   * Whether the files are `StagedFiles`. Their blocks were verified as they arrived, and their swap
+   * flushes all commits. Default: false.
+   */
+  isIncoming?: boolean;
+  /** Paces the check of the rows. Default: it runs at full speed. */
+  pacer?: Pacer;
+  /** Receives the number of rows in each checked page. It may throw to give up. */
+  onProgress?: (rowCount: number) => void;
+}
+
+/** What {@linkcode StagedStore.copyFrom} has had to leave out of a damaged store. */
+export interface CopyResult {
+  /** The keys whose value is lost. */
+  lostKeys: string[];
+  /** The partitions that may have lost further keys, whose names are lost too. */
+  damagedPartitions: number[];
 }
 
 /**
  * A received snapshot that is being prepared for use. It neither expires values nor purges
  * tombstones, because its clock is not confirmed. All changes are commits, which keep the digests
- * right. Any sign of lost data fails {@linkcode open} or {@linkcode verify}.
+ * right. A damaged file fails {@linkcode open}, and a damaged row fails {@linkcode verify}.
  */
 export class StagedStore {
   readonly witness: Database["witness"];
   readonly #engine: StorageEngine;
   #sourceRepairedAt = 0;
   #hasCorruption = false;
+  #rowDamage: RowDamage | undefined;
 
   private constructor(database: Database) {
     const events = new EventEmitter<MapEvents>().on(
@@ -57,26 +60,24 @@ export class StagedStore {
   }
 
   /**
-   * Verifies every table of a snapshot that has never been opened, and then opens it.
+   * Verifies every table of a snapshot that has never been opened, opens it, and checks every row.
    *
    * @param location where its files are
-   * @param options how they got there
-   * @param options.isIncoming whether they are `StagedFiles`. Those were verified as they arrived,
-   *   and their swap flushes all commits. Default: false.
    */
-  static async open(
-    location: string | Level,
-    { isIncoming = false }: { isIncoming?: boolean } = {},
-  ): Promise<StagedStore> {
+  static async open(location: string | Level, options: OpenOptions = {}): Promise<StagedStore> {
+    const { isIncoming = false, pacer = new Pacer(), onProgress } = options;
     const expectedSnapshot = isIncoming ? "verified" : "unverified";
-    const store = new StagedStore(
-      await openDatabase(location, { sync: !isIncoming, expectedSnapshot }),
-    );
+    const database = await openDatabase(location, {
+      sync: !isIncoming,
+      expectedSnapshot,
+      hasReserve: false,
+    });
+    const store = new StagedStore(database);
+
     try {
-      store.verify();
-      await store.#engine.load();
-      await store.#engine.digestTracker.ready;
-      store.#sourceRepairedAt = store.#engine.writer.repairedAt;
+      const digests = await store.#load();
+      const rowCheck = new RowCheck(database, digests.serialize(), pacer);
+      store.#rowDamage = await rowCheck.finish(onProgress);
       return store;
     } catch (error) {
       await store.close();
@@ -84,9 +85,24 @@ export class StagedStore {
     }
   }
 
+  /** Creates an empty store in a new directory, to be filled by {@linkcode copyFrom}. */
+  static async create(directory: string): Promise<StagedStore> {
+    const store = new StagedStore(await openDatabase(directory, { hasReserve: false }));
+    await store.#load().catch(async (error: unknown) => {
+      await store.close();
+      throw error;
+    });
+    return store;
+  }
+
   /** The `repairedAt` that the snapshot came with. */
   get sourceRepairedAt(): number {
     return this.#sourceRepairedAt;
+  }
+
+  /** Whether a row was corrupted, missing or outdated when the snapshot was opened. */
+  get hasDamagedRows(): boolean {
+    return this.#rowDamage !== undefined;
   }
 
   /** The number of keys with a value, expired or not. */
@@ -107,6 +123,7 @@ export class StagedStore {
     remove: (keys: string[]) => Promise<void> = (keys) =>
       this.overwrite(keys.map((key) => ({ key }))),
   ): Promise<void> {
+    this.verify();
     const { reader, writer, digestTracker } = this.#engine;
     const removeAll = async (pages: AsyncIterable<{ key: string }[]>) => {
       for await (const page of pages) {
@@ -126,21 +143,32 @@ export class StagedStore {
 
   /**
    * Copies the values of some partitions, of which this store must have no record. Their tombstones
-   * would have nothing to overrule here.
+   * would have nothing to overrule here. If the source has damaged rows, it copies the values that
+   * are known to be current.
    */
   async copyFrom(
     source: StagedStore,
     partitions: ReadonlySet<number>,
     onCopied: (keyCount: number) => void,
-  ): Promise<void> {
-    for await (const page of source.#engine.reader.scanValues()) {
-      const entries = page.filter(
-        ({ key }) => !isInternalKey(key) && partitions.has(partitionOf(key)),
-      );
+  ): Promise<CopyResult> {
+    const isWanted = (key: string) => partitions.has(partitionOf(key));
+    const damage = source.#rowDamage;
+
+    const lostKeys: string[] = [];
+    const pages = scanCurrentValues(source.#engine.database, damage, (key) => lostKeys.push(key));
+    for await (const page of pages) {
+      const entries = page.filter(({ key }) => isWanted(key));
       await this.overwrite(entries.map((entry) => ({ key: entry.key, entry })));
       onCopied(entries.length);
     }
-    source.verify();
+
+    const doublyDamaged = [...(damage?.valueBuckets ?? [])]
+      .filter((bucket) => damage?.indexBuckets.has(bucket))
+      .map((bucket) => Math.floor(bucket / BUCKETS_PER_PARTITION));
+    return {
+      lostKeys: lostKeys.filter(isWanted),
+      damagedPartitions: [...new Set(doublyDamaged)].filter((each) => partitions.has(each)),
+    };
   }
 
   /** Replaces all rows of each key, whatever their version. A key without an entry is removed. */
@@ -175,14 +203,38 @@ export class StagedStore {
 
   /** @throws {DndError} `invalid-argument` if the store has lost any data so far */
   verify(): void {
-    const { dataLoss } = this.#engine.database.recovery;
-    if (dataLoss !== undefined || this.#hasCorruption) {
-      const reason = dataLoss?.description ?? "a key is corrupted";
-      throw invalidArgument(`The store in the snapshot is damaged: ${reason}. Use another backup`);
+    this.#verifyUnrepaired();
+    if (this.#rowDamage !== undefined) {
+      throw damagedError("a row is corrupted or missing");
     }
   }
 
   close(): Promise<void> {
     return this.#engine.close();
   }
+
+  /** Returns the digests that the snapshot came with, or else those of its index. */
+  async #load(): Promise<Digests> {
+    const { writer, digestTracker } = this.#engine;
+    this.#verifyUnrepaired();
+    await this.#engine.load();
+    await digestTracker.ready;
+    this.#verifyUnrepaired();
+
+    this.#sourceRepairedAt = writer.repairedAt;
+    assertInvariant(digestTracker.digests !== undefined, "an undamaged store has digests");
+    return digestTracker.digests;
+  }
+
+  /** The check of the rows cannot be trusted once the engine has repaired any of them. */
+  #verifyUnrepaired(): void {
+    const { dataLoss } = this.#engine.database.recovery;
+    if (dataLoss !== undefined || this.#hasCorruption) {
+      throw damagedError(dataLoss?.description ?? "a key is corrupted");
+    }
+  }
+}
+
+function damagedError(reason: string): DndError {
+  return invalidArgument(`The store in the snapshot is damaged: ${reason}. Use another backup`);
 }

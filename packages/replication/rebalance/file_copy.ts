@@ -274,7 +274,9 @@ class SnapshotTransfer {
     const { map, tasks } = this.#context;
     const { recordCount, partitionCount } = this.#source;
     const unwantedRecords = recordCount * (1 - this.#partitions.length / partitionCount);
-    const task = tasks.start("install", Math.round(unwantedRecords) + map.recordCount);
+    // The check reads two rows for most records.
+    const total = 2 * recordCount + Math.round(unwantedRecords) + map.recordCount;
+    const task = tasks.start("install", total);
     const onProgress = (count: number) => {
       task.advance(count);
       this.#revalidate();

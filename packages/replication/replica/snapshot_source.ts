@@ -78,7 +78,8 @@ export class SnapshotSource {
     const covered = trackCoverage(placement);
     let stream: SnapshotStream;
     try {
-      stream = await map.streamSnapshot();
+      // The receiver has to check the rows in any case, because an older source does not.
+      stream = await map.streamSnapshot({ checksRows: false });
       stream.signal.throwIfAborted();
     } catch (error) {
       this.#uploads.delete(id);

@@ -5,11 +5,11 @@ import { constants } from "node:os";
 import { dirname } from "node:path";
 import process from "node:process";
 import { promisify } from "node:util";
-import { DndError, invalidArgument } from "@dnd/api";
+import { invalidArgument } from "@dnd/api";
 import { PRIVATE_FILE_MODE, syncDirectory } from "@dnd/store/directory";
+import { fullDiskError, isFullDisk } from "../snapshot/full_disk.ts";
 import { print } from "./output.ts";
-
-const TERMINATION_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+import { TERMINATION_SIGNALS } from "./signals.ts";
 
 /** One flush of a whole backup would hold up the commits of a node on the same disk. */
 const FLUSH_BYTES = 16 * 1024 * 1024;
@@ -55,7 +55,7 @@ export async function writeBackup<T>(
       await syncDirectory(dirname(file));
       return result;
     } catch (error) {
-      throw explainFullDisk(error, file);
+      throw isFullDisk(error) ? fullDiskError(file) : error;
     } finally {
       closeSync(descriptor);
     }
@@ -82,23 +82,6 @@ export async function undoUnlessCompleted<T>(work: () => Promise<T>, undo: () =>
   } finally {
     TERMINATION_SIGNALS.forEach((signal) => process.off(signal, onSignal));
   }
-}
-
-/** Replaces an error that a full local disk has caused. LevelDB reports that only in its text. */
-export function explainFullDisk(error: unknown, path: string): unknown {
-  for (let cause = error; cause instanceof Error; cause = cause.cause) {
-    if (/no space left/i.test(cause.message)) {
-      return fullDiskError(path);
-    }
-  }
-  return error;
-}
-
-export function fullDiskError(path: string): DndError {
-  return new DndError(
-    "storage-full",
-    `Cannot write ${path}: the disk is full. Free some space, or use another disk`,
-  );
 }
 
 /**

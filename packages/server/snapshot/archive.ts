@@ -30,6 +30,8 @@ const CHUNK_BYTES = 256 * 1024;
 /** Constant, so that an unchanged table has the same header in every backup. */
 const HEADER_FIELDS = { mode: 0o600, mtime: new Date("2000-01-01T00:00:00Z") };
 
+export const PARTIAL_ADVICE = "or restore what is intact with `dnd snapshot restore --partial`";
+
 export interface ArchiveFile {
   name: string;
   content: Buffer;
@@ -39,8 +41,13 @@ export interface Archive {
   /** Names the archive in errors. */
   source: string;
   metadata: SnapshotMetadata;
-  /** The files of the store. They match their checksums only if the iteration ends normally. */
-  files: AsyncIterable<ArchiveFile>;
+  /** Yields the store's files, once. They match their checksums only if it ends normally. */
+  readFiles: (options?: ReadOptions) => AsyncIterable<ArchiveFile>;
+}
+
+interface ReadOptions {
+  /** For a caller that salvages the tables by the checksums of their blocks. Default: false. */
+  acceptsDamagedTables?: boolean;
 }
 
 /** Yields the bytes of an archive. If `files` throws, it yields the error's entry and rethrows. */
@@ -105,12 +112,17 @@ export async function openArchive(
   }
 
   const metadata = parseEntry(first, source, (text) => parseMetadata(text, source));
-  return { source, metadata, files: readStoreFiles(entries, { source, metadata }) };
+  return {
+    source,
+    metadata,
+    readFiles: (options) => readStoreFiles(entries, { source, metadata }, options),
+  };
 }
 
 async function* readStoreFiles(
   entries: AsyncIterable<ArchiveFile>,
-  { source, metadata }: Omit<Archive, "files">,
+  { source, metadata }: Omit<Archive, "readFiles">,
+  { acceptsDamagedTables = false }: ReadOptions = {},
 ): AsyncGenerator<ArchiveFile> {
   const checksums = new Map<string, number>();
   let bytes = 0;
@@ -147,8 +159,10 @@ async function* readStoreFiles(
     throw damageError(source, `its files have ${bytes} bytes instead of ${metadata.bytes}`);
   }
   for (const name of [...checksums.keys(), ...expected.keys()]) {
-    if (checksums.get(name) !== expected.get(name)) {
-      throw damageError(source, `the file ${JSON.stringify(name)} does not match its checksum`);
+    const isTable = name.endsWith(".ldb");
+    if (checksums.get(name) !== expected.get(name) && !(isTable && acceptsDamagedTables)) {
+      const reason = `the file ${JSON.stringify(name)} does not match its checksum`;
+      throw damageError(source, reason, { isSalvageable: isTable });
     }
   }
 }
@@ -227,8 +241,13 @@ function parseEntry<T>(
   }
 }
 
-export function damageError(source: string, reason: string): DndError {
+export function damageError(
+  source: string,
+  reason: string,
+  { isSalvageable = false }: { isSalvageable?: boolean } = {},
+): DndError {
+  const alternative = isSalvageable ? `, ${PARTIAL_ADVICE}` : "";
   return invalidArgument(
-    `Cannot read ${source}: it is truncated, damaged, compressed or not a snapshot (${reason}). Use another backup`,
+    `Cannot read ${source}: it is truncated, damaged, compressed or not a snapshot (${reason}). Use another backup${alternative}`,
   );
 }

@@ -1,13 +1,13 @@
 import { rejects } from "node:assert/strict";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
+import { finished } from "node:stream/promises";
 import { setImmediate } from "node:timers/promises";
 import { DndError } from "@dnd/api";
 import { expect } from "chai";
 import tar from "tar-stream";
 import { type ArchiveFile, openArchive, writeArchive } from "./archive.ts";
-import { assignPartitions, serializeMetadata, type SnapshotMetadata } from "./metadata.ts";
-import { verifyArchive } from "./restore.ts";
+import { serializeMetadata, type SnapshotMetadata } from "./metadata.ts";
 
 const METADATA: SnapshotMetadata = {
   format: 1,
@@ -29,7 +29,12 @@ function archiveOf(files: ArchiveFile[], metadata = METADATA): Promise<Buffer> {
 }
 
 async function verify(bytes: Uint8Array): Promise<void> {
-  await verifyArchive(await openArchive(Readable.from([bytes]), "backup.tar"));
+  await readToEnd(Readable.from([bytes]));
+}
+
+async function readToEnd(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  const archive = await openArchive(chunks, "backup.tar");
+  await finished(Readable.from(archive.readFiles()).resume());
 }
 
 describe("A snapshot file", () => {
@@ -52,21 +57,9 @@ describe("A snapshot file", () => {
     }
   });
 
-  for (const name of [
-    "../node.json",
-    "/etc/passwd",
-    "lost/000003.log",
-    "dnd.lock",
-    "000004.ldb",
-    LOG.name,
-  ]) {
-    it(`is refused with a bogus ${name}, despite valid checksums`, async () => {
-      await rejects(
-        verify(await archiveOf([LOG, { ...LOG, name }], { ...METADATA, bytes: 8 })),
-        INVALID,
-      );
-    });
-  }
+  it("is refused with two files of one name, despite valid checksums", async () => {
+    await rejects(verify(await archiveOf([LOG, LOG], { ...METADATA, bytes: 8 })), INVALID);
+  });
 
   for (const type of ["symlink", "link"] as const) {
     it(`is refused with a ${type}`, async () => {
@@ -101,7 +94,7 @@ describe("A snapshot file", () => {
       }
     }
 
-    await rejects(verifyArchive(await openArchive(response(), "-")), { code: "storage-failed" });
+    await rejects(readToEnd(response()), { code: "storage-failed" });
   });
 
   it("reads few files ahead of a stalled reader", async () => {
@@ -118,30 +111,5 @@ describe("A snapshot file", () => {
     await chunks.return();
 
     expect(readCount).to.be.at.most(2);
-  });
-});
-
-describe("assignPartitions", () => {
-  const older = { source: "older", metadata: METADATA };
-
-  it("takes an overlap from the newest snapshot", () => {
-    const newer = {
-      source: "newer",
-      metadata: { ...METADATA, time: "2027-01-02T03:00:00.000Z", partitions: [1, 2] },
-    };
-
-    expect(assignPartitions([older, newer])).to.deep.equal({
-      shares: [
-        { snapshot: newer, partitions: new Set([1, 2]) },
-        { snapshot: older, partitions: new Set([0]) },
-      ],
-      missingCount: 1021,
-    });
-  });
-
-  it("refuses the snapshots of two clusters", () => {
-    const other = { source: "other", metadata: { ...METADATA, clusterId: "fedcba9876543210" } };
-
-    expect(() => assignPartitions([older, other])).to.throw("different clusters");
   });
 });

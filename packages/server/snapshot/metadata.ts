@@ -1,4 +1,4 @@
-// What a snapshot file says about itself, and what several of them cover together.
+// What a snapshot file says about itself.
 import { crc32 } from "node:zlib";
 import { invalidArgument } from "@dnd/api";
 import { PARTITION_COUNT } from "@dnd/protocol";
@@ -45,41 +45,4 @@ export function parseMetadata(text: string, source: string): SnapshotMetadata {
     throw new Error("its metadata fails its checksum");
   }
   return data;
-}
-
-interface Described {
-  source: string;
-  metadata: SnapshotMetadata;
-}
-
-/**
- * Assigns each partition to the newest snapshot that covers it. Merging the overlap instead would
- * bring back the keys whose tombstones were purged between two snapshots.
- *
- * @returns the snapshots with their partitions, newest first
- * @throws {DndError} `invalid-argument` if they are from different clusters
- */
-export function assignPartitions<T extends Described>(
-  snapshots: readonly T[],
-): { shares: { snapshot: T; partitions: Set<number> }[]; missingCount: number } {
-  if (new Set(snapshots.map(({ metadata }) => metadata.clusterId)).size > 1) {
-    const origins = snapshots.map(
-      ({ source, metadata }) => `${source} is from ${metadata.clusterId}`,
-    );
-    throw invalidArgument(
-      `The snapshots are from different clusters: ${origins.join(", ")}. Use those of one cluster`,
-    );
-  }
-
-  const taken = new Set<number>();
-  const shares = snapshots
-    .toSorted((a, b) => Date.parse(b.metadata.time) - Date.parse(a.metadata.time))
-    .map((snapshot) => {
-      const partitions = new Set(
-        snapshot.metadata.partitions.filter((partition) => !taken.has(partition)),
-      );
-      partitions.forEach((partition) => taken.add(partition));
-      return { snapshot, partitions };
-    });
-  return { shares, missingCount: PARTITION_COUNT - taken.size };
 }

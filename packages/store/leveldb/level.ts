@@ -5,12 +5,18 @@ import type { Level } from "../model/level.ts";
 export type { Level };
 
 export const ROW_ENCODING = { keyEncoding: "utf8", valueEncoding: "buffer" } as const;
+const BINARY_ENCODING = { keyEncoding: "buffer", valueEncoding: "buffer" } as const;
 
 /** An unused name that sorts before every row. */
 export const BEFORE_ALL_ROWS = "-";
 
 /** An unused name that sorts after every row. */
 export const AFTER_ALL_ROWS = "~";
+
+/** classic-level 3.0.0 truncates a non-ASCII string key in `getSync`, so the name goes in as bytes. */
+export function getRowSync(level: Level, rowName: string): Buffer | undefined {
+  return level.getSync(Buffer.from(rowName), BINARY_ENCODING) as Buffer | undefined;
+}
 
 /** Writes rows atomically. `rowOptions` are needed unless `ROW_ENCODING` is the default. */
 export function writeBatch(

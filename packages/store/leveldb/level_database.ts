@@ -13,6 +13,7 @@ import type {
   ScanRange,
   SnapshotScanOptions,
   StagedFiles,
+  WhilePaused,
   WriteSizes,
 } from "../database.ts";
 import { consumeDigestCache, saveDigestCache } from "../directory/digest_cache.ts";
@@ -28,6 +29,7 @@ import { DiskSpace } from "./disk_space.ts";
 import {
   AFTER_ALL_ROWS,
   BEFORE_ALL_ROWS,
+  getRowSync,
   isCorruptionError,
   type Level,
   ROW_ENCODING,
@@ -35,6 +37,7 @@ import {
 } from "./level.ts";
 import { LevelSnapshots } from "./level_snapshots.ts";
 import { LogTracker } from "./log_tracker.ts";
+import { RotationSchedule, StandIn } from "./manifest_rotation.ts";
 import { PointReader } from "./point_reader.ts";
 import { DatabaseRecovery, type DatabaseRecoveryOptions } from "./recovery/database_recovery.ts";
 import { verifyTables } from "./recovery/file_check.ts";
@@ -42,9 +45,6 @@ import { Witness } from "./recovery/witness.ts";
 import { scanPages, scanSnapshot } from "./scan.ts";
 import type { Sizes } from "./sizes.ts";
 import { completeSwap } from "./staged_files.ts";
-
-/** classic-level 3.0.0 truncates a non-ASCII string key in `getSync`, so names go in as bytes. */
-const GET_SYNC_ENCODING = { keyEncoding: "buffer", valueEncoding: "buffer" } as const;
 
 /** For this long after a commit, the disk needs no other test to show that it is not stalled. */
 const RECENT_COMMIT_MS = 5;
@@ -96,8 +96,12 @@ export class LevelDatabase implements Database {
   readonly #logTracker: LogTracker | undefined;
   /** Each promise resolves when its scan has released the tables that it reads. */
   readonly #openScans = new Set<Promise<void>>();
-  /** Resolves when the running swap has succeeded or failed. */
-  #runningSwap: Promise<void> | undefined;
+  readonly #rotationSchedule: RotationSchedule | undefined;
+  /** Resolves when the running swap or rotation has reopened the database, or has failed to. */
+  #reopening: Promise<void> | undefined;
+  /** Set while a rotation is prepared or carried out. A recovery or a swap discards it. */
+  #standIn: StandIn | undefined;
+  #lastRotation = Promise.resolve();
   #swapCount = 0;
   #lastCommitAt = -Infinity;
   #isMeasuring = false;
@@ -119,6 +123,10 @@ export class LevelDatabase implements Database {
       location.type === "caller-supplied"
         ? location.snapshots
         : new LevelSnapshots(this, location.directory.path, sizes);
+    this.#rotationSchedule =
+      location.type === "caller-supplied"
+        ? undefined
+        : new RotationSchedule(location.directory.path);
 
     this.witness = new Witness(
       location.type === "caller-supplied" ? location.witness : this.#directory?.witnessFile,
@@ -152,6 +160,7 @@ export class LevelDatabase implements Database {
     }
     await this.#completeSwap();
     this.hasUncheckedFiles = (await this.recovery.open()).hasUncheckedFiles;
+    await this.#rotationSchedule?.recordOpen();
     await this.#compactions.load();
     await this.#measureData({ isLogEmpty: true });
     if (this.#directory !== undefined) {
@@ -161,7 +170,8 @@ export class LevelDatabase implements Database {
 
   getSync(rowName: string): Buffer | undefined {
     try {
-      return this.#level.getSync(Buffer.from(rowName), GET_SYNC_ENCODING) as Buffer | undefined;
+      const standIn = this.#reopening && this.#standIn;
+      return standIn === undefined ? getRowSync(this.#level, rowName) : standIn.getSync(rowName);
     } catch (error) {
       this.#fail(error);
     }
@@ -180,6 +190,11 @@ export class LevelDatabase implements Database {
   }
 
   async *scanSnapshot(range: RowRange, options: SnapshotScanOptions): AsyncGenerator<Row[]> {
+    // Await only if necessary, because a scan that starts between commits must not miss its moment.
+    while (this.#reopening !== undefined) {
+      await this.#reopening;
+    }
+
     let onClosed = () => {};
     const closed = new Promise<void>((resolve) => (onClosed = resolve));
     this.#openScans.add(closed);
@@ -210,6 +225,7 @@ export class LevelDatabase implements Database {
       }
 
       const rows = [...rowWrites, ...counterRows, ...this.witness.nextCommitRows()];
+      this.#standIn?.recordWrites(rows);
       await writeBatch(this.#level, rows, { sync: this.#sync, rowOptions });
       await this.#logTracker?.verify(rows);
       this.witness.recordCommit();
@@ -244,11 +260,7 @@ export class LevelDatabase implements Database {
     this.#swapCount++;
     // Assume a failure until the database is open again, so that the next commit would reopen it.
     this.recovery.record("write-failed");
-    const reopened = this.#reopen(() => files.swap());
-    const endSwap = () => (this.#runningSwap = undefined);
-    this.#runningSwap = reopened.then(endSwap, endSwap);
-
-    await reopened;
+    await this.#delayReads(this.#recover(() => files.swap()));
     await this.#compactions.load();
     await this.#measureData({ isLogEmpty: true });
   }
@@ -266,7 +278,7 @@ export class LevelDatabase implements Database {
       return false;
     }
 
-    await this.#reopen(() => this.#completeSwap());
+    await this.#recover(() => this.#completeSwap());
     return true;
   }
 
@@ -298,6 +310,13 @@ export class LevelDatabase implements Database {
   reclaimSpace(context: WorkContext): Promise<void> {
     void this.#measureData({ isLogEmpty: false });
     return this.#compactions.runIfDue(context);
+  }
+
+  rotateManifestIfDue(whilePaused: WhilePaused): Promise<void> {
+    const rotation = this.#rotateIfDue(whilePaused);
+    // `close()` only waits for it. The caller gets a failure.
+    this.#lastRotation = rotation.catch(() => undefined);
+    return rotation;
   }
 
   /** Like {@linkcode Database.diskUsage}, but without the reserve file. */
@@ -348,7 +367,7 @@ export class LevelDatabase implements Database {
     }
 
     const { filesId } = this;
-    await this.#runningSwap;
+    await this.#reopening;
     for await (const isIntact of verifyTables(this.#directory.path, tasks)) {
       this.#assertOpen();
       if (filesId !== this.filesId) {
@@ -369,6 +388,7 @@ export class LevelDatabase implements Database {
     }
 
     this.#isClosed = true;
+    await this.#lastRotation;
     await this.#releaseLog();
     const isHealthy = hasSoundFiles(this.recovery.health);
     await this.#level.close();
@@ -380,19 +400,66 @@ export class LevelDatabase implements Database {
     }
   }
 
-  /** Waits for a running swap, and repeats a read that a swap has interrupted. */
+  /** Waits for a swap or a rotation, and repeats a read that one of them has interrupted. */
   #read<T>(read: () => Promise<T>): Promise<T> {
-    if (this.#runningSwap !== undefined) {
-      return this.#runningSwap.then(() => this.#read(read));
+    if (this.#reopening !== undefined) {
+      return this.#reopening.then(() => this.#read(read));
     }
     return read().catch((error: unknown) =>
-      this.#runningSwap === undefined ? this.#fail(error) : this.#read(read),
+      this.#reopening === undefined ? this.#fail(error) : this.#read(read),
     );
   }
 
-  async #reopen(whileClosed: () => Promise<void>): Promise<void> {
+  #delayReads(reopened: Promise<void>): Promise<void> {
+    const resume = () => (this.#reopening = undefined);
+    this.#reopening = reopened.then(resume, resume);
+    return reopened;
+  }
+
+  async #recover(whileClosed: () => Promise<void>): Promise<void> {
+    this.#standIn = undefined;
     await this.#releaseLog();
     await this.recovery.recover(whileClosed).catch((error: unknown) => this.#fail(error));
+    await this.#rotationSchedule?.recordOpen();
+  }
+
+  /** See manifest_rotation.ts. */
+  async #rotateIfDue(whilePaused: WhilePaused): Promise<void> {
+    const { snapshots } = this;
+    const schedule = this.#rotationSchedule;
+    if (!(snapshots instanceof LevelSnapshots) || (await schedule?.isDue()) !== true) {
+      return;
+    }
+    // Reopening would end an open scan, and could fail for good on a nearly full disk.
+    const canReopen = () => this.#openScans.size === 0 && hasSoundFiles(this.recovery.health);
+    if (!canReopen() || !(await snapshots.hasRoom())) {
+      return;
+    }
+
+    schedule?.recordAttempt();
+    // Flush the log while commits go on. Otherwise they would have to wait for its replay.
+    await this.flushLog();
+
+    const standIn = new StandIn();
+    this.#standIn = standIn;
+    const reopen = async () => {
+      await this.#releaseLog();
+      if (this.#standIn === standIn && canReopen()) {
+        await this.#delayReads(this.recovery.reopen()).catch((error) => this.#fail(error));
+        await schedule?.recordOpen();
+      }
+    };
+    try {
+      await snapshots.lend(whilePaused, async (directory) => {
+        await standIn.open(directory);
+        await whilePaused(reopen).finally(() => standIn.close());
+      });
+    } catch (cause) {
+      const message = `Cannot start a new manifest, so the current one keeps growing. ${(cause as Error).message}`;
+      throw new DndError("storage-failed", message, { cause });
+    } finally {
+      this.#standIn = undefined;
+    }
   }
 
   async #completeSwap(): Promise<void> {

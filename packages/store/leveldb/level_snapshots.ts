@@ -12,6 +12,7 @@ import type {
   DatabaseSnapshots,
   SnapshotFiles,
   StagedFiles,
+  WhilePaused,
 } from "../database.ts";
 import { directorySize } from "../directory/directory_size.ts";
 import {
@@ -37,6 +38,9 @@ const NO_HARD_LINK_CODES = ["EXDEV", "EPERM", "ENOTSUP", "ENOSYS"];
 /** Room for the copies of two logs, and for what compactions write until the next check. */
 const MIN_FREE_WRITE_BUFFERS = 4;
 
+/** Only LevelDB opens a snapshot that is lent, and it has no use for the digests. */
+const NO_DIGEST_CACHE = new Uint8Array();
+
 interface Source extends Pick<Database, "witness" | "availableBytes" | "flushLog"> {
   recovery: DatabaseRecovery;
   readonly estimatedBytes: number;
@@ -47,6 +51,8 @@ export class LevelSnapshots implements DatabaseSnapshots {
   readonly #database: Source;
   readonly #path: string;
   readonly #sizes: Sizes;
+  /** Snapshots are created one at a time, so that none links files during a rotation. */
+  #lastCreation: Promise<unknown> = Promise.resolve();
 
   constructor(database: Source, path: string, sizes: Sizes) {
     this.#database = database;
@@ -85,7 +91,11 @@ export class LevelSnapshots implements DatabaseSnapshots {
     };
   }
 
-  async write(directory: string, pause: CommitPause, pacer: Pacer): Promise<void> {
+  async write(
+    directory: string,
+    pause: CommitPause,
+    { pacer, verifyRows }: { pacer: Pacer; verifyRows: () => Promise<void> },
+  ): Promise<void> {
     if (resolveLinks(directory).startsWith(this.#path + sep)) {
       throw invalidArgument(
         `Cannot take a snapshot in ${directory}, which is inside the store. Name a directory beside it`,
@@ -96,12 +106,13 @@ export class LevelSnapshots implements DatabaseSnapshots {
       for (const name of await listByNumber(directory, ".ldb")) {
         await readVerified(directory, name, ring, pacer);
       }
+      await verifyRows();
     });
   }
 
   writeTemporary(pause: CommitPause): Promise<SnapshotFiles> {
     const { filesId } = this.#database;
-    const directory = join(this.#path, SNAPSHOTS_DIRECTORY, randomUUID());
+    const directory = this.#newTemporaryPath();
     const ring = new BufferRing(2);
     const take = (name: string, pacer: Pacer) =>
       readVerified(directory, name, ring, pacer)
@@ -116,18 +127,52 @@ export class LevelSnapshots implements DatabaseSnapshots {
     }));
   }
 
+  /** Lends a temporary snapshot to `use`, which may reopen the database. Other snapshots wait. */
+  lend(whilePaused: WhilePaused, use: (directory: string) => Promise<void>): Promise<void> {
+    const { filesId } = this.#database;
+    const directory = this.#newTemporaryPath();
+    const pause: CommitPause = (run) => whilePaused(() => run(NO_DIGEST_CACHE));
+
+    return this.#inTurn(async () => {
+      try {
+        await claimDirectory(directory);
+        await this.#writeFiles(directory, pause);
+        await use(directory);
+      } catch (error) {
+        await this.#fail(error, filesId);
+      } finally {
+        await remove(directory);
+      }
+    });
+  }
+
+  #newTemporaryPath(): string {
+    return join(this.#path, SNAPSHOTS_DIRECTORY, randomUUID());
+  }
+
+  #inTurn(run: () => Promise<void>): Promise<void> {
+    const turn = this.#lastCreation.then(run);
+    // The caller gets a failure, which must not fail the later turns too.
+    this.#lastCreation = turn.catch(() => undefined);
+    return turn;
+  }
+
+  #writeFiles(directory: string, pause: CommitPause): Promise<void> {
+    return writeSnapshot(this.#path, directory, (measureLogs) =>
+      pause(async (digestCache) => {
+        await measureLogs();
+        return { position: this.#database.witness.position, digestCache };
+      }),
+    );
+  }
+
   /** Writes a snapshot and calls `finish`. If either fails, the directory is removed. */
   async #create<T>(directory: string, pause: CommitPause, finish: () => Promise<T>): Promise<T> {
-    const { witness, filesId } = this.#database;
+    const { filesId } = this.#database;
     await claimDirectory(directory).catch((error: unknown) => this.#fail(error, filesId));
 
     try {
-      await writeSnapshot(this.#path, directory, (measureLogs) =>
-        pause(async (digestCache) => {
-          await measureLogs();
-          return { position: witness.position, digestCache };
-        }),
-      );
+      await this.#inTurn(() => this.#writeFiles(directory, pause));
       return await finish();
     } catch (error) {
       await remove(directory);

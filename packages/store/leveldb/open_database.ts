@@ -16,10 +16,12 @@ import { type DatabaseOptions, LevelDatabase } from "./level_database.ts";
 import { type Sizes, sizesFor } from "./sizes.ts";
 
 export type { Level };
-export { isSnapshotFile, verifySnapshotFile } from "./snapshot_files.ts";
+export { isSnapshotFile, salvageSnapshotFile } from "./snapshot_files.ts";
 
 interface OpenOptions extends Pick<DatabaseOptions, "expectedSnapshot"> {
   sync?: boolean;
+  /** A store that is being restored is given up if it runs out of space, so it needs no reserve. */
+  hasReserve?: boolean;
   witness?: WitnessStorage;
   snapshots?: DatabaseSnapshots | undefined;
 }
@@ -30,7 +32,7 @@ interface OpenOptions extends Pick<DatabaseOptions, "expectedSnapshot"> {
  */
 export async function openDatabase(
   location: string | Level | undefined,
-  { sync = true, witness, snapshots, expectedSnapshot }: OpenOptions,
+  { sync = true, witness, snapshots, expectedSnapshot, hasReserve = true }: OpenOptions,
 ): Promise<Database> {
   if (location === undefined) {
     await removeAbandonedDirectories(tmpdir());
@@ -60,8 +62,7 @@ export async function openDatabase(
   return openOrCleanUp(level, {
     location: { type: "directory", directory },
     sync,
-    // A snapshot that runs out of space is given up, so it needs no reserve.
-    sizes: expectedSnapshot === undefined ? sizes : { ...sizes, maxReserveBytes: 0 },
+    sizes: hasReserve ? sizes : { ...sizes, maxReserveBytes: 0 },
     expectedSnapshot,
   });
 }

@@ -43,6 +43,20 @@ export class Digests {
     return buckets.slice(firstBucket, firstBucket + BUCKETS_PER_PARTITION);
   }
 
+  /** Returns the buckets in which two sets differ. See {@linkcode bucketsOf} for the option. */
+  differingBuckets(other: Digests, { valuesOnly }: { valuesOnly?: boolean } = {}): Set<number> {
+    const differing = new Set<number>();
+    for (let bucket = 0; bucket < BUCKET_COUNT; bucket++) {
+      if (
+        this.#valueBuckets[bucket] !== other.#valueBuckets[bucket] ||
+        (valuesOnly !== true && this.#buckets[bucket] !== other.#buckets[bucket])
+      ) {
+        differing.add(bucket);
+      }
+    }
+    return differing;
+  }
+
   add(entry: Entry | EntryHeader): void {
     this.#toggle(entry);
     this.counts[kindOf(entry)]++;

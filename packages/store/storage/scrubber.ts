@@ -26,13 +26,12 @@ import { repairKey } from "./key_repair.ts";
 import type { RecordReader } from "./record_reader.ts";
 import { type DecodedRow, RowComparison, type SavedComparison } from "./row_comparison.ts";
 import {
-  decodeIndexRow,
+  decodeRow,
   decodeRows,
-  decodeValueRow,
   indexRow,
-  isIndexRow,
   type KeyChange,
   keyOfRow,
+  rowCountOf,
   VALUE_AND_INDEX_RANGE,
   valueRow,
 } from "./row_layout.ts";
@@ -250,9 +249,7 @@ export class Scrubber {
     const addPage = (rows: DecodedRow[], end: string) =>
       this.#options.writer.betweenCommits(async () => comparison.addPage(rows, end));
 
-    // A value has two rows, and a tombstone has one.
-    const { values, internal, tombstones } = this.#options.keyCounter.counts;
-    const expectedRows = 2 * (values + internal) + tombstones;
+    const expectedRows = rowCountOf(this.#options.keyCounter.counts);
     const remainingRows = expectedRows - comparison.rowCount;
     const task = this.#options.tasks.start("scrub", Math.max(remainingRows, 0));
     try {
@@ -284,10 +281,10 @@ export class Scrubber {
     const intact: DecodedRow[] = [];
     const repairs: Promise<void>[] = [];
 
-    for (const [name, content] of rows) {
-      const isIndex = isIndexRow(name);
-      const record = isIndex ? decodeIndexRow(content) : decodeValueRow(content);
-      if (record === undefined || name !== (isIndex ? indexRow : valueRow)(record.key)) {
+    for (const row of rows) {
+      const [name] = row;
+      const { kind, record } = decodeRow(row);
+      if (kind === "corrupted") {
         repairs.push(reader.repairRow(name, record));
       } else if (hasExpiredEarly(record, clock)) {
         repairs.push(this.#purgeEarlyTombstone(record));

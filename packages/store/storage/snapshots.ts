@@ -1,9 +1,11 @@
-// Takes snapshots between two commits, and limits those that are being streamed to a reader.
+// Takes snapshots between two commits, checks their rows (row_check.ts), and limits those that are
+// being streamed to a reader.
 //
 // A snapshot keeps tables on disk that compactions have since replaced, so an abandoned one would
 // slowly fill the disk. The store therefore revokes a stream instead of trusting its reader.
 import { DndError, invalidArgument } from "@dnd/api";
 import { type Pacer, performance } from "@dnd/async";
+import { BUCKETS_PER_PARTITION } from "@dnd/protocol";
 import type {
   CommitPause,
   Database,
@@ -16,6 +18,8 @@ import { closedError } from "../store_error.ts";
 import type { DigestTracker } from "./digest_tracker.ts";
 import type { Digests } from "./digests.ts";
 import type { GroupCommit } from "./group_commit.ts";
+import type { RecordReader } from "./record_reader.ts";
+import { RowCheck } from "./row_check.ts";
 
 const MAX_STREAMS = 3;
 const MAX_SILENCE_MS = 60_000;
@@ -28,8 +32,9 @@ export interface SnapshotStream {
   /** For how long commits were paused. */
   readonly pauseMs: number;
   /**
-   * Yields each file once it is verified. Throws if it is damaged, or the stream was revoked. Its
-   * content is overwritten when the file after next is requested.
+   * Yields each file once its blocks are verified. Its content is overwritten when the file after
+   * next is requested. The rows are known to be intact only when the iteration ends normally.
+   * Throws after damage, or if the stream was revoked.
    */
   readonly files: AsyncIterable<{ name: string; content: Buffer }>;
   /** Aborts when the stream is closed or revoked. */
@@ -39,18 +44,35 @@ export interface SnapshotStream {
   close(): Promise<void>;
 }
 
+/** Options for `VersionedMap.streamSnapshot`. */
+export interface SnapshotStreamOptions {
+  /** Turn it off only if the receiver checks the rows, as `receiveSnapshot` does. Default: true. */
+  checksRows?: boolean;
+}
+
+/** A snapshot that is being taken. Its pause of the commits fills in all fields but the epoch. */
+interface Capture {
+  readonly epoch: number;
+  keyCount: number;
+  pauseMs: number;
+  rowCheck?: RowCheck | undefined;
+}
+
 interface Lease {
   readonly files: Promise<SnapshotFiles>;
-  readonly epoch: number;
+  readonly capture: Capture;
   readonly revocation: AbortController;
   activeAt: number;
 }
 
 interface SnapshotsOptions {
   database: Database;
+  reader: RecordReader;
   writer: GroupCommit;
   digestTracker: DigestTracker;
   pacer: Pacer;
+  /** Called if partitions have lost rows, and no corrupted row shows which keys are affected. */
+  onLoss: (partitions: Set<number>) => void;
 }
 
 export class Snapshots {
@@ -64,11 +86,17 @@ export class Snapshots {
   /** See `VersionedMap.snapshot`. */
   async write(directory: string): Promise<void> {
     await this.#options.digestTracker.ready;
-    await this.#engine.write(directory, this.#preparePause(), this.#options.pacer);
+    const { capture, pause } = this.#prepare({ checksRows: true });
+    const verifyRows = () => this.#verifyRows(capture);
+    try {
+      await this.#engine.write(directory, pause, { pacer: this.#options.pacer, verifyRows });
+    } finally {
+      await capture.rowCheck?.close();
+    }
   }
 
   /** See `VersionedMap.streamSnapshot`. */
-  async stream(): Promise<SnapshotStream> {
+  async stream({ checksRows = true }: SnapshotStreamOptions): Promise<SnapshotStream> {
     if (!(await this.#engine.hasRoom())) {
       throw lowSpaceError();
     }
@@ -77,21 +105,23 @@ export class Snapshots {
       throw new DndError("too-many-requests", message);
     }
 
-    const figures = { keyCount: 0, pauseMs: 0 };
+    const { capture, pause } = this.#prepare({ checksRows });
     const lease: Lease = {
-      files: this.#engine.writeTemporary(this.#preparePause(figures)),
-      epoch: this.#options.digestTracker.epoch,
+      files: this.#engine.writeTemporary(pause),
+      capture,
       revocation: new AbortController(),
       activeAt: performance.now(),
     };
     this.#leases.add(lease);
-    const files = await lease.files.catch((error: unknown) => {
+    const files = await lease.files.catch(async (error: unknown) => {
       this.#leases.delete(lease);
+      await capture.rowCheck?.close();
       throw error;
     });
 
     return {
-      ...figures,
+      keyCount: capture.keyCount,
+      pauseMs: capture.pauseMs,
       bytes: files.bytes,
       files: this.#read(files, lease),
       signal: lease.revocation.signal,
@@ -108,7 +138,7 @@ export class Snapshots {
   /** Revokes streams after data loss, reader inactivity or low disk space. Call it periodically. */
   async enforceLimits(): Promise<void> {
     for (const lease of this.#leases) {
-      if (lease.epoch !== this.#options.digestTracker.epoch) {
+      if (lease.capture.epoch !== this.#options.digestTracker.epoch) {
         await this.#revoke(lease, recoveringError());
       } else if (performance.now() - lease.activeAt > MAX_SILENCE_MS) {
         const message = `The snapshot was not read for ${MAX_SILENCE_MS / 1000} s. Read it faster`;
@@ -138,23 +168,50 @@ export class Snapshots {
   }
 
   /**
-   * Returns a function that pauses commits for a snapshot. It fails if the epoch has changed since
+   * Returns the function that pauses commits for a snapshot. It fails if the epoch has changed since
    * this call, because a recovery or a swap may have replaced the files that were linked.
    */
-  #preparePause(figures = { keyCount: 0, pauseMs: 0 }): CommitPause {
-    const { writer, digestTracker } = this.#options;
-    const { epoch } = digestTracker;
-    this.#requireDigests(epoch);
+  #prepare({ checksRows }: { checksRows: boolean }): { capture: Capture; pause: CommitPause } {
+    const { database, writer, digestTracker, pacer } = this.#options;
+    const capture: Capture = { epoch: digestTracker.epoch, keyCount: 0, pauseMs: 0 };
+    this.#requireDigests(capture.epoch);
 
-    return (run) =>
+    const pause: CommitPause = (run) =>
       writer.whilePaused(async () => {
         const startedAt = performance.now();
-        const digests = this.#requireDigests(epoch);
-        const result = await run(digests.serialize());
-        figures.keyCount = digests.counts.values;
-        figures.pauseMs = performance.now() - startedAt;
+        const digests = this.#requireDigests(capture.epoch);
+        const digestCache = digests.serialize();
+        const result = await run(digestCache);
+
+        capture.rowCheck = checksRows ? new RowCheck(database, digestCache, pacer) : undefined;
+        capture.keyCount = digests.counts.values;
+        capture.pauseMs = performance.now() - startedAt;
         return result;
       });
+    return { capture, pause };
+  }
+
+  /** Completes the check of a snapshot's rows. After damage, starts the repair and throws. */
+  async #verifyRows({ rowCheck, epoch }: Capture, onProgress?: () => void): Promise<void> {
+    const { reader, onLoss } = this.#options;
+    const damage = await rowCheck?.finish(onProgress);
+    // Any repair advances the epoch. The damage may then be gone, and is not reported again.
+    this.#requireDigests(epoch);
+    if (damage === undefined) {
+      return;
+    }
+
+    const { corruptedRows, indexBuckets, valueBuckets } = damage;
+    if (corruptedRows.length > 0) {
+      await Promise.all(corruptedRows.map(({ name, record }) => reader.repairRow(name, record)));
+    } else {
+      const buckets = [...indexBuckets, ...valueBuckets];
+      onLoss(new Set(buckets.map((bucket) => Math.floor(bucket / BUCKETS_PER_PARTITION))));
+    }
+    throw new DndError(
+      "storage-failed",
+      "Cannot take a snapshot: a row is damaged. Try again once the store has repaired itself",
+    );
   }
 
   #requireDigests(epoch: number): Digests {
@@ -170,21 +227,45 @@ export class Snapshots {
     return digests;
   }
 
-  async *#read(files: SnapshotFiles, { revocation, epoch }: Lease): SnapshotStream["files"] {
-    for (const name of files.names) {
-      // If the stream was revoked, throw the reason. Revoking deletes the files, so the reader
-      // would otherwise see only a missing file.
-      const content = await files
-        .take(name, this.#options.pacer)
-        .finally(() => revocation.signal.throwIfAborted());
-      this.#requireDigests(epoch);
-      yield { name, content };
+  /**
+   * The check of the rows keeps step with the files. If it ran before or after them, the reader of
+   * a large store would hear nothing for minutes.
+   */
+  async *#read(files: SnapshotFiles, lease: Lease): SnapshotStream["files"] {
+    const { capture, revocation } = lease;
+    const onProgress = () => {
+      revocation.signal.throwIfAborted();
+      // The reader is waiting for the check, so its silence does not count.
+      lease.activeAt = performance.now();
+    };
+
+    let bytes = 0;
+    try {
+      for (const name of files.names) {
+        const content = await files.take(name, this.#options.pacer);
+        revocation.signal.throwIfAborted();
+        this.#requireDigests(capture.epoch);
+
+        bytes += content.length;
+        const checked = capture.rowCheck?.advanceTo(bytes / files.bytes, onProgress);
+        // A failure is thrown below, unless the reader has gone.
+        checked?.catch(() => undefined);
+        yield { name, content };
+        await checked;
+      }
+      await this.#verifyRows(capture, onProgress);
+    } catch (error) {
+      // Revoking a stream deletes its files. Throw the reason, which says more than a missing file.
+      revocation.signal.throwIfAborted();
+      throw error;
     }
   }
 
   async #revoke(lease: Lease, reason: DndError): Promise<void> {
     lease.revocation.abort(reason);
-    await (await lease.files).remove();
+    const files = await lease.files;
+    await lease.capture.rowCheck?.close();
+    await files.remove();
     this.#leases.delete(lease);
   }
 }

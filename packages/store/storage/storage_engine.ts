@@ -131,7 +131,16 @@ export class StorageEngine {
       database,
       digestTracker: this.digestTracker,
     });
-    this.snapshots = new Snapshots({ ...shared, database, digestTracker: this.digestTracker });
+    this.snapshots = new Snapshots({
+      ...shared,
+      database,
+      reader: this.reader,
+      digestTracker: this.digestTracker,
+      onLoss: (partitions) => {
+        this.#discardDerivedState({ cause: "loss" });
+        partitions.forEach((partition) => events.emit("corruption", partition));
+      },
+    });
     this.#scrubber = new Scrubber(database, {
       ...shared,
       reader: this.reader,
@@ -181,9 +190,7 @@ export class StorageEngine {
         this.#startJob("purge", () => this.#collectGarbage("purge"));
       });
       this.#startJob("scrub", () => this.#scrubInBackground());
-      this.#startJob("compaction", () =>
-        this.#runTask("compaction", () => this.database.reclaimSpace(this.#work)),
-      );
+      this.#startJob("compaction", () => this.#runTask("compaction", () => this.#reclaimSpace()));
     }, MAINTENANCE_INTERVAL_MS);
     this.#maintenanceTimer.unref();
   }
@@ -239,6 +246,12 @@ export class StorageEngine {
     if (!(await this.database.areRecentWritesIntact())) {
       await this.writer.flush();
     }
+  }
+
+  /** Both steps are one job, because reopening the database would interrupt a compaction. */
+  async #reclaimSpace(): Promise<void> {
+    await this.database.rotateManifestIfDue((run) => this.writer.whilePaused(run));
+    await this.database.reclaimSpace(this.#work);
   }
 
   /** Starts a periodic job, unless its previous run is still going on. */

@@ -129,6 +129,11 @@ export class SimulatedDisk implements Level {
     }
   }
 
+  /** Like a compaction, gives rotted rows valid blocks. Only their own checksums still fail. */
+  compact(): void {
+    this.#rows.forEach((content) => rottenContents.delete(content));
+  }
+
   /**
    * Brings back the rows of the last value that a key had, as when LevelDB loses the rows that have
    * replaced them. The store notices only with `loseCommitRecord` or `corrupt`, or if they differ.

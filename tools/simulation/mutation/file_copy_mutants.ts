@@ -138,6 +138,24 @@ export const FILE_COPY_MUTANTS: Record<string, Mutant> = {
   },
 
   // What is installed
+  "files: a snapshot with a damaged row is installed": {
+    file: "store/staged_store.ts",
+    original: 'throw damagedError("a row is corrupted or missing");',
+    replacement: "",
+    caughtBy: "files-compacted-rot",
+  },
+  "files: a snapshot with a damaged row is saved": {
+    file: "store/storage/snapshots.ts",
+    original: "await this.#verifyRows(capture, onProgress);",
+    replacement: "",
+    caughtBy: "backup-compacted-rot",
+  },
+  "files: a damaged row that a snapshot finds is not repaired": {
+    file: "store/storage/snapshots.ts",
+    original: "corruptedRows.map(({ name, record }) => reader.repairRow(name, record))",
+    replacement: "[]",
+    caughtBy: "backup-compacted-rot",
+  },
   "files: other nodes' partitions are installed": {
     file: "store/staged_store.ts",
     original: "!partitions.has(partition) &&",
@@ -289,7 +307,7 @@ export const FILE_COPY_MUTANTS: Record<string, Mutant> = {
   },
   "files: reads do not wait for a swap": {
     file: "store/leveldb/level_database.ts",
-    original: "this.#runningSwap = reopened.then(endSwap, endSwap);",
+    original: "this.#reopening = reopened.then(resume, resume);",
     replacement: "",
     caughtBy: "install-delays-requests",
   },

@@ -313,6 +313,10 @@ export class Nemesis {
       if (keys.length > 0) {
         disk.corrupt(pick(keys), pick(["value", "index"]));
       }
+      // A compaction hides the rot from the checksums of a snapshot's files.
+      if (count % 2 === 1) {
+        disk.compact();
+      }
 
       // Corruption that stays unnoticed would add up with the next fault, which may destroy a disk.
       disk.shouldFailRead = () => false;

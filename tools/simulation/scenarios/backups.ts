@@ -47,6 +47,23 @@ export const BACKUP_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    id: "backup-compacted-rot",
+    title: "fails a snapshot with a row that has rotted in a valid block, and repairs the row",
+    size: 3,
+    copyMethod: "files",
+    async run(cluster, [node]) {
+      await put(node, { key: KEY, w: "all" });
+      await sleep(5 * SECOND_MS);
+      node.disk.corrupt(KEY);
+      node.disk.compact();
+
+      await assertFails(readSnapshot(node), "storage-failed");
+      await assertBecomesHealthy(cluster.nodes);
+      await assertBacksUp(node, VALUE);
+      await readSnapshot(node);
+    },
+  },
+  {
     id: "backup-long-sessions",
     title: "pulls from a second peer for a backup, however long the first session has taken",
     size: 5,
@@ -285,6 +302,18 @@ async function backUp(node: SimulatedNode, timeoutMs = PULL_TIMEOUT_MS): Promise
   // Disable the scope, or its promise hooks would slow down all later simulations.
   await pull.finally(() => backupScope.disable());
   return sync.checkCoverage();
+}
+
+async function readSnapshot({ map }: SimulatedNode): Promise<void> {
+  const snapshot = await map.streamSnapshot();
+  const files = snapshot.files[Symbol.asyncIterator]();
+  try {
+    while ((await files.next()).done !== true) {
+      snapshot.keepAlive();
+    }
+  } finally {
+    await snapshot.close();
+  }
 }
 
 async function assertBacksUp(node: SimulatedNode, value: string | undefined): Promise<void> {

@@ -193,6 +193,33 @@ export const FILE_COPY_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    id: "files-compacted-rot",
+    title:
+      "keeps a key that has rotted in a valid block of the source, when its other replica leaves",
+    ...TWO_NODES,
+    async run(cluster, [source, other]) {
+      await put(source, { key: KEY, w: "all" });
+      await seedKeys(cluster, KEY_COUNT);
+      other.snapshotBytes = 0;
+      source.onSnapshotStep = (step) => {
+        if (step === "link") {
+          source.disk.corrupt(KEY);
+          source.disk.compact();
+        }
+      };
+
+      const receiver = cluster.addNode();
+      await receiver.start();
+      await awaitThat("the file copy ends", () => receiver.snapshotResults.length > 0);
+      await cluster.decommission(other);
+
+      invariant(!cluster.nodes.includes(other), "The other replica has not left");
+      const entry = await receiver.map.reader.read(KEY, "entry");
+      invariant(entry?.value !== undefined, "The key is lost");
+      await assertResult(receiver, /damaged/);
+    },
+  },
+  {
     id: "files-repeated-rpcs",
     title: "takes one snapshot, and sends all of it, although each RPC runs twice",
     ...TWO_NODES,

@@ -1,31 +1,33 @@
-import { createReadStream } from "node:fs";
+import { createReadStream, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import process from "node:process";
 import { Readable } from "node:stream";
 import { finished } from "node:stream/promises";
-import { type ConsistencyLevel, hasCode, invalidArgument } from "@dnd/api";
+import { type ConsistencyLevel, invalidArgument } from "@dnd/api";
 import { downloadSnapshot } from "@dnd/client";
 import { PARTITION_COUNT } from "@dnd/protocol";
 import { type Command, Option } from "commander";
 import { type Archive, openArchive } from "../../snapshot/archive.ts";
-import { assignPartitions } from "../../snapshot/metadata.ts";
-import {
-  explainFullDisk,
-  fullDiskError,
-  undoUnlessCompleted,
-  writeBackup,
-} from "../atomic_file.ts";
+import { fullDiskError, isFullStore } from "../../snapshot/full_disk.ts";
+import type { RestoreResult } from "../../snapshot/restore.ts";
+import { describeConflicts, missingPartitions, rankSnapshots } from "../../snapshot/selection.ts";
+import { undoUnlessCompleted, writeBackup } from "../atomic_file.ts";
 import {
   addClientCommand,
   type ClientFlags,
   consistencyOption,
   toClientOptions,
 } from "../client_options.ts";
-import { formatCount, print, printJson, printTable } from "../output.ts";
+import { formatCount, print, printJson, printTable, printWarning } from "../output.ts";
 import { Progress } from "../progress.ts";
 
 /** A node responds only once it has caught up, for which a large one may have to scan its index. */
 const SAVE_TIMEOUT_MS = 600_000;
 const READ_BYTES = 1024 * 1024;
+
+/** `--json` reports every lost key. The text output stops after this many. */
+const MAX_PRINTED_KEYS = 20;
 
 /** Registers `dnd snapshot save`, `inspect` and `restore`. */
 export function register(program: Command): void {
@@ -46,7 +48,9 @@ export function register(program: Command): void {
   snapshot
     .command("inspect <files...>")
     .summary("verify and describe snapshots")
-    .description("verify snapshots offline, and print what they cover; - is standard input")
+    .description(
+      "verify snapshots offline in the temporary directory, and print what they cover; - is standard input",
+    )
     .option("--json", "print machine-readable JSON")
     .addHelpText("after", "\nExample: dnd snapshot inspect backup.tar")
     .action(inspect);
@@ -62,6 +66,7 @@ export function register(program: Command): void {
         .env("DND_DATA_DIR")
         .makeOptionMandatory(),
     )
+    .option("--partial", "restore what is intact, and report the missing partitions and keys")
     .option("--json", "print machine-readable JSON")
     .addHelpText("after", "\nExample: dnd snapshot restore backup.tar --data-dir /var/lib/dnd")
     .action(restore);
@@ -89,10 +94,10 @@ async function save(
       }
     }
 
-    // The node has verified the blocks of the tables, so the checksums of the files are enough.
+    // The node has verified the blocks and the rows, so the checksums of the files are enough.
     const archive = await openArchive(download(), "the snapshot");
     progress.total = archive.metadata.bytes;
-    await finished(Readable.from(archive.files).resume());
+    await finished(Readable.from(archive.readFiles()).resume());
     return archive.metadata;
   }).finally(() => progress.clear());
 
@@ -107,14 +112,13 @@ async function save(
 }
 
 async function inspect(files: string[], flags: { json?: true }): Promise<void> {
-  const { verifyArchive } = await import("../../snapshot/restore.ts");
   const archives = await withArchives(files, async (opened) => {
-    for (const archive of opened) {
-      await verifyArchive(archive);
-    }
+    await verifyAll(opened);
     return opened;
   });
-  const { missingCount } = assignPartitions(archives);
+  const ranked = rankSnapshots(archives);
+  const missingCount = missingPartitions(ranked).length;
+  describeConflicts(ranked).forEach((warning) => printWarning({ warning }));
   const coveredPartitions = PARTITION_COUNT - missingCount;
 
   if (flags.json) {
@@ -144,9 +148,27 @@ async function inspect(files: string[], flags: { json?: true }): Promise<void> {
   );
 }
 
+async function verifyAll(archives: Archive[]): Promise<void> {
+  const { verifyArchive } = await import("../../snapshot/restore.ts");
+  const scratch = mkdtempSync(join(tmpdir(), "dnd-inspect-"));
+  // LevelDB may still be creating files when a signal arrives, so the removal needs retries.
+  const removeScratch = () => rmSync(scratch, { recursive: true, force: true, maxRetries: 5 });
+
+  try {
+    await undoUnlessCompleted(async () => {
+      for (const archive of archives) {
+        await verifyArchive(archive, join(scratch, "map"));
+      }
+    }, removeScratch);
+  } catch (error) {
+    throw isFullStore(error) ? fullDiskError(tmpdir(), "set TMPDIR to a larger disk") : error;
+  }
+  removeScratch();
+}
+
 async function restore(
   files: string[],
-  { dataDir, json }: { dataDir: string; json?: true },
+  { dataDir, partial = false, json }: { dataDir: string; partial?: boolean; json?: true },
 ): Promise<void> {
   const { DataDirectory } = await import("../../core/data_directory.ts");
   const { restoreArchives } = await import("../../snapshot/restore.ts");
@@ -154,15 +176,14 @@ async function restore(
   const result = await withArchives(files, async (archives) => {
     const directory = await DataDirectory.openEmpty(dataDir);
     const progress = new Progress("keys copied");
+    const onCopied = (keyCount: number) => progress.add(keyCount);
     try {
       return await undoUnlessCompleted(
-        () => restoreArchives(archives, directory, (keyCount) => progress.add(keyCount)),
+        () => restoreArchives(archives, directory, { partial, onCopied }),
         () => directory.clear(),
       );
     } catch (error) {
-      throw hasCode(error, "storage-full")
-        ? fullDiskError(dataDir)
-        : explainFullDisk(error, dataDir);
+      throw isFullStore(error) ? fullDiskError(dataDir) : error;
     } finally {
       progress.clear();
       directory.unlock();
@@ -173,10 +194,47 @@ async function restore(
     await printJson(result);
     return;
   }
+  describeLosses(result).forEach((warning) => printWarning({ warning }));
   await print(
     `Restored ${formatCount(result.keys, "key")} from ${result.time}, as the new cluster ${result.clusterId}\n` +
       `Start its first node as this user, with --data-dir ${dataDir} --cluster ${result.cluster}, and the others with empty directories\n`,
   );
+}
+
+function describeLosses(result: RestoreResult): string[] {
+  const { missingPartitions: missing, damagedPartitions: damaged, lostKeys } = result;
+  const lines = [...result.warnings];
+
+  if (missing.length > 0) {
+    lines.push(
+      `All keys of ${missing.length} of ${PARTITION_COUNT} partitions are missing: ${formatRanges(missing)}`,
+    );
+  }
+  if (damaged.length > 0) {
+    lines.push(`Unknown keys may be missing from these partitions: ${formatRanges(damaged)}`);
+  }
+  if (lostKeys.length > 0) {
+    const printed = lostKeys.slice(0, MAX_PRINTED_KEYS).map((key) => JSON.stringify(key));
+    const rest = lostKeys.length > printed.length ? ", and others that --json lists" : "";
+    lines.push(
+      `Left out ${formatCount(lostKeys.length, "damaged key")}: ${printed.join(", ")}${rest}`,
+    );
+  }
+  return lines;
+}
+
+/** Formats numbers as in `1-3, 7`. */
+function formatRanges(numbers: number[]): string {
+  const ranges: { first: number; last: number }[] = [];
+  for (const number of numbers.toSorted((a, b) => a - b)) {
+    const previous = ranges.at(-1);
+    if (previous?.last === number - 1) {
+      previous.last = number;
+    } else {
+      ranges.push({ first: number, last: number });
+    }
+  }
+  return ranges.map(({ first, last }) => (first === last ? first : `${first}-${last}`)).join(", ");
 }
 
 /** Opens snapshot files, and shows how much of them has been read while `use` runs. */

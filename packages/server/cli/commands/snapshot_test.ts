@@ -7,17 +7,32 @@ import {
   readdirSync,
   readFileSync,
   statSync,
+  truncateSync,
   writeFileSync,
 } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Readable } from "node:stream";
+import { partitionOf } from "@dnd/protocol";
+import { isSnapshotFile } from "@dnd/store";
 import { expect } from "chai";
+import { ClassicLevel } from "classic-level";
 import { GENEROUS_TIMEOUT, waitUntil } from "../../_test_utils.ts";
+import { restorePath } from "../../core/data_directory.ts";
 import { createNode } from "../../node/create_node.ts";
 import type { DndNode } from "../../node/dnd_node.ts";
 import { openArchive, writeArchive } from "../../snapshot/archive.ts";
+import type { SnapshotMetadata } from "../../snapshot/metadata.ts";
+import type { RestoreResult } from "../../snapshot/restore.ts";
 import { runDnd, runInProcess, spawnDnd, useTemporaryDirectory } from "../_test_utils.ts";
+
+const LATER = "2199-01-01T00:00:00.000Z";
+
+async function compactLevel(directory: string): Promise<void> {
+  await using level = new ClassicLevel(directory);
+  await level.del("e/unused");
+  await level.compactRange("", "~");
+}
 
 describe("dnd snapshot", () => {
   const root = useTemporaryDirectory();
@@ -94,16 +109,126 @@ describe("dnd snapshot", () => {
     expect(readdirSync(dataDir)).to.deep.equal([]);
   });
 
-  it("writes no file outside the store", async () => {
-    const { metadata } = await openArchive(Readable.from([readFileSync(file)]), file);
-    const files = Readable.from([{ name: "../../../escaped", content: Buffer.alloc(1) }]);
-    const forged = join(scratch, "forged.tar");
-    await writeFile(forged, writeArchive({ ...metadata, bytes: 1 }, files));
+  for (const name of ["../../../escaped", "/etc/passwd", "lost/000003.log", "dnd.lock"]) {
+    it(`refuses a file named ${name}, and writes nothing`, async () => {
+      const { metadata } = await openArchive(Readable.from([readFileSync(file)]), file);
+      const files = Readable.from([{ name, content: Buffer.alloc(1) }]);
+      const forged = join(scratch, "forged.tar");
+      await writeFile(forged, writeArchive({ ...metadata, bytes: 1 }, files));
 
-    const { stderr } = await runInProcess(`snapshot restore ${forged} --data-dir ${dataDir}`);
+      const { stderr } = await runInProcess(`snapshot restore ${forged} --data-dir ${dataDir}`);
 
-    expect(stderr).to.include("is no part of a store");
-    expect(readdirSync(scratch)).to.deep.equal(["forged.tar"]);
+      expect(stderr).to.include("is no part of a store");
+      expect(readdirSync(scratch)).to.deep.equal(["forged.tar"]);
+    });
+  }
+
+  /** Copies the snapshot with other metadata. */
+  async function relabel(name: string, changes: Partial<SnapshotMetadata>): Promise<string> {
+    const { metadata, readFiles } = await openArchive(Readable.from([readFileSync(file)]), file);
+    await writeFile(join(scratch, name), writeArchive({ ...metadata, ...changes }, readFiles()));
+    return join(scratch, name);
+  }
+
+  async function restorePartially(...files: string[]): Promise<RestoreResult> {
+    const flags = ["--data-dir", dataDir, "--partial", "--json"];
+    const { exitCode, stdout, stderr } = await runDnd("snapshot", "restore", ...files, ...flags);
+    expect(exitCode, stderr).to.equal(0);
+    return JSON.parse(stdout) as RestoreResult;
+  }
+
+  it("refuses to choose between a quorum snapshot and a later rescue", async () => {
+    const rescue = await relabel("rescue.tar", { consistency: "one", time: LATER });
+
+    for (const flags of ["", " --partial"]) {
+      const command = `snapshot restore ${file} ${rescue} --data-dir ${dataDir}${flags}`;
+      expect((await runInProcess(command)).stderr).to.match(/Cannot choose.*Leave out/);
+    }
+    expect((await runDnd("snapshot", "inspect", file, rescue)).stderr).to.include("may lack");
+  });
+
+  it("restores the partitions that it has with --partial, and reports the others", async () => {
+    const part = await relabel("part.tar", { partitions: [partitionOf("user/1")] });
+    const refusal = await runInProcess(`snapshot restore ${part} --data-dir ${dataDir}`);
+
+    const { keys, missingPartitions } = await restorePartially(part);
+
+    expect(refusal.stderr).to.include("--partial");
+    expect([keys, missingPartitions.length]).to.deep.equal([1, 1023]);
+    await using restored = await createNode({ dataDir });
+    await restored.ready(GENEROUS_TIMEOUT);
+    expect(await restored.get("user/1")).to.equal("Jack");
+  });
+
+  it("falls back to an older file with --partial if a later one is truncated", async () => {
+    const truncated = await relabel("truncated.tar", { time: LATER });
+    truncateSync(truncated, 100_000);
+
+    const { keys, warnings } = await restorePartially(truncated, file);
+
+    expect(keys).to.equal(22);
+    expect(warnings.join()).to.include(`Left out ${truncated}`);
+  });
+
+  describe("of a table with a flipped bit", () => {
+    const value = randomBytes(10_000);
+    let damaged: string;
+
+    before(async () => {
+      const source = join(root(), "tables");
+      const first = await createNode({ dataDir: source });
+      for (const key of ["a", "victim", "z"]) {
+        await first.put(key, key === "victim" ? value : randomBytes(10_000));
+      }
+      await first.close();
+
+      // The restart turns the log into a table.
+      await using second = await createNode({ dataDir: source, http: {} });
+      await second.ready(GENEROUS_TIMEOUT);
+      const response = await fetch(`http://${second.httpAddress}/snapshot`);
+      const bytes = Buffer.from(await response.arrayBuffer());
+      const offset = bytes.indexOf(value);
+      damaged = join(root(), "damaged.tar");
+      writeFileSync(damaged, bytes.with(offset, bytes.readUInt8(offset) ^ 1));
+    });
+
+    /** Gives the damaged row a valid block, and its file a valid checksum. */
+    async function launder(): Promise<string> {
+      const archive = await openArchive(Readable.from([readFileSync(damaged)]), damaged);
+      const store = mkdtempSync(join(scratch, "store-"));
+      for await (const { name, content } of archive.readFiles({ acceptsDamagedTables: true })) {
+        writeFileSync(join(store, name), content);
+      }
+      await compactLevel(store);
+
+      const files = readdirSync(store)
+        .filter(isSnapshotFile)
+        .map((name) => ({ name, content: readFileSync(join(store, name)) }));
+      const bytes = files.reduce((sum, { content }) => sum + content.length, 0);
+      const laundered = join(scratch, "laundered.tar");
+      await writeFile(
+        laundered,
+        writeArchive({ ...archive.metadata, bytes }, Readable.from(files)),
+      );
+      return laundered;
+    }
+
+    for (const isLaundered of [false, true]) {
+      it(`restores only with --partial, if its block is ${isLaundered ? "" : "in"}valid`, async () => {
+        const input = isLaundered ? await launder() : damaged;
+
+        for (const command of [`inspect ${input}`, `restore ${input} --data-dir ${dataDir}`]) {
+          const { exitCode, stderr } = await runInProcess(`snapshot ${command}`);
+          expect(exitCode).to.equal(2);
+          expect(stderr).to.match(isLaundered ? /a row is.*--partial/ : /checksum.*--partial/);
+        }
+        expect(await restorePartially(input)).to.deep.include({ keys: 2, lostKeys: ["victim"] });
+
+        await using restored = await createNode({ dataDir });
+        await restored.ready(GENEROUS_TIMEOUT);
+        expect(await restored.get("z")).to.have.lengthOf(10_000);
+      });
+    }
   });
 
   it("refuses a data directory that is in use", async () => {
@@ -131,7 +256,7 @@ describe("dnd snapshot", () => {
   async function interruptRestore(signal: NodeJS.Signals): Promise<void> {
     const { child, result } = spawnDnd("snapshot", "restore", "-", "--data-dir", dataDir);
     child.stdin.write(readFileSync(file).subarray(0, 20_000));
-    await waitUntil("the restore has begun", () => existsSync(join(dataDir, "map")));
+    await waitUntil("the restore has begun", () => existsSync(restorePath(dataDir)));
     child.kill(signal);
     await result;
   }
@@ -140,6 +265,18 @@ describe("dnd snapshot", () => {
     await interruptRestore("SIGINT");
 
     expect(readdirSync(scratch)).to.deep.equal([]);
+  });
+
+  it("survives a hangup without a terminal, as under nohup", async () => {
+    const { child, result } = spawnDnd("snapshot", "restore", "-", "--data-dir", dataDir);
+    const bytes = readFileSync(file);
+    child.stdin.write(bytes.subarray(0, 20_000));
+    await waitUntil("the restore has begun", () => existsSync(restorePath(dataDir)));
+
+    child.kill("SIGHUP");
+    child.stdin.end(bytes.subarray(20_000));
+
+    expect(await result).to.include({ exitCode: 0 });
   });
 
   it("keeps a node from starting on the remains of a killed restore", async () => {

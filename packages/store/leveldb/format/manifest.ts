@@ -6,6 +6,8 @@ import { readIfExists } from "../../directory/durable_files.ts";
 import { FieldReader, maskedChecksum } from "./encoding.ts";
 
 export const CURRENT_FILE = "CURRENT";
+/** LevelDB's messages for people. It has no data, unlike the files whose names end in `.log`. */
+export const DIAGNOSTIC_FILE = "LOG";
 const CURRENT_PATTERN = /^(MANIFEST-\d+)\n$/;
 
 const BLOCK_BYTES = 32 * 1024;
@@ -123,13 +125,17 @@ export async function readManifest(directory: string): Promise<Manifest | undefi
 export async function readManifestFile(
   directory: string,
 ): Promise<{ name: string; bytes: Buffer } | undefined> {
-  const current = await readIfExists(join(directory, CURRENT_FILE));
-  const name = CURRENT_PATTERN.exec(current?.toString() ?? "")?.[1];
+  const name = await readManifestName(directory);
   if (name === undefined) {
     return undefined;
   }
   const bytes = await readIfExists(join(directory, name));
   return bytes && { name, bytes };
+}
+
+export async function readManifestName(directory: string): Promise<string | undefined> {
+  const current = await readIfExists(join(directory, CURRENT_FILE));
+  return CURRENT_PATTERN.exec(current?.toString() ?? "")?.[1];
 }
 
 /** Returns the names of the numbered files that have a suffix, oldest first. */

@@ -126,6 +126,26 @@ export class DatabaseRecovery implements Recovery {
     await this.#open((await this.#findFileDamage(0)) ?? knownDamage);
   }
 
+  /**
+   * Closes and reopens a working database, which keeps its reserve file and counts as healthy
+   * throughout. After a failure or a loss, the next commit recovers it.
+   */
+  async reopen(): Promise<void> {
+    const { witness } = this.#options;
+    const { id } = witness.position;
+
+    let isUnchanged = false;
+    try {
+      await this.#level.close();
+      await this.#open(await this.#findFileDamage(0));
+      isUnchanged = witness.position.id === id;
+    } finally {
+      if (!isUnchanged) {
+        this.record("write-failed");
+      }
+    }
+  }
+
   async #findFileDamage(tableTimeLimitMs: number): Promise<FileDamage | undefined> {
     const { witness, directory } = this.#options;
     if (directory === undefined) {

@@ -8,7 +8,7 @@
 import { rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { linkOrCopy, readIfExists, syncDirectory } from "../../directory/durable_files.ts";
-import { listByNumber, readManifest } from "../format/manifest.ts";
+import { DIAGNOSTIC_FILE, listByNumber, readManifest } from "../format/manifest.ts";
 import { keepDamagedFile } from "./file_check.ts";
 
 const HELD_SUFFIX = ".held";
@@ -43,7 +43,7 @@ export async function holdLogs(directory: string): Promise<void> {
 
 /** Throws the I/O error that LevelDB has ignored during its last open or repair, if any. */
 export async function assertNoIgnoredError(directory: string): Promise<void> {
-  const diagnostics = await readIfExists(join(directory, "LOG"));
+  const diagnostics = await readIfExists(join(directory, DIAGNOSTIC_FILE));
   if (diagnostics === undefined) {
     throw new Error("LevelDB cannot create its file LOG");
   }

@@ -1,0 +1,161 @@
+// Proves that a copy of a store is right, row by row. The checksums of LevelDB's blocks cannot,
+// because a compaction verifies nothing, and writes a damaged row into a new, valid block.
+//
+// Each row has a checksum of its own, which catches a changed name or content. Damage can also drop
+// a row, or uncover the one that it had replaced. The check therefore computes the digests twice,
+// from the index rows and from the value rows, and compares both with those that the commits have
+// maintained. Unlike the scrub, it reads one moment, so a later write cannot hide damage from it.
+import type { Pacer } from "@dnd/async";
+import { BUCKET_COUNT, bucketOf, type Entry } from "@dnd/protocol";
+import type { Database, Row } from "../database.ts";
+import { isCounted } from "../model/header.ts";
+import { closedError } from "../store_error.ts";
+import { Digests } from "./digests.ts";
+import {
+  type CorruptedRow,
+  decodeRow,
+  indexRange,
+  rowCountOf,
+  VALUE_AND_INDEX_RANGE,
+  valueRange,
+} from "./row_layout.ts";
+
+/** Bounds the memory of a check. The repair of these rows lets the next check find the others. */
+const MAX_CORRUPTED_ROWS = 10_000;
+
+const WHOLE_SCAN = { isReadToEnd: true };
+
+export interface RowDamage {
+  corruptedRows: CorruptedRow[];
+  /** The buckets whose intact index rows do not add up to the digests. */
+  indexBuckets: Set<number>;
+  /** The buckets whose intact value rows do not add up to the digests. */
+  valueBuckets: Set<number>;
+}
+
+/** Checks the rows that a database has when the check is created. It must be finished or closed. */
+export class RowCheck {
+  readonly #expected = new Digests();
+  readonly #fromIndex = new Digests();
+  readonly #fromValues = new Digests();
+  readonly #corruptedRows: CorruptedRow[] = [];
+  readonly #pacer: Pacer;
+  readonly #pages: AsyncGenerator<Row[]>;
+  #nextPage: Promise<IteratorResult<Row[]>>;
+  #checkedRowCount = 0;
+  #isClosed = false;
+
+  /** No commit may be running, or the digests would not describe the rows. */
+  constructor(database: Database, digestCache: Uint8Array, pacer: Pacer) {
+    this.#expected.restore(digestCache);
+    this.#pacer = pacer;
+    this.#pages = database.scanSnapshot(VALUE_AND_INDEX_RANGE, WHOLE_SCAN);
+    this.#nextPage = this.#readPage();
+  }
+
+  /**
+   * Checks rows until this fraction of them is done. Calls must not overlap.
+   *
+   * @param onProgress receives the number of rows in each page. It may throw to give up.
+   */
+  async advanceTo(fraction: number, onProgress?: (rowCount: number) => void): Promise<void> {
+    const rowCount = rowCountOf(this.#expected.counts);
+
+    while (fraction >= 1 || this.#checkedRowCount < fraction * rowCount) {
+      const page = await this.#nextPage;
+      if (this.#isClosed) {
+        throw closedError();
+      }
+      if (page.done === true) {
+        return;
+      }
+
+      this.#nextPage = this.#readPage();
+      await this.#pacer.run(async () => this.#checkPage(page.value));
+      onProgress?.(page.value.length);
+    }
+  }
+
+  /** Checks the remaining rows. Returns undefined if all rows are right. */
+  async finish(onProgress?: (rowCount: number) => void): Promise<RowDamage | undefined> {
+    await this.advanceTo(1, onProgress).finally(() => this.close());
+
+    const damage = {
+      corruptedRows: this.#corruptedRows,
+      indexBuckets: this.#expected.differingBuckets(this.#fromIndex),
+      valueBuckets: this.#expected.differingBuckets(this.#fromValues, { valuesOnly: true }),
+    };
+    const count = damage.corruptedRows.length + damage.indexBuckets.size + damage.valueBuckets.size;
+    return count === 0 ? undefined : damage;
+  }
+
+  /** Gives up the check. It then fails instead of reporting the unread rows as lost. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#pages.return(undefined);
+  }
+
+  #readPage(): Promise<IteratorResult<Row[]>> {
+    const page = this.#pages.next();
+    // `advanceTo` throws a failure, unless the check has been given up by then.
+    page.catch(() => undefined);
+    return page;
+  }
+
+  #checkPage(rows: Row[]): void {
+    for (const row of rows) {
+      const decoded = decodeRow(row);
+      if (decoded.kind === "index") {
+        this.#fromIndex.add(decoded.record);
+      } else if (decoded.kind === "value") {
+        this.#fromValues.add(decoded.record);
+      } else if (this.#corruptedRows.length < MAX_CORRUPTED_ROWS) {
+        this.#corruptedRows.push(decoded);
+      }
+    }
+    this.#checkedRowCount += rows.length;
+  }
+}
+
+/**
+ * Yields the clients' values that are known to be current, in pages, and repairs nothing.
+ *
+ * In a damaged bucket, an intact value may be one that was overwritten or deleted. It is yielded
+ * only if the index confirms its version, and the digests confirm the index.
+ *
+ * @param damage the result of a {@linkcode RowCheck} of the database
+ * @param onLost receives each key that the index lists with a value, but that is left out
+ */
+export async function* scanCurrentValues(
+  database: Database,
+  damage: RowDamage | undefined,
+  onLost: (key: string) => void,
+): AsyncGenerator<Entry[]> {
+  const isSuspect = (key: string) => damage?.valueBuckets.has(bucketOf(key)) === true;
+
+  const unconfirmedVersions = new Map<string, string>();
+  if (damage !== undefined) {
+    for await (const rows of database.scanSnapshot(indexRange(0, BUCKET_COUNT), WHOLE_SCAN)) {
+      for (const { kind, record } of rows.map(decodeRow)) {
+        if (kind === "index" && isCounted(record) && isSuspect(record.key)) {
+          unconfirmedVersions.set(record.key, record.version);
+        }
+      }
+    }
+  }
+
+  const isConfirmed = ({ key, version }: Entry) =>
+    unconfirmedVersions.get(key) === version && damage?.indexBuckets.has(bucketOf(key)) === false;
+
+  for await (const rows of database.scanSnapshot(valueRange({}), WHOLE_SCAN)) {
+    const entries: Entry[] = [];
+    for (const { kind, record } of rows.map(decodeRow)) {
+      if (kind === "value" && (!isSuspect(record.key) || isConfirmed(record))) {
+        unconfirmedVersions.delete(record.key);
+        entries.push(record);
+      }
+    }
+    yield entries;
+  }
+  [...unconfirmedVersions.keys()].forEach(onLost);
+}
