@@ -34,8 +34,8 @@ export interface Core extends WorkContext {
   readonly events: EventLog;
   readonly memberLog: MemberLog;
   readonly keyCheck: KeyCheck;
-  /** When this node has last sent a whole backup of each kind, in Unix milliseconds. */
-  readonly lastBackupAt: Map<"export" | "snapshot", number>;
+  /** When this node has last finished sending a backup of each kind, in Unix milliseconds. */
+  readonly lastBackupAt: Map<"export" | "snapshot" | "partial-snapshot", number>;
   /** See {@linkcode Founding.refusal}. */
   readonly refusal: AbortSignal;
   /** How often the store has found corrupted data, including while it was being opened. */

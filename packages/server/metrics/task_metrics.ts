@@ -25,7 +25,7 @@ const TASK_GAUGES = [
 
 export function registerTaskMetrics(
   registry: Registry,
-  { pacer, tasks, replicator, lastBackupAt }: Core,
+  { pacer, tasks, replicator, lastBackupAt, settings, name: nodeName }: Core,
 ): void {
   for (const { name, help, read } of TASK_GAUGES) {
     new Gauge({
@@ -47,11 +47,18 @@ export function registerTaskMetrics(
 
   new Gauge({
     name: "dnd_last_backup_timestamp_seconds",
-    help: "When this node last sent a whole snapshot, or a quorum export of all keys; absent if it has not since its start",
-    labelNames: ["kind"],
+    help: "When this node last sent a snapshot, or a quorum export of all keys; absent if it has not since its start. `part` names the group or node of a partial snapshot, and a group's is 0 at first",
+    labelNames: ["kind", "part"],
     registers: [registry],
     collect() {
-      lastBackupAt.forEach((time, kind) => this.set({ kind }, time / 1000));
+      const partialLabels = { kind: "snapshot", part: settings.group ?? nodeName };
+      if (settings.group !== undefined) {
+        // Without a sample, no alert could notice a group whose saves have never succeeded.
+        this.set(partialLabels, 0);
+      }
+      for (const [kind, time] of lastBackupAt) {
+        this.set(kind === "partial-snapshot" ? partialLabels : { kind }, time / 1000);
+      }
     },
   });
   registerGauge(registry, {

@@ -6,19 +6,24 @@ import { writeArchive } from "../snapshot/archive.ts";
 import { SNAPSHOT_FORMAT } from "../snapshot/metadata.ts";
 import { requireCluster } from "./execute.ts";
 
+interface SnapshotRequest {
+  r?: ConsistencyLevel;
+  partial?: boolean;
+  /** Ends the wait for the peers. */
+  signal: AbortSignal;
+  /** The client's address. It is logged, because a snapshot has the data of all tenants. */
+  caller: string;
+}
+
 /**
- * Yields a snapshot file. `signal` ends the wait for the peers.
+ * Yields a snapshot file.
  *
  * @throws {DndError} `invalid-argument` or `not-ready` if this node lacks partitions;
  *   `quorum-unavailable`; the errors of `VersionedMap.streamSnapshot`
  */
 export async function* streamSnapshot(
   core: Core,
-  {
-    r = "quorum",
-    partial = false,
-    signal,
-  }: { r?: ConsistencyLevel; partial?: boolean; signal: AbortSignal },
+  { r = "quorum", partial = false, signal, caller }: SnapshotRequest,
 ): AsyncGenerator<Buffer, void> {
   const { map, replicator, gossip, settings } = core;
   await requireCluster(core, { signal });
@@ -33,10 +38,13 @@ export async function* streamSnapshot(
   try {
     const partitions = sync.checkCoverage();
     requireCoverage(core, partitions, { partial });
-    const isComplete =
-      partitions.length === PARTITION_COUNT || replicator.status.partitionsBehind === 0;
+    const hasAllKeys = partitions.length === PARTITION_COUNT;
+    const hasOwnPartitions = replicator.status.partitionsBehind === 0;
     const { bytes, keyCount: keys, pauseMs } = snapshot;
-    core.logger.info({ keys, bytes, pauseMs: Math.round(pauseMs) }, "took a snapshot");
+    core.logger.info(
+      { caller, keys, bytes, pauseMs: Math.round(pauseMs) },
+      `took a snapshot for ${caller}`,
+    );
 
     const metadata = {
       format: SNAPSHOT_FORMAT,
@@ -56,9 +64,9 @@ export async function* streamSnapshot(
       task.advance(Math.min(chunk.length, task.total - task.done));
     }
 
-    core.logger.info({ keys, bytes }, "sent a snapshot");
-    if (isComplete) {
-      core.lastBackupAt.set("snapshot", map.clock.now());
+    core.logger.info({ caller, keys, bytes }, `sent a snapshot to ${caller}`);
+    if (hasAllKeys || hasOwnPartitions) {
+      core.lastBackupAt.set(hasAllKeys ? "snapshot" : "partial-snapshot", map.clock.now());
     }
   } finally {
     task.end();

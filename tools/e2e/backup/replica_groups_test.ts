@@ -40,6 +40,13 @@ describe("Snapshots of two replica groups", function () {
     expect(readdirSync(directory)).to.have.lengthOf(sources.length);
   });
 
+  it("are recorded by group, so that an alert can tell which has none", async () => {
+    const series = 'dnd_last_backup_timestamp_seconds{kind="snapshot",part="blue"}';
+
+    expect(await blue1.client.metrics()).to.include(`${series} 1`);
+    expect(await blue2.client.metrics()).to.include(`${series} 0`);
+  });
+
   it("are not restored while a group is missing, and leave nothing behind", async () => {
     const dataDir = join(directory, "incomplete");
 

@@ -161,6 +161,46 @@ describe("Monitoring with Prometheus", function () {
     expect(status, `${stdout}${stderr}`).to.equal(0);
   });
 
+  it("fires the documented backup alert unless all keys have a recent backup", async () => {
+    const page = await readFile(
+      join(DEPLOY_DIRECTORY, "../../packages/docs/monitoring.md"),
+      "utf8",
+    );
+    const expr = /## Backups[^]*?```text\n([^]*?)```/.exec(page)?.[1];
+    // Each series has ten days of hourly samples. That of a restarted node ends.
+    const values = { fresh: "0+3600x240", stale: "3600x240", never: "0x240", gone: "0+3600x190" };
+    const cases: [ages: Record<string, keyof typeof values>, firing: string[]][] = [
+      [{}, ["{}"]],
+      [{ "": "fresh" }, []],
+      [{ "": "stale" }, ["{}"]],
+      [{ red: "fresh", blue: "fresh", "": "stale" }, []],
+      [{ red: "fresh", blue: "stale" }, ['{part="blue"}']],
+      [{ red: "fresh", blue: "never" }, ['{part="blue"}']],
+      [{ db1: "fresh", db4: "gone" }, ['{part="db4"}']],
+      [{ red: "never", blue: "never", "": "fresh" }, []],
+    ];
+    const tests = cases.map(([ages, firing]) => ({
+      interval: "1h",
+      input_series: Object.entries(ages).map(([part, age]) => ({
+        series: `dnd_last_backup_timestamp_seconds{kind="snapshot",part="${part}"}`,
+        values: values[age],
+      })),
+      promql_expr_test: [
+        {
+          expr: `count by (part) (${expr})`,
+          eval_time: "10d",
+          exp_samples: firing.map((labels) => ({ labels, value: 1 })),
+        },
+      ],
+    }));
+    const testFile = join(directory, "backups.json");
+    await writeFile(testFile, JSON.stringify({ evaluation_interval: "1h", tests }));
+
+    const { status, stdout, stderr } = spawnSync("promtool", ["test", "rules", testFile]);
+
+    expect(status, `${stdout}${stderr}`).to.equal(0);
+  });
+
   it("links each alert to its own entry in the runbook", async () => {
     const rules = await alertRules();
     const runbook = readDocs("monitoring.md")?.body ?? "";

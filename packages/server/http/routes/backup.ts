@@ -3,6 +3,7 @@ import { BINARY_TYPE, type ExportFailure, type ImportResult, serializeExport } f
 import { z } from "zod";
 import type { Core } from "../../core/core.ts";
 import { hasImportFailed } from "../../metrics/operation_metrics.ts";
+import { callerOf } from "../../services/audit.ts";
 import { exportLines, exportLineSchema, importLines } from "../../services/backup.ts";
 import { toDndError } from "../../services/errors.ts";
 import { streamSnapshot } from "../../services/snapshot.ts";
@@ -153,7 +154,7 @@ export function snapshotRoute({ core, gate }: ApiContext): Route {
       const disconnected = new AbortController();
       ctx.res.on("close", () => disconnected.abort());
       const signal = AbortSignal.any([gate.closing, disconnected.signal]);
-      return streamSnapshot(core, { ...query, signal });
+      return streamSnapshot(core, { ...query, signal, caller: callerOf(ctx.req.socket) });
     },
   });
 }
