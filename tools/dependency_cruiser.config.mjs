@@ -73,7 +73,7 @@ const FOLDER_LAYERS = {
     ["mod.ts", "replica.ts"],
     ["versioned_map.ts"],
     ["incoming_snapshot.ts"],
-    ["staged_store.ts"],
+    ["staged_store.ts", "salvage.ts"],
     ["storage/", "leveldb/", "map_options.ts"],
     ["database.ts", "directory/"],
     ["model/"],

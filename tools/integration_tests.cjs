@@ -55,6 +55,7 @@ const PACKAGE_FILES = [
   "store/dist/leveldb/log_tracker",
   "store/dist/leveldb/manifest_rotation",
   "store/dist/leveldb/recovery/*",
+  "store/dist/salvage",
   "store/dist/storage/row_check",
   "store/dist/storage/scrubber",
   "store/dist/storage/snapshots",

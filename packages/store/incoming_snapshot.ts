@@ -64,10 +64,10 @@ export class IncomingSnapshot {
   }
 
   /**
-   * Checks every row, reduces the snapshot to some partitions, and copies the map's own records over it. It may be
-   * repeated with fewer partitions.
+   * Checks every row, reduces the snapshot to some partitions, and copies the map's own records
+   * over it. It may be repeated with fewer partitions.
    *
-   * @param onProgress receives the number of rows checked or records changed in each slice. It may throw to give up.
+   * @param onProgress receives the number of rows or records in each slice. It may throw to give up.
    */
   async prepare(
     partitions: ReadonlySet<number>,

@@ -23,7 +23,7 @@ export { DndError, MAX_KEY_BYTES } from "@dnd/api";
 export type { Entry } from "@dnd/protocol";
 export type { DatabaseSnapshots, SnapshotFiles, StagedFiles } from "./database.ts";
 export type { IncomingSnapshot } from "./incoming_snapshot.ts";
-export { isSnapshotFile, salvageSnapshotFile, type Level } from "./leveldb/open_database.ts";
+export { isSnapshotFile, type Level } from "./leveldb/open_database.ts";
 export type {
   MapEntriesOptions,
   MapOptions,
@@ -35,5 +35,6 @@ export type { LiveEntry } from "./model/entry.ts";
 export type { DataLoss, WitnessStorage } from "./model/position.ts";
 export type { BackgroundTask, CommitEvent, MapEvents } from "./storage/map_events.ts";
 export type { SnapshotStream, SnapshotStreamOptions } from "./storage/snapshots.ts";
-export { type CopyResult, StagedStore } from "./staged_store.ts";
+export { type SalvageLosses, salvageSnapshot } from "./salvage.ts";
+export { StagedStore } from "./staged_store.ts";
 export { VersionedMap } from "./versioned_map.ts";

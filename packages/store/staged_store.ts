@@ -1,10 +1,16 @@
 // The receiving side of a snapshot. Its blocks are verified before LevelDB sees them, and its rows
 // before anything changes them. A damaged snapshot is never repaired in place: dropping a row can
-// reveal a deleted value in a store that then looks undamaged. It can only be copied from.
+// reveal a deleted value in a store that then looks undamaged. See salvage.ts instead.
 import { EventEmitter } from "node:events";
 import { DndError, invalidArgument } from "@dnd/api";
 import { Pacer, TaskList } from "@dnd/async";
-import { BUCKETS_PER_PARTITION, type Entry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
+import {
+  BUCKETS_PER_PARTITION,
+  type Entry,
+  isInternalKey,
+  PARTITION_COUNT,
+  partitionOf,
+} from "@dnd/protocol";
 import type { Database } from "./database.ts";
 import { type Level, openDatabase } from "./leveldb/open_database.ts";
 import { Clock } from "./model/clock.ts";
@@ -13,7 +19,7 @@ import { assertInvariant } from "./model/invariant.ts";
 import type { StorePosition } from "./model/position.ts";
 import type { Digests } from "./storage/digests.ts";
 import type { MapEvents } from "./storage/map_events.ts";
-import { RowCheck, type RowDamage, scanCurrentValues } from "./storage/row_check.ts";
+import { RowCheck } from "./storage/row_check.ts";
 import { StorageEngine } from "./storage/storage_engine.ts";
 import type { Mutation } from "./storage/write_group.ts";
 
@@ -29,25 +35,16 @@ interface OpenOptions {
   onProgress?: (rowCount: number) => void;
 }
 
-/** What {@linkcode StagedStore.copyFrom} has had to leave out of a damaged store. */
-export interface CopyResult {
-  /** The keys whose value is lost. */
-  lostKeys: string[];
-  /** The partitions that may have lost further keys, whose names are lost too. */
-  damagedPartitions: number[];
-}
-
 /**
  * A received snapshot that is being prepared for use. It neither expires values nor purges
  * tombstones, because its clock is not confirmed. All changes are commits, which keep the digests
- * right. A damaged file fails {@linkcode open}, and a damaged row fails {@linkcode verify}.
+ * right. Any sign of lost data fails {@linkcode open} or {@linkcode verify}.
  */
 export class StagedStore {
   readonly witness: Database["witness"];
   readonly #engine: StorageEngine;
   #sourceRepairedAt = 0;
   #hasCorruption = false;
-  #rowDamage: RowDamage | undefined;
 
   private constructor(database: Database) {
     const events = new EventEmitter<MapEvents>().on(
@@ -77,7 +74,9 @@ export class StagedStore {
     try {
       const digests = await store.#load();
       const rowCheck = new RowCheck(database, digests.serialize(), pacer);
-      store.#rowDamage = await rowCheck.finish(onProgress);
+      if ((await rowCheck.finish(onProgress)) !== undefined) {
+        throw damagedError("a row is corrupted or missing");
+      }
       return store;
     } catch (error) {
       await store.close();
@@ -85,7 +84,7 @@ export class StagedStore {
     }
   }
 
-  /** Creates an empty store in a new directory, to be filled by {@linkcode copyFrom}. */
+  /** Creates an empty store in a new directory, to be filled with the values of other stores. */
   static async create(directory: string): Promise<StagedStore> {
     const store = new StagedStore(await openDatabase(directory, { hasReserve: false }));
     await store.#load().catch(async (error: unknown) => {
@@ -98,11 +97,6 @@ export class StagedStore {
   /** The `repairedAt` that the snapshot came with. */
   get sourceRepairedAt(): number {
     return this.#sourceRepairedAt;
-  }
-
-  /** Whether a row was corrupted, missing or outdated when the snapshot was opened. */
-  get hasDamagedRows(): boolean {
-    return this.#rowDamage !== undefined;
   }
 
   /** The number of keys with a value, expired or not. */
@@ -123,7 +117,6 @@ export class StagedStore {
     remove: (keys: string[]) => Promise<void> = (keys) =>
       this.overwrite(keys.map((key) => ({ key }))),
   ): Promise<void> {
-    this.verify();
     const { reader, writer, digestTracker } = this.#engine;
     const removeAll = async (pages: AsyncIterable<{ key: string }[]>) => {
       for await (const page of pages) {
@@ -143,32 +136,21 @@ export class StagedStore {
 
   /**
    * Copies the values of some partitions, of which this store must have no record. Their tombstones
-   * would have nothing to overrule here. If the source has damaged rows, it copies the values that
-   * are known to be current.
+   * would have nothing to overrule here.
    */
   async copyFrom(
     source: StagedStore,
     partitions: ReadonlySet<number>,
     onCopied: (keyCount: number) => void,
-  ): Promise<CopyResult> {
-    const isWanted = (key: string) => partitions.has(partitionOf(key));
-    const damage = source.#rowDamage;
-
-    const lostKeys: string[] = [];
-    const pages = scanCurrentValues(source.#engine.database, damage, (key) => lostKeys.push(key));
-    for await (const page of pages) {
-      const entries = page.filter(({ key }) => isWanted(key));
+  ): Promise<void> {
+    for await (const page of source.#engine.reader.scanValues()) {
+      const entries = page.filter(
+        ({ key }) => !isInternalKey(key) && partitions.has(partitionOf(key)),
+      );
       await this.overwrite(entries.map((entry) => ({ key: entry.key, entry })));
       onCopied(entries.length);
     }
-
-    const doublyDamaged = [...(damage?.valueBuckets ?? [])]
-      .filter((bucket) => damage?.indexBuckets.has(bucket))
-      .map((bucket) => Math.floor(bucket / BUCKETS_PER_PARTITION));
-    return {
-      lostKeys: lostKeys.filter(isWanted),
-      damagedPartitions: [...new Set(doublyDamaged)].filter((each) => partitions.has(each)),
-    };
+    source.verify();
   }
 
   /** Replaces all rows of each key, whatever their version. A key without an entry is removed. */
@@ -203,9 +185,9 @@ export class StagedStore {
 
   /** @throws {DndError} `invalid-argument` if the store has lost any data so far */
   verify(): void {
-    this.#verifyUnrepaired();
-    if (this.#rowDamage !== undefined) {
-      throw damagedError("a row is corrupted or missing");
+    const { dataLoss } = this.#engine.database.recovery;
+    if (dataLoss !== undefined || this.#hasCorruption) {
+      throw damagedError(dataLoss?.description ?? "a key is corrupted");
     }
   }
 
@@ -216,22 +198,14 @@ export class StagedStore {
   /** Returns the digests that the snapshot came with, or else those of its index. */
   async #load(): Promise<Digests> {
     const { writer, digestTracker } = this.#engine;
-    this.#verifyUnrepaired();
+    this.verify();
     await this.#engine.load();
     await digestTracker.ready;
-    this.#verifyUnrepaired();
+    this.verify();
 
     this.#sourceRepairedAt = writer.repairedAt;
     assertInvariant(digestTracker.digests !== undefined, "an undamaged store has digests");
     return digestTracker.digests;
-  }
-
-  /** The check of the rows cannot be trusted once the engine has repaired any of them. */
-  #verifyUnrepaired(): void {
-    const { dataLoss } = this.#engine.database.recovery;
-    if (dataLoss !== undefined || this.#hasCorruption) {
-      throw damagedError(dataLoss?.description ?? "a key is corrupted");
-    }
   }
 }
 

@@ -7,7 +7,7 @@ import { isatty } from "node:tty";
  */
 export const IGNORES_HANGUP: boolean = ![0, 1, 2].some((descriptor) => isatty(descriptor));
 
-/** The signals that end a command, other than a node. */
+/** The signals that end a command, apart from `start` and `lock`, which have their own. */
 export const TERMINATION_SIGNALS: readonly NodeJS.Signals[] = IGNORES_HANGUP
   ? ["SIGINT", "SIGTERM"]
   : ["SIGINT", "SIGTERM", "SIGHUP"];

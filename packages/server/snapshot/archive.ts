@@ -46,8 +46,8 @@ export interface Archive {
 }
 
 interface ReadOptions {
-  /** For a caller that salvages the tables by the checksums of their blocks. Default: false. */
-  acceptsDamagedTables?: boolean;
+  /** Called in place of the error if a file does not match its checksum. */
+  onDamagedFile?: () => void;
 }
 
 /** Yields the bytes of an archive. If `files` throws, it yields the error's entry and rethrows. */
@@ -122,7 +122,7 @@ export async function openArchive(
 async function* readStoreFiles(
   entries: AsyncIterable<ArchiveFile>,
   { source, metadata }: Omit<Archive, "readFiles">,
-  { acceptsDamagedTables = false }: ReadOptions = {},
+  { onDamagedFile }: ReadOptions = {},
 ): AsyncGenerator<ArchiveFile> {
   const checksums = new Map<string, number>();
   let bytes = 0;
@@ -159,11 +159,14 @@ async function* readStoreFiles(
     throw damageError(source, `its files have ${bytes} bytes instead of ${metadata.bytes}`);
   }
   for (const name of [...checksums.keys(), ...expected.keys()]) {
-    const isTable = name.endsWith(".ldb");
-    if (checksums.get(name) !== expected.get(name) && !(isTable && acceptsDamagedTables)) {
-      const reason = `the file ${JSON.stringify(name)} does not match its checksum`;
-      throw damageError(source, reason, { isSalvageable: isTable });
+    if (checksums.get(name) === expected.get(name)) {
+      continue;
     }
+    if (onDamagedFile === undefined) {
+      const reason = `the file ${JSON.stringify(name)} does not match its checksum`;
+      throw damageError(source, reason, { isSalvageable: true });
+    }
+    onDamagedFile();
   }
 }
 
@@ -250,4 +253,9 @@ export function damageError(
   return invalidArgument(
     `Cannot read ${source}: it is truncated, damaged, compressed or not a snapshot (${reason}). Use another backup${alternative}`,
   );
+}
+
+/** Turns the error of a damaged archive into the warning of a restore that goes on without it. */
+export function describeUnusable({ message }: Error): string {
+  return `Left out a file. ${message.replace(/\. Use another backup$/, "")}`;
 }

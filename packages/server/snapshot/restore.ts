@@ -4,16 +4,16 @@
 // has survived of the old cluster, and bring back the keys that were deleted there since the
 // snapshot.
 import { randomBytes } from "node:crypto";
-import { rename, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { DndError, invalidArgument } from "@dnd/api";
-import { PARTITION_COUNT } from "@dnd/protocol";
+import { type DndError, hasCode, invalidArgument } from "@dnd/api";
+import { type Entry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import { saveFirstPlacement } from "@dnd/replication";
-import { type CopyResult, isSnapshotFile, salvageSnapshotFile, StagedStore } from "@dnd/store";
+import { isSnapshotFile, type SalvageLosses, salvageSnapshot, StagedStore } from "@dnd/store";
 import { createDirectories, PRIVATE_FILE_MODE, syncDirectory } from "@dnd/store/directory";
 import { type DataDirectory, restorePath, storePath } from "../core/data_directory.ts";
 import { newNodeState } from "../core/node_state.ts";
-import { type Archive, damageError, PARTIAL_ADVICE } from "./archive.ts";
+import { type Archive, damageError, describeUnusable, PARTIAL_ADVICE } from "./archive.ts";
 import { isFullStore } from "./full_disk.ts";
 import type { SnapshotMetadata } from "./metadata.ts";
 import { checkRescues, describeConflicts, missingPartitions, rankSnapshots } from "./selection.ts";
@@ -27,7 +27,7 @@ export interface RestoreOptions {
 export interface RestoreResult
   extends
     Pick<SnapshotMetadata, "cluster" | "clusterId" | "replicationFactor" | "keys">,
-    CopyResult {
+    SalvageLosses {
   /** The time of the oldest snapshot that was used. */
   time: string;
   missingPartitions: number[];
@@ -41,7 +41,7 @@ export interface RestoreResult
  */
 export async function verifyArchive(archive: Archive, scratch: string): Promise<void> {
   try {
-    await (await stage(archive, scratch, { partial: false })).close();
+    await (await stage(archive, scratch)).close();
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }
@@ -80,7 +80,7 @@ export async function restoreArchives(
     for (const archive of ranked) {
       await assembly.add(archive);
     }
-    result = { clusterId, ...assembly.finish() };
+    result = { clusterId, ...assembly.finish(ranked) };
     await foundCluster(assembly.target.store, directory, result);
   } finally {
     await assembly.close();
@@ -98,11 +98,8 @@ class Assembly {
   readonly #scratch: string;
   readonly #options: RestoreOptions;
   readonly #used: Archive[] = [];
-  readonly #unusableErrors: DndError[] = [];
-  readonly #warnings: string[] = [];
-  readonly #losses: CopyResult[] = [];
-  /** The archives that were not found to be unusable, for the check of their conflicts. */
-  readonly #candidates: Archive[] = [];
+  readonly #unusable = new Map<Archive, DndError>();
+  readonly #losses: SalvageLosses[] = [];
   #target: { store: StagedStore; path: string } | undefined;
 
   constructor(scratch: string, options: RestoreOptions) {
@@ -112,8 +109,9 @@ class Assembly {
 
   /** @throws {DndError} the error of the first archive, if none has been usable */
   get target(): { store: StagedStore; path: string } {
-    if (this.#target === undefined) {
-      throw this.#unusableErrors[0] ?? invalidArgument("The snapshots cover no partition");
+    if (this.#target === undefined || this.#used.length === 0) {
+      const [error] = this.#unusable.values();
+      throw error ?? invalidArgument("Cannot restore: no snapshot has any partition");
     }
     return this.#target;
   }
@@ -123,42 +121,37 @@ class Assembly {
     const missing = new Set(missingPartitions(this.#used));
     const partitions = new Set(archive.metadata.partitions.filter((each) => missing.has(each)));
     if (partitions.size === 0) {
-      this.#candidates.push(archive);
-      this.#warnings.push(`Did not read ${archive.source}: later files have all its partitions`);
       return;
     }
 
-    const path = join(this.#scratch, String(this.#used.length));
-    const source = await this.#stageIfUsable(archive, path);
-    if (source === undefined) {
-      await rm(path, { recursive: true, force: true });
-      return;
-    }
-    this.#used.push(archive);
-    this.#candidates.push(archive);
-
-    if (this.#target === undefined && !source.hasDamagedRows) {
-      this.#target = { store: source, path };
-      await source.retain(partitions);
-      return;
+    const path = await mkdtemp(join(this.#scratch, "store-"));
+    const source = this.#options.partial
+      ? await this.#stageIfIntact(archive, path)
+      : await stage(archive, path);
+    if (source === "damaged") {
+      await this.#salvage(archive, path, partitions);
+    } else if (source !== "unusable") {
+      await this.#take(source, path, partitions);
     }
 
-    try {
-      const { store } = (this.#target ??= await this.#createTarget());
-      this.#losses.push(await store.copyFrom(source, partitions, this.#options.onCopied));
-    } finally {
-      await source.close();
+    if (!this.#unusable.has(archive)) {
+      this.#used.push(archive);
     }
-    await rm(path, { recursive: true });
+    if (path !== this.#target?.path) {
+      await rm(path, { recursive: true });
+    }
   }
 
-  finish(): Omit<RestoreResult, "clusterId"> {
+  /** @param ranked the archives that were added */
+  finish(ranked: readonly Archive[]): Omit<RestoreResult, "clusterId"> {
     const { store } = this.target;
     store.verify();
     // Check again, because leaving out an unusable archive can create a conflict.
-    checkRescues(this.#candidates, this.#options);
+    const usable = ranked.filter((archive) => !this.#unusable.has(archive));
+    checkRescues(usable, this.#options);
 
     const [newest, oldest] = [this.#used[0], this.#used.at(-1)] as [Archive, Archive];
+    const unread = usable.filter((archive) => !this.#used.includes(archive));
     return {
       cluster: newest.metadata.cluster,
       replicationFactor: newest.metadata.replicationFactor,
@@ -167,7 +160,11 @@ class Assembly {
       missingPartitions: missingPartitions(this.#used),
       lostKeys: this.#losses.flatMap(({ lostKeys }) => lostKeys),
       damagedPartitions: this.#losses.flatMap(({ damagedPartitions }) => damagedPartitions),
-      warnings: [...this.#warnings, ...describeConflicts(this.#candidates)],
+      warnings: [
+        ...[...this.#unusable.values()].map(describeUnusable),
+        ...unread.map(({ source }) => `Did not read ${source}: later files have its partitions`),
+        ...describeConflicts(usable),
+      ],
     };
   }
 
@@ -175,16 +172,65 @@ class Assembly {
     await this.#target?.store.close();
   }
 
-  async #stageIfUsable(archive: Archive, path: string): Promise<StagedStore | undefined> {
+  async #stageIfIntact(
+    archive: Archive,
+    path: string,
+  ): Promise<StagedStore | "damaged" | "unusable"> {
+    let isDamaged = false;
     try {
-      return await stage(archive, path, this.#options);
+      await extract(archive, path, () => (isDamaged = true));
     } catch (error) {
-      if (!this.#options.partial || !(error instanceof DndError) || isFullStore(error)) {
+      if (!hasCode(error, "invalid-argument")) {
         throw error;
       }
-      this.#unusableErrors.push(error);
-      this.#warnings.push(`Left out ${archive.source}. ${error.message}`);
-      return undefined;
+      this.#unusable.set(archive, error as DndError);
+      return "unusable";
+    }
+
+    try {
+      return isDamaged ? "damaged" : await StagedStore.open(path);
+    } catch (error) {
+      if (isFullStore(error)) {
+        throw error;
+      }
+      return "damaged";
+    }
+  }
+
+  async #take(source: StagedStore, path: string, partitions: Set<number>): Promise<void> {
+    if (this.#target === undefined) {
+      this.#target = { store: source, path };
+      await source.retain(partitions);
+    } else {
+      const copied = this.#target.store.copyFrom(source, partitions, this.#options.onCopied);
+      await copied.finally(() => source.close());
+    }
+  }
+
+  async #salvage(archive: Archive, path: string, partitions: Set<number>): Promise<void> {
+    const isWanted = (key: string) => partitions.has(partitionOf(key));
+    const { store } = (this.#target ??= await this.#createTarget());
+
+    let hasCopied = false;
+    const copy = async (page: Entry[]) => {
+      const entries = page.filter(({ key }) => isWanted(key));
+      hasCopied = true;
+      await store.overwrite(entries.map((entry) => ({ key: entry.key, entry })));
+      this.#options.onCopied(entries.length);
+    };
+
+    try {
+      const losses = await salvageSnapshot(path, copy);
+      this.#losses.push({
+        lostKeys: losses.lostKeys.filter(isWanted),
+        damagedPartitions: losses.damagedPartitions.filter((each) => partitions.has(each)),
+      });
+    } catch (error) {
+      // Once values have been copied, another archive can no longer supply their partitions.
+      if (hasCopied || isFullStore(error)) {
+        throw error;
+      }
+      this.#unusable.set(archive, damageError(archive.source, (error as Error).message));
     }
   }
 
@@ -194,33 +240,21 @@ class Assembly {
   }
 }
 
-/** Extracts an archive and opens its store. With `partial`, the store may have damaged rows. */
-async function stage(
-  archive: Archive,
-  path: string,
-  { partial }: { partial: boolean },
-): Promise<StagedStore> {
-  await extract(archive, path, { salvages: partial });
-  const store = await StagedStore.open(path);
-  if (store.hasDamagedRows && !partial) {
-    await store.close();
-    throw damageError(archive.source, "a row is corrupted or missing", { isSalvageable: true });
-  }
-  return store;
+/** Extracts an archive, and opens its store if every row is intact. */
+async function stage(archive: Archive, path: string): Promise<StagedStore> {
+  await extract(archive, path);
+  return StagedStore.open(path).catch((error: unknown) => {
+    throw hasCode(error, "invalid-argument")
+      ? damageError(archive.source, "a row is corrupted or missing", { isSalvageable: true })
+      : error;
+  });
 }
 
-async function extract(
-  { source, readFiles }: Archive,
-  path: string,
-  { salvages }: { salvages: boolean },
-): Promise<void> {
+async function extract(archive: Archive, path: string, onDamagedFile?: () => void): Promise<void> {
   await createDirectories(path);
-  for await (const { name, content } of readFiles({ acceptsDamagedTables: salvages })) {
+  for await (const { name, content } of archive.readFiles({ onDamagedFile })) {
     if (!isSnapshotFile(name)) {
-      throw damageError(source, `the file ${JSON.stringify(name)} is no part of a store`);
-    }
-    if (salvages) {
-      salvageSnapshotFile(name, content);
+      throw damageError(archive.source, `the file ${JSON.stringify(name)} is no part of a store`);
     }
     await writeFile(join(path, name), content, {
       flag: "wx",

@@ -67,7 +67,7 @@ export function checkRescues(ranked: readonly Snapshot[], options: { partial: bo
   const alternatives = [
     `Leave out ${rescue.source} to get the state of ${older.metadata.time}, or leave out ` +
       `${older.source} to get what ${rescue.metadata.node} had at ${rescue.metadata.time}`,
-    "To combine them, restore the other one to a scratch node, and import the prefixes that you need",
+    "To combine them, restore the file that you left out to a scratch node, and import prefixes from there",
   ];
   if (isRescue(older)) {
     alternatives.push("With --partial, the later file wins where they overlap");

@@ -5,6 +5,7 @@ import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { prependChecksum, verifyChecksum } from "../checksum.ts";
 import type { StorePosition } from "../model/position.ts";
+import { readIfExists } from "./durable_files.ts";
 
 export const DIGEST_CACHE_FILE = "checkpoint";
 
@@ -43,6 +44,15 @@ export async function consumeDigestCache(
     // There is no digest cache after a crash. The caller scans the index instead.
     return undefined;
   }
+}
+
+/** Returns an intact digest cache of any position, for a snapshot that has lost its own. */
+export async function readDigestCache(directory: string): Promise<Uint8Array | undefined> {
+  const content = await readIfExists(join(directory, DIGEST_CACHE_FILE));
+  const payload = content && verifyChecksum(content);
+  const headerBytes = (payload?.indexOf("\n") ?? 0) + 1;
+  const hasLayout = payload?.toString("latin1", 0, headerBytes).endsWith(` ${LAYOUT_VERSION}\n`);
+  return hasLayout === true ? payload?.subarray(headerBytes) : undefined;
 }
 
 function headerOf({ id, commit }: StorePosition): Buffer {

@@ -1,6 +1,6 @@
 // Row-level access to LevelDB. Every failure passes through `#fail`, which records corruption for
 // `recovery/database_recovery.ts` and converts the error into a DndError.
-import { DndError } from "@dnd/api";
+import { DndError, hasCode } from "@dnd/api";
 import { performance, sleepInBackground, type TaskList, type WorkContext } from "@dnd/async";
 import { ClassicLevel } from "classic-level";
 import type {
@@ -437,7 +437,7 @@ export class LevelDatabase implements Database {
     }
 
     schedule?.recordAttempt();
-    // Flush the log while commits go on. Otherwise they would have to wait for its replay.
+    // Keep the stand-in's log short, because it has to be copied and replayed.
     await this.flushLog();
 
     const standIn = new StandIn();
@@ -452,10 +452,19 @@ export class LevelDatabase implements Database {
     try {
       await snapshots.lend(whilePaused, async (directory) => {
         await standIn.open(directory);
-        await whilePaused(reopen).finally(() => standIn.close());
+        try {
+          // Flush again while commits go on. Otherwise they would wait for the replay of the log.
+          await this.flushLog();
+          await whilePaused(reopen);
+        } finally {
+          await standIn.close();
+        }
       });
     } catch (cause) {
-      const message = `Cannot start a new manifest, so the current one keeps growing. ${(cause as Error).message}`;
+      const reason = hasCode(cause, "invalid-argument")
+        ? "the file system has no hard links. Restart now and then instead"
+        : (cause as Error).message;
+      const message = `Cannot replace LevelDB's manifest, which keeps growing: ${reason}`;
       throw new DndError("storage-failed", message, { cause });
     } finally {
       this.#standIn = undefined;

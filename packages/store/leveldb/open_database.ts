@@ -16,7 +16,8 @@ import { type DatabaseOptions, LevelDatabase } from "./level_database.ts";
 import { type Sizes, sizesFor } from "./sizes.ts";
 
 export type { Level };
-export { isSnapshotFile, salvageSnapshotFile } from "./snapshot_files.ts";
+export { openDamagedSnapshot } from "./recovery/damaged_snapshot.ts";
+export { isSnapshotFile } from "./snapshot_files.ts";
 
 interface OpenOptions extends Pick<DatabaseOptions, "expectedSnapshot"> {
   sync?: boolean;

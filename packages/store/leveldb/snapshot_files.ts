@@ -22,7 +22,7 @@ import {
   readManifestFile,
   verifyLog,
 } from "./format/manifest.ts";
-import { salvageTable, verifyTable } from "./format/table.ts";
+import { verifyTable } from "./format/table.ts";
 import { witnessForCopy } from "./recovery/witness.ts";
 
 const STORE_FILES = [FORMAT_FILE, WITNESS_FILE, DIGEST_CACHE_FILE];
@@ -73,16 +73,6 @@ export function verifySnapshotFile(name: string, content: Buffer): Iterable<bool
     return verifyTable(content);
   }
   return NUMBERED_FILE_PATTERN.test(name) ? verifyLog(content) : [];
-}
-
-/**
- * Empties the damaged blocks of a table in memory, and leaves other files alone. That can uncover
- * deleted values, which only a check of the rows tells from current ones.
- */
-export function salvageSnapshotFile(name: string, content: Buffer): void {
-  if (name.endsWith(".ldb")) {
-    salvageTable(content);
-  }
 }
 
 /**

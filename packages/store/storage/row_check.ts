@@ -6,24 +6,15 @@
 // from the index rows and from the value rows, and compares both with those that the commits have
 // maintained. Unlike the scrub, it reads one moment, so a later write cannot hide damage from it.
 import type { Pacer } from "@dnd/async";
-import { BUCKET_COUNT, bucketOf, type Entry } from "@dnd/protocol";
 import type { Database, Row } from "../database.ts";
-import { isCounted } from "../model/header.ts";
 import { closedError } from "../store_error.ts";
 import { Digests } from "./digests.ts";
-import {
-  type CorruptedRow,
-  decodeRow,
-  indexRange,
-  rowCountOf,
-  VALUE_AND_INDEX_RANGE,
-  valueRange,
-} from "./row_layout.ts";
+import { type CorruptedRow, decodeRow, rowCountOf, VALUE_AND_INDEX_RANGE } from "./row_layout.ts";
 
 /** Bounds the memory of a check. The repair of these rows lets the next check find the others. */
 const MAX_CORRUPTED_ROWS = 10_000;
 
-const WHOLE_SCAN = { isReadToEnd: true };
+export type RowSource = Pick<Database, "scanSnapshot">;
 
 export interface RowDamage {
   corruptedRows: CorruptedRow[];
@@ -46,10 +37,10 @@ export class RowCheck {
   #isClosed = false;
 
   /** No commit may be running, or the digests would not describe the rows. */
-  constructor(database: Database, digestCache: Uint8Array, pacer: Pacer) {
+  constructor(database: RowSource, digestCache: Uint8Array, pacer: Pacer) {
     this.#expected.restore(digestCache);
     this.#pacer = pacer;
-    this.#pages = database.scanSnapshot(VALUE_AND_INDEX_RANGE, WHOLE_SCAN);
+    this.#pages = database.scanSnapshot(VALUE_AND_INDEX_RANGE, { isReadToEnd: true });
     this.#nextPage = this.#readPage();
   }
 
@@ -115,47 +106,4 @@ export class RowCheck {
     }
     this.#checkedRowCount += rows.length;
   }
-}
-
-/**
- * Yields the clients' values that are known to be current, in pages, and repairs nothing.
- *
- * In a damaged bucket, an intact value may be one that was overwritten or deleted. It is yielded
- * only if the index confirms its version, and the digests confirm the index.
- *
- * @param damage the result of a {@linkcode RowCheck} of the database
- * @param onLost receives each key that the index lists with a value, but that is left out
- */
-export async function* scanCurrentValues(
-  database: Database,
-  damage: RowDamage | undefined,
-  onLost: (key: string) => void,
-): AsyncGenerator<Entry[]> {
-  const isSuspect = (key: string) => damage?.valueBuckets.has(bucketOf(key)) === true;
-
-  const unconfirmedVersions = new Map<string, string>();
-  if (damage !== undefined) {
-    for await (const rows of database.scanSnapshot(indexRange(0, BUCKET_COUNT), WHOLE_SCAN)) {
-      for (const { kind, record } of rows.map(decodeRow)) {
-        if (kind === "index" && isCounted(record) && isSuspect(record.key)) {
-          unconfirmedVersions.set(record.key, record.version);
-        }
-      }
-    }
-  }
-
-  const isConfirmed = ({ key, version }: Entry) =>
-    unconfirmedVersions.get(key) === version && damage?.indexBuckets.has(bucketOf(key)) === false;
-
-  for await (const rows of database.scanSnapshot(valueRange({}), WHOLE_SCAN)) {
-    const entries: Entry[] = [];
-    for (const { kind, record } of rows.map(decodeRow)) {
-      if (kind === "value" && (!isSuspect(record.key) || isConfirmed(record))) {
-        unconfirmedVersions.delete(record.key);
-        entries.push(record);
-      }
-    }
-    yield entries;
-  }
-  [...unconfirmedVersions.keys()].forEach(onLost);
 }

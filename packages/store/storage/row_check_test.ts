@@ -12,13 +12,8 @@ import {
   transferSnapshot,
   watchCorruption,
 } from "../_test_damage.ts";
-import {
-  ALL_PARTITIONS,
-  collectKeys,
-  createDirectory,
-  openWithoutMaintenance,
-} from "../_test_utils.ts";
-import { StagedStore } from "../staged_store.ts";
+import { ALL_PARTITIONS, createDirectory, openWithoutMaintenance } from "../_test_utils.ts";
+import { salvageSnapshot } from "../salvage.ts";
 import { VersionedMap } from "../versioned_map.ts";
 import { RowCheck } from "./row_check.ts";
 import { indexRow, valueRow } from "./row_layout.ts";
@@ -134,19 +129,16 @@ describe("The check of a snapshot's rows", () => {
         );
       });
 
-      it("copies only current values, and reports a lost one", async () => {
+      it("salvages only current values, and reports a lost one", async () => {
         await using map = await openDamaged(damage);
-        const path = newPath();
-        const source = await StagedStore.open(await snapshotUnchecked(map));
-        const target = await StagedStore.create(path);
+        const values: Record<string, string> = {};
 
-        const result = await target.copyFrom(source, ALL_PARTITIONS, () => {});
-        await Promise.all([source.close(), target.close()]);
+        const result = await salvageSnapshot(await snapshotUnchecked(map), async (entries) => {
+          entries.forEach((entry) => (values[entry.key] = String(entry.value)));
+        });
 
         const isLost = key === "live" && !survives;
-        await using copy = await VersionedMap.open(path);
-        expect(source.hasDamagedRows).to.equal(true);
-        expect(await collectKeys(copy.entries())).to.eql(isLost ? ["other"] : ["live", "other"]);
+        expect(values).to.deep.equal(isLost ? { other: "1" } : { live: "2", other: "1" });
         if (isLost) {
           const reported = [...result.lostKeys.map(partitionOf), ...result.damagedPartitions];
           expect(reported).to.include(partitionOf(key));

@@ -168,8 +168,8 @@ export class Snapshots {
   }
 
   /**
-   * Returns the function that pauses commits for a snapshot. It fails if the epoch has changed since
-   * this call, because a recovery or a swap may have replaced the files that were linked.
+   * Returns the function that pauses commits for a snapshot. It fails if the epoch has changed
+   * since this call, because a recovery or a swap may have replaced the files that were linked.
    */
   #prepare({ checksRows }: { checksRows: boolean }): { capture: Capture; pause: CommitPause } {
     const { database, writer, digestTracker, pacer } = this.#options;

@@ -11,7 +11,6 @@ import {
 } from "../client_options.ts";
 import { CommandError, ExitCode } from "../exit_code.ts";
 import { exitCodeOfSignal, ProcessSession } from "../process_session.ts";
-import { TERMINATION_SIGNALS } from "../signals.ts";
 
 /**
  * The share of the TTL that the command gets to exit after SIGTERM. A lock that cannot be renewed
@@ -20,7 +19,7 @@ import { TERMINATION_SIGNALS } from "../signals.ts";
 const GRACE_SHARE = 1 / 6;
 
 /** These end the wait for the lock. Afterwards, they are forwarded to the command. */
-const INTERRUPT_SIGNALS = [...TERMINATION_SIGNALS, "SIGQUIT"] as const;
+const TERMINATION_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] as const;
 
 /** These mean something only to the command, so they are ignored until it runs. */
 const COMMAND_SIGNALS = ["SIGUSR1", "SIGUSR2", "SIGWINCH"] as const;
@@ -67,7 +66,7 @@ export function register(program: Command): void {
 async function runLocked(key: string, argv: string[], flags: LockFlags): Promise<void> {
   const { ttl: ttlMs = DEFAULT_LOCK_TTL_MS, wait: waitMs } = flags;
   const interruption = new AbortController();
-  onSignals(INTERRUPT_SIGNALS, (name) => interruption.abort(name));
+  onSignals(TERMINATION_SIGNALS, (name) => interruption.abort(name));
   onSignals(COMMAND_SIGNALS, () => {});
 
   const { signal } = interruption;
@@ -76,7 +75,7 @@ async function runLocked(key: string, argv: string[], flags: LockFlags): Promise
 
   using command = await startCommand(argv, lock);
   onSignals(JOB_CONTROL_SIGNALS, () => {});
-  onSignals([...INTERRUPT_SIGNALS, ...COMMAND_SIGNALS], (name) => command.kill(name));
+  onSignals([...TERMINATION_SIGNALS, ...COMMAND_SIGNALS], (name) => command.kill(name));
   // The wait fails only if the lock is lost, which is reported once the command has stopped.
   await withTimeout(command.exited, { signal: lock.signal }).catch(() => {});
 

@@ -4,11 +4,11 @@ import { join } from "node:path";
 import process from "node:process";
 import { Readable } from "node:stream";
 import { finished } from "node:stream/promises";
-import { type ConsistencyLevel, invalidArgument } from "@dnd/api";
+import { type ConsistencyLevel, hasCode, invalidArgument } from "@dnd/api";
 import { downloadSnapshot } from "@dnd/client";
 import { PARTITION_COUNT } from "@dnd/protocol";
 import { type Command, Option } from "commander";
-import { type Archive, openArchive } from "../../snapshot/archive.ts";
+import { type Archive, describeUnusable, openArchive } from "../../snapshot/archive.ts";
 import { fullDiskError, isFullStore } from "../../snapshot/full_disk.ts";
 import type { RestoreResult } from "../../snapshot/restore.ts";
 import { describeConflicts, missingPartitions, rankSnapshots } from "../../snapshot/selection.ts";
@@ -112,18 +112,20 @@ async function save(
 }
 
 async function inspect(files: string[], flags: { json?: true }): Promise<void> {
-  const archives = await withArchives(files, async (opened) => {
+  const archives = await withArchives(files, {}, async (opened) => {
     await verifyAll(opened);
     return opened;
   });
   const ranked = rankSnapshots(archives);
   const missingCount = missingPartitions(ranked).length;
-  describeConflicts(ranked).forEach((warning) => printWarning({ warning }));
+  const conflicts = describeConflicts(ranked);
+  conflicts.forEach((warning) => printWarning({ warning }));
   const coveredPartitions = PARTITION_COUNT - missingCount;
 
   if (flags.json) {
     const snapshots = archives.map(({ source, metadata }) => ({ file: source, ...metadata }));
-    await printJson({ snapshots, coveredPartitions, complete: missingCount === 0 });
+    const complete = missingCount === 0 && conflicts.length === 0;
+    await printJson({ snapshots, coveredPartitions, conflicts, complete });
     return;
   }
   await printTable(
@@ -173,7 +175,9 @@ async function restore(
   const { DataDirectory } = await import("../../core/data_directory.ts");
   const { restoreArchives } = await import("../../snapshot/restore.ts");
 
-  const result = await withArchives(files, async (archives) => {
+  const warnings: string[] = [];
+  const onUnusable = partial ? (error: Error) => warnings.push(describeUnusable(error)) : undefined;
+  const result = await withArchives(files, { onUnusable }, async (archives) => {
     const directory = await DataDirectory.openEmpty(dataDir);
     const progress = new Progress("keys copied");
     const onCopied = (keyCount: number) => progress.add(keyCount);
@@ -189,6 +193,8 @@ async function restore(
       directory.unlock();
     }
   });
+
+  result.warnings.unshift(...warnings);
 
   if (json) {
     await printJson(result);
@@ -240,6 +246,7 @@ function formatRanges(numbers: number[]): string {
 /** Opens snapshot files, and shows how much of them has been read while `use` runs. */
 async function withArchives<T>(
   files: string[],
+  { onUnusable }: { onUnusable?: (error: Error) => void },
   use: (archives: Archive[]) => Promise<T>,
 ): Promise<T> {
   const progress = new Progress("bytes");
@@ -255,7 +262,15 @@ async function withArchives<T>(
 
   const archives: Archive[] = [];
   for (const file of new Set(files)) {
-    archives.push(await openArchive(read(file), file === "-" ? "standard input" : file));
+    try {
+      archives.push(await openArchive(read(file), file === "-" ? "standard input" : file));
+    } catch (error) {
+      const isOnlyFile = files.length === 1;
+      if (onUnusable === undefined || isOnlyFile || !hasCode(error, "invalid-argument")) {
+        throw error;
+      }
+      onUnusable(error as Error);
+    }
   }
   progress.total = archives.reduce((sum, { metadata }) => sum + metadata.bytes, 0);
   return use(archives).finally(() => progress.clear());

@@ -144,7 +144,8 @@ describe("dnd snapshot", () => {
       const command = `snapshot restore ${file} ${rescue} --data-dir ${dataDir}${flags}`;
       expect((await runInProcess(command)).stderr).to.match(/Cannot choose.*Leave out/);
     }
-    expect((await runDnd("snapshot", "inspect", file, rescue)).stderr).to.include("may lack");
+    const { stdout } = await runDnd("snapshot", "inspect", file, rescue, "--json");
+    expect(JSON.parse(stdout)).to.include({ complete: false });
   });
 
   it("restores the partitions that it has with --partial, and reports the others", async () => {
@@ -164,10 +165,13 @@ describe("dnd snapshot", () => {
     const truncated = await relabel("truncated.tar", { time: LATER });
     truncateSync(truncated, 100_000);
 
-    const { keys, warnings } = await restorePartially(truncated, file);
+    const empty = join(scratch, "empty.tar");
+    writeFileSync(empty, "");
+
+    const { keys, warnings } = await restorePartially(truncated, empty, file);
 
     expect(keys).to.equal(22);
-    expect(warnings.join()).to.include(`Left out ${truncated}`);
+    expect(warnings.join()).to.include(truncated).and.include(empty);
   });
 
   describe("of a table with a flipped bit", () => {
@@ -196,7 +200,7 @@ describe("dnd snapshot", () => {
     async function launder(): Promise<string> {
       const archive = await openArchive(Readable.from([readFileSync(damaged)]), damaged);
       const store = mkdtempSync(join(scratch, "store-"));
-      for await (const { name, content } of archive.readFiles({ acceptsDamagedTables: true })) {
+      for await (const { name, content } of archive.readFiles({ onDamagedFile() {} })) {
         writeFileSync(join(store, name), content);
       }
       await compactLevel(store);

@@ -82,6 +82,21 @@ export function* verifyLog(bytes: Buffer): Generator<boolean> {
   }
 }
 
+/**
+ * Makes LevelDB accept the damaged fragments of a write-ahead log. It would otherwise drop a whole
+ * block of commits for one flipped bit, whereas the checksum of a row costs only that row.
+ */
+export function renewLogChecksums(bytes: Buffer): void {
+  for (let blockStart = 0; blockStart < bytes.length; blockStart += BLOCK_BYTES) {
+    const block = bytes.subarray(blockStart, blockStart + BLOCK_BYTES);
+    for (let offset = 0; offset + HEADER_BYTES <= block.length;) {
+      const end = offset + HEADER_BYTES + block.readUInt16LE(offset + LENGTH_OFFSET);
+      block.writeUInt32LE(maskedChecksum(block.subarray(offset + TYPE_OFFSET, end)), offset);
+      offset = end;
+    }
+  }
+}
+
 function* readRecords(bytes: Buffer): Generator<Buffer> {
   const parts: Buffer[] = [];
   for (const { type, start, end } of readFragments(bytes)) {
