@@ -190,7 +190,7 @@ class Assembly {
     try {
       return isDamaged ? "damaged" : await StagedStore.open(path);
     } catch (error) {
-      if (isFullStore(error)) {
+      if (isFullStore(error) || hasCode(error, "unsupported-format")) {
         throw error;
       }
       return "damaged";
@@ -214,7 +214,7 @@ class Assembly {
     let hasCopied = false;
     const copy = async (page: Entry[]) => {
       const entries = page.filter(({ key }) => isWanted(key));
-      hasCopied = true;
+      hasCopied ||= entries.length > 0;
       await store.overwrite(entries.map((entry) => ({ key: entry.key, entry })));
       this.#options.onCopied(entries.length);
     };

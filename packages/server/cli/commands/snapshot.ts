@@ -265,8 +265,8 @@ async function withArchives<T>(
     try {
       archives.push(await openArchive(read(file), file === "-" ? "standard input" : file));
     } catch (error) {
-      const isOnlyFile = files.length === 1;
-      if (onUnusable === undefined || isOnlyFile || !hasCode(error, "invalid-argument")) {
+      const isLastChance = archives.length === 0 && file === files.at(-1);
+      if (onUnusable === undefined || isLastChance || !hasCode(error, "invalid-argument")) {
         throw error;
       }
       onUnusable(error as Error);
