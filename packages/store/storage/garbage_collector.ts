@@ -54,6 +54,8 @@ export class GarbageCollector {
   /** The full hour and the horizon of the latest purge, which may still be running. */
   #purgedHour = 0;
   #purgedHorizon = 0;
+  /** Whether that purge has kept tombstones because no peer confirmed the clock at that moment. */
+  #awaitsClockSupport = false;
   /** No GC row is due before this time. Valid only until the next commit. */
   #nothingDueBefore = 0;
   /** Whether there has been a commit since `expire` last began a scan. */
@@ -121,9 +123,11 @@ export class GarbageCollector {
     // that still have tombstones to purge later.
     const isHorizonTooRecent = writer.purgeHorizon + HOUR_MS > clock.confirmed();
     const horizon = isHorizonTooRecent ? 0 : writer.purgeHorizon;
-    if (hour === this.#purgedHour && horizon === this.#purgedHorizon) {
+    const isRetryDue = this.#awaitsClockSupport && !clock.isUnsupported;
+    if (hour === this.#purgedHour && horizon === this.#purgedHorizon && !isRetryDue) {
       return;
     }
+    this.#awaitsClockSupport = false;
 
     const finishedHorizon = this.#purgedHorizon <= horizon ? this.#purgedHorizon : 0;
     this.#purgedHour = hour;
@@ -295,6 +299,7 @@ export class GarbageCollector {
     const hadTimeToReplicate = !isUnsupported && confirmedTime - settledAt >= PURGE_DELAY_MS;
     const wasDelivered = isBehindHorizon(current, purgeHorizon) || hadTimeToReplicate;
     const mayPurge = isDueForGc(current, confirmedTime, purgeHorizon) && wasDelivered;
+    this.#awaitsClockSupport ||= isUnsupported && !wasDelivered;
     return { action: mayPurge ? "purge" : "skip" };
   }
 }
