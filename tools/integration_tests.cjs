@@ -56,6 +56,7 @@ const PACKAGE_FILES = [
   "store/dist/leveldb/manifest_rotation",
   "store/dist/leveldb/recovery/*",
   "store/dist/salvage",
+  "store/dist/storage/cache/cache_loader",
   "store/dist/storage/row_check",
   "store/dist/storage/scrubber",
   "store/dist/storage/snapshots",

@@ -20,7 +20,9 @@ import type { ExecuteOptions, Operation } from "./coordinator/operation.ts";
  * from the coordinator down.
  */
 type Cost = [rpcs: number, commits: number, reads: number, rows: number, promises: number];
-type KeyState = "absent" | "on disk" | "cached";
+
+/** `absent` and `cached` keys are in a complete cache, and the others in a store that exceeds it. */
+type KeyState = "absent" | "cached" | "on disk" | "not on disk";
 
 const VALUE = Buffer.from("1");
 
@@ -37,30 +39,35 @@ const OPERATIONS = {
 
 // prettier-ignore
 const BUDGETS: [keyof typeof OPERATIONS, "default" | "quorum", KeyState, Cost][] = [
-  //                                  RPCs  commits  reads  rows  promises
-  ["get",       "default", "cached",  [0,    0,       0,     0,    19]],
-  ["get",       "default", "on disk", [0,    0,       1,     1,    39]],
-  ["get",       "quorum",  "cached",  [1,    0,       0,     0,    54]],
-  ["get",       "quorum",  "on disk", [1,    0,       2,     2,    89]],
-  ["get",       "quorum",  "absent",  [1,    0,       3,     3,    105]],
-  ["put",       "default", "on disk", [2,    3,       3,     3,    253]],
-  ["put",       "quorum",  "cached",  [3,    3,       0,     0,    266]],
-  ["put",       "quorum",  "on disk", [3,    3,       3,     3,    304]],
-  ["delete",    "quorum",  "on disk", [3,    3,       3,     3,    304]],
-  ["touch",     "quorum",  "on disk", [6,    9,       3,     12,   762]],
-  ["increment", "default", "cached",  [6,    9,       0,     0,    713]],
-  ["increment", "quorum",  "absent",  [6,    9,       3,     12,   755]],
-  ["patch",     "quorum",  "on disk", [6,    9,       3,     12,   758]],
-  ["modify",    "quorum",  "on disk", [6,    9,       3,     12,   762]],
-  ["create",    "quorum",  "absent",  [6,    9,       3,     12,   759]],
-  ["create",    "quorum",  "cached",  [1,    0,       0,     0,    91]],
-  ["touch",     "quorum",  "absent",  [1,    0,       3,     6,    150]],
-  ["create",    "default", "cached",  [2,    3,       0,     0,    315]],
+  //                                      RPCs  commits  reads  rows  promises
+  ["get",       "default", "cached",      [0,    0,       0,     0,    19]],
+  ["get",       "quorum",  "cached",      [1,    0,       0,     0,    54]],
+  ["get",       "quorum",  "absent",      [1,    0,       0,     0,    56]],
+  ["put",       "default", "cached",      [2,    3,       0,     0,    221]],
+  ["put",       "quorum",  "cached",      [3,    3,       0,     0,    260]],
+  ["put",       "quorum",  "absent",      [3,    3,       0,     0,    262]],
+  ["delete",    "quorum",  "cached",      [3,    3,       0,     0,    260]],
+  ["touch",     "quorum",  "cached",      [6,    9,       0,     0,    685]],
+  ["touch",     "quorum",  "absent",      [1,    0,       0,     0,    93]],
+  ["increment", "default", "cached",      [6,    9,       0,     0,    683]],
+  ["increment", "quorum",  "absent",      [6,    9,       0,     0,    681]],
+  ["patch",     "quorum",  "cached",      [6,    9,       0,     0,    681]],
+  ["modify",    "quorum",  "cached",      [6,    9,       0,     0,    685]],
+  ["create",    "quorum",  "absent",      [6,    9,       0,     0,    685]],
+  ["create",    "quorum",  "cached",      [1,    0,       0,     0,    91]],
+  ["create",    "default", "cached",      [2,    3,       0,     0,    303]],
+  ["get",       "default", "on disk",     [0,    0,       1,     1,    39]],
+  ["get",       "quorum",  "on disk",     [1,    0,       2,     2,    89]],
+  ["get",       "quorum",  "not on disk", [1,    0,       3,     3,    105]],
+  ["put",       "quorum",  "on disk",     [3,    3,       3,     3,    298]],
+  ["touch",     "quorum",  "on disk",     [6,    9,       9,     12,   857]],
+  ["increment", "quorum",  "not on disk", [6,    9,       8,     10,   821]],
 ];
 
 /** Background work can only add to a count, so the lowest of several is the operation's own. */
 const SAMPLE_COUNT = 6;
 const STARTUP_MS = 10_000;
+const LOAD_MS = 2_500;
 const SETTLE_MS = 50;
 
 describe("The cost of an operation on three nodes", () => testBudgets(3));
@@ -71,6 +78,7 @@ describe("The cost of a routed operation on nine nodes in groups", () =>
 function testBudgets(size: number, groups?: string[]): void {
   let cluster: LiveCluster;
   let commitCount = 0;
+  let wereCachesComplete = true;
 
   before(async () => {
     cluster = new LiveCluster();
@@ -88,6 +96,23 @@ function testBudgets(size: number, groups?: string[]): void {
     return Array.from({ length: 100 }, (_, index) => `${prefix}/${index}`)
       .filter((key) => replicator.membership.preferenceList(partitionOf(key)).includes(id))
       .slice(0, SAMPLE_COUNT);
+  }
+
+  async function prepareCaches({ isComplete }: { isComplete: boolean }): Promise<void> {
+    if (isComplete && wereCachesComplete) {
+      return;
+    }
+    wereCachesComplete = isComplete;
+
+    for (const { map } of cluster.nodes) {
+      // The map's type hides these methods of its cache.
+      const cache = map.cache as unknown as { clear(): void; hasRoomForHeaders(): boolean };
+      cache.hasRoomForHeaders = () => isComplete;
+      if (!isComplete) {
+        cache.clear();
+      }
+    }
+    await sleep(isComplete ? LOAD_MS : 0);
   }
 
   async function measure(operation: Operation, options: ExecuteOptions): Promise<Cost> {
@@ -114,11 +139,11 @@ function testBudgets(size: number, groups?: string[]): void {
       const options = level === "default" ? {} : { r: level, w: level };
       const keys = routedKeys(`${row}`);
       const replicas = cluster.nodes.slice(0, 3);
-      if (state !== "absent") {
-        // A commit of this many keys adds none of them to the cache.
+      if (state === "cached" || state === "on disk") {
         const entries = keys.map((key) => createEntry({ key, value: VALUE }, Date.now()));
         await Promise.all(replicas.map(({ map }) => map.merge(entries)));
       }
+      await prepareCaches({ isComplete: state === "cached" || state === "absent" });
 
       const samples: Cost[] = [];
       for (const operation of keys.map<Operation>(OPERATIONS[name])) {

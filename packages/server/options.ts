@@ -28,6 +28,7 @@ type DisplayName = (name: OptionName) => string;
 export interface NodeSettings extends z.output<typeof optionsSchema> {
   webPort: number | "off";
   serverAddress: string;
+  cacheBytes?: number | undefined;
   now?: (() => number) | undefined;
 }
 
@@ -40,11 +41,13 @@ export type Logger = Record<
 /**
  * The options of `createNode()`: the flags of `dnd start` in camelCase, plus those below.
  * Unlike the command, an embedded node is ephemeral unless `dataDir` is set, picks a free peer
- * port, and opens no HTTP port by default. `dnd start --help` describes each flag.
+ * port, opens no HTTP port, and caches only 32 MiB by default. `dnd start --help` describes each flag.
  */
 export interface NodeOptions extends OptionsInput {
   /** Serves the HTTP API. `port` defaults to 0, which picks a free port, and `webPort` to "off". */
   http?: { port?: number; webPort?: number | "off"; address?: string };
+  /** The memory for cached records, from 1 MiB. It overrides `cacheSize`. Default: 32 MiB. */
+  cacheBytes?: number;
   /** Receives the node's log messages. By default, nothing is logged. */
   logger?: Logger;
   /**
@@ -65,11 +68,11 @@ export interface NodeOptions extends OptionsInput {
  */
 export function resolveNodeOptions(nodeOptions: NodeOptions): NodeSettings {
   checkArgument("options of createNode()", nodeOptions, "an object");
-  const { http, logger, droppedLogLines, now, ...options } = nodeOptions;
+  const { http, logger, droppedLogLines, now, cacheBytes, ...options } = nodeOptions;
   checkOptions(
     "createNode()",
-    { droppedLogLines, now },
-    { droppedLogLines: "a function", now: "a function" },
+    { droppedLogLines, now, cacheBytes },
+    { droppedLogLines: "a function", now: "a function", cacheBytes: "a number" },
   );
   checkOptions("http", http, { port: "anything", webPort: "anything", address: "anything" });
   if (logger !== undefined && typeof logger?.info !== "function") {
@@ -87,7 +90,11 @@ export function resolveNodeOptions(nodeOptions: NodeOptions): NodeSettings {
     webPort: options.webPort ?? http?.webPort ?? "off",
     serverAddress: options.serverAddress ?? http?.address,
   });
-  return now === undefined ? settings : { ...settings, now };
+  return {
+    ...settings,
+    ...(cacheBytes !== undefined && { cacheBytes }),
+    ...(now !== undefined && { now }),
+  };
 }
 
 /**

@@ -72,6 +72,16 @@ const durationOrOff = z
   .string(durationError)
   .refine((text) => text === "off" || parseDuration(text) !== undefined, durationError);
 
+const SIZE_UNITS: Record<string, number> = { KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30 };
+const SIZE_PATTERN = /^(?<amount>\d+(\.\d+)?)(?<unit>[KMG]iB)$/;
+const size = stringMatching(SIZE_PATTERN, "a size such as 256MiB or 2GiB");
+
+/** Converts a size that the schema has accepted, such as `1.5GiB`, to whole bytes. */
+export function parseSize(text: string): number {
+  const { amount = "", unit = "" } = SIZE_PATTERN.exec(text)?.groups ?? {};
+  return Math.floor(Number(amount) * (SIZE_UNITS[unit] ?? NaN));
+}
+
 /** The address of a node's peer port, as `host:port`. */
 export const hostPortSchema: z.ZodString = stringMatching(
   new RegExp(`^${HOST_PATTERN}:${PORT_PATTERN}$`),
@@ -152,6 +162,11 @@ export const optionsSchema = z.strictObject({
   durability: oneOf("sync", "async").default("sync").meta({
     description: "Acknowledge a write after it is flushed to disk (sync) or before (async)",
     placeholder: "mode",
+  }),
+  cacheSize: size.optional().meta({
+    description: "Memory for cached records, at least 1MiB; it is taken only as it is needed",
+    placeholder: "size",
+    defaultDescription: "half of the memory beyond 512MiB, from 32MiB to 1GiB",
   }),
   cluster: label.default("dnd").meta({
     description: "Cluster name; nodes with different cluster names do not communicate",

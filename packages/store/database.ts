@@ -31,9 +31,6 @@ export interface ScanRange extends RowRange {
   extent?: "short" | "long";
 }
 
-/** A hint that few rows lie between two, so that one seek can find both. */
-export type AreNeighbors = (rowName: string, nextRowName: string) => boolean;
-
 /** Estimates of what a write adds, and of the rows that it overwrites or deletes. */
 export type WriteSizes = Record<"addedBytes" | "obsoleteBytes", number>;
 
@@ -74,7 +71,7 @@ export interface Database {
   /** Reads one row, blocking the event loop while it does. */
   getSync(rowName: string): Buffer | undefined;
   /** Reads rows without blocking the event loop. Each may be from a different moment. */
-  getEach(rowNames: string[], areNeighbors?: AreNeighbors): Promise<(Buffer | undefined)[]>;
+  getEach(rowNames: string[]): Promise<(Buffer | undefined)[]>;
   /** Reads rows from one snapshot. As with `getSync`, frequent use makes the engine compact. */
   getTogether(rowNames: string[]): Promise<(Buffer | undefined)[]>;
   /** Yields the rows of a range in pages. A write during the scan may or may not be seen. */

@@ -14,6 +14,13 @@ export interface MapOptions extends Partial<WorkContext> {
    */
   sync?: boolean;
   /**
+   * The most memory for cached records, in bytes, from 1 MiB to 32 GiB. It is taken as it is needed.
+   * To hold all data, allow 1.6 times its size, plus 130 bytes a key. Default: 32 MiB.
+   */
+  cacheBytes?: number;
+  /** Replaces `cacheBytes` with a size that is not checked, and may be 0. For tests. */
+  testCacheBytes?: number | undefined;
+  /**
    * For a database that the caller supplies: where to record its last commit, so that the map
    * notices if the database loses recent writes. A map in a directory uses a file. Default: none.
    */
@@ -78,6 +85,8 @@ export interface MergeOptions {
 
 export const MAP_OPTION_TYPES: OptionTypes<MapOptions> = {
   sync: "a boolean",
+  cacheBytes: "a number",
+  testCacheBytes: "a number",
   now: "a function",
   clock: "an object",
   witness: "an object",

@@ -52,7 +52,7 @@ export class StagedStore {
       () => (this.#hasCorruption = true),
     );
     const work = { pacer: new Pacer(), tasks: new TaskList() };
-    this.#engine = new StorageEngine(database, new Clock(), events, work);
+    this.#engine = new StorageEngine(database, new Clock(), events, { ...work, cacheBytes: 0 });
     this.witness = database.witness;
   }
 

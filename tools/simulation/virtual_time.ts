@@ -28,6 +28,12 @@ const realSetImmediate = setImmediate;
 
 let activeClock: Clock | undefined;
 let fatalErrors: unknown[] = [];
+let settingsRandom = Math.random;
+
+/** Picks a setting from a separate sequence, which leaves the faults and delays of a seed alone. */
+export function pickSetting<T>(choices: readonly T[]): T {
+  return choices[Math.floor(settingsRandom() * choices.length)] as T;
+}
 
 /**
  * Runs a program with a virtual clock and seeded random numbers. It replaces the timers, clocks and
@@ -39,6 +45,7 @@ export async function inVirtualTime<T>(seed: number, program: () => Promise<T>):
   const realRandom = Math.random;
   Math.random = seededRandom(seed);
   resetWriterId(seededRandom(seed));
+  settingsRandom = seededRandom(~seed);
   setTimerSource(globalThis);
   const clock = install({
     now: START_TIME_MS,

@@ -1,9 +1,8 @@
 // Reads the coordinator's own copy of a key. The copy may be stale, so an update uses it only to
 // save work, and continues without it if the disk is slow.
 import { resultWithin } from "@dnd/async";
-import { type Entry, ownerOf, partitionOf } from "@dnd/protocol";
+import { type Entry, partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../context.ts";
-import { prefetchForPrepares } from "../replica/acceptor.ts";
 
 const LOCAL_READ_TIMEOUT_MS = 50;
 
@@ -24,10 +23,6 @@ export async function readLocalCopy(
     return undefined;
   }
 
-  const read = async () => {
-    // Load the key and its registers in one disk access, so that the Prepare finds them cached.
-    await prefetchForPrepares(map, [ownerOf(key)]);
-    return { record: await map.reader.read(key, "entry") };
-  };
+  const read = async () => ({ record: await map.reader.read(key, "entry") });
   return map.reader.peek(key, "entry") ?? resultWithin(read(), LOCAL_READ_TIMEOUT_MS);
 }

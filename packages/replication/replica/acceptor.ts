@@ -1,7 +1,6 @@
 // The acceptor's I/O, for a batch of messages: it stores them, reads the registers, and answers by
 // the rules of paxos/acceptor.ts, which explains why that order needs no lock.
 import { type Entry, isInternalKey, ownerOf, type PaxosMessage, type Vote } from "@dnd/protocol";
-import type { VersionedMap } from "@dnd/store";
 import { assertInvariant } from "@dnd/store/replica";
 import { accept, EMPTY_VOTE, prepare, promise } from "../paxos/acceptor.ts";
 import { promiseKey, proposalKey, toRegister } from "../paxos/registers.ts";
@@ -30,10 +29,6 @@ export async function voteOnAll(
 ): Promise<{ votes: Vote[]; covered: PartitionSet }> {
   const { reader, clock } = map;
   const covered = trackCoverage(placement);
-  const preparedKeys = messages
-    .filter(({ proposal }) => proposal === undefined)
-    .map(({ key }) => key);
-  await prefetchForPrepares(map, preparedKeys);
   const isDiskFull = (await map.disk.availableBytes({ allowsRecent: true })) === 0;
   const votes = new Map<PaxosMessage, Vote>();
 
@@ -87,24 +82,6 @@ export async function voteOnAll(
     return unreadable.has(message.key) ? UNREADABLE_VOTE : vote;
   };
   return { votes: messages.map(voteOn), covered: covered() };
-}
-
-/**
- * Loads the rows that Prepares need into the cache, with one trip to the disk instead of one for
- * each step. A vote is still based on reads that are made after its promise has been stored.
- */
-export function prefetchForPrepares(
-  { reader }: VersionedMap,
-  keys: readonly string[],
-): Promise<void> {
-  // Prefetch a proposal's value only if the cache knows that it exists. Most keys have none.
-  const knownProposalKeys = keys
-    .map(proposalKey)
-    .filter((key) => reader.peekVersion(key) !== undefined);
-  return reader.prefetch({
-    header: keys.flatMap((key) => [key, proposalKey(key), promiseKey(key)]),
-    entry: [...keys, ...knownProposalKeys],
-  });
 }
 
 /** Returns the votes for as many promised Prepares as fit into a response, and at least one. */

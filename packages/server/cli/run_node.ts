@@ -88,7 +88,14 @@ function announceUrl(url: string, logger: Logger): void {
 async function startNode(settings: NodeSettings, logger: Logger): Promise<DndNode> {
   // Imported on demand, so that `dnd --help` does not load the server.
   const { createNode } = await import("../node/create_node.ts");
-  return createNode({ ...settings, logger, droppedLogLines: () => logOutput.droppedLines });
+  const { dedicatedCacheBytes } = await import("../core/startup/cache_size.ts");
+  const cacheBytes = settings.cacheSize === undefined ? dedicatedCacheBytes() : undefined;
+  return createNode({
+    ...settings,
+    cacheBytes,
+    logger,
+    droppedLogLines: () => logOutput.droppedLines,
+  });
 }
 
 /** The first signal shuts the node down gracefully. A second one exits immediately. */

@@ -14,6 +14,7 @@ const TASKS = [
   "scrub",
   "compaction",
   "recovery",
+  "cache-load",
   "log-readiness",
   "found-cluster",
   "mark-established",

@@ -53,6 +53,36 @@ export function registerNodeMetrics(
   });
 
   registerStoreMetrics(registry, core);
+  registerCacheMetrics(registry, core);
+}
+
+function registerCacheMetrics(registry: Registry, { map: { cache }, replicator }: Core): void {
+  registerGauge(registry, {
+    name: "dnd_cache_bytes",
+    help: "Memory that the cache of records has taken, in bytes",
+    read: () => cache.bytes,
+  });
+  registerGauge(registry, {
+    name: "dnd_cache_complete_ratio",
+    help: "Fraction of this node's in-sync partitions whose keys are all cached, with or without their values",
+    read() {
+      const partitions = replicator.status.inSyncPartitions;
+      const completeCount = partitions.filter((partition) => cache.isComplete(partition)).length;
+      return partitions.length === 0 ? undefined : completeCount / partitions.length;
+    },
+  });
+
+  new Counter({
+    name: "dnd_cache_reads_total",
+    help: "Number of reads of single keys that the cache has answered (hit), or the disk (miss)",
+    labelNames: ["result"],
+    registers: [registry],
+    collect() {
+      this.reset();
+      this.inc({ result: "hit" }, cache.hits);
+      this.inc({ result: "miss" }, cache.misses);
+    },
+  });
 }
 
 function registerStoreMetrics(registry: Registry, core: Core): void {

@@ -4,7 +4,6 @@ import { DndError, hasCode } from "@dnd/api";
 import { performance, sleepInBackground, type TaskList, type WorkContext } from "@dnd/async";
 import { ClassicLevel } from "classic-level";
 import type {
-  AreNeighbors,
   Database,
   DatabaseSnapshots,
   Row,
@@ -177,8 +176,8 @@ export class LevelDatabase implements Database {
     }
   }
 
-  getEach(rowNames: string[], areNeighbors?: AreNeighbors): Promise<(Buffer | undefined)[]> {
-    return this.#read(() => this.#pointReader.read(rowNames, areNeighbors));
+  getEach(rowNames: string[]): Promise<(Buffer | undefined)[]> {
+    return this.#read(() => this.#pointReader.read(rowNames));
   }
 
   getTogether(rowNames: string[]): Promise<(Buffer | undefined)[]> {

@@ -9,7 +9,7 @@
 // find the next row. Reads in a known gap use `getMany` too. Using it for all reads after a slow
 // one would be simpler, but on a busy machine or a cold disk that would be most of the time.
 import { performance } from "@dnd/async";
-import { type AreNeighbors, type Row, sortsBefore } from "../database.ts";
+import type { Row } from "../database.ts";
 import { AFTER_ALL_ROWS, BEFORE_ALL_ROWS, type Level, ROW_ENCODING } from "./level.ts";
 import { openIterator } from "./open_iterator.ts";
 import { MIB } from "./sizes.ts";
@@ -24,9 +24,6 @@ const MAX_RETAINED_BYTES = 4096;
 
 /** A large batch must neither block the event loop, nor queue up ahead of a commit. */
 const CONCURRENCY = 16;
-
-/** Neighbors with more rows than this between them are read one by one after all. */
-const MAX_ROWS_PER_SEEK = 32;
 
 const SLOW_SEEK_MS = 5;
 const MAX_GAPS = 256;
@@ -43,9 +40,6 @@ interface Gap {
   to: string;
   expiresAt: number;
 }
-
-/** The names that share one seek. */
-type Group = [string, ...string[]];
 
 export class PointReader {
   /** The size of the database's tables, which the owner keeps up to date. */
@@ -64,53 +58,49 @@ export class PointReader {
   }
 
   /** Reads rows, not necessarily from one snapshot. */
-  read(names: string[], areNeighbors?: AreNeighbors): Promise<(Buffer | undefined)[]> {
-    return this.isLarge ? this.#seekAll(names, areNeighbors) : this.readTogether(names);
+  read(names: string[]): Promise<(Buffer | undefined)[]> {
+    return this.isLarge ? this.#seekAll(names) : this.readTogether(names);
   }
 
   readTogether(names: string[]): Promise<(Buffer | undefined)[]> {
     return this.#level.getMany(names, ROW_ENCODING) as Promise<(Buffer | undefined)[]>;
   }
 
-  async #seekAll(names: string[], areNeighbors?: AreNeighbors): Promise<(Buffer | undefined)[]> {
-    const groups = groupNeighbors(names, areNeighbors);
+  async #seekAll(names: string[]): Promise<(Buffer | undefined)[]> {
     const contents: (Buffer | undefined)[] = [];
-    while (groups.length > 0) {
-      const seeks = groups.splice(0, CONCURRENCY).map((group) => this.#seek(group));
-      (await Promise.all(seeks)).forEach((found) => contents.push(...found));
+    while (contents.length < names.length) {
+      const next = names.slice(contents.length, contents.length + CONCURRENCY);
+      contents.push(...(await Promise.all(next.map((name) => this.#seek(name)))));
     }
     return contents;
   }
 
-  /** Reads one row, or several neighbors in ascending order. */
-  async #seek(names: Group): Promise<(Buffer | undefined)[]> {
-    const [first] = names;
+  async #seek(name: string): Promise<Buffer | undefined> {
     const startedAt = performance.now();
-    if (this.#isInGap(first, startedAt)) {
-      return this.readTogether(names);
+    if (this.#isInGap(name, startedAt)) {
+      return (await this.readTogether([name]))[0];
     }
 
     const iterator = openIterator(this.#level, {
-      gte: first,
-      lte: names.at(-1),
+      gte: name,
+      lte: name,
       fillCache: true,
       highWaterMarkBytes: MAX_RETAINED_BYTES,
       ...ROW_ENCODING,
     });
     try {
-      const rows = (await iterator.nextv(names.length === 1 ? 2 : MAX_ROWS_PER_SEEK)) as Row[];
-      // Until the iterator has reported its end, these may be overwritten rows (see scan.ts).
-      const hasEnded = rows.length === 0 || (await iterator.nextv(1)).length === 0;
+      const [row] = (await iterator.nextv(2)) as Row[];
+      if (row !== undefined) {
+        // Until the iterator has reported its end, this may be an overwritten row (see scan.ts).
+        await iterator.nextv(1);
+      }
       if (performance.now() - startedAt > SLOW_SEEK_MS && startedAt > this.#nextMeasurementAt) {
-        void this.#measureGap(first);
+        void this.#measureGap(name);
       }
-      if (hasEnded || names.length === 1) {
-        return names.map((name) => rows.find((row) => row[0] === name)?.[1]);
-      }
+      return row?.[0] === name ? row[1] : undefined;
     } finally {
       await iterator.close();
     }
-    return this.#seekAll(names);
   }
 
   #isInGap(name: string, now: number): boolean {
@@ -147,17 +137,4 @@ export class PointReader {
       await iterator.close();
     }
   }
-}
-
-function groupNeighbors(names: string[], areNeighbors: AreNeighbors | undefined): Group[] {
-  const groups: Group[] = [];
-  for (const [position, name] of names.entries()) {
-    const previous = names[position - 1];
-    if (previous !== undefined && areNeighbors?.(previous, name) && sortsBefore(previous, name)) {
-      groups.at(-1)?.push(name);
-    } else {
-      groups.push([name]);
-    }
-  }
-  return groups;
 }

@@ -96,24 +96,6 @@ describe("PointReader in a large database", () => {
     expect(contents).to.deep.equal([undefined, ...Object.values(rows), undefined]);
   });
 
-  for (const [rowsBetween, seekCount] of [
-    [3, 1],
-    [100, 4],
-  ] as const) {
-    it(`reads three neighbors among ${rowsBetween} other rows with ${seekCount} seeks`, async () => {
-      const names = ["a", ...numberedKeys(rowsBetween), "z"];
-      await Promise.all(names.map((name) => level.put(name, Buffer.from(name))));
-      // No seek appears to be slow.
-      mock.method(performance, "now", () => 0);
-      const seeks = mock.method(level, "iterator").mock;
-
-      const contents = await reader.read(["a", "b", "z"], () => true);
-
-      expect(contents).to.deep.equal([Buffer.from("a"), undefined, Buffer.from("z")]);
-      expect(seeks.callCount()).to.equal(seekCount);
-    });
-  }
-
   for (const bytes of [100, 100_000]) {
     it(`returns no overwritten row of ${bytes} bytes from beneath an unreadable block`, async () => {
       await level.put("key", randomBytes(bytes));
@@ -126,10 +108,6 @@ describe("PointReader in a large database", () => {
       );
 
       await rejects(reader.read(["key"]), /Corruption/);
-      await rejects(
-        reader.read(["key", "next"], () => true),
-        /Corruption/,
-      );
     });
   }
 

@@ -1,5 +1,6 @@
 // Finds the index rows that a commit compares its mutations with. Clients' writes wait meanwhile,
-// and a point read for each key would take most of the time of a transfer. Two shortcuts avoid it:
+// and a point read for each key would take most of the time of a transfer. If the cache cannot
+// answer, two shortcuts avoid that:
 //
 // - A bulk copy writes keys that are new. A Bloom filter proves that without reading.
 // - A purge or a transfer of tombstones goes bucket by bucket. The rows of its keys are adjacent,

@@ -1,7 +1,8 @@
 import type { Entry } from "@dnd/protocol";
 
 /** The work that a map does without being asked. */
-export type BackgroundTask = "garbage-collection" | "scrub" | "compaction" | "recovery";
+export type BackgroundTask =
+  "garbage-collection" | "scrub" | "compaction" | "recovery" | "cache-load";
 
 /** Describes one group commit. */
 export interface CommitEvent {

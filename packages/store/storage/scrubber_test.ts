@@ -98,7 +98,9 @@ describe("The scrub of a large store", () => {
   let pacer: Pacer;
   let tasks: TaskList;
 
-  const open = (path: string) => VersionedMap.open(path, { now: () => now, pacer, tasks });
+  // Without a cache to load, every slice of the pacer is the scrub's.
+  const open = (path: string) =>
+    VersionedMap.open(path, { now: () => now, pacer, tasks, testCacheBytes: 0 });
 
   beforeEach(async () => {
     now = Date.UTC(2026, 0, 1);

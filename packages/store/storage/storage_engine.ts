@@ -2,7 +2,8 @@
 //
 //     RecordReader         the read path
 //     GroupCommit          the write path, which also updates the KeyCounter and the DigestTracker
-//     RecordCache          recently used rows, shared by both paths
+//     RecordCache          the records in memory, shared by both paths
+//     CacheLoader          fills that cache in the background
 //     GarbageCollector     expiry and tombstone purging
 //     Scrubber             the background search for corruption
 //     Snapshots            copies of the files, for backups and new replicas
@@ -21,8 +22,10 @@ import {
 import { partitionOf } from "@dnd/protocol";
 import type { Database, StagedFiles } from "../database.ts";
 import type { Clock } from "../model/clock.ts";
-import { mayHaveLostRows, needsRecovery } from "../model/health.ts";
+import { hasSoundFiles, mayHaveLostRows, needsRecovery } from "../model/health.ts";
 import { closedError } from "../store_error.ts";
+import { CacheLoader } from "./cache/cache_loader.ts";
+import { RecordCache } from "./cache/record_cache.ts";
 import { DigestTracker } from "./digest_tracker.ts";
 import { GarbageCollector } from "./garbage_collector.ts";
 import { GroupCommit } from "./group_commit.ts";
@@ -30,7 +33,6 @@ import { IndexLookup } from "./index_lookup.ts";
 import { KeyCounter } from "./key_counter.ts";
 import { repairKey } from "./key_repair.ts";
 import type { BackgroundTask, MapEvents } from "./map_events.ts";
-import { RecordCache } from "./record_cache.ts";
 import { RecordReader } from "./record_reader.ts";
 import type { KeyChange } from "./row_layout.ts";
 import { Scrubber } from "./scrubber.ts";
@@ -53,9 +55,10 @@ export class StorageEngine {
   readonly keyCounter: KeyCounter;
   readonly digestTracker: DigestTracker;
   readonly snapshots: Snapshots;
+  readonly cache: RecordCache;
   /** Receives each commit's changes. A change that bypasses this advances the digests' epoch. */
   onWritten: ((changes: KeyChange[]) => void) | undefined;
-  readonly #cache = new RecordCache();
+  readonly #cacheLoader: CacheLoader;
   readonly #index: IndexLookup;
   readonly #garbageCollector: GarbageCollector;
   readonly #scrubber: Scrubber;
@@ -65,18 +68,25 @@ export class StorageEngine {
   readonly #runningJobs = new Set<Job>();
   readonly #lastCollection = { expire: Promise.resolve(), purge: Promise.resolve() };
   #maintenanceTimer: NodeJS.Timeout | undefined;
+  #isSwapping = false;
   #closed: Promise<void> | undefined;
 
   constructor(
     database: Database,
     clock: Clock,
     events: EventEmitter<MapEvents>,
-    work: WorkContext,
+    { cacheBytes, ...work }: WorkContext & { cacheBytes: number },
   ) {
     const repair = (key: string, evidence?: object) =>
       repairKey(key, { database, writer: this.writer, ...evidence });
-    const cache = this.#cache;
+    const cache = new RecordCache(cacheBytes, {
+      isIndexReliable: () =>
+        !this.#isSwapping &&
+        !this.digestTracker.needsScrub &&
+        hasSoundFiles(database.recovery.health),
+    });
 
+    this.cache = cache;
     this.#events = events;
     this.#work = work;
     this.database = database;
@@ -86,7 +96,12 @@ export class StorageEngine {
     this.keyCounter = new KeyCounter(database);
 
     this.digestTracker = new DigestTracker({
-      scanIndex: (onSkip) => this.reader.scanIndex(onSkip),
+      scanIndex: (onSkip) => {
+        // The scan skips a corrupted row. If its header stayed cached, a commit would remove it
+        // from digests that never included it.
+        cache.clear();
+        return this.reader.scanIndex(onSkip);
+      },
       startTask: () => work.tasks.start("digest-rebuild", this.keyCounter.recordCount),
       betweenCommits: (run) => this.writer.betweenCommits(run),
       scrubAll: () => this.#scrubber.scrubAll(),
@@ -141,6 +156,14 @@ export class StorageEngine {
         partitions.forEach((partition) => events.emit("corruption", partition));
       },
     });
+    this.#cacheLoader = new CacheLoader(cache, {
+      ...shared,
+      database,
+      reader: this.reader,
+      keyCounter: this.keyCounter,
+      digestTracker: this.digestTracker,
+      repairKey: (key) => repair(key),
+    });
     this.#scrubber = new Scrubber(database, {
       ...shared,
       reader: this.reader,
@@ -189,6 +212,7 @@ export class StorageEngine {
         await this.#collectGarbage("expire");
         this.#startJob("purge", () => this.#collectGarbage("purge"));
       });
+      this.#startJob("cache-load", () => this.#runTask("cache-load", () => this.loadCache()));
       this.#startJob("scrub", () => this.#scrubInBackground());
       this.#startJob("compaction", () => this.#runTask("compaction", () => this.#reclaimSpace()));
     }, MAINTENANCE_INTERVAL_MS);
@@ -206,9 +230,16 @@ export class StorageEngine {
     });
   }
 
+  /** Loads what the cache lacks, if that is due. Calls must not overlap. */
+  loadCache(): Promise<void> {
+    return this.#cacheLoader.runIfDue();
+  }
+
   /** Replaces the database's files and digests with a snapshot's. Commits must be paused. */
   async swap(files: StagedFiles, digestCache: Uint8Array): Promise<void> {
     const { epoch } = this.digestTracker;
+    // Reads resume on the new files before the cache is cleared, and those files have more keys.
+    this.#isSwapping = true;
     try {
       await this.database.swap(files);
       if (epoch !== this.digestTracker.epoch) {
@@ -217,6 +248,8 @@ export class StorageEngine {
     } catch (error) {
       this.#discardDerivedState({ cause: "swap" });
       throw error;
+    } finally {
+      this.#isSwapping = false;
     }
     this.#discardDerivedState({ cause: "swap", digestCache });
   }
@@ -229,7 +262,7 @@ export class StorageEngine {
 
   /** Discards the in-memory state derived from the rows, after a change outside a commit. */
   #discardDerivedState(change: RowChange): void {
-    this.#cache.clear();
+    this.cache.clear();
     this.#index.dropFilter();
     if (change.cause === "swap" && change.digestCache !== undefined) {
       this.digestTracker.replace(change.digestCache);
@@ -332,7 +365,7 @@ export class StorageEngine {
     await this.writer.close();
     await this.#scrubber.close();
     await this.snapshots.close();
-    this.#cache.clear();
+    this.cache.release();
 
     // Serialize the digests after the last commit, so that the digest cache matches the files.
     await this.database.close(this.digestTracker.digests?.serialize());

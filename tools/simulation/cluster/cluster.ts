@@ -23,6 +23,8 @@ export interface ClusterOptions {
   replaceAfterMs?: number | undefined;
   /** Whether the nodes behave as if they had no data directory. Default: false. */
   isEphemeral?: boolean | undefined;
+  /** The size of every cache. Default: each process draws its own, from tiny to ample. */
+  cacheBytes?: number | undefined;
   /** Default: `keys`. */
   copyMethod?: CopyMethod | undefined;
 }
@@ -75,6 +77,7 @@ export class SimulatedCluster {
       replicationFactor: this.#options.replicationFactor,
       replaceAfterMs: this.#options.replaceAfterMs,
       isEphemeral: this.#options.isEphemeral,
+      cacheBytes: this.#options.cacheBytes,
       clockOffsetMs,
       zone,
       group,

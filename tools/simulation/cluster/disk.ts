@@ -40,6 +40,8 @@ export class SimulatedDisk implements Level {
   };
   /** Makes every batch take this much longer. */
   extraLatencyMs = 0;
+  /** Makes every read of an iterator take this long. Its rows are those from before the delay. */
+  scanLatencyMs = 0;
   /** Chooses the reads that fail, by the name of their row or the start of their range. */
   shouldFailRead: (kind: "get" | "scan", rowName: string) => boolean = () => false;
   /** The keys of which a row has ever rotted. */
@@ -203,6 +205,9 @@ export class SimulatedDisk implements Level {
 
     return {
       nextv: async (count) => {
+        if (this.scanLatencyMs > 0) {
+          await sleep(this.scanLatencyMs);
+        }
         this.#assertOpen();
         if (replacementCount !== this.#replacementCount) {
           throw new InjectedFault("The iterator was closed with its database");

@@ -4,12 +4,15 @@ import { type Peer, type ReplicationFactor, Replicator } from "@dnd/replication"
 import { VersionedMap } from "@dnd/store";
 import { Clock } from "@dnd/store/replica";
 import { randomInt } from "../prng.ts";
-import { sleep } from "../virtual_time.ts";
+import { pickSetting, sleep } from "../virtual_time.ts";
 import { SimulatedDisk } from "./disk.ts";
 import { assertNoProgrammingError, InjectedFault } from "./errors.ts";
 import { MemberTable } from "./member_table.ts";
 import type { SimulatedNetwork } from "./network.ts";
 import { SimulatedSnapshots, type SnapshotStep } from "./snapshots.ts";
+
+/** From room for a few headers to room for everything, in bytes. */
+const CACHE_SIZES = [2_000, 4_000, 10_000, 100_000, 4_000_000];
 
 interface NodeOptions {
   network: SimulatedNetwork;
@@ -22,6 +25,8 @@ interface NodeOptions {
   /** How long a member may be down before this node replaces it. Undefined for never. */
   replaceAfterMs: number | undefined;
   isEphemeral: boolean | undefined;
+  /** Undefined for a random size at every start. */
+  cacheBytes: number | undefined;
   /** Called when this node decides to replace a member. */
   onReplace: (id: string) => void;
   /** Called before this node deletes a record without a tombstone, except for a quarantine. */
@@ -134,7 +139,9 @@ export class SimulatedNode {
     const work = { pacer: new Pacer(), tasks: new TaskList() };
     const { witness } = this.disk;
     const snapshots = this.snapshotBytes === undefined ? undefined : new SimulatedSnapshots(this);
-    const map = await VersionedMap.open(this.disk, { ...work, clock, witness, snapshots });
+    const testCacheBytes = this.#options.cacheBytes ?? pickSetting(CACHE_SIZES);
+    const mapOptions = { ...work, clock, witness, snapshots, testCacheBytes };
+    const map = await VersionedMap.open(this.disk, mapOptions);
     map.disk.availableBytes = async () => (this.isDiskFull ? 0 : Infinity);
 
     const purge = map.purge.bind(map);

@@ -5,6 +5,7 @@
  * @module
  */
 import { BACKUP_MUTANTS } from "./backup_mutants.ts";
+import { CACHE_MUTANTS } from "./cache_mutants.ts";
 import { CONSENSUS_MUTANTS } from "./consensus_mutants.ts";
 import { DAMAGE_MUTANTS } from "./damage_mutants.ts";
 import { FILE_COPY_MUTANTS } from "./file_copy_mutants.ts";
@@ -558,6 +559,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   ...FILE_COPY_MUTANTS,
   ...HORIZON_MUTANTS,
   ...STORAGE_MUTANTS,
+  ...CACHE_MUTANTS,
   ...DAMAGE_MUTANTS,
   ...QUORUM_MUTANTS,
   ...READ_MUTANTS,

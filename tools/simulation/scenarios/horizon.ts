@@ -128,6 +128,7 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
     id: "horizon-awaits-repair",
     title: "keeps a tombstone while a replica answers heartbeats, but cannot be repaired",
     size: 3,
+    cacheBytes: 0,
     async run(cluster, [node, stale]) {
       await put(node, { key: KEY, w: "all" });
       await stale.stop();

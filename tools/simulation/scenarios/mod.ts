@@ -1,6 +1,7 @@
 import { ANTI_ENTROPY_SCENARIOS } from "./anti_entropy.ts";
 import { BACKUP_SCENARIOS } from "./backups.ts";
 import { BULK_COPY_SCENARIOS } from "./bulk_copy.ts";
+import { CACHE_SCENARIOS } from "./cache.ts";
 import { CATCH_UP_SCENARIOS } from "./catch_up.ts";
 import { CLOCK_SCENARIOS } from "./clocks.ts";
 import { CONSENSUS_SCENARIOS } from "./consensus.ts";
@@ -80,14 +81,19 @@ const TOPIC_SCENARIOS: readonly Scenario[] = [
   ...HINT_SCENARIOS,
   ...CATCH_UP_SCENARIOS,
   ...STORAGE_SCENARIOS,
-  ...FAILING_READ_SCENARIOS,
-  ...UNREADABLE_KEY_SCENARIOS,
+  ...CACHE_SCENARIOS,
+  ...FAILING_READ_SCENARIOS.map(withoutCache),
+  ...UNREADABLE_KEY_SCENARIOS.map(withoutCache),
   ...FULL_DISK_SCENARIOS,
   ...CLOCK_SCENARIOS,
   ...DATA_LOSS_SCENARIOS,
   ...REVEALED_VALUE_SCENARIOS,
   ...BACKUP_SCENARIOS,
 ];
+
+function withoutCache(scenario: Scenario): Scenario {
+  return { cacheBytes: 0, ...scenario };
+}
 
 /** These scenarios fill an empty node, and hold for either method. */
 const IDS_WITH_FILES = [

@@ -37,6 +37,8 @@ export interface Scenario {
   clockOffsetsMs?: readonly number[];
   /** Whether the nodes behave as if they had no data directory. Default: false. */
   isEphemeral?: boolean;
+  /** 0 makes every read meet the faults of the disk. Default: random, from tiny to ample. */
+  cacheBytes?: number;
   /** How an empty node gets its data. Default: `keys`. */
   copyMethod?: CopyMethod;
   /** If true, the script starts the nodes itself. By default, the cluster has already formed. */

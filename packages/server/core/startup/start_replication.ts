@@ -15,6 +15,7 @@ import { DataLossReport } from "../data_loss_report.ts";
 import { EventLog } from "../event_log.ts";
 import { KeyCheck } from "../membership/key_check.ts";
 import { NodeMembership } from "../membership/membership.ts";
+import { resolveCacheBytes } from "./cache_size.ts";
 import type { StartupContext } from "./startup_context.ts";
 
 const RESYNC_NOTICE =
@@ -225,12 +226,15 @@ function createClock(logger: Logger, now: (() => number) | undefined): Clock {
 async function openStore(context: StartupContext): Promise<VersionedMap> {
   const { settings, logger, lifecycle, work } = context;
   const { dataDir, durability } = settings;
+  const cacheBytes = resolveCacheBytes(settings);
   const map = await VersionedMap.open(dataDir && storePath(dataDir), {
     ...work,
+    cacheBytes,
     sync: durability === "sync",
     clock: createClock(logger, settings.now),
   });
   lifecycle.onClose(() => map.close());
+  logger.info({ cacheBytes }, `caching up to ${Math.round(cacheBytes / 2 ** 20)} MiB of records`);
   if (map.dataLoss?.lacksCommits === true) {
     logger.warn({}, "the store lacks writes that it had not flushed: its logs are in map/lost");
   }

@@ -1,0 +1,28 @@
+import { checkCacheBytes, DEFAULT_CACHE_BYTES, processMemoryBytes } from "@dnd/store";
+import type { NodeSettings } from "../../options.ts";
+import { parseSize } from "../../options_schema.ts";
+
+const MIB = 1024 * 1024;
+
+/** What a node may need apart from its cache, under a heavy load. */
+const BASE_MEMORY_BYTES = 512 * MIB;
+
+/** Several nodes on one machine each see all of its memory, so the default has to stay modest. */
+const MAX_DEFAULT_BYTES = 1024 * MIB;
+
+/** Returns the default for a node that has its process to itself. MongoDB has a similar rule. */
+export function dedicatedCacheBytes(memoryBytes: number = processMemoryBytes()): number {
+  const half = Math.floor((memoryBytes - BASE_MEMORY_BYTES) / 2 / MIB) * MIB;
+  return Math.min(Math.max(half, DEFAULT_CACHE_BYTES), MAX_DEFAULT_BYTES);
+}
+
+/** @throws {DndError} `invalid-argument` if the size is too small, or exceeds the memory */
+export function resolveCacheBytes({ cacheBytes, cacheSize }: NodeSettings): number {
+  if (cacheBytes !== undefined || cacheSize === undefined) {
+    return cacheBytes ?? DEFAULT_CACHE_BYTES;
+  }
+
+  const bytes = parseSize(cacheSize);
+  checkCacheBytes(bytes, `cache size ${cacheSize}`);
+  return bytes;
+}

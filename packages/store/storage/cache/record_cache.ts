@@ -1,0 +1,381 @@
+// The records in memory. A hit avoids the trips to LevelDB's thread pool, and never waits for the
+// disk. Three rules keep the cache from changing any answer:
+//
+// 1. It never returns a record that is older than one that a reader has seen on disk. A key is
+//    hidden while it is being written, and a read or a scan that overlaps the write adds nothing.
+// 2. In a *complete* partition, it has every header, so a miss means that the key is absent. That
+//    saves the reads for new keys. Losing any header makes its partition incomplete.
+// 3. A header comes from an index row or a commit, because the digests describe those. A value
+//    joins it only if the two agree. If they do not, and no commit explains it, a row is damaged.
+//
+// Once the cache is full, a value is admitted only if it is read twice in a short time, and a
+// commit updates only the values that are cached. An import or a pass over all keys then displaces
+// no popular value.
+import { InFlightMap } from "@dnd/async";
+import {
+  type Entry,
+  type EntryHeader,
+  isInternalKey,
+  PARTITION_COUNT,
+  partitionOf,
+} from "@dnd/protocol";
+import {
+  hasValue,
+  headerOf,
+  type RecordForm,
+  type Records,
+  tombstoneOf,
+} from "../../model/header.ts";
+import type { KeyChange } from "../row_layout.ts";
+import { Doorkeeper } from "./doorkeeper.ts";
+import type { Content, Item } from "./item.ts";
+import type { Address } from "./item_log.ts";
+import { ItemMap } from "./item_map.ts";
+
+/** Larger values are not cached, because copying them costs more than reading them again. */
+const MAX_VALUE_BYTES = 16 * 1024;
+
+/** A commit caches no more of its values than this, so that it does not block the event loop. */
+const MAX_BYTES_PER_WRITE = 1024 * 1024;
+
+/** The doorkeeper remembers one key for every 4 KiB of the cache. */
+const DOORKEEPER_SHARE = 1 / 1024;
+
+/** The average size of a header starts from this many typical ones, so one long key cannot skew it. */
+const PRIOR_HEADERS = { count: 1_000, bytes: 80_000 };
+
+/** Below the share at which headers are evicted, so that loading and eviction do not alternate. */
+const LOADABLE_SHARE = 0.75;
+
+const ABSENT: Item = { header: undefined, isIndexed: true };
+
+/** What the cache knows about a row. `record` is undefined if the row does not exist. */
+export interface CacheHit<T> {
+  record: T | undefined;
+}
+
+/** The state of a map's cache. */
+export interface CacheStats {
+  /** The memory that the cache has taken so far, in bytes. */
+  bytes: number;
+  /** How many reads of single keys it has answered, including those of commits. */
+  hits: number;
+  /** How many such reads have gone to the disk. */
+  misses: number;
+  /** Whether it has all headers of a partition, and so also knows which keys are absent. */
+  isComplete(partition: number): boolean;
+}
+
+/** A scan whose rows may be older than the commits that have run since it began. */
+export interface Scan {
+  /** Kept outside the items, or an eviction would let an old row in. */
+  readonly changedKeys: Set<string>;
+}
+
+interface RecordCacheOptions {
+  /** False while a key without a known index row may still have a value on disk. */
+  isIndexReliable: () => boolean;
+}
+
+export class RecordCache implements CacheStats {
+  hits = 0;
+  misses = 0;
+  /** Advances whenever the cache is cleared. */
+  generation = 0;
+  readonly maxBytes: number;
+  readonly #items: ItemMap;
+  readonly #doorkeeper: Doorkeeper;
+  readonly #isIndexReliable: () => boolean;
+  readonly #partitions = new Array<"incomplete" | "loading" | "complete">(PARTITION_COUNT);
+  /** A token for each row being read. A write removes it, so that a stale result is not cached. */
+  readonly #readTokens = {
+    header: new InFlightMap<string, object>(),
+    entry: new InFlightMap<string, object>(),
+  };
+  /** The changes of the running write. Their values are copies, which no caller can modify. */
+  #pending = new Map<string, { header: EntryHeader | undefined; content: Content | undefined }>();
+  #scan: Scan | undefined;
+
+  constructor(maxBytes: number, { isIndexReliable }: RecordCacheOptions) {
+    const onHeaderLost = (partition: number) => this.#markIncomplete(partition);
+    const doorkeeperBytes = Math.ceil(DOORKEEPER_SHARE * maxBytes);
+    this.maxBytes = maxBytes;
+    this.#doorkeeper = new Doorkeeper(doorkeeperBytes);
+    this.#items = new ItemMap(maxBytes - doorkeeperBytes, { onHeaderLost });
+    this.#isIndexReliable = isIndexReliable;
+    this.#partitions.fill("incomplete");
+  }
+
+  get bytes(): number {
+    return this.#items.allocatedBytes + this.#doorkeeper.allocatedBytes;
+  }
+
+  get hasRoomForValues(): boolean {
+    return !this.#items.usage.isFull;
+  }
+
+  /** Estimates whether the headers of a store would all fit. */
+  hasRoomForHeaders(recordCount: number): boolean {
+    const { capacityBytes, headerBytes, headerCount } = this.#items.usage;
+    const averageBytes = (headerBytes + PRIOR_HEADERS.bytes) / (headerCount + PRIOR_HEADERS.count);
+    return recordCount * averageBytes < LOADABLE_SHARE * capacityBytes;
+  }
+
+  isComplete(partition: number): boolean {
+    return this.#partitions[partition] === "complete" && this.#isIndexReliable();
+  }
+
+  /** Returns undefined unless the cache has the answer. */
+  get<F extends RecordForm>(key: string, form: F): CacheHit<Records[F]> | undefined;
+  get(key: string, form: RecordForm): CacheHit<Entry | EntryHeader> | undefined {
+    const hit = this.#pending.has(key) ? undefined : this.#lookUp(key, form);
+    if (hit !== undefined) {
+      this.hits++;
+    }
+    return hit;
+  }
+
+  /** Returns a key's last committed version: "" if the key is absent, and undefined on a miss. */
+  versionOf(key: string): string | undefined {
+    const item = this.#itemOf(key, this.#items.find(key));
+    return item && (item.header?.version ?? "");
+  }
+
+  /**
+   * Call this before reading a row from disk, and the returned function afterwards, even after a
+   * failure. That function caches the result, if there is one, and returns false if it is damaged.
+   */
+  trackRead<F extends RecordForm>(
+    key: string,
+    form: F,
+  ): (result: CacheHit<Records[F]> | undefined) => boolean;
+  trackRead(key: string, form: RecordForm): (result: CacheHit<never> | undefined) => boolean {
+    this.misses++;
+    const tokens = this.#readTokens[form];
+    const token = tokens.get(key) ?? {};
+    if (!this.#pending.has(key)) {
+      tokens.set(key, token);
+    }
+
+    return (result) => {
+      if (tokens.get(key) !== token) {
+        return true;
+      }
+      tokens.delete(key);
+      if (result !== undefined && form === "header") {
+        this.#addHeader(key, result.record);
+      }
+      return form === "header" || result?.record === undefined || this.#addValue(result.record);
+    };
+  }
+
+  /** Counts reads that go to the disk without {@linkcode trackRead}. */
+  countMisses(count: number): void {
+    this.misses += count;
+  }
+
+  /** Hides the keys of a write, until {@linkcode endWrite}. */
+  beginWrite(changes: readonly KeyChange[]): void {
+    let copiedBytes = 0;
+    for (const { key, after } of changes) {
+      const isAdmitted =
+        copiedBytes < MAX_BYTES_PER_WRITE && (this.hasRoomForValues || this.#hasContent(key));
+      const content = isAdmitted && after !== undefined ? contentOf(after) : undefined;
+      if (content !== undefined) {
+        content.value = Buffer.from(content.value);
+        copiedBytes += content.value.length;
+      }
+
+      this.#pending.set(key, { header: after && headerOf(after), content });
+      this.#scan?.changedKeys.add(key);
+      this.#cancelReads(key);
+    }
+  }
+
+  /** A write that has failed may or may not have reached the disk, so it clears the cache. */
+  endWrite(outcome: "succeeded" | "failed"): void {
+    const changes = this.#pending;
+    this.#pending = new Map();
+    if (outcome === "failed") {
+      this.clear();
+      return;
+    }
+
+    for (const [key, { header, content }] of changes) {
+      if (header === undefined) {
+        this.#items.delete(key);
+      } else if (this.#admitsHeader(key)) {
+        this.#items.set(key, { header, isIndexed: true }, content);
+      } else {
+        this.#markIncomplete(partitionOf(key));
+      }
+    }
+  }
+
+  /**
+   * Call this before reading any row of a scan. Scans run one at a time.
+   *
+   * @param partition the partition whose index it reads, if it does
+   */
+  beginScan(partition?: number): Scan {
+    if (partition !== undefined) {
+      this.#partitions[partition] = "loading";
+    }
+    this.#scan = { changedKeys: new Set(this.#pending.keys()) };
+    return this.#scan;
+  }
+
+  /** Adds a page of a partition's index. Returns false if the partition cannot become complete. */
+  addScannedHeaders(scan: Scan, partition: number, headers: readonly EntryHeader[]): boolean {
+    for (const header of headers) {
+      if (this.#partitions[partition] !== "loading" || this.#items.usage.isFullOfHeaders) {
+        return false;
+      }
+      if (!scan.changedKeys.has(header.key)) {
+        this.#addHeader(header.key, header);
+      }
+    }
+    return true;
+  }
+
+  /** Adds a page of values while there is room. Returns the keys whose rows are damaged. */
+  addScannedValues(scan: Scan, entries: readonly Entry[]): string[] {
+    const isWanted = ({ key }: Entry) =>
+      scan === this.#scan && !scan.changedKeys.has(key) && this.hasRoomForValues;
+    return entries
+      .filter((entry) => isWanted(entry) && !this.#addValue(entry))
+      .map(({ key }) => key);
+  }
+
+  /** @param loadedPartition the partition whose whole index the scan has added, if it has */
+  endScan(loadedPartition?: number): void {
+    if (loadedPartition !== undefined && this.#partitions[loadedPartition] === "loading") {
+      this.#partitions[loadedPartition] = "complete";
+    }
+    this.#scan = undefined;
+  }
+
+  /** Makes the next read of a key go to the disk. */
+  invalidate(key: string): void {
+    this.#markIncomplete(partitionOf(key));
+    this.#items.delete(key);
+    this.#scan?.changedKeys.add(key);
+    this.#cancelReads(key);
+  }
+
+  /** Also abandons the running reads and scans, which may be of files that have been replaced. */
+  clear(): void {
+    this.generation++;
+    this.#partitions.fill("incomplete");
+    this.#items.clear();
+    this.#readTokens.header.clear();
+    this.#readTokens.entry.clear();
+    this.#scan = undefined;
+  }
+
+  /** Gives up the memory, once the store is closed. */
+  release(): void {
+    this.clear();
+    this.#items.release();
+  }
+
+  #lookUp(key: string, form: RecordForm): CacheHit<Entry | EntryHeader> | undefined {
+    const address = this.#items.find(key);
+    const item = this.#itemOf(key, address);
+    if (item === undefined || (form === "header" && !item.isIndexed)) {
+      return undefined;
+    }
+
+    const { header } = item;
+    if (address !== undefined) {
+      this.#items.markUsed(address);
+    }
+    if (form === "header" || header === undefined) {
+      return { record: header };
+    }
+    if (!hasValue(header)) {
+      return { record: tombstoneOf(header) };
+    }
+
+    const content = address === undefined ? undefined : this.#items.contentAt(address);
+    return content && { record: entryOf(header, content) };
+  }
+
+  /** Returns what is known about a key, which in a complete partition may be that it is absent. */
+  #itemOf(key: string, address: Address | undefined): Item | undefined {
+    if (address === undefined) {
+      return this.isComplete(partitionOf(key)) && !this.#pending.has(key) ? ABSENT : undefined;
+    }
+    const item = this.#items.itemAt(address, key);
+    return item.header !== undefined || this.#isIndexReliable() ? item : undefined;
+  }
+
+  #hasContent(key: string): boolean {
+    const address = this.#items.find(key);
+    return address !== undefined && this.#items.hasContentAt(address);
+  }
+
+  /** An internal key is always admitted, because Paxos reads a register right after writing it. */
+  #admitsHeader(key: string): boolean {
+    const { isFullOfHeaders } = this.#items.usage;
+    return !isFullOfHeaders || isInternalKey(key) || this.#items.find(key) !== undefined;
+  }
+
+  #addHeader(key: string, header: EntryHeader | undefined): void {
+    const address = this.#items.find(key);
+    const old = address === undefined ? undefined : this.#items.itemAt(address, key);
+    if (old?.isIndexed === true) {
+      return;
+    }
+
+    const keepsContent = address !== undefined && describesValue(header, old?.header?.version);
+    const content = keepsContent ? this.#items.contentAt(address) : undefined;
+    this.#items.set(key, { header, isIndexed: true }, content);
+  }
+
+  /** Returns false if the entry has a value that the index does not list. */
+  #addValue(entry: Entry): boolean {
+    const { key, version } = entry;
+    if (!hasValue(entry)) {
+      return true;
+    }
+
+    const old = this.#itemOf(key, this.#items.find(key));
+    if (old?.isIndexed === true && !describesValue(old.header, version)) {
+      return false;
+    }
+
+    const content = this.#hasContent(key) ? undefined : contentOf(entry);
+    if (content !== undefined && (this.hasRoomForValues || this.#doorkeeper.recordRead(key))) {
+      const item = old?.isIndexed === true ? old : { header: headerOf(entry), isIndexed: false };
+      this.#items.set(key, item, content);
+    }
+    return true;
+  }
+
+  #markIncomplete(partition: number): void {
+    this.#partitions[partition] = "incomplete";
+  }
+
+  #cancelReads(key: string): void {
+    this.#readTokens.header.delete(key);
+    this.#readTokens.entry.delete(key);
+  }
+}
+
+/** The version alone does not tell, because the tombstone of an expired value has the same. */
+function describesValue(header: EntryHeader | undefined, version: string | undefined): boolean {
+  return header?.version === version && hasValue(header);
+}
+
+/** Returns undefined unless the entry has a value that is small enough to be cached. */
+function contentOf({ value, contentType }: Entry): Content | undefined {
+  return value !== undefined && value.length <= MAX_VALUE_BYTES
+    ? { value, contentType }
+    : undefined;
+}
+
+function entryOf(header: EntryHeader, { value, contentType }: Content): Entry {
+  const { key, version, expiresAt, shortTombstone, receivedAt } = header;
+  return { key, version, value, contentType, expiresAt, shortTombstone, receivedAt };
+}
