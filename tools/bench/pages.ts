@@ -11,7 +11,12 @@ export const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
  * operating system instead of the embedding page, and needs an inline style sheet, which the
  * Content Security Policy of the documentation forbids.
  */
-export const COLORS = { text: "#777d86", primary: "#3f7fe8", secondary: "#8f969f" };
+export const COLORS = {
+  text: "#777d86",
+  primary: "#3f7fe8",
+  secondary: "#8f969f",
+  variant: "#d9822b",
+};
 
 /** Replaces the part of a page that a benchmark generates. Throws if its markers are missing. */
 export async function replaceResults(

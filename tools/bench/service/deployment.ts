@@ -17,6 +17,7 @@ export interface DeploymentOptions extends Limits {
   workload: keyof typeof WORKLOADS;
   checkout?: string;
   renewalSlack?: string;
+  cacheSize?: string;
 }
 
 interface Manifest {
@@ -51,8 +52,13 @@ export class Deployment {
     this.#manifestPath = join(options.dataDir, "manifest.json");
     this.manifest = loadManifest(this.#manifestPath, options);
 
-    const { renewalSlack } = options;
-    const flags = renewalSlack === undefined ? [] : [`--redis-renewal-slack=${renewalSlack}`];
+    const settings = {
+      "redis-renewal-slack": options.renewalSlack,
+      "cache-size": options.cacheSize,
+    };
+    const flags = Object.entries(settings)
+      .filter(([, value]) => value !== undefined)
+      .map(([name, value]) => `--${name}=${value}`);
     this.#cluster = new Cluster({ redis: true, flags, logDirectory: options.dataDir });
 
     const bin = options.checkout === undefined ? undefined : binOf(options.checkout);

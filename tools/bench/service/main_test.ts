@@ -78,7 +78,7 @@ describe("bench:service", function () {
 
     const page = join(directory, "benchmarks.md");
     await copyFile(join(ROOT, "packages/docs/benchmarks.md"), page);
-    await publish(join(directory, "report.json"), directory);
+    await publish([join(directory, "report.json")], directory);
     expect(await readFile(page, "utf8")).to.match(/\| dnd +\| 7 /);
     const chart = await readFile(join(directory, "load.svg"), "utf8");
     expect(chart).to.include("<polyline").and.not.include("NaN");

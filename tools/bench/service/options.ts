@@ -15,6 +15,9 @@ const USAGE = `npx nx run bench:service -- --memory-mib 1024 --phases steady,res
 --workload realistic  sessions, limiters and locks that come and go, beside the permanent keys;
                       "uniform": only permanent keys, of 1 kB and equally popular;
                       or "sessions": the page views of express-session, each of two commands
+--mix mixed           the commands on permanent keys: 60% GET, 20% SET, 10% EXPIRE and 10% INCR;
+                      or "reads": 95% GET and 5% SET
+--cache-size <size>   the nodes' --cache-size; the curve then runs without etcd
 --renewal-slack <d>   the nodes' --redis-renewal-slack, such as 1m
 --tombstone-hours 2   each run first adds the tombstones of this many past hours
 --tombstones <n>      their number; default: what the workload leaves at --rate
@@ -45,7 +48,7 @@ const USAGE = `npx nx run bench:service -- --memory-mib 1024 --phases steady,res
 --open-files <n>      "ulimit -n" for each node
 --report <file>       default: .reports/service/<time>.json, see "report.ts";
                       samples are appended to <file>.samples as JSON lines, see "samples.ts"
---publish <file>      runs nothing, and writes that report's curve into packages/docs`;
+--publish <files>     runs nothing, and writes the curves of these reports into packages/docs`;
 
 export function parseOptions() {
   const text = { type: "string" } as const;
@@ -60,6 +63,8 @@ export function parseOptions() {
       checkout: text,
       rate: text,
       "curve-rates": { ...text, default: CURVE_RATES },
+      mix: text,
+      "cache-size": text,
       "renewal-slack": text,
       nodes: text,
       phases: text,
@@ -99,6 +104,11 @@ export function parseOptions() {
     );
   }
 
+  const { mix = "mixed" } = values;
+  if (mix !== "mixed" && mix !== "reads") {
+    throw new RangeError(`There is no --mix ${mix}: choose mixed or reads`);
+  }
+
   const directFill = values["direct-fill"] === true;
   if (directFill && workload === "realistic") {
     throw new RangeError("--direct-fill writes values of one size: add --workload uniform");
@@ -119,7 +129,9 @@ export function parseOptions() {
       .map((each) => parsePositive("--curve-rates", each))
       .sort((a, b) => a - b),
     renewalSlack: values["renewal-slack"],
+    cacheSize: values["cache-size"],
     workload,
+    mix,
     tombstoneHours,
     tombstones: integer("tombstones") ?? Math.ceil(tombstoneHours * tombstonesPerHour),
     directFill,
@@ -134,7 +146,7 @@ export function parseOptions() {
     ),
     memoryMib: integer("memory-mib"),
     openFiles: integer("open-files"),
-    publish: values.publish,
+    publish: values.publish?.split(","),
     report: values.report ?? `.reports/service/${timestamp}.json`,
   } as const;
 }

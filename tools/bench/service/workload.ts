@@ -25,6 +25,11 @@ export const MIX = [
   "get",
 ] as const;
 
+const MIXES = {
+  mixed: MIX,
+  reads: ["set", ...Array<"get">(19).fill("get")],
+} as const;
+
 export const CHURN_SHARE = 0.7;
 
 const UNIFORM_KEYS = {
@@ -41,7 +46,7 @@ export const WORKLOADS = {
 /** Sends one command, and checks its reply. */
 export type Workload = (sendTo: (database: number) => Send) => Promise<void>;
 
-export function createWorkload({ workload, keys }: Options): Workload {
+export function createWorkload({ workload, mix, keys }: Options): Workload {
   const { churnShare, pickIndex, valueBytes } = WORKLOADS[workload];
   const commands = new CheckedCommands();
   const churn = new Churn(workload === "sessions" ? WEBSITE_USERS : MIXED_USERS);
@@ -52,7 +57,7 @@ export function createWorkload({ workload, keys }: Options): Workload {
       return churn.step(sendTo(DATABASES.churn));
     }
 
-    const command = MIX[sentCount++ % MIX.length] as (typeof MIX)[number];
+    const command = MIXES[mix][sentCount++ % MIXES[mix].length] as (typeof MIX)[number];
     const index = pickIndex(command === "incr" ? countCounters(keys) : keys);
     return commands[command](sendTo(DATABASES.permanent), index, valueBytes());
   };

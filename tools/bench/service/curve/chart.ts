@@ -4,7 +4,6 @@ import type { Point } from "./points.ts";
 
 const SIZE = { width: 760, height: 330 };
 const PANEL = { width: 295, top: 66, bottom: 280 };
-const SYSTEM_COLORS = { dnd: COLORS.primary, etcd: COLORS.secondary };
 const LATENCY_TICKS = ["1 ms", "10 ms", "100 ms", "1 s", "≥ 10 s"];
 const TICK_FRACTIONS = [0, 0.25, 0.5, 0.75, 1];
 
@@ -42,7 +41,7 @@ export function renderChart(title: string, points: readonly Point[]): string {
 
   const legend = systemsOf(points).map(
     (system, index) =>
-      `<text x="${610 + 70 * index}" y="18" fill="${SYSTEM_COLORS[system]}">● ${system}</text>`,
+      `<text x="${530 + 70 * index}" y="18" fill="${colorOf(system)}">● ${system}</text>`,
   );
   const elements = panels.flatMap((panel) => renderPanel(panel, points));
   return svgDocument({ title, ...SIZE }, [...legend, ...elements]);
@@ -67,7 +66,7 @@ function renderPanel({ title, left, ticks, lines }: Panel, points: readonly Poin
   }
 
   for (const system of systemsOf(points)) {
-    const color = SYSTEM_COLORS[system];
+    const color = colorOf(system);
     for (const { heightOf, dashes } of lines) {
       const positions = points
         .filter((point) => point.system === system)
@@ -80,6 +79,13 @@ function renderPanel({ title, left, ticks, lines }: Panel, points: readonly Poin
     }
   }
   return elements;
+}
+
+function colorOf(system: Point["system"]): string {
+  if (system === "etcd") {
+    return COLORS.secondary;
+  }
+  return system === "dnd" ? COLORS.primary : COLORS.variant;
 }
 
 function systemsOf(points: readonly Point[]): Point["system"][] {

@@ -38,23 +38,25 @@ async function measureCurve(
   { deployment, load, options }: Bench,
   { note, signal }: PhaseControl,
 ): Promise<void> {
-  const isComparable = options.workload === "uniform" && options.nodes === 3;
+  const { workload, nodes, cacheSize } = options;
+  const isComparable = workload === "uniform" && nodes === 3 && cacheSize === undefined;
   const cases = withInstalledDrivers(isComparable ? [{ drivers: [{ programs: ["etcd"] }] }] : []);
   const environment = describeEnvironment(cases);
 
   deployment.members.forEach((node) => load.add(node));
   const pids = deployment.members.map(({ pid }) => pid);
-  const systems = new Set<System>([{ name: "dnd", pids, runCommand: (dueAt) => load.run(dueAt) }]);
+  const name = cacheSize === undefined ? "dnd" : (`dnd, ${cacheSize}` as const);
+  const systems = new Set<System>([{ name, pids, runCommand: (dueAt) => load.run(dueAt) }]);
 
   await using etcdCluster = new Cluster();
   if (environment.versions.etcd !== undefined) {
     const etcd = await startEtcd(etcdCluster, options.keys);
-    const workload = createWorkload(options);
+    const commands = createWorkload(options);
     const route = () => ({ name: "etcd", send: etcd.send });
     systems.add({
       name: "etcd",
       pids: etcd.pids,
-      runCommand: (dueAt) => runCommand(workload, route, dueAt),
+      runCommand: (dueAt) => runCommand(commands, route, dueAt),
     });
   }
 

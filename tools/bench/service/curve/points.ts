@@ -8,7 +8,8 @@ const MIN_ACHIEVED_SHARE = 0.95;
 
 /** One system at one rate. Rates are in commands a second. */
 export interface Point {
-  system: "dnd" | "etcd";
+  /** Includes the size of the cache, unless that is the default. */
+  system: "dnd" | `dnd, ${string}` | "etcd";
   offeredRate: number;
   /** Counts only the commands that have succeeded. */
   achievedRate: number;
