@@ -31,6 +31,8 @@ x-node: &node
     DND_SEEDS: node1:5000,node2:5000,node3:5000
     DND_REDIS_PORT: "6379"
     DND_REDIS_CLUSTER_PORT: "7379"
+    # The containers have no memory limit, so each would otherwise plan with the whole machine.
+    DND_CACHE_SIZE: 128MiB
     # Runs without encryption or authentication. Only these containers share the network, and the
     # ports below are published on the loopback interface only.
     DND_INSECURE: "1"
