@@ -21,7 +21,7 @@ import type { ExecuteOptions, Operation } from "./coordinator/operation.ts";
  */
 type Cost = [rpcs: number, commits: number, reads: number, rows: number, promises: number];
 
-/** `absent` and `cached` keys are in a complete cache, and the others in a store that exceeds it. */
+/** `absent` and `cached` keys are in a complete cache, the others in a store that exceeds it. */
 type KeyState = "absent" | "cached" | "on disk" | "not on disk";
 
 const VALUE = Buffer.from("1");

@@ -41,7 +41,8 @@ export type Logger = Record<
 /**
  * The options of `createNode()`: the flags of `dnd start` in camelCase, plus those below.
  * Unlike the command, an embedded node is ephemeral unless `dataDir` is set, picks a free peer
- * port, opens no HTTP port, and caches only 32 MiB by default. `dnd start --help` describes each flag.
+ * port, and by default opens no HTTP port and caches only 32 MiB. `dnd start --help` describes each
+ * flag.
  */
 export interface NodeOptions extends OptionsInput {
   /** Serves the HTTP API. `port` defaults to 0, which picks a free port, and `webPort` to "off". */

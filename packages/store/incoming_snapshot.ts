@@ -67,7 +67,7 @@ export class IncomingSnapshot {
    * Checks every row, reduces the snapshot to some partitions, and copies the map's own records
    * over it. It may be repeated with fewer partitions.
    *
-   * @param onProgress receives the number of rows or records in each slice. It may throw to give up.
+   * @param onProgress receives the rows or records that each slice has. It may throw to give up.
    */
   async prepare(
     partitions: ReadonlySet<number>,

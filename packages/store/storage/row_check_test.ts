@@ -43,7 +43,7 @@ const rename = (from: string, to: string): Damage => {
   ];
 };
 
-/** What a compaction can make of a damaged block, the affected key, and whether its value survives. */
+/** What a compaction can make of a damaged block, the key, and whether its value survives. */
 const DAMAGES: [title: string, damage: Damage, key: string, survives: boolean][] = [
   ["a corrupted value row", flip(valueRow("live")), "live", false],
   ["a corrupted index row", flip(indexRow("live")), "live", true],

@@ -38,6 +38,7 @@ export const BACKUP_SCENARIOS: readonly Scenario[] = [
     id: "backup-unfinished-partition",
     title: "backs up a value that one peer cannot read at first, while the other refuses",
     size: 3,
+    cacheBytes: 0,
     async run(cluster, [node, refusing, peer]) {
       keepStale(cluster, [node], ({ to }) => to === refusing.id);
       await put(peer, { key: KEY, w: "quorum" });
@@ -163,6 +164,7 @@ export const BACKUP_SCENARIOS: readonly Scenario[] = [
     id: "backup-loses-data",
     title: "leaves a released partition out of a backup, and gives up after damage",
     size: 3,
+    cacheBytes: 0,
     async run(cluster) {
       const [damaged, , outgoing] = rankNodes(cluster, KEY);
       await put(damaged, { key: KEY, w: "all" });

@@ -20,6 +20,7 @@ export const CONSISTENCY_SCENARIOS: readonly Scenario[] = [
     id: "read-after-missed-delete",
     title: "finds a tombstone on the disk of the only replica of a quorum that has it",
     size: 3,
+    cacheBytes: 0,
     async run({ network }, [reader, other, stale]) {
       await put(reader, { key: KEY, w: "all" });
       network.shouldDrop = ({ name, from, to }) =>

@@ -117,6 +117,7 @@ export const FAILING_LINK_SCENARIOS: readonly Scenario[] = [
     id: "rebuild-is-not-failing",
     title: "reports no failing link to a member that takes long to rebuild its digests",
     size: 3,
+    cacheBytes: 0,
     async run(cluster, [writer, restarted]) {
       await put(writer, { key: KEY, w: "all" });
       await restartWithoutDigests(restarted);
@@ -129,6 +130,7 @@ export const FAILING_LINK_SCENARIOS: readonly Scenario[] = [
     id: "unreadable-key-is-not-failing",
     title: "reports no failing link to a member that cannot read one key",
     size: 3,
+    cacheBytes: 0,
     async run(cluster, [writer, victim]) {
       await put(writer, { key: KEY, w: "all" });
       await victim.stop();

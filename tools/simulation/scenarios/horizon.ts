@@ -267,6 +267,7 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
     id: "damage-during-pass",
     title: "begins a repair pass again if the store loses data that it has reconciled",
     size: 4,
+    cacheBytes: 0,
     async run(_, [damaged, intact, absent]) {
       await put(damaged, { key: KEY, w: "all" });
       const hour = await beginRepairPasses(damaged);
@@ -326,6 +327,7 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
     id: "horizon-awaits-sweep",
     title: "keeps a tombstone while a replica has not swept the proposal that it overrules",
     size: 3,
+    cacheBytes: 0,
     async run(cluster, [node]) {
       await node.replicator.coordinator.execute({ op: "increment", key: KEY, by: 1 });
       await deleteKey(node);
@@ -519,6 +521,7 @@ function holdEnds(
     id: `hold-${id}`,
     title: `purges tombstones again once a replaced member ${event}`,
     ...REPLACING,
+    cacheBytes: 0,
     async run(cluster, [node, replaced]) {
       await replace(cluster, replaced);
       await cause(cluster, node, replaced);

@@ -87,10 +87,11 @@ const TOPIC_SCENARIOS: readonly Scenario[] = [
   ...FULL_DISK_SCENARIOS,
   ...CLOCK_SCENARIOS,
   ...DATA_LOSS_SCENARIOS,
-  ...REVEALED_VALUE_SCENARIOS,
+  ...REVEALED_VALUE_SCENARIOS.map(withoutCache),
   ...BACKUP_SCENARIOS,
 ];
 
+/** For the scenarios of disk faults, which a cache would hide. Random runs combine the two. */
 function withoutCache(scenario: Scenario): Scenario {
   return { cacheBytes: 0, ...scenario };
 }

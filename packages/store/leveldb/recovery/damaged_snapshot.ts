@@ -13,7 +13,7 @@ export interface DamagedSnapshot extends Pick<Database, "scanSnapshot"> {
   close(): Promise<void>;
 }
 
-/** Opens a snapshot whatever its damage. Only a check against its digests makes a row trustworthy. */
+/** Opens a snapshot whatever its damage. Trust a row only after checking it against the digests. */
 export async function openDamagedSnapshot(directory: string): Promise<DamagedSnapshot> {
   const digestCache = await readDigestCache(directory);
   if (digestCache === undefined) {

@@ -100,10 +100,10 @@ describe("A map with a cache", () => {
     await map.collectGarbage();
     const failedTasks: string[] = [];
     map.on("backgroundError", ({ task }) => failedTasks.push(task));
-    const { iterator } = level;
+    const iterator = level.iterator.bind(level);
     level.iterator = (range) => {
       const isIndex = (range as { gte: string }).gte.startsWith("i/");
-      return isIndex ? expect.fail("Too many open files") : iterator.call(level, range);
+      return isIndex ? expect.fail("Too many open files") : iterator(range);
     };
 
     await tickUntil(() => failedTasks.includes("cache-load"));
@@ -168,7 +168,7 @@ describe("A map with a cache", () => {
         const neighbors = numberedKeys(20_000).filter((key) => partitionOf(key) === 0);
         const keys = [...neighbors, "🔑", "é".repeat(500), "k".repeat(2048)];
 
-        /** The states that each key has had, and has in its running write. The last is the newest. */
+        /** The states of each key, oldest first, including that of its running write. */
         const histories = new Map(keys.map((key) => [key, [undefined] as (string | undefined)[]]));
         /** The position in each history that a write has acknowledged, or a read has seen. */
         const floors = new Map<string, number>();
@@ -219,7 +219,7 @@ describe("A map with a cache", () => {
           recheck: async () => map.recheckKeys(),
           repair: () => (map.reader as typeof map.reader & Repairs).repairRow(valueRow("key0")),
           async failedWrite() {
-            const write = database.write;
+            const write = database.write.bind(database);
             database.write = async (...args) => {
               database.write = write;
               await (random.below(2) === 0 ? database.write(...args) : undefined);

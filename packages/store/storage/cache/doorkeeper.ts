@@ -1,7 +1,7 @@
 import { crc32 } from "node:zlib";
 
 /**
- * Remembers the keys that have recently been read, in a fixed space. It lets a full cache admit only
+ * Remembers the keys that were read recently, in a fixed space. It lets a full cache admit only
  * what is read twice within a short time, like the doorkeeper of TinyLFU (Einziger, Friedman and
  * Manes, 2017). Each key has one slot, from which later keys displace it.
  */

@@ -2,8 +2,8 @@
 // Millions of objects on the heap would take twice the memory, and slow down every full collection.
 //
 // Items are appended to one segment, the *head*. When that is full, a hand moves on through the
-// segments, as in the CLOCK algorithm (Corbató, 1968). It *sweeps* the next one: the items that stay
-// move to its start, and it becomes the head. What a sweep removes depends on how full the log is.
+// segments, as in the CLOCK algorithm (Corbató, 1968). It *sweeps* the next one: the items that
+// stay move to its start, and it becomes the head. How full the log is decides what is removed.
 import { ALIGNMENT_BYTES, FIELD, FLAG, flagsOf, headerBytesOf, itemBytesOf } from "./item.ts";
 
 /** A sweep blocks the event loop for as long as it takes to visit the items of one segment. */

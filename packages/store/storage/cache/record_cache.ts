@@ -41,7 +41,7 @@ const MAX_BYTES_PER_WRITE = 1024 * 1024;
 /** The doorkeeper remembers one key for every 4 KiB of the cache. */
 const DOORKEEPER_SHARE = 1 / 1024;
 
-/** The average size of a header starts from this many typical ones, so one long key cannot skew it. */
+/** The average size of a header starts from these typical ones, so one long key cannot skew it. */
 const PRIOR_HEADERS = { count: 1_000, bytes: 80_000 };
 
 /** Below the share at which headers are evicted, so that loading and eviction do not alternate. */
