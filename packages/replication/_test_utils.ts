@@ -132,6 +132,13 @@ export interface TestNode extends NodeComponents {
   readonly id: string;
 }
 
+interface MapOptions {
+  readonly testCacheBytes?: number;
+}
+
+/** For tests of what a node reads from its disk. */
+export const WITHOUT_CACHE: MapOptions = { testCacheBytes: 0 };
+
 /**
  * A balanced cluster without maintenance loops. Nothing is repaired or moved in the background, so
  * a test sees exactly what the function under test has done.
@@ -140,12 +147,18 @@ export class StaticCluster {
   readonly network: TestNetwork = new TestNetwork();
   readonly nodes: TestNode[] = [];
   readonly #stopVirtualTime = startVirtualTime();
+  readonly #mapOptions: MapOptions;
+
+  constructor(mapOptions: MapOptions = {}) {
+    this.#mapOptions = mapOptions;
+  }
 
   static async create(
     size: number,
     replicationFactor: ReplicationFactor = 3,
+    mapOptions: MapOptions = {},
   ): Promise<StaticCluster> {
-    const cluster = new StaticCluster();
+    const cluster = new StaticCluster(mapOptions);
     for (let index = 0; index < size; index++) {
       await cluster.add();
     }
@@ -166,7 +179,7 @@ export class StaticCluster {
     const { network } = this;
     const id = `node${this.nodes.length}`;
     const work = { pacer: new Pacer(), tasks: new TaskList() };
-    const map = await VersionedMap.open(new MemoryLevel(), work);
+    const map = await VersionedMap.open(new MemoryLevel(), { ...work, ...this.#mapOptions });
     const placement = new Placement({
       self: { id },
       peers: () => network.peersOf(id),

@@ -2,7 +2,14 @@ import { mock } from "node:test";
 import { sleep } from "@dnd/async";
 import { expect } from "chai";
 import { MemoryLevel } from "memory-level";
-import { applyOperation, fill, patiently, put, StaticCluster } from "./_test_utils.ts";
+import {
+  applyOperation,
+  fill,
+  patiently,
+  put,
+  StaticCluster,
+  WITHOUT_CACHE,
+} from "./_test_utils.ts";
 import { listQuorum } from "./coordinator/quorum_list.ts";
 import { read } from "./coordinator/read.ts";
 import { RemoteReplica } from "./peers/remote_replica.ts";
@@ -37,7 +44,7 @@ describe("Reads of large values", () => {
   afterEach(() => mock.reset());
 
   it("take few rows per trip, even after many small ones", async () => {
-    await using cluster = await StaticCluster.create(1);
+    await using cluster = await StaticCluster.create(1, 3, WITHOUT_CACHE);
     const node = cluster.node(0);
     const small = await fill(node.map, 448);
     await put(node, { key: "large", value }, patiently());

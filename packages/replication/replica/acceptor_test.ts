@@ -2,7 +2,7 @@ import { mock } from "node:test";
 import { nextVersion } from "@dnd/store/replica";
 import { expect } from "chai";
 import { MemoryLevel } from "memory-level";
-import { fill, StaticCluster, type TestNode } from "../_test_utils.ts";
+import { fill, StaticCluster, type TestNode, WITHOUT_CACHE } from "../_test_utils.ts";
 
 const KEY_COUNT = 20;
 
@@ -12,23 +12,15 @@ function watchTrips(): () => number[] {
   return () => spy.mock.calls.map((call) => (call.arguments[0] as string[]).length);
 }
 
-/** Stores numbers on all nodes. The commits are too large to add their keys to the caches. */
-async function createColdKeys(cluster: StaticCluster): Promise<string[]> {
-  const keys = Array.from({ length: KEY_COUNT }, (_, index) => `key${index}`);
-  const entries = await Promise.all(keys.map((key) => cluster.node(0).map.set(key, 1)));
-  await Promise.all(cluster.nodes.map(({ map }) => map.merge(entries)));
-  return keys;
-}
-
 describe("The local acceptor", () => {
   afterEach(() => mock.reset());
 
   const prepare = ({ localReplica }: TestNode, key: string) =>
     localReplica.vote({ key, ballot: nextVersion(Date.now()) });
 
-  it("handles concurrent Prepares with one write and one read", async () => {
-    await using cluster = await StaticCluster.create(1);
-    const keys = await createColdKeys(cluster);
+  it("handles concurrent Prepares with one write and shared reads", async () => {
+    await using cluster = await StaticCluster.create(1, 3, WITHOUT_CACHE);
+    const keys = await fill(cluster.node(0).map, KEY_COUNT);
     const merge = mock.method(cluster.node(0).map, "merge");
     const trips = watchTrips();
 
@@ -36,7 +28,7 @@ describe("The local acceptor", () => {
 
     expect(responses.map(({ vote }) => vote.entry?.key)).to.deep.equal(keys);
     expect(merge.mock.callCount()).to.equal(1);
-    expect(trips()).to.have.length(1);
+    expect(Math.min(...trips())).to.equal(KEY_COUNT);
   });
 
   it("answers the Prepares whose values do not fit into one response", async () => {

@@ -13,7 +13,7 @@ describe("IndexLookup", () => {
 
   beforeEach(async () => {
     level = new InstrumentedLevel();
-    map = await VersionedMap.open(level);
+    map = await VersionedMap.open(level, { testCacheBytes: 0 });
     await map.digestsReady;
     oldVersion = (await map.set("first", 0)).version;
 
@@ -33,7 +33,6 @@ describe("IndexLookup", () => {
   const withFilter = (write: () => Promise<void>, partitions = ALL_PARTITIONS) =>
     map.writer.withBulkLoad({ partitions, keyCount: 1_000 }, (scanned) => scanned.then(write));
 
-  /** The keys of one large commit do not enter the cache. */
   const deleteAll = (keys: string[]) => Promise.all(keys.map((key) => map.delete(key)));
 
   function keysInOneBucket(count: number): string[] {

@@ -209,6 +209,7 @@ export const BULK_COPY_SCENARIOS: readonly Scenario[] = [
     id: "copy-receiver-crashes",
     title: "finishes a bulk copy whose receiver crashes, and misses deletes of copied keys",
     ...THREE_NODES,
+    cacheBytes: 0,
     async run(cluster) {
       const { receiver, source, pages } = await beginCopy(cluster);
       // These keys sort last, so the rest of the copy brings keys that the receiver already has.
@@ -258,6 +259,7 @@ export const BULK_COPY_SCENARIOS: readonly Scenario[] = [
     id: "deletes-during-copy",
     title: "does not restore keys that are deleted while their page is on its way",
     ...THREE_NODES,
+    cacheBytes: 0,
     async run(cluster) {
       const { receiver, source, pages } = await beginCopy(cluster);
       const merge = receiver.map.merge.bind(receiver.map);
@@ -268,7 +270,6 @@ export const BULK_COPY_SCENARIOS: readonly Scenario[] = [
           const keys = [...entries].slice(0, 10).map(({ key }) => key);
           deletedKeys.push(...keys);
           await deleteKeys(source, keys.slice(0, 3));
-          // The tombstones of a larger commit are not cached, so only the index has them.
           await Promise.all(keys.slice(3).map((key) => receiver.map.delete(key)));
         }
         return merge(entries, options);

@@ -13,6 +13,7 @@ export const STORAGE_SCENARIOS: readonly Scenario[] = [
     id: "corrupted-read",
     title: "returns and repairs an entry that is corrupted on the coordinator's disk",
     size: 2,
+    cacheBytes: 0,
     async run(_cluster, [coordinator]) {
       const entry = await putAndCorrupt(coordinator);
 
@@ -24,6 +25,7 @@ export const STORAGE_SCENARIOS: readonly Scenario[] = [
     id: "corrupted-list",
     title: "lists and repairs an entry that is corrupted on the coordinator's disk",
     size: 2,
+    cacheBytes: 0,
     async run(_cluster, [coordinator]) {
       const { version } = await putAndCorrupt(coordinator);
 

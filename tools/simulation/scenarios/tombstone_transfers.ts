@@ -51,6 +51,7 @@ export const TOMBSTONE_TRANSFER_SCENARIOS: readonly Scenario[] = [
     title: "takes over the tombstones of a leaving member by scans",
     size: 4,
     replicationFactor: 3,
+    cacheBytes: 0,
     async run(cluster) {
       const replicas = cluster.nodes.filter(isReplica);
       await seedTombstones(replicas);
