@@ -212,7 +212,9 @@ export class StorageEngine {
         await this.#collectGarbage("expire");
         this.#startJob("purge", () => this.#collectGarbage("purge"));
       });
-      this.#startJob("cache-load", () => this.#runTask("cache-load", () => this.loadCache()));
+      this.#startJob("cache-load", () =>
+        this.#runTask("cache-load", () => this.#cacheLoader.runIfDue()),
+      );
       this.#startJob("scrub", () => this.#scrubInBackground());
       this.#startJob("compaction", () => this.#runTask("compaction", () => this.#reclaimSpace()));
     }, MAINTENANCE_INTERVAL_MS);
@@ -228,11 +230,6 @@ export class StorageEngine {
         await new Promise((resolve) => setImmediate(resolve));
       }
     });
-  }
-
-  /** Loads what the cache lacks, if that is due. Calls must not overlap. */
-  loadCache(): Promise<void> {
-    return this.#cacheLoader.runIfDue();
   }
 
   /** Replaces the database's files and digests with a snapshot's. Commits must be paused. */

@@ -89,9 +89,7 @@ export class CacheLoader {
     const { generation } = cache;
     for (const partition of ALL_PARTITIONS.filter((each) => !cache.isComplete(each))) {
       if (this.#options.digestTracker.digests?.partitions[partition] === 0n) {
-        // The digests show that the partition has no record, so there is nothing to read.
-        cache.beginScan(partition);
-        cache.endScan(partition);
+        cache.completeEmptyPartition(partition);
       } else {
         yield* this.#loadPartition(partition);
       }

@@ -5,6 +5,7 @@
 // segments, as in the CLOCK algorithm (Corbató, 1968). It *sweeps* the next one: the items that
 // stay move to its start, and it becomes the head. How full the log is decides what is removed.
 import { ALIGNMENT_BYTES, FIELD, FLAG, flagsOf, headerBytesOf, itemBytesOf } from "./item.ts";
+import { tryAllocate } from "./try_allocate.ts";
 
 /** A sweep blocks the event loop for as long as it takes to visit the items of one segment. */
 const MAX_SEGMENT_BYTES = 256 * 1024;
@@ -113,7 +114,9 @@ export class ItemLog {
       // Reuse garbage before taking more memory, or a few changing keys would fill the whole log.
       const isMostlyGarbage = this.#total.liveBytes < this.allocatedBytes / 2;
       if (this.allocatedBytes < this.capacityBytes && (!isMostlyGarbage || sweepCount > 0)) {
-        this.#grow();
+        if (!this.#grow()) {
+          return undefined;
+        }
       } else if (sweepCount < MAX_SWEEPS) {
         this.#sweepNext(bytes, { sparesUsed: sweepCount < MAX_SWEEPS - 1 });
       }
@@ -166,16 +169,20 @@ export class ItemLog {
     this.headerCount += Math.sign(headerBytes);
   }
 
-  /** Takes a segment that `clear` has emptied, or else more memory. */
-  #grow(): void {
+  /** Takes a segment that `clear` has emptied, or else more memory. Returns whether it could. */
+  #grow(): boolean {
     this.#head = this.#segments.find(({ end }) => end === 0);
     if (this.#head !== undefined) {
-      return;
+      return true;
     }
 
-    const buffer = Buffer.allocUnsafeSlow(this.#segmentBytes);
+    const buffer = tryAllocate(() => Buffer.allocUnsafeSlow(this.#segmentBytes));
+    if (buffer === undefined) {
+      return false;
+    }
     this.#head = { index: this.#segments.length, buffer, end: 0, liveBytes: 0, headerBytes: 0 };
     this.#segments.push(this.#head);
+    return true;
   }
 
   /** Sweeps the next segment in which that could make room, with the least pressure that could. */

@@ -18,6 +18,7 @@ import {
   writeItem,
 } from "./item.ts";
 import { type Address, ItemLog } from "./item_log.ts";
+import { tryAllocate } from "./try_allocate.ts";
 
 /** The share of the memory that is set aside for the tables. An item needs up to 16 bytes. */
 const TABLE_SHARE = 1 / 5;
@@ -194,7 +195,13 @@ export class ItemMap {
       return;
     }
 
-    const table = slotCount === 0 ? undefined : new AddressTable(slotCount, this.#hashAt);
+    let table: AddressTable | undefined;
+    if (slotCount > 0) {
+      table = tryAllocate(() => new AddressTable(slotCount, this.#hashAt));
+      if (table === undefined) {
+        return;
+      }
+    }
     this.#tables[partition] = table;
     this.#tableBytes += addedBytes;
     for (const address of old?.slots ?? []) {

@@ -72,6 +72,12 @@ export interface Scan {
   readonly changedKeys: Set<string>;
 }
 
+interface PendingChange {
+  header: EntryHeader | undefined;
+  /** A copy, which no caller can modify. */
+  content: Content | undefined;
+}
+
 interface RecordCacheOptions {
   /** False while a key without a known index row may still have a value on disk. */
   isIndexReliable: () => boolean;
@@ -92,8 +98,8 @@ export class RecordCache implements CacheStats {
     header: new InFlightMap<string, object>(),
     entry: new InFlightMap<string, object>(),
   };
-  /** The changes of the running write. Their values are copies, which no caller can modify. */
-  #pending = new Map<string, { header: EntryHeader | undefined; content: Content | undefined }>();
+  /** The changes of the running write. */
+  #pending = new Map<string, PendingChange>();
   #scan: Scan | undefined;
 
   constructor(maxBytes: number, { isIndexReliable }: RecordCacheOptions) {
@@ -162,10 +168,10 @@ export class RecordCache implements CacheStats {
         return true;
       }
       tokens.delete(key);
-      if (result !== undefined && form === "header") {
-        this.#addHeader(key, result.record);
+      if (form === "header") {
+        return result === undefined || this.#addHeader(key, result.record);
       }
-      return form === "header" || result?.record === undefined || this.#addValue(result.record);
+      return result?.record === undefined || this.#addValue(result.record);
     };
   }
 
@@ -176,6 +182,7 @@ export class RecordCache implements CacheStats {
 
   /** Hides the keys of a write, until {@linkcode endWrite}. */
   beginWrite(changes: readonly KeyChange[]): void {
+    const pending = new Map<string, PendingChange>();
     let copiedBytes = 0;
     for (const { key, after } of changes) {
       const isAdmitted =
@@ -186,10 +193,11 @@ export class RecordCache implements CacheStats {
         copiedBytes += content.value.length;
       }
 
-      this.#pending.set(key, { header: after && headerOf(after), content });
+      pending.set(key, { header: after && headerOf(after), content });
       this.#scan?.changedKeys.add(key);
       this.#cancelReads(key);
     }
+    this.#pending = pending;
   }
 
   /** A write that has failed may or may not have reached the disk, so it clears the cache. */
@@ -255,6 +263,11 @@ export class RecordCache implements CacheStats {
     this.#scan = undefined;
   }
 
+  /** Takes the place of a scan for a partition that is known to have no record. */
+  completeEmptyPartition(partition: number): void {
+    this.#partitions[partition] = "complete";
+  }
+
   /** Makes the next read of a key go to the disk. */
   invalidate(key: string): void {
     this.#markIncomplete(partitionOf(key));
@@ -294,7 +307,8 @@ export class RecordCache implements CacheStats {
       return { record: header };
     }
     if (!hasValue(header)) {
-      return { record: tombstoneOf(header) };
+      // The loss of a newer index row would expose this tombstone, although the key has a value.
+      return this.#isIndexReliable() ? { record: tombstoneOf(header) } : undefined;
     }
 
     const content = address === undefined ? undefined : this.#items.contentAt(address);
@@ -321,16 +335,18 @@ export class RecordCache implements CacheStats {
     return !isFullOfHeaders || isInternalKey(key) || this.#items.find(key) !== undefined;
   }
 
-  #addHeader(key: string, header: EntryHeader | undefined): void {
+  /** Returns false if the key has a cached value that the index does not list. */
+  #addHeader(key: string, header: EntryHeader | undefined): boolean {
     const address = this.#items.find(key);
     const old = address === undefined ? undefined : this.#items.itemAt(address, key);
     if (old?.isIndexed === true) {
-      return;
+      return true;
     }
 
     const keepsContent = address !== undefined && describesValue(header, old?.header?.version);
     const content = keepsContent ? this.#items.contentAt(address) : undefined;
     this.#items.set(key, { header, isIndexed: true }, content);
+    return old === undefined || keepsContent;
   }
 
   /** Returns false if the entry has a value that the index does not list. */

@@ -1,3 +1,4 @@
+import { mock } from "node:test";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
 import { numberedKeys } from "../../_test_utils.ts";
@@ -9,6 +10,10 @@ const OLD: Entry = { key: "k", version: "1", value: Buffer.from("old") };
 const NEW: Entry = { key: "k", version: "2", value: Buffer.from("new") };
 const PARTITION = partitionOf("k");
 
+function failAllocation(): never {
+  throw new RangeError("Array buffer allocation failed");
+}
+
 describe("RecordCache", () => {
   let cache: RecordCache;
   let isIndexReliable: boolean;
@@ -17,6 +22,8 @@ describe("RecordCache", () => {
     isIndexReliable = true;
     cache = new RecordCache(MIB, { isIndexReliable: () => isIndexReliable });
   });
+
+  afterEach(() => mock.reset());
 
   const beginWrite = (key: string, after?: Entry) =>
     cache.beginWrite([{ key, before: undefined, after }]);
@@ -75,6 +82,28 @@ describe("RecordCache", () => {
       expect(cache.get("k", "header")).to.equal(undefined);
     });
 
+    it("forgets its key if the system has no memory for the new item", () => {
+      load([]);
+      mock.method(Buffer, "allocUnsafeSlow", failAllocation);
+
+      write("k", NEW);
+
+      expect(cache.get("k", "header")).to.equal(undefined);
+    });
+
+    it("never applies it if the system has no memory to begin it", () => {
+      const changes = [
+        { key: "k", before: undefined, after: tombstoneOf(NEW) },
+        { key: "other", before: undefined, after: NEW },
+      ];
+      mock.method(Buffer, "from", failAllocation, { times: 1 });
+      expect(() => cache.beginWrite(changes)).to.throw(RangeError);
+
+      write("other");
+
+      expect(cache.get("k", "header")).to.equal(undefined);
+    });
+
     it("is not affected by a caller that modifies a value", () => {
       const value = Buffer.from("abc");
       beginWrite("k", { ...NEW, value });
@@ -97,6 +126,13 @@ describe("RecordCache", () => {
 
     it("does not repeat that a key was absent while the index is in doubt", () => {
       cache.trackRead("k", "header")({ record: undefined });
+      isIndexReliable = false;
+
+      expect(cache.get("k", "entry")).to.equal(undefined);
+    });
+
+    it("does not let a tombstone hide a value row while the index is in doubt", () => {
+      load([tombstoneOf(OLD)]);
       isIndexReliable = false;
 
       expect(cache.get("k", "entry")).to.equal(undefined);
@@ -175,6 +211,14 @@ describe("RecordCache", () => {
         expect(cache.trackRead("k", "entry")({ record: OLD })).to.equal(false);
         expect(cache.addScannedValues(cache.beginScan(), [OLD])).to.deep.equal(["k"]);
         expect(cache.get("k", "entry")?.record?.value).to.equal(undefined);
+      });
+
+      it(`reports damage if a later read of the index finds ${title}`, () => {
+        read(OLD);
+
+        expect(cache.trackRead("k", "header")({ record: indexed.map(headerOf)[0] })).to.equal(
+          false,
+        );
       });
     }
 
