@@ -96,7 +96,7 @@ export const STORAGE_MUTANTS: Record<string, Mutant> = {
     file: "store/storage/record_reader.ts",
     original: "return record && { record };",
     replacement: "return { record };",
-    caughtBy: "rotten-tombstone",
+    caughtBy: "corrupted-read",
   },
   "a page is used before its iterator has ended": {
     file: "store/leveldb/scan.ts",

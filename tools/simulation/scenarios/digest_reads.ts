@@ -125,7 +125,7 @@ export const DIGEST_READ_SCENARIOS: readonly Scenario[] = [
     id: "failed-fetch",
     title: "turns to another replica if one has the header cached, but cannot read the value",
     ...FOUR_NODES,
-    cacheBytes: 0,
+    cacheBytes: 1_000_000,
     async run(cluster) {
       const [replica, , , outsider] = rankNodes(cluster, KEY);
       const entry = await putLarge(replica, KEY);

@@ -170,6 +170,7 @@ export const FAILING_READ_SCENARIOS: readonly Scenario[] = [
     id: "rotten-tombstone",
     title: "does not count a replica whose tombstone is corrupted",
     size: 3,
+    cacheBytes: 0,
     async run(cluster, [victim, other, outdated]) {
       await put(victim, { key: KEY, w: "all" });
       cluster.network.hold(({ name }) => name === "GetDigests" || name === "Repair");
