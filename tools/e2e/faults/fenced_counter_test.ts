@@ -35,7 +35,9 @@ class FencedCounter {
       if (message.type === "refused") {
         this.refusals.push(message);
       } else {
-        holder.send(this.#respond(holder, message));
+        // The holder may have been killed since it sent the message. Without a callback, the
+        // failed write would be an uncaught error.
+        holder.send(this.#respond(holder, message), () => undefined);
       }
     });
   }
