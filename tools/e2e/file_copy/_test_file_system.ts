@@ -1,12 +1,12 @@
-// Preloaded into a node, so that a test can control its file system with two marker files beside
-// the data directory. Polling for the middle of a download would miss it on a fast machine.
+// Preloaded into a node, so that a test can control its file system with marker files beside the
+// data directory. Polling for the middle of a download would miss it on a fast machine.
 import { existsSync } from "node:fs";
 import fs from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";
 import process from "node:process";
 import { setTimeout } from "node:timers/promises";
 
-export type Marker = "hold-download" | "no-hard-links";
+export type Marker = "hold-start" | "hold-download" | "no-hard-links";
 
 /** A small volume gets small tables, so that most are still unread when a download is held. */
 const MAX_VOLUME_BYTES = 2 * 2 ** 30;
@@ -19,14 +19,21 @@ const dataDir = process.argv
 const isSet = (marker: Marker) => existsSync(`${dataDir}.${marker}`);
 const { link, statfs, writeFile } = fs;
 
+async function waitWhile(marker: Marker): Promise<void> {
+  while (isSet(marker)) {
+    await setTimeout(POLL_INTERVAL_MS);
+  }
+}
+
 Object.assign(fs, {
   async writeFile(...args: Parameters<typeof writeFile>) {
     await writeFile(...args);
 
     const [path] = args;
-    const isStagedTable = typeof path === "string" && /staged.\d+\.ldb$/.test(path);
-    while (isStagedTable && isSet("hold-download")) {
-      await setTimeout(POLL_INTERVAL_MS);
+    if (typeof path === "string" && /staged.probe$/.test(path)) {
+      await waitWhile("hold-start");
+    } else if (typeof path === "string" && /staged.\d+\.ldb$/.test(path)) {
+      await waitWhile("hold-download");
     }
   },
 

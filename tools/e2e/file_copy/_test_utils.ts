@@ -39,6 +39,7 @@ export class LargeCluster {
 
     suite.afterEach(function () {
       for (const node of nodes) {
+        clearMarker(node, "hold-start");
         clearMarker(node, "hold-download");
         clearMarker(node, "no-hard-links");
         if (this.currentTest?.isFailed() === true) {
@@ -84,8 +85,19 @@ export class LargeCluster {
 
   /** Starts an empty node, holds its download after the first table, and returns its source. */
   async startDownload(node: NodeProcess, seeds?: NodeProcess[]): Promise<NodeProcess> {
+    setMarker(node, "hold-start");
     setMarker(node, "hold-download");
     await this.startEmpty(node, seeds);
+
+    // A copy starts over once the node's previous identity is forgotten. A held table would block
+    // that, so let it happen first.
+    await waitUntil(`${node.name} has begun a copy`, () => listFiles(node, "staged").length > 0);
+    await eventually(async () => {
+      const { members } = await node.client.ring();
+      expect(members.filter(({ name }) => name === node.name)).to.have.lengthOf(1);
+    });
+    clearMarker(node, "hold-start");
+
     await waitUntil(`${node.name} has staged a table`, () =>
       listFiles(node, "staged").some((path) => path.endsWith(".ldb")),
     );
