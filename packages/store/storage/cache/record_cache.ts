@@ -8,9 +8,9 @@
 // 3. A header comes from an index row or a commit, because the digests describe those. A value
 //    joins it only if the two agree. If they do not, and no commit explains it, a row is damaged.
 //
-// Once the cache is full, a value is admitted only if it is read twice in a short time, and a
-// commit updates only the values that are cached. An import or a pass over all keys then displaces
-// no popular value.
+// Once the cache is full, a value or a key's absence is admitted only if it is read twice in a
+// short time, and a commit updates only the values that are cached. An import, a pass over all keys
+// or a flood of reads for unknown keys then displaces no popular value.
 import { InFlightMap } from "@dnd/async";
 import {
   type Entry,
@@ -175,11 +175,6 @@ export class RecordCache implements CacheStats {
     };
   }
 
-  /** Counts reads that go to the disk without {@linkcode trackRead}. */
-  countMisses(count: number): void {
-    this.misses += count;
-  }
-
   /** Hides the keys of a write, until {@linkcode endWrite}. */
   beginWrite(changes: readonly KeyChange[]): void {
     const pending = new Map<string, PendingChange>();
@@ -335,11 +330,16 @@ export class RecordCache implements CacheStats {
     return !isFullOfHeaders || isInternalKey(key) || this.#items.find(key) !== undefined;
   }
 
+  #admitsRead(key: string): boolean {
+    return this.hasRoomForValues || this.#doorkeeper.recordRead(key);
+  }
+
   /** Returns false if the key has a cached value that the index does not list. */
   #addHeader(key: string, header: EntryHeader | undefined): boolean {
     const address = this.#items.find(key);
     const old = address === undefined ? undefined : this.#items.itemAt(address, key);
-    if (old?.isIndexed === true) {
+    const isUnknownKey = old === undefined && header === undefined;
+    if (old?.isIndexed === true || (isUnknownKey && !this.#admitsRead(key))) {
       return true;
     }
 
@@ -362,7 +362,7 @@ export class RecordCache implements CacheStats {
     }
 
     const content = this.#hasContent(key) ? undefined : contentOf(entry);
-    if (content !== undefined && (this.hasRoomForValues || this.#doorkeeper.recordRead(key))) {
+    if (content !== undefined && this.#admitsRead(key)) {
       const item = old?.isIndexed === true ? old : { header: headerOf(entry), isIndexed: false };
       this.#items.set(key, item, content);
     }

@@ -251,6 +251,16 @@ describe("RecordCache", () => {
       expect(others.filter(({ key }) => versionOf(key) === undefined)).to.have.lengthOf(0);
     });
 
+    it("keeps popular values through reads of many absent keys", () => {
+      [...popular, ...popular].forEach(read);
+
+      for (const key of numberedKeys(100_000)) {
+        cache.trackRead(`absent/${key}`, "header")({ record: undefined });
+      }
+
+      expect(cachedCount(popular)).to.equal(popular.length);
+    });
+
     it("keeps values that are in use while far more headers than fit come and go", () => {
       for (const [index, entry] of entriesOf("other/", 60_000, 10).entries()) {
         write(entry.key, entry);
