@@ -7,7 +7,7 @@ import { setTimeout } from "node:timers/promises";
 import { DndError } from "@dnd/client";
 import { binOf, Cluster, type NodeProcess, randomLoopbackAddress } from "@dnd/harness";
 import { MIN_TTL_SECONDS } from "./data_set.ts";
-import { limitedHost, type Limits } from "./limits.ts";
+import { limitedHost, type Limits } from "../limits.ts";
 import type { WORKLOADS } from "./workload.ts";
 
 export interface DeploymentOptions extends Limits {

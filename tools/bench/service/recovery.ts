@@ -7,7 +7,7 @@ import type { NodeProcess } from "@dnd/harness";
 import { restoreInto, snapshotPath } from "./backup.ts";
 import { poll, waitUntilReady, wipe } from "./deployment.ts";
 import { writeMissed } from "./fill.ts";
-import { evictFromPageCache } from "./limits.ts";
+import { evictFromPageCache } from "../limits.ts";
 import { type Bench, limited } from "./phases.ts";
 import type { PhaseControl } from "./recorder.ts";
 import { createWorkload } from "./workload.ts";

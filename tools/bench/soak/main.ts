@@ -5,6 +5,7 @@
 //     npx nx run bench:soak                                    all rows
 //     npx nx run bench:soak -- --only pipelining,peer-port     some rows
 //     npx nx run bench:soak -- --only overload --minutes 0.5   a shorter overload
+//     npx nx run bench:soak -- --memory-mib 1024               a cgroup for each node; needs root
 import { parseArgs } from "node:util";
 import { parsePositive, runProgram, select } from "@dnd/harness";
 import { CONNECTION_ROWS } from "./connection_rows.ts";
@@ -16,9 +17,15 @@ import { RESPONSE_ROWS } from "./response_rows.ts";
 import { runRow } from "./row.ts";
 
 await runProgram(async () => {
-  const { minutes, only } = parseArgs({
-    options: { minutes: { type: "string", default: "5" }, only: { type: "string" } },
-  }).values;
+  const { values: flags } = parseArgs({
+    options: {
+      minutes: { type: "string", default: "5" },
+      only: { type: "string" },
+      "memory-mib": { type: "string" },
+    },
+  });
+  const { minutes, only, "memory-mib": memory } = flags;
+  const memoryMib = memory === undefined ? undefined : parsePositive("--memory-mib", memory);
 
   const allRows = Object.entries({
     ...RESPONSE_ROWS,
@@ -34,7 +41,7 @@ await runProgram(async () => {
   const missed: string[] = [];
   for (const row of rows) {
     console.log(`${row.name}: ${row.description}`);
-    if (!(await runRow(row))) {
+    if (!(await runRow(row, { memoryMib }))) {
       missed.push(row.name);
     }
   }

@@ -6,7 +6,8 @@ import { devNull, loadavg } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
-import { Cluster, localHost, median, type NodeProcess, startCluster } from "@dnd/harness";
+import { Cluster, median, type NodeProcess, startCluster } from "@dnd/harness";
+import { limitedHost, type Limits } from "../limits.ts";
 import type { MonitorOptions, MonitorRequest, Observations, ProbeResult } from "./monitor.ts";
 import { READ_TOKEN, type Status, WRITE_TOKEN } from "./requests.ts";
 
@@ -45,7 +46,7 @@ export interface RowContext {
 }
 
 /** Runs a row, prints its findings, and returns whether it has passed. */
-export async function runRow(row: Row): Promise<boolean> {
+export async function runRow(row: Row, limits: Limits): Promise<boolean> {
   const ended = new AbortController();
   const { signal } = ended;
   setMaxListeners(0, signal);
@@ -63,8 +64,8 @@ export async function runRow(row: Row): Promise<boolean> {
     ended.abort();
   }
 
-  await using cluster = new Cluster({ host: localHost("127.0.0.1"), onExit: onCrash });
-  const nodes = await startNodes(cluster, row);
+  await using cluster = new Cluster({ onExit: onCrash });
+  const nodes = await startNodes(cluster, row, limits);
   const [node] = nodes;
   const pids = () => nodes.map(({ pid }) => pid);
   const urls = (row.probesAllNodes === true ? nodes : [node]).map(({ url }) => url);
@@ -102,6 +103,7 @@ export async function runRow(row: Row): Promise<boolean> {
 async function startNodes(
   cluster: Cluster,
   { nodeCount = 1, encrypted = false }: Row,
+  limits: Limits,
 ): Promise<[NodeProcess, ...NodeProcess[]]> {
   const tokenFile = join(cluster.directory, "tokens");
   const keyFile = join(cluster.directory, "key");
@@ -109,8 +111,10 @@ async function startNodes(
   writeFileSync(keyFile, randomBytes(32).toString("base64"), { mode: 0o600 });
 
   const flags = [`--token-file=${tokenFile}`, ...(encrypted ? [`--key-file=${keyFile}`] : [])];
-  const nodes = Array.from({ length: nodeCount }, (_, index) =>
-    cluster.define(`node${index + 1}`, {
+  const names = Array.from({ length: nodeCount }, (_, index) => `node${index + 1}`);
+  const nodes = names.map((name) =>
+    cluster.define(name, {
+      host: limitedHost("127.0.0.1", join(cluster.directory, name), limits),
       flags,
       redis: true,
       token: WRITE_TOKEN,

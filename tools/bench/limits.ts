@@ -1,14 +1,15 @@
 // Runs a node with the limits of a container.
 import { execFileSync } from "node:child_process";
 import { existsSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
+import process from "node:process";
 import type { Host } from "@dnd/harness";
-import { createCgroup } from "../cgroup.ts";
+import { createCgroup } from "./cgroup.ts";
 
 export interface Limits {
   /** Includes the page cache. */
   memoryMib: number | undefined;
-  openFiles: number | undefined;
+  openFiles?: number | undefined;
 }
 
 /** Returns a host for one node. With a memory limit, evicts its files from the page cache. */
@@ -19,7 +20,8 @@ export function limitedHost(address: string, dataDir: string, limits: Limits): H
     steps.push(`ulimit -n ${limits.openFiles}`);
   }
   if (limits.memoryMib !== undefined) {
-    const cgroup = createMemoryCgroup(`dnd-bench-${address}`, limits.memoryMib * 2 ** 20);
+    const name = `dnd-bench-${process.pid}-${basename(dataDir)}`;
+    const cgroup = createMemoryCgroup(name, limits.memoryMib * 2 ** 20);
     steps.push(`echo $$ > '${cgroup}/cgroup.procs'`);
     evictFromPageCache(dataDir);
   }
