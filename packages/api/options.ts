@@ -29,8 +29,7 @@ export interface ReadOptions extends CallOptions {
 
 /**
  * Makes a write conditional. If a condition does not hold, the write fails with the code
- * `precondition-failed`. Only one of two competing writes succeeds. The exception is an explicit
- * `w: "one"`, with which a node that reaches no majority of the replicas decides alone.
+ * `precondition-failed`. Only one of two competing writes succeeds.
  */
 export interface Preconditions {
   /** Writes only if the key has this version. With `*`, writes only if the key exists. */
@@ -42,9 +41,8 @@ export interface Preconditions {
 /** Options for `delete()`, shared by the other single-key writes. */
 export interface WriteOptions extends CallOptions, Preconditions {
   /**
-   * How many replicas must have the write on disk before the call resolves. Default: `one` for an
-   * unconditional write, and a majority for an update, which is a write that depends on the current
-   * value.
+   * How many replicas must have the write on disk before the call resolves. Default: `one`. An
+   * atomic update, which is a write that depends on the current value, needs at least a majority.
    */
   w?: ConsistencyLevel;
 }

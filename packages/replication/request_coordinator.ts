@@ -90,8 +90,7 @@ export class RequestCoordinator {
 
   /**
    * Validates and executes an operation. An update is applied at most once. It is linearizable, and
-   * needs a majority of the replicas. At `w: "one"` it also works without one, but may then be
-   * lost.
+   * needs a majority of the replicas at every level.
    *
    * @throws {DndError} `invalid-key`, `key-too-large`, `invalid-value`, `value-too-large` or
    * `invalid-argument` before any I/O; `precondition-failed`, `quorum-unavailable`, `not-ready`,

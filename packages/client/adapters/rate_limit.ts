@@ -18,8 +18,8 @@ export interface DndRateLimitStoreOptions {
   /** The prefix of the counters' keys. Each limiter needs its own. Default: `rate-limit/`. */
   prefix?: string;
   /**
-   * The consistency level of both reads and writes. Default: `one`, which keeps counting,
-   * approximately, while no majority of the replicas is reachable.
+   * The consistency level of both reads and writes. Default: `one`, at which an expired counter
+   * soon frees its space. Counting a hit needs a majority of the replicas at every level.
    */
   consistency?: ConsistencyLevel;
 }

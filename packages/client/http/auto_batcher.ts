@@ -186,8 +186,8 @@ export class AutoBatcher {
   #windowOf({ level, request }: KeyCall<unknown>, sizeBytes: number): Window {
     const { isUpdate = false } = request;
     // An explicit `one` is the default for a read or an unconditional write, so it is dropped to
-    // let those calls share batches. An update keeps it, because the default for an update is a
-    // majority.
+    // let those calls share batches. An update keeps it, because the level decides how long the
+    // tombstone of a counter stays.
     const sentLevel = level === "one" && !isUpdate ? undefined : level;
     const group = sentLevel === undefined ? `default ${isUpdate}` : `level ${sentLevel}`;
     const isLarge = sizeBytes > MAX_CALL_BYTES;

@@ -49,8 +49,7 @@ export function mayNeedAllReplicas(path: string): boolean {
 
 /** Whether a node that is cut off from its peers cannot serve a request. */
 export function needsPeers({ path, isUpdate = false }: ApiRequest): boolean {
-  const levels = levelsOf(path);
-  return levels.length === 0 ? isUpdate : levels.some((level) => level !== "one" && level !== "1");
+  return isUpdate || levelsOf(path).some((level) => level !== "one" && level !== "1");
 }
 
 function levelsOf(path: string): string[] {

@@ -11,7 +11,7 @@ export interface ApiRequest extends CallOptions {
   body?: Uint8Array<ArrayBuffer> | string | undefined;
   /** A write is retried only if it is known not to have been applied. */
   isWrite: boolean;
-  /** Whether it has an atomic update, which needs a majority by default. */
+  /** Whether it has an atomic update, which needs a majority at every level. */
   isUpdate?: boolean;
   /** Routes the request to a replica of this partition. Default: it goes to the current node. */
   partition?: number | undefined;

@@ -1,5 +1,4 @@
-// From the current state of a key to the next: step 2 of a consensus round (see proposer.ts), and
-// of a sloppy update.
+// From the current state of a key to the next: step 2 of a consensus round (see proposer.ts).
 import { performance } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import {

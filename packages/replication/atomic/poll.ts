@@ -4,7 +4,7 @@ import { resultWithin } from "@dnd/async";
 import { type Entry, partitionOf, type PaxosMessage, type Vote } from "@dnd/protocol";
 import { diskFullError } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
-import { awaitQuorum, type QuorumHooks } from "../coordinator/quorum.ts";
+import { awaitQuorum } from "../coordinator/quorum.ts";
 import { SILENCE_THRESHOLD_MS } from "../link/circuit_breaker.ts";
 import { EMPTY_VOTE } from "../paxos/acceptor.ts";
 import { registerKey } from "../paxos/registers.ts";
@@ -15,7 +15,7 @@ import { trackSuspects } from "../replica/suspect_values.ts";
 import { TINY_VALUE_BYTES } from "../size_classes.ts";
 import { readLocalCopy } from "./local_copy.ts";
 
-export interface PollOptions extends Pick<QuorumHooks, "onNoMajority"> {
+export interface PollOptions {
   /**
    * Whether a Prepare briefly waits for the replicas beyond a majority, to find a write at `w=one`
    * that has reached only a minority. Default: false.
@@ -30,7 +30,7 @@ export async function pollQuorum(
   options: PollOptions & { required: number; signal: AbortSignal },
 ): Promise<Vote[]> {
   const { hints } = context;
-  const { required, signal, onNoMajority } = options;
+  const { required, signal } = options;
   const partition = partitionOf(message.key);
   const isPrepare = message.proposal === undefined;
   const awaitsAll = isPrepare && options.awaitsAllReplicas === true;
@@ -59,7 +59,6 @@ export async function pollQuorum(
     partition,
     required,
     signal,
-    onNoMajority,
     alsoAwaits: () => awaitsAll && !isOutbid,
     send: (replica) => replica.vote(request).then(checkVote),
   });

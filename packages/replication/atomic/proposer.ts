@@ -34,13 +34,13 @@ export async function propose(
   key: string,
   commands: readonly PendingUpdate[],
   signal: AbortSignal,
-  { awaitsAllReplicas, onNoMajority }: PollOptions = {},
+  { awaitsAllReplicas }: PollOptions = {},
 ): Promise<Decided> {
   const { map, placement } = context;
   const selfId = placement.self.id;
   const required = requiredResponses(placement, "quorum", partitionOf(key));
   const poll = (message: PaxosMessage) =>
-    pollQuorum(context, message, { required, signal, awaitsAllReplicas, onNoMajority });
+    pollQuorum(context, message, { required, signal, awaitsAllReplicas });
 
   const ballots = new Ballots(map.clock, signal);
   const ownAttempts = new Map<string, Decided["results"]>();
@@ -64,8 +64,7 @@ export async function propose(
     };
     const current = findCurrentState(votes, times);
     const { kind, partialWrite } = current;
-    const writeBack = async () =>
-      partialWrite && readRepair(context, partialWrite, signal, { onNoMajority });
+    const writeBack = async () => partialWrite && readRepair(context, partialWrite, signal);
 
     // If only some voters have the newest entry, write it back to a majority first. A later quorum
     // could otherwise miss the entry that this round has built on or reported. A committed entry
@@ -122,7 +121,7 @@ export async function propose(
     }
 
     // 4. Commit.
-    const acks = await commitToQuorum(context, entry, required, signal, { onNoMajority });
+    const acks = await commitToQuorum(context, entry, required, signal);
     return { entry, results: earlierResults ?? results, acked: countAcks(key, acks, required) };
   }
 

@@ -1,16 +1,12 @@
-// An *update* is a write that depends on the current value: a conditional write, `touch`,
+// An *atomic update* is a write that depends on the current value: a conditional write, `touch`,
 // `increment`, `patch` or `modify`. Each is a change function (change.ts), waits in the queue of
-// its key (update_queue.ts), and is decided by Paxos (proposer.ts). The consistency level varies
-// two things:
+// its key (update_queue.ts), and is decided by Paxos (proposer.ts). It needs a majority of the
+// replicas at every consistency level.
 //
-//     w                the Prepare waits for                       without a majority
-//     not given        a majority, and briefly for the others      the update fails
-//     quorum or more   a majority                                  the update fails
-//     one              a majority, and briefly for the others      sloppy_update.ts
-//
-// Waiting for the others lets an update build on a plain write that has reached only one replica.
-// An update that does not wait for them, and changes nothing, needs no round (read_only_update.ts).
-import { DndError, hasCode } from "@dnd/api";
+// Below `quorum`, which includes the default, the Prepare also waits briefly for the other replicas.
+// That lets an update build on a write at `w=one` that has reached only one of them. An update that
+// does not wait for them, and changes nothing, needs no round (read_only_update.ts).
+import { type ConsistencyLevel, DndError, hasCode } from "@dnd/api";
 import { offAbort, onAbort } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../context.ts";
@@ -37,8 +33,10 @@ export async function update(
 ): Promise<Result[]> {
   const { placement, updates } = context;
   const { w, maxValueBytes = Infinity } = options;
-  const allowsSloppyUpdate = w !== undefined && !needsQuorum(w);
-  let required = 1;
+  const isLevelOne = w !== undefined && !needsQuorum(w);
+  const awaitsAllReplicas = w === undefined || isLevelOne;
+  const level = awaitsAllReplicas ? "quorum" : w;
+  const required = await awaitReplicas(context, key, level, options.signal);
 
   // A round commits only to a majority, because updates of all consistency levels share it. If `w`
   // requires more replicas, send the committed entry again and wait for that many. Updates from the
@@ -57,11 +55,9 @@ export async function update(
     // Allow a short-lived tombstone only for an increment at `w=one`, since rate limiters create
     // many such keys. Any other key may be a lock, whose fencing token could go down if its newest
     // tombstone were purged while an absent replica kept an older one.
-    request.mayLeaveShortTombstone = operation.op === "increment" && allowsSloppyUpdate;
+    request.mayLeaveShortTombstone = operation.op === "increment" && isLevelOne;
 
-    const result = allowsSloppyUpdate
-      ? await updates.submitWithFallback(request, signal)
-      : await updates.submit(request, { signal, awaitsAllReplicas: w === undefined });
+    const result = await updates.submit(request, { signal, awaitsAllReplicas });
     // An update that changed nothing, such as the delete of an absent key, has no write to confirm.
     const isConfirmed = result.status !== "applied" || result.acked >= required;
     const acked = isConfirmed ? Math.max(result.acked, required) : await confirm(result.committed);
@@ -76,29 +72,18 @@ export async function update(
     return { status: "fulfilled", value: ack };
   };
 
-  try {
-    if (!allowsSloppyUpdate) {
-      required = await awaitReplicas(context, key, options);
-    }
-    return await applyUntilFailure(run, apply, options.signal);
-  } catch (error) {
-    if (w === undefined && error instanceof DndError && error.code === "quorum-unavailable") {
-      const remedy =
-        "At the consistency level one (w=one), updates go on without a majority, but may be lost";
-      throw new DndError(error.code, `${error.message}. ${remedy}`, error);
-    }
-    throw error;
-  }
+  return applyUntilFailure(run, apply, options.signal);
 }
 
 /** Waits until a round may begin, and returns how many replicas must store its result. */
 async function awaitReplicas(
   context: NodeContext,
   key: string,
-  { w, signal }: UpdateOptions,
+  level: ConsistencyLevel,
+  signal: AbortSignal,
 ): Promise<number> {
   const { map, placement } = context;
-  const required = requiredResponses(placement, w ?? "quorum", partitionOf(key));
+  const required = requiredResponses(placement, level, partitionOf(key));
   const majority = requiredResponses(placement, "quorum", partitionOf(key));
 
   if (required > majority || map.clock.isAlone) {

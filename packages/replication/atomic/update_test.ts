@@ -1,10 +1,8 @@
-import { partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
 import {
   put,
   applyOperation,
   blackhole,
-  briefly,
   failureOf,
   patiently,
   StaticCluster,
@@ -75,23 +73,20 @@ describe("applyOperation", () => {
     expect(await durationMs()).to.be.within(250, 299);
   });
 
-  it("fails without a majority, and names the alternative", async () => {
-    cluster.stop(roles.second, roles.third);
+  for (const w of [undefined, "one", 1] as const) {
+    it(`fails without a majority at the level ${w ?? "that is the default"}`, async () => {
+      cluster.stop(roles.second, roles.third);
 
-    const error = await failureOf(applyOperation(roles.first, touch, patiently()));
+      const error = await failureOf(applyOperation(roles.first, touch, { w, ...patiently() }));
 
-    expect(error).to.include({ code: "quorum-unavailable", outcome: "not-applied" });
-    expect(error.message).to.include("w=one");
-  });
+      expect(error).to.include({ code: "quorum-unavailable", outcome: "not-applied" });
+    });
+  }
 
-  it("falls back at one if the replicas respond, but none is in sync", async () => {
-    for (const { placement } of [roles.first, roles.second, roles.third]) {
-      await placement.markOutOfSync([partitionOf("k")]);
-    }
+  it("reports a majority as required at the level one", async () => {
+    const result = await applyOperation(roles.first, touch, { w: "one", ...patiently() });
 
-    const result = await applyOperation(roles.first, touch, { w: "one", ...briefly() });
-
-    expect(result).to.include({ acked: 1, required: 1 });
+    expect(result).to.include({ required: 2 });
   });
 
   it("is seen by the next plain read, although the coordinator's own store hangs", async () => {

@@ -72,7 +72,7 @@ export type Operation = { op: "get"; key: string } | WriteOperation;
 export interface ExecuteOptions {
   /** How many replicas must respond to a read. Default: `one`. */
   r?: ConsistencyLevel;
-  /** How many replicas must store a write. Default: `one`, or a majority for an update. */
+  /** How many replicas must store a write. Default: `one`. An update needs at least a majority. */
   w?: ConsistencyLevel;
   /** The largest value to put, or to produce by a patch. Default: the store's limit of 16 MiB. */
   maxValueBytes?: number;

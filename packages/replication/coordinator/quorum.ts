@@ -29,7 +29,7 @@ import type { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
 import type { ReplicaResponse } from "../replica/replica.ts";
 import { isOverload, isRpcError } from "../rpc/transport.ts";
-import { countQuorum, isKeyQuorum, isQuorum } from "./tally.ts";
+import { countQuorum, isQuorum } from "./tally.ts";
 
 export interface QuorumResult<T = ReplicaResponse> {
   responses: T[];
@@ -49,19 +49,7 @@ interface Outcomes {
   errors: Map<string, Error>;
 }
 
-/** Options that extend or observe the wait for a quorum. */
-export interface QuorumHooks {
-  /**
-   * Selects replicas to keep waiting for once there is a quorum: up to 250 ms, while responsive.
-   */
-  alsoAwaits?: ((memberId: string) => boolean) | undefined;
-  /**
-   * Called, possibly many times, while too few replicas are responsive and in sync for a quorum.
-   */
-  onNoMajority?: (() => void) | undefined;
-}
-
-interface QuorumRequest<T = ReplicaResponse> extends QuorumHooks {
+export interface QuorumRequest<T = ReplicaResponse> {
   /** A `query` reads or votes on one key, a `write` stores one, and a `page` lists many. */
   kind: "query" | "write" | "page";
   partition: number;
@@ -75,6 +63,8 @@ interface QuorumRequest<T = ReplicaResponse> extends QuorumHooks {
    * (Dean and Barroso, "The Tail at Scale", 2013). Default: all of them at once.
    */
   hedgeDelayMs?: number;
+  /** Selects replicas to wait for once there is a quorum: up to 250 ms, while responsive. */
+  alsoAwaits?: ((memberId: string) => boolean) | undefined;
 }
 
 /**
@@ -281,15 +271,8 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
   };
 
   #reconsider(): void {
-    const { partition, onNoMajority } = this.#request;
     try {
-      if (onNoMajority !== undefined && !hasResponsiveMajority(this.#context, partition, this)) {
-        onNoMajority();
-      }
-      // `onNoMajority` may have aborted the signal, and so ended the call.
-      if (this.#caller !== undefined) {
-        this.advance();
-      }
+      this.advance();
     } catch (error) {
       this.#caller?.reject(error);
       this.#finish(false);
@@ -390,31 +373,13 @@ function isResponsive(context: NodeContext, id: string): boolean {
   return replicaOf(context, id)?.isResponsive === true;
 }
 
-/**
- * Whether a majority is still within reach without waiting for a silent replica. Replicas that are
- * responsive and have not answered yet are assumed to be in sync.
- */
-export function hasResponsiveMajority(
-  context: NodeContext,
-  partition: number,
-  outcomes?: Outcomes,
-): boolean {
+/** Whether enough replicas for a quorum can be expected to respond promptly. */
+export function hasResponsiveMajority(context: NodeContext, partition: number): boolean {
   const { placement } = context;
   const replicaIds = placement.routingTable.replicasOf(partition);
-  // A sole replica counts as responsive even while its disk is stalled. An update would otherwise
-  // become a sloppy update, which has to wait for the same disk.
-  const isSoleReplica = replicaIds.every((id) => id === placement.self.id);
-  const expected = new Map(outcomes?.responses);
-  for (const id of replicaIds) {
-    if (
-      !expected.has(id) &&
-      outcomes?.errors.has(id) !== true &&
-      (isSoleReplica || isResponsive(context, id))
-    ) {
-      expected.set(id, { isInSync: true });
-    }
-  }
-  return isKeyQuorum(expected, replicaIds, majorityOf(placement.preferenceList(partition).length));
+  const responsiveCount = replicaIds.filter((id) => isResponsive(context, id)).length;
+  const replicaCount = Math.max(replicaIds.length, placement.preferenceList(partition).length);
+  return responsiveCount >= majorityOf(replicaCount);
 }
 
 export function countInSync(responses: readonly ReplicaResponse[]): number {

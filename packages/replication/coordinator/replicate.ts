@@ -1,9 +1,9 @@
 // The ways of sending an entry to the replicas of its partition.
 import { type Entry, partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../context.ts";
-import { awaitQuorum, type QuorumHooks, type QuorumResult } from "./quorum.ts";
+import { awaitQuorum, type QuorumRequest, type QuorumResult } from "./quorum.ts";
 
-export interface ReplicateOptions extends QuorumHooks {
+export interface ReplicateOptions extends Pick<QuorumRequest, "alsoAwaits"> {
   /**
    * In-sync replicas on which a read has just found the entry. They count as having acknowledged
    * it, and are not sent it again.
@@ -17,7 +17,7 @@ export function replicateToQuorum(
   entry: Entry,
   required: number,
   signal: AbortSignal,
-  { holderIds, ...hooks }: ReplicateOptions = {},
+  { holderIds, alsoAwaits }: ReplicateOptions = {},
 ): Promise<QuorumResult> {
   const { hints } = context;
   const partition = partitionOf(entry.key);
@@ -32,7 +32,7 @@ export function replicateToQuorum(
       holderIds?.includes(id) === true
         ? Promise.resolve({ isInSync: true })
         : replica.replicate(entry, context),
-    ...hooks,
+    alsoAwaits,
   });
 }
 
@@ -46,15 +46,11 @@ export async function commitToQuorum(
   entry: Entry,
   required: number,
   signal: AbortSignal,
-  { onNoMajority }: QuorumHooks = {},
 ): Promise<QuorumResult> {
   const { placement } = context;
   const alsoAwaits = (id: string) => id === placement.self.id;
 
-  const result = await replicateToQuorum(context, entry, required, signal, {
-    alsoAwaits,
-    onNoMajority,
-  });
+  const result = await replicateToQuorum(context, entry, required, signal, { alsoAwaits });
   if (result.reachedQuorum && !result.includesSelf) {
     placement.markMissed([entry]);
   }

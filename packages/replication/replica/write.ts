@@ -37,13 +37,8 @@ export async function mergeWhatFits(
   origin: "write" | "repair" = "repair",
 ): Promise<MergeResult> {
   const { map, placement, publish } = context;
-  // Drop old entries of partitions that this node does not replicate, unless it has their keys.
-  // Await that lookup only if there are any, so that a normal write is queued synchronously.
-  const candidates = received.filter((entry) => isOldAndForeign(context, entry));
-  const strays =
-    candidates.length > 0 ? new Set(await withoutStoredKeys(context, candidates)) : undefined;
   const isDropped = (entry: Entry) =>
-    strays?.has(entry) === true || (origin === "write" && !isWritable(placement, entry.key));
+    isOldAndForeign(context, entry) || (origin === "write" && !isWritable(placement, entry.key));
   const dropped = received.filter(isDropped);
   const entries = dropped.length > 0 ? received.filter((entry) => !isDropped(entry)) : received;
   const refused: Entry[] = [];
@@ -82,17 +77,6 @@ function isOldAndForeign({ map, placement }: ReplicaContext, entry: Entry): bool
     placement.states.stateOf(partitionOf(entry.key)) === "absent" &&
     originTime(entry) <= map.clock.now() - HORIZON_MARGIN_MS
   );
-}
-
-/**
- * Returns the entries whose keys are not in the store. A fallback may update a stored key at any
- * age, because that key already blocks its repair pass until the handoff.
- */
-async function withoutStoredKeys({ map }: ReplicaContext, entries: Entry[]): Promise<Entry[]> {
-  const keys = entries.map(({ key }) => key);
-  // Treat an unreadable key as absent. That is safe, because its entry is then only dropped.
-  const headers = await map.reader.readAll(keys, "header", () => {});
-  return entries.filter((_, position) => headers[position] === undefined);
 }
 
 /** Like {@linkcode mergeWhatFits}, but fails if any entry is refused or dropped. */

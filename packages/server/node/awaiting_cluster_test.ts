@@ -13,7 +13,7 @@ const DATA_CALLS: Record<string, (store: KeyValue & AdminApi) => Promise<unknown
   delete: (store) => store.delete("a"),
   touch: (store) => store.touch("a"),
   increment: (store) => store.increment("a"),
-  "sloppy increment": (store) => store.increment("a", { w: "one" }),
+  "increment at w=one": (store) => store.increment("a", { w: "one" }),
   patch: (store) => store.patch("a", {}),
   update: (store) => store.update("a", () => 1),
   lock: (store) => store.lock("a", { waitMs: 0 }),

@@ -187,21 +187,15 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
   },
   "horizon: a former replica accepts the push of an old value": {
     file: "replication/replica/write.ts",
-    original: "candidates.length > 0",
-    replacement: "false",
+    original: "isOldAndForeign(context, entry) ||",
+    replacement: "",
     caughtBy: "old-value-after-pass",
   },
   "horizon: a former replica accepts the read repair of an old value": {
     file: "replication/replica/write.ts",
-    original: "candidates.length > 0",
+    original: "isOldAndForeign(context, entry) ||",
     replacement: 'origin === "repair"',
     caughtBy: "read-repair-after-pass",
-  },
-  "horizon: a fallback refuses to update its own old value": {
-    file: "replication/replica/write.ts",
-    original: "headers[position] === undefined",
-    replacement: "true",
-    caughtBy: "fallback-updates-old-value",
   },
   "horizon: it advances during a bootstrap": {
     file: "replication/horizon/purge_horizon.ts",

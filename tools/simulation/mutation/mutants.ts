@@ -418,12 +418,6 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
 
   // Updates
-  "update: a sole replica falls back": {
-    file: "replication/coordinator/quorum.ts",
-    original: "isSoleReplica ||",
-    replacement: "",
-    caughtBy: "sole-replica-stall",
-  },
   "update: a coordinator ignores its own sloppy write": {
     file: "replication/atomic/poll.ts",
     original: "!isFallback",
@@ -442,22 +436,16 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "> Infinity",
     caughtBy: "full-disk-update",
   },
-  "update: the default level falls back": {
-    file: "replication/atomic/update.ts",
-    original: "w !== undefined && !needsQuorum(w)",
-    replacement: '!needsQuorum(w ?? "one")',
-    caughtBy: "prompt-fallback",
-  },
   "update: the default level waits only for a majority": {
     file: "replication/atomic/update.ts",
-    original: "awaitsAllReplicas: w === undefined",
-    replacement: "awaitsAllReplicas: false",
+    original: "{ signal, awaitsAllReplicas }",
+    replacement: "{ signal, awaitsAllReplicas: isLevelOne }",
     caughtBy: "update-after-plain-write",
   },
   "update: the level one waits only for a majority": {
-    file: "replication/atomic/update_queue.ts",
-    original: "awaitsAllReplicas: true",
-    replacement: "awaitsAllReplicas: false",
+    file: "replication/atomic/update.ts",
+    original: "{ signal, awaitsAllReplicas }",
+    replacement: "{ signal, awaitsAllReplicas: w === undefined }",
     caughtBy: "update-after-plain-write",
   },
   "update: a commit does not wait for the local store": {
@@ -465,30 +453,6 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     original: "id === placement.self.id",
     replacement: "false",
     caughtBy: "update-visibility",
-  },
-  "update: the fallback waits for consensus to fail": {
-    file: "replication/atomic/update_queue.ts",
-    original: "() => this.#fallBack(key)",
-    replacement: "undefined",
-    caughtBy: "prompt-fallback",
-  },
-  "update: a proposed update falls back": {
-    file: "replication/atomic/update_queue.ts",
-    original: "!wasProposed && ",
-    replacement: "",
-    caughtBy: "no-fallback-after-accept",
-  },
-  "update: a sloppy update uses whatever it can reach": {
-    file: "replication/atomic/sloppy_update.ts",
-    original: 'readStored(context, key, "one", signal)',
-    replacement: 'readStored(context, key, "one", signal).catch(() => undefined)',
-    caughtBy: "sloppy-patch-without-replica",
-  },
-  "update: a sloppy update inherits its ballot": {
-    file: "replication/atomic/sloppy_update.ts",
-    original: "const ballot =",
-    replacement: "const ballot = current?.version.slice(19, 38) ||",
-    caughtBy: "sloppy-count-past-proposal",
   },
   "update: a delete skips an expired value": {
     file: "replication/atomic/change.ts",
@@ -501,7 +465,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     original: 'return { outcome: { status: "rejected", reason }',
     replacement:
       'return { next: !current && state?.expiresAt ? null : undefined, outcome: { status: "rejected", reason }',
-    caughtBy: "failed-touch-with-fast-clock",
+    caughtBy: "failed-touch-after-expiry",
   },
   "update: every TTL leaves a short tombstone": {
     file: "replication/atomic/evaluate.ts",

@@ -62,12 +62,6 @@ export const QUORUM_MUTANTS: Record<string, Mutant> = {
     replacement: 'kind: "query"',
     caughtBy: "listing-with-new-replicas",
   },
-  "quorum: an update is sloppy while most replicas are new": {
-    file: "replication/coordinator/quorum.ts",
-    original: "isKeyQuorum(expected,",
-    replacement: "isQuorum(expected,",
-    caughtBy: "sloppy-updates-with-new-replicas",
-  },
   "quorum: the health ignores new replicas": {
     file: "replication/health.ts",
     original: "failedCount === 0",

@@ -229,20 +229,6 @@ export const HORIZON_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
-    id: "fallback-updates-old-value",
-    title: "lets an isolated fallback update a value that it has kept for hours",
-    size: 4,
-    replicationFactor: 3,
-    async run(cluster) {
-      const [, , , fallback] = rankNodes(cluster, KEY);
-      cluster.network.isolate([fallback]);
-      await sleep(10 * SECOND_MS);
-      await put(fallback, { key: KEY, w: "one" });
-      await skipHours(3);
-      await fallback.replicator.coordinator.execute({ op: "touch", key: KEY }, { w: "one" });
-    },
-  },
-  {
     id: "heartbeat-before-pass",
     title: "does not count a heartbeat towards a repair pass that began after it was sent",
     size: 2,

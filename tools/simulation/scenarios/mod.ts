@@ -33,7 +33,6 @@ import { REPLACEMENT_SCENARIOS } from "./replacement.ts";
 import { REVEALED_VALUE_SCENARIOS } from "./revealed_values.ts";
 import { RUN_SCENARIOS } from "./runs.ts";
 import { type Scenario, withFiles } from "./scenario.ts";
-import { SLOPPY_UPDATE_SCENARIOS } from "./sloppy_updates.ts";
 import { SLOW_BOOTSTRAP_SCENARIOS } from "./slow_bootstraps.ts";
 import { SLOW_REPLICA_SCENARIOS } from "./slow_replicas.ts";
 import { SNAPSHOT_INSTALL_SCENARIOS } from "./snapshot_install.ts";
@@ -50,7 +49,6 @@ const TOPIC_SCENARIOS: readonly Scenario[] = [
   ...NARROW_LINK_SCENARIOS,
   ...UPDATE_SCENARIOS,
   ...RUN_SCENARIOS,
-  ...SLOPPY_UPDATE_SCENARIOS,
   ...CONSENSUS_SCENARIOS,
   ...READ_ONLY_UPDATE_SCENARIOS,
   ...REGISTER_SCENARIOS,

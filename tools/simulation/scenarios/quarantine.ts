@@ -74,7 +74,6 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
       await skipHours(3);
       assertPurged([node]);
 
-      await absent.replicator.coordinator.execute({ op: "touch", key: KEY }, { w: "one" });
       await put(absent, { key: "new", w: "one" });
       await assertQuarantines(cluster, absent);
       assertStored(cluster.nodes, { key: "new", value: VALUE });

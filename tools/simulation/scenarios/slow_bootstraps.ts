@@ -262,8 +262,8 @@ export const SLOW_BOOTSTRAP_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
-    id: "sloppy-updates-with-new-replicas",
-    title: "decides updates at w=one by consensus while most replicas are new",
+    id: "updates-with-new-replicas",
+    title: "decides updates while most replicas are new",
     size: 1,
     async run(cluster, [first]) {
       stallBootstraps(cluster);

@@ -1,5 +1,7 @@
-// Updates at the default level: how they meet plain writes, expiry and skewed clocks.
+// Updates below the level `quorum`: how they meet writes at `w=one`, network partitions, expiry and
+// skewed clocks.
 import type { SimulatedCluster } from "../cluster/cluster.ts";
+import { tolerateFault } from "../cluster/errors.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
@@ -9,6 +11,7 @@ import { Stage, STEP_MS } from "./interleaving.ts";
 import type { Scenario } from "./scenario.ts";
 
 const FIVE_NODES = { size: 5, replicationFactor: 3 };
+const ONE = { w: "one" } as const;
 const HUNDRED = { key: KEY, value: Buffer.from("100") };
 
 export const UPDATE_SCENARIOS: readonly Scenario[] = [
@@ -62,6 +65,88 @@ export const UPDATE_SCENARIOS: readonly Scenario[] = [
       await sleep(6 * SECOND_MS);
 
       await assertCounts(outsider, 101);
+    },
+  },
+  {
+    id: "no-update-without-majority",
+    title: "refuses an update at the level one through an isolated node, and loses no increment",
+    ...FIVE_NODES,
+    async run(cluster) {
+      const [replica, other, , outsider] = rankNodes(cluster, KEY);
+      await assertCounts(replica, 1, ONE);
+      cluster.network.isolate([replica, outsider]);
+      await sleep(10 * SECOND_MS);
+
+      for (const isolated of [replica, outsider]) {
+        await assertFails(assertCounts(isolated, 2, ONE), "quorum-unavailable");
+        await put(isolated, { key: "other", ...ONE });
+      }
+      await assertCounts(other, 2, ONE);
+
+      await heal(cluster);
+      await assertCounts(replica, 3, ONE);
+    },
+  },
+  ...([undefined, "one", "quorum", "all"] as const).map((w): Scenario => ({
+    id: `increments-with-first-peer-${w ?? "default"}`,
+    title: `loses no increment at the ${w ?? "default"} level while a slow first peer joins`,
+    size: 1,
+    async run(cluster, [first]) {
+      const counts: number[] = [];
+      const endsAt = Date.now() + 20 * SECOND_MS;
+      const runClient = async ({ replicator }: SimulatedNode) => {
+        while (Date.now() < endsAt) {
+          await replicator.coordinator
+            .execute({ op: "increment", key: KEY }, { w })
+            .then(({ entry }) => counts.push(Number(Buffer.from(entry.value ?? []))))
+            .catch(tolerateFault);
+          await sleep(50);
+        }
+      };
+
+      const firstClient = runClient(first);
+      await sleep(SECOND_MS);
+      const peer = cluster.addNode();
+      const release = cluster.network.hold(({ from }) => from === first.id);
+      setTimeout(release, 4 * SECOND_MS);
+      await peer.start();
+      await Promise.all([firstClient, runClient(peer)]);
+
+      invariant(counts.length > 100, `Only ${counts.length} increments succeeded`);
+      const lostCount = counts.length - new Set(counts).size;
+      invariant(lostCount === 0, `${lostCount} of ${counts.length} increments were lost`);
+    },
+  })),
+  {
+    id: "touch-after-missed-delete",
+    title: "keeps a delete through an isolated replica, although the others later apply a touch",
+    ...FIVE_NODES,
+    async run(cluster) {
+      const [isolated, other] = rankNodes(cluster, KEY);
+      await put(other, { key: KEY, w: "all" });
+
+      cluster.network.isolate([isolated]);
+      await isolated.replicator.coordinator.execute({ op: "delete", key: KEY }, ONE);
+      await sleep(5 * SECOND_MS);
+      await other.replicator.coordinator.execute({ op: "touch", key: KEY });
+
+      await heal(cluster);
+      assertStored(cluster.nodes, { key: KEY, value: undefined });
+    },
+  },
+  {
+    id: "failed-touch-after-expiry",
+    title: "writes no tombstone for a touch that finds its value expired",
+    size: 3,
+    async run(_cluster, [node]) {
+      const { version } = await put(node, { key: KEY, w: "all", ttlMs: SECOND_MS });
+      await sleep(5 * SECOND_MS);
+
+      const touch = node.replicator.coordinator.execute({ op: "touch", key: KEY });
+      await assertFails(touch, "not-found");
+
+      const stored = await node.map.reader.read(KEY, "header");
+      invariant(stored?.version === version, "The failed touch has changed the key");
     },
   },
   {
@@ -209,6 +294,11 @@ export const UPDATE_SCENARIOS: readonly Scenario[] = [
     },
   })),
 ];
+
+async function heal({ network }: SimulatedCluster): Promise<void> {
+  network.heal();
+  await sleep(20 * SECOND_MS);
+}
 
 async function assertHeldFor(node: SimulatedNode, ttlMs: number): Promise<void> {
   await sleep(ttlMs - 100);
