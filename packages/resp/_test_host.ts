@@ -2,6 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import { BUCKETS_PER_PARTITION, hashKey } from "@dnd/api";
 import type {
   ChangeFunction,
+  ChangeHints,
   ClusterState,
   CommandReport,
   FullScan,
@@ -27,6 +28,8 @@ export class MemoryKeyspace implements Keyspace {
   readonly operations: string[] = [];
   readonly #versions = new Map<string, number>();
   time = 1_000_000;
+  isAlwaysWritable = false;
+  lastHints: ChangeHints | undefined;
   /** Runs before each operation. It may delay it, or throw to fail it. */
   intercept: (operation: string) => unknown = () => setImmediate();
 
@@ -41,15 +44,18 @@ export class MemoryKeyspace implements Keyspace {
 
   async put(key: string, content: StoredValue, ttlMs?: number): Promise<void> {
     await this.#begin(`put ${key}`);
-    this.#store(key, { ...content, expiresAt: ttlMs && this.time + ttlMs });
+    this.#store(key, { ...content, expiresAt: ttlMs ? this.time + ttlMs : content.expiresAt });
   }
 
-  async delete(key: string): Promise<void> {
+  async delete(key: string): Promise<boolean> {
     await this.#begin(`delete ${key}`);
+    const existed = this.#live(key) !== undefined;
     this.values.delete(key);
+    return existed;
   }
 
-  async modify<T>(key: string, change: ChangeFunction<T>): Promise<T> {
+  async modify<T>(key: string, change: ChangeFunction<T>, hints?: ChangeHints): Promise<T> {
+    this.lastHints = hints;
     await this.#begin(`modify ${key}`);
     // A consensus round that has lost a race evaluates the change again.
     change(undefined, this.time);
@@ -77,9 +83,7 @@ export class MemoryKeyspace implements Keyspace {
 
   async deleteAll(keys: string[], onDeleted: (count: number) => void): Promise<void> {
     for (const key of keys) {
-      const existed = this.values.has(key);
-      await this.delete(key);
-      onDeleted(Number(existed));
+      onDeleted(Number(await this.delete(key)));
     }
   }
 

@@ -1,10 +1,10 @@
 // What the commands need from the server that runs them. Keys here are those of the store, which
 // include the prefix of their database (see keys.ts).
 
-import type { ChangeFunction, StoredValue } from "@dnd/api";
+import type { ChangeFunction, LikelyEffect, StoredValue } from "@dnd/api";
 import type { SlotMap } from "./cluster/slot_map.ts";
 
-export type { Changed, ChangeFunction, StoredValue } from "@dnd/api";
+export type { Changed, ChangeFunction, LikelyEffect, StoredValue } from "@dnd/api";
 
 /** What is known of a value without its bytes. */
 export interface ValueHeader extends Omit<StoredValue, "value"> {
@@ -48,6 +48,11 @@ export interface KeyCount {
   expiringCount: number;
 }
 
+/** What a store may use to run a change more cheaply. It is free to ignore them. */
+export interface ChangeHints {
+  likelyEffect?: LikelyEffect | undefined;
+}
+
 /**
  * The store behind a connection. Methods reject with a `DndError`, whose `outcome` is reported.
  * Once a `signal` has aborted, they read no further page, and reject with its reason.
@@ -57,22 +62,30 @@ export interface Keyspace {
   readonly maxKeyBytes: number;
   /** The largest value, in bytes. */
   readonly maxValueBytes: number;
+  /**
+   * Whether `get`, `put` and `delete` keep working in outages in which `modify` fails. Commands then
+   * avoid `modify` where they can: DEL uses `delete`, and a pipeline is not combined into one change.
+   * Default: false.
+   */
+  readonly isAlwaysWritable?: boolean;
   /** The time by which values expire, in Unix milliseconds. */
   now(): number;
   /** A read that has had to wait may be skipped if `isNeeded` returns false. It finds nothing. */
   get(key: string, isNeeded?: () => boolean): Promise<StoredValue | undefined>;
   /** A cheaper `get` for commands such as EXISTS and TYPE. Default: they use `get`. */
   getHeader?(key: string, options: { includeType: boolean }): Promise<ValueHeader | undefined>;
-  /** Stores a value without reading the key. Without `ttlMs`, the value never expires. */
-  put(key: string, content: Omit<StoredValue, "expiresAt">, ttlMs?: number): Promise<void>;
-  /** Deletes a key without reading it. */
-  delete(key: string): Promise<void>;
+  /**
+   * Stores a value without reading the key. It expires after `ttlMs`, or at its `expiresAt`, which
+   * may have passed. At most one of the two is set.
+   */
+  put(key: string, value: StoredValue, ttlMs?: number): Promise<void>;
+  /** Deletes a key, and resolves to whether it existed. That need not be atomic with the delete. */
+  delete(key: string): Promise<boolean>;
   /**
    * Applies a change atomically and at most once, and resolves to its result. RENAME notices a
-   * concurrent write only if the change is given the `version` of the value. With `isLikelyRead`,
-   * the change will probably leave the key as it is.
+   * concurrent write only if the change is given the `version` of the value.
    */
-  modify<T>(key: string, change: ChangeFunction<T>, hint?: { isLikelyRead: boolean }): Promise<T>;
+  modify<T>(key: string, change: ChangeFunction<T>, hints?: ChangeHints): Promise<T>;
   /** Lists a page of keys. A key that exists throughout a scan is on one of its pages. */
   scan(request: KeyScan, signal?: AbortSignal): Promise<ScanPage>;
   /** Lists all pages of keys. Like `deleteAll` and `count`, it is long work, and may be paced. */

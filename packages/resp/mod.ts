@@ -16,7 +16,7 @@
  *   now: Date.now,
  *   get: async (key) => values.get(key),
  *   put: async (key, value) => void values.set(key, value),
- *   delete: async (key) => void values.delete(key),
+ *   delete: async (key) => values.delete(key),
  *   deleteAll: async (keys) => keys.forEach((key) => values.delete(key)),
  *   scan: async ({ prefix }) => ({ keys: keysOf(prefix) }),
  *   async *scanAll({ prefix }) {
@@ -51,6 +51,7 @@
  */
 export type {
   ChangeFunction,
+  ChangeHints,
   Changed,
   ClusterState,
   CommandReport,

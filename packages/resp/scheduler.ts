@@ -7,6 +7,8 @@
 //     each of its keys. It also lets a pipeline on a hot key share its round trips.
 //   - The operation ends early, between two transactions, if a script has to wait or if the steps
 //     have held the event loop for long. The remaining steps become another operation.
+//   - If the store is always writable, only steps that need the same kind of operation are
+//     composed. A SET and a GET would otherwise become a change, which needs a majority.
 //   - A command on whole databases is a barrier. It waits for all earlier commands, and all later
 //     ones wait for it.
 import { DndError } from "@dnd/api";
@@ -15,7 +17,7 @@ import { measureSetup, type Setup } from "./collections/setup.ts";
 import { awaitTurn, needsTurn } from "./collections/turns.ts";
 import { type Step, tryChange } from "./commands/command.ts";
 import { contentOf, Draft, typeOf, Unloaded } from "./commands/types.ts";
-import type { Changed, Keyspace, Reserve, StoredValue } from "./host.ts";
+import type { Changed, Keyspace, LikelyEffect, Reserve, StoredValue } from "./host.ts";
 import { INTERRUPTED, LimitError, type Reply, sizeOf } from "./reply.ts";
 import { startStopwatch } from "./stopwatch.ts";
 
@@ -193,7 +195,7 @@ async function runBatch(
           await step.gate.wait();
         }
       }
-      const replies = await runSteps(keyspace, key, steps, signal);
+      const replies = await runSteps(keyspace, key, takeComposable(keyspace, steps), signal);
       replies.forEach((reply, index) => steps[index]?.resolve(reply));
       steps = steps.slice(replies.length);
     }
@@ -211,6 +213,30 @@ function transactionAt(steps: readonly Submitted[], start: number): Submitted[] 
   return steps.slice(start, end);
 }
 
+/** Returns the kind that all steps have, or else `modify`, which can do the work of any kind. */
+function kindOf(steps: readonly Submitted[]): Step["kind"] {
+  const kind = steps[0]?.step.kind ?? "modify";
+  return steps.every(({ step }) => step.kind === kind) ? kind : "modify";
+}
+
+/** Returns the first steps that may share one operation. They are always whole transactions. */
+function takeComposable(keyspace: Keyspace, steps: Submitted[]): Submitted[] {
+  if (keyspace.isAlwaysWritable !== true) {
+    return steps;
+  }
+
+  const kind = kindOf(transactionAt(steps, 0));
+  let end = 0;
+  while (end < steps.length) {
+    const transaction = transactionAt(steps, end);
+    if (kindOf(transaction) !== kind) {
+      break;
+    }
+    end += transaction.length;
+  }
+  return steps.slice(0, end);
+}
+
 /** Runs as many of the steps as it can, as the cheapest single operation that can do it. */
 async function runSteps(
   keyspace: Keyspace,
@@ -218,39 +244,20 @@ async function runSteps(
   steps: Submitted[],
   signal: AbortSignal,
 ): Promise<Reply[]> {
-  const change = (current: StoredValue | undefined, now: number) =>
-    measureSetup((setup) => compose(steps, current, now, setup));
+  const kind = kindOf(steps);
   let replies: Reply[] | undefined;
 
-  if (steps.every(({ step }) => step.kind === "read")) {
-    const isNeeded = () =>
-      !signal.aborted && steps.some(({ transaction }) => transaction.isOutOfMemory !== true);
-    const needsValue = steps.some(({ step }) => step.needs === undefined);
-    let current: StoredValue | undefined;
-    if (isNeeded()) {
-      current = needsValue
-        ? await keyspace.get(key, isNeeded)
-        : await getUnloaded(keyspace, key, {
-            includeType: steps.some(({ step }) => step.needs === "type"),
-          });
-    }
-    const readAt = keyspace.now();
-    if (needsValue && current !== undefined && needsTurn(current)) {
-      await awaitTurn(current);
-    }
-    signal.throwIfAborted();
-    replies = isNeeded() ? change(current, readAt).result : undefined;
-  } else if (steps.every(({ step }) => step.kind === "write")) {
-    // `put` takes a time to live. These steps have only relative expiry times, so evaluating them
-    // at time 0 makes `expiresAt` equal to the time to live.
-    const { next, result } = change(undefined, 0);
-    if (next) {
-      await keyspace.put(key, { value: next.value, contentType: next.contentType }, next.expiresAt);
-    }
-    replies = result;
+  if (kind === "read") {
+    replies = await runReads(keyspace, key, steps, signal);
+  } else if (kind === "write") {
+    replies = await runWrites(keyspace, key, steps);
+  } else if (kind === "delete" && keyspace.isAlwaysWritable === true) {
+    const existed = await keyspace.delete(key);
+    replies = steps.map((_, index) => (existed && index === 0 ? 1 : 0));
   } else {
-    const isLikelyRead = steps.every(({ step }) => step.isLikelyRead ?? step.kind === "read");
-    replies = await keyspace.modify(key, change, { isLikelyRead });
+    replies = await keyspace.modify(key, (current, now) => evaluate(steps, current, now), {
+      likelyEffect: likelyEffectOf(steps),
+    });
   }
 
   if (replies === undefined) {
@@ -258,6 +265,66 @@ async function runSteps(
     throw OUT_OF_MEMORY;
   }
   return replies;
+}
+
+async function runReads(
+  keyspace: Keyspace,
+  key: string,
+  steps: Submitted[],
+  signal: AbortSignal,
+): Promise<Reply[] | undefined> {
+  const isNeeded = () =>
+    !signal.aborted && steps.some(({ transaction }) => transaction.isOutOfMemory !== true);
+  const needsValue = steps.some(({ step }) => step.needs === undefined);
+  let current: StoredValue | undefined;
+  if (isNeeded()) {
+    current = needsValue
+      ? await keyspace.get(key, isNeeded)
+      : await getUnloaded(keyspace, key, {
+          includeType: steps.some(({ step }) => step.needs === "type"),
+        });
+  }
+
+  const readAt = keyspace.now();
+  if (needsValue && current !== undefined && needsTurn(current)) {
+    await awaitTurn(current);
+  }
+  signal.throwIfAborted();
+  return isNeeded() ? evaluate(steps, current, readAt).result : undefined;
+}
+
+async function runWrites(
+  keyspace: Keyspace,
+  key: string,
+  steps: Submitted[],
+): Promise<Reply[] | undefined> {
+  // Evaluate at time 0, so that a relative expiry time equals its time to live. The store starts
+  // that when it runs the write.
+  const { next, result: replies } = evaluate(steps, undefined, 0);
+  if (next && replies !== undefined) {
+    const lastApplied = steps[replies.findLastIndex((reply) => !(reply instanceof LimitError))];
+    const { expiresAt, ...content } = next;
+    await (lastApplied?.step.hasAbsoluteExpiry === true
+      ? keyspace.put(key, next)
+      : keyspace.put(key, content, expiresAt));
+  }
+  return replies;
+}
+
+function likelyEffectOf(steps: readonly Submitted[]): LikelyEffect | undefined {
+  const effects = steps.map(({ step }) => (step.kind === "read" ? "read" : step.likelyEffect));
+  if (effects.includes("write")) {
+    return "write";
+  }
+  return effects.every((effect) => effect === "read") ? "read" : undefined;
+}
+
+function evaluate(
+  steps: readonly Submitted[],
+  current: StoredValue | undefined,
+  now: number,
+): Changed<Reply[] | undefined> {
+  return measureSetup((setup) => compose(steps, current, now, setup));
 }
 
 /**

@@ -64,6 +64,78 @@ describe("Scheduler", () => {
     });
   }
 
+  it("stores a value with an absolute expiry time without a change function", async () => {
+    const host = new MemoryHost();
+    const send = connect(host);
+
+    await send("SET a 1 PX 5", "SET a 1 PXAT 2000000", "SET b 1 EXAT 3000", "SET b 1 PX 5");
+
+    expect(host.keyspace.operations).to.deep.equal(["put redis/0/a", "put redis/0/b"]);
+    expect(await send("PEXPIRETIME a", "PTTL b")).to.deep.equal([":2000000", ":5"]);
+  });
+
+  for (const [likelyEffect, commands] of [
+    [
+      "write",
+      ["INCR k", "APPEND k 1", "GETSET k 1", "SET k 1 KEEPTTL", "HSET k a 1", "ZADD k 1 a"],
+    ],
+    [undefined, ["SET k 1 NX", "DEL k", "EXPIRE k 1", "HSETNX k a 1", "ZADD k GT 1 a", "SADD k a"]],
+  ] as const) {
+    it(`tells the store that the effect of ${commands.join(", ")} is ${likelyEffect}`, async () => {
+      for (const command of commands) {
+        const host = new MemoryHost();
+        await connect(host)(command);
+        expect(host.keyspace.lastHints, command).to.include({ likelyEffect });
+      }
+    });
+  }
+
+  it("expects a script to write until it has once changed nothing", async () => {
+    const host = new MemoryHost();
+    const send = connect(host);
+    const acquire = async (key: string) => {
+      await send(["EVAL", "return redis.call('SET', KEYS[1], 1, 'NX')", "1", key]);
+      return host.keyspace.lastHints?.likelyEffect;
+    };
+
+    expect(await acquire("first")).to.equal(undefined);
+    for (const key of keys.slice(0, 20)) {
+      await acquire(key);
+    }
+
+    expect([await acquire("first"), await acquire("first")]).to.deep.equal(["write", undefined]);
+  });
+
+  describe("on a store that is always writable", () => {
+    async function run(...commands: string[]) {
+      const host = new MemoryHost();
+      host.keyspace.isAlwaysWritable = true;
+      const replies = await connect(host)(...commands);
+      return { replies, operations: host.keyspace.operations.map((each) => each.split(" ")[0]) };
+    }
+
+    it("runs a pipeline of SET, GET and DEL on one key without a change function", async () => {
+      expect(
+        await run("SET k 1", "SET k 2", "GET k", "DEL k k", "UNLINK k", "GET k"),
+      ).to.deep.equal({
+        replies: ["+OK", "+OK", "$1 2", ":1", ":0", "$-1"],
+        operations: ["put", "get", "delete", "get"],
+      });
+    });
+
+    it("combines updates with each other, but not with the commands around them", async () => {
+      const { operations } = await run("SET k 1", "INCR k", "INCR k", "GET k");
+
+      expect(operations).to.deep.equal(["put", "modify", "get"]);
+    });
+
+    it("keeps a transaction atomic on its key", async () => {
+      const { operations } = await run("GET k", "MULTI", "GET k", "DEL k", "EXEC", "DEL k");
+
+      expect(operations).to.deep.equal(["get", "modify", "delete"]);
+    });
+  });
+
   it("limits the concurrent reads before a barrier", async () => {
     const host = new MemoryHost();
     host.keyspace.intercept = () => new Promise(() => undefined);

@@ -26,3 +26,9 @@ export interface Changed<T> {
  * `current`. While clocks disagree, `current` may have an expiry time before `now`.
  */
 export type ChangeFunction<T> = (current: StoredValue | undefined, now: number) => Changed<T>;
+
+/**
+ * What a change function nearly always does. A store may use that to choose the cheapest way to run
+ * it: a `read` leaves the key as it is, and a `write` changes it. A wrong guess only costs time.
+ */
+export type LikelyEffect = "read" | "write";

@@ -1,6 +1,6 @@
 // Every update is a change function, from the current value of a key to the next, as in CASPaxos.
 // A function cannot be sent to another node, so it always runs on the coordinator.
-import { type Changed, DndError, type StoredValue } from "@dnd/api";
+import { type Changed, DndError, type LikelyEffect, type StoredValue } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import { checkContent, checkTtl, withoutBallot } from "@dnd/store/replica";
 import type { Draft } from "./merge_patch.ts";
@@ -17,10 +17,8 @@ export interface UpdateRequest {
    * The size of the function's value or patch, which counts against the queue's limit. Default: 0.
    */
   inputBytes?: number | undefined;
-  /** Whether the update changes the key unless it fails. Default: false. */
-  alwaysChanges?: boolean;
-  /** Whether the caller expects the update to leave the key unchanged. Default: false. */
-  isLikelyRead?: boolean | undefined;
+  /** Default: the coordinator predicts the effect from its own copy of the key. */
+  likelyEffect?: LikelyEffect | undefined;
   /** Whether the result may be purged an hour after it expires. Default: false. */
   mayLeaveShortTombstone?: boolean;
 }

@@ -6,6 +6,7 @@ import {
   type DndErrorCode,
   hasInexactNumber,
   isJsonType,
+  type LikelyEffect,
   type Preconditions,
   type StoredValue,
 } from "@dnd/api";
@@ -40,11 +41,16 @@ export function toUpdateRequest(operation: WriteOperation, maxValueBytes: number
     return { next, result: current !== undefined };
   };
 
-  const alwaysChanges =
-    (op === "increment" || op === "patch" || op === "put") &&
-    (operation.ifMatch ?? operation.ifNoneMatch) === undefined;
-  const isLikelyRead = op === "modify" && operation.isLikelyRead;
-  return { key, change, alwaysChanges, isLikelyRead, inputBytes: valueBytesOf(operation) };
+  const likelyEffect = likelyEffectOf(operation);
+  return { key, change, likelyEffect, inputBytes: valueBytesOf(operation) };
+}
+
+function likelyEffectOf(operation: WriteOperation): LikelyEffect | undefined {
+  if (operation.op === "modify") {
+    return operation.likelyEffect;
+  }
+  const isConditional = (operation.ifMatch ?? operation.ifNoneMatch) !== undefined;
+  return isConditional || operation.op === "touch" ? undefined : "write";
 }
 
 /** Evaluates `If-Match` and `If-None-Match` (RFC 9110, section 13.1). */

@@ -33,7 +33,7 @@ export async function tryReadOnly(
   const { clock } = context.map;
   const readQuorum = () => readStored(context, key, "quorum", signal);
   const local = await readLocalCopy(context, key);
-  if (local === undefined && commands.every(({ request }) => request.isLikelyRead)) {
+  if (local === undefined && commands.every(({ request }) => request.likelyEffect === "read")) {
     // Without a local copy, this node cannot check for a pending proposal, so it answers only if
     // the value is live. Check that after the evaluation, during which the value may expire.
     const stored = await readQuorum();

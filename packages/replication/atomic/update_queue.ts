@@ -157,7 +157,8 @@ export class UpdateQueue {
     // Try to decide the batch with a quorum read, unless an update waits for all replicas. Such an
     // update must see a write at `w=one` that only a minority has, which the read could miss.
     const awaitsAllReplicas = commands.some((command) => command.awaitsAllReplicas);
-    if (!awaitsAllReplicas && !commands.some(({ request }) => request.alwaysChanges)) {
+    const isLikelyWrite = commands.some(({ request }) => request.likelyEffect === "write");
+    if (!awaitsAllReplicas && !isLikelyWrite) {
       const decided = await tryReadOnly(this.#context, key, commands, signal);
       if (decided !== undefined) {
         return decided;

@@ -8,6 +8,7 @@ import {
   DndError,
   invalidArgument,
   kindOf,
+  type LikelyEffect,
   OPERATIONS,
   type OperationWith,
   type Preconditions,
@@ -29,10 +30,10 @@ interface Put extends WriteFields, Pick<StoredValue, "value" | "contentType"> {
   /** With a precondition and without `ttlMs`: keeps the key's expiry time. Default: false. */
   keepTtl?: boolean;
   /**
-   * Without a precondition or `ttlMs`: the expiry time of a restored entry, in milliseconds since
-   * the Unix epoch. Unlike a TTL, it does not move while the write waits. The caller validates it.
+   * Without a precondition or `ttlMs`: the expiry time, in milliseconds since the Unix epoch. A
+   * time in the past makes the put a delete. The caller checks that it is not too far ahead.
    */
-  restoredExpiresAt?: number;
+  absoluteExpiry?: number | undefined;
 }
 
 /**
@@ -42,8 +43,7 @@ interface Put extends WriteFields, Pick<StoredValue, "value" | "contentType"> {
  *   with `wrong-type` or `overflow`.
  * - `patch` applies `value`, which must be valid JSON, as a merge patch (RFC 7396). It can fail
  *   with `wrong-type` or `value-too-large`.
- * - `modify` applies a change function, and fails with whatever that throws. With `isLikelyRead`,
- *   even a coordinator that is no replica first tries a quorum read instead of a round.
+ * - `modify` applies a change function, and fails with whatever that throws.
  */
 export type WriteOperation =
   | Put
@@ -55,7 +55,7 @@ export type WriteOperation =
       op: "modify";
       key: string;
       change: ChangeFunction<unknown>;
-      isLikelyRead?: boolean | undefined;
+      likelyEffect?: LikelyEffect | undefined;
     };
 
 /**

@@ -7,6 +7,7 @@ import { DndError } from "@dnd/api";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import { createEntry, isLive } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
+import type { KeyRecord } from "../replica/replica.ts";
 import { awaitSecondClock, firstVersion } from "./absent_key.ts";
 import type { ExecuteOptions, WriteAck, WriteOperation } from "./operation.ts";
 import { countInSync, needsQuorum, type QuorumResult, requiredResponses } from "./quorum.ts";
@@ -47,13 +48,7 @@ export async function write(
   const entries: Entry[] = [];
   for (const operation of run) {
     const replaces = entries.at(-1) ?? stored;
-    const content = operation.op === "put" ? operation : { key };
-    const expiresAt = operation.op === "put" ? operation.restoredExpiresAt : undefined;
-    const entry = createEntry(content, requestedAt, {
-      ttlMs: operation.ttlMs,
-      expiresAt,
-      replaces,
-    });
+    const entry = entryFor(operation, requestedAt, replaces);
     if (isFirstQuorumWrite && replaces === undefined) {
       entry.version = firstVersion(map.clock, requestedAt);
     }
@@ -75,6 +70,20 @@ export async function write(
     const existed = isLive(position === 0 ? stored : entries[position - 1], map.clock.now());
     return { status: "fulfilled", value: { entry, existed, acked, required, replicas } };
   });
+}
+
+function entryFor(
+  operation: UnconditionalWrite,
+  requestedAt: number,
+  replaces: KeyRecord | undefined,
+): Entry {
+  // Store a value that has already expired as a delete. The grace period of its tombstone would
+  // otherwise start at the expiry time, and could end before the other replicas have received it.
+  if (operation.op === "delete" || (operation.absoluteExpiry ?? Infinity) <= requestedAt) {
+    return createEntry({ key: operation.key }, requestedAt, { replaces });
+  }
+  const { ttlMs, absoluteExpiry: expiresAt } = operation;
+  return createEntry(operation, requestedAt, { ttlMs, expiresAt, replaces });
 }
 
 /**

@@ -31,7 +31,7 @@ function setCommand(name: string, summary: string, replyOf: (added: number) => R
         throw arityError(name);
       }
 
-      return hashes.edit(key, client, (hash) => {
+      return hashes.rewrite(key, client, (hash) => {
         let addedCount = 0;
         for (const [field, value] of toPairs(args)) {
           addedCount += Number(hash.set(toStored(field), toStored(value)));
@@ -69,7 +69,7 @@ export const HASH_COMMANDS: Command[] = [
     arity: 4,
     plan([key, name, argument], client) {
       const by = toInteger(argument);
-      return hashes.edit(key, client, (hash) => {
+      return hashes.rewrite(key, client, (hash) => {
         const value = valueOf(hash.members, toStored(name));
         const sum = addIntegers(value ? toInteger(value, "hash value is not an integer") : 0n, by);
         hash.set(toStored(name), String(sum));
@@ -87,7 +87,7 @@ export const HASH_COMMANDS: Command[] = [
       if (by === "infinite") {
         throw new ReplyError("ERR value is NaN or Infinity");
       }
-      return hashes.edit(key, client, (hash) => {
+      return hashes.rewrite(key, client, (hash) => {
         const value = valueOf(hash.members, toStored(name));
         const sum = addFloats(value ? toFloat(value, "hash value is not a float") : 0n, by);
         hash.set(toStored(name), sum);

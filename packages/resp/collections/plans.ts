@@ -1,10 +1,18 @@
 // What the commands on hashes, sets and sorted sets have in common. A collection is one value, so
 // each operation on the store reads or rewrites all of it.
 import { toKey } from "../commands/arguments.ts";
-import { type Args, type ClientState, modifyKey, type Plan, readKey } from "../commands/command.ts";
+import {
+  type Args,
+  type ClientState,
+  modifyKey,
+  type Plan,
+  readKey,
+  rewriteKey,
+} from "../commands/command.ts";
 import { parseScanOptions, toPosition } from "../commands/generic.ts";
 import { collectionOf, Draft } from "../commands/types.ts";
 import { compileGlob } from "../glob.ts";
+import type { Changed, StoredValue } from "../host.ts";
 import { type Reply, RefusalError } from "../reply.ts";
 import { EditedCollection } from "./edited_collection.ts";
 import { type CollectionType, fromStored, type Members, toStored } from "./encoding.ts";
@@ -68,6 +76,8 @@ export class Editor<Value> {
   }
 }
 
+type Edit<Value> = (editor: Editor<Value>) => Reply;
+
 /** Plans the commands of one type of collection. An absent key counts as an empty collection. */
 export class Planner<Value> {
   readonly #type: CollectionType<Value>;
@@ -83,23 +93,13 @@ export class Planner<Value> {
   }
 
   /** Keeps the expiry time, and deletes the key with its last member. */
-  edit(key: Buffer, client: ClientState, edit: (editor: Editor<Value>) => Reply): Plan {
-    return modifyKey(toKey(key, client), (current) => {
-      const previous = collectionOf(current, this.#type);
-      const editor = new Editor(previous.members, (bytes) => this.#checkLength(bytes, client));
-      const result = edit(editor);
-      if (editor.changes.size === 0) {
-        return { result };
-      }
+  edit(key: Buffer, client: ClientState, edit: Edit<Value>): Plan {
+    return modifyKey(toKey(key, client), (current) => this.#apply(edit, current, client));
+  }
 
-      const edited = new EditedCollection(previous, editor.changes);
-      // A collection that was stored under a higher limit must still be able to shrink.
-      if (edited.length > previous.length) {
-        this.#checkLength(edited.length, client);
-      }
-      const next = edited.members.size === 0 ? null : new Draft(edited, current?.expiresAt);
-      return { next, result };
-    });
+  /** Like {@linkcode edit}, for a command that nearly always changes the collection. */
+  rewrite(key: Buffer, client: ClientState, edit: Edit<Value>): Plan {
+    return rewriteKey(toKey(key, client), (current) => this.#apply(edit, current, client));
   }
 
   /** HDEL, SREM and ZREM. */
@@ -128,6 +128,23 @@ export class Planner<Value> {
       const { page, next } = pageAt(members, position, pageSize);
       return [String(next), pageOf(page, toMatcher(pattern))];
     });
+  }
+
+  #apply(edit: Edit<Value>, current: StoredValue | undefined, client: ClientState): Changed<Reply> {
+    const previous = collectionOf(current, this.#type);
+    const editor = new Editor(previous.members, (bytes) => this.#checkLength(bytes, client));
+    const result = edit(editor);
+    if (editor.changes.size === 0) {
+      return { result };
+    }
+
+    const edited = new EditedCollection(previous, editor.changes);
+    // A collection that was stored under a higher limit must still be able to shrink.
+    if (edited.length > previous.length) {
+      this.#checkLength(edited.length, client);
+    }
+    const next = edited.members.size === 0 ? null : new Draft(edited, current?.expiresAt);
+    return { next, result };
   }
 
   #checkLength(bytes: number, { host }: ClientState): void {

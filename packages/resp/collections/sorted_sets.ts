@@ -8,7 +8,7 @@ import {
 } from "../commands/command.ts";
 import { type Reply, ReplyError } from "../reply.ts";
 import { SORTED_SET, toStored } from "./encoding.ts";
-import { Planner } from "./plans.ts";
+import { type Editor, Planner } from "./plans.ts";
 import { type RangeForm, type RangeKind, toRange, toRangeQuery } from "./ranges.ts";
 import { type Ranked, rankingOf, rankOf } from "./ranking.ts";
 import { toPopCount, toSampler } from "./sampling.ts";
@@ -42,7 +42,7 @@ function planAdd([key, ...args]: Args, client: ClientState, impliedFlags: string
   checkAddFlags(flags, pairs.length);
   const additions = pairs.map(([operand, member]) => ({ operand: toScore(operand), member }));
 
-  return sortedSets.edit(key, client, (editor) => {
+  const add = (editor: Editor<number>) => {
     let count = 0;
     let score: number | undefined;
     for (const { operand, member } of additions) {
@@ -56,7 +56,9 @@ function planAdd([key, ...args]: Args, client: ClientState, impliedFlags: string
       }
     }
     return flags.has("incr") ? scoreReply(score) : count;
-  });
+  };
+  const isConditional = ["nx", "xx", "gt", "lt"].some((flag) => flags.has(flag));
+  return isConditional ? sortedSets.edit(key, client, add) : sortedSets.rewrite(key, client, add);
 }
 
 function checkAddFlags(flags: ReadonlySet<string>, pairCount: number): void {

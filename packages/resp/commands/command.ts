@@ -8,6 +8,7 @@ import type {
   Host,
   KeyCount,
   KeyScan,
+  LikelyEffect,
   Reserve,
   ScanPage,
   StoredValue,
@@ -19,15 +20,17 @@ import type { ScriptClient } from "../scripting/script_client.ts";
 export interface Step {
   key: string;
   /**
-   * A `read` changes nothing, and a `write` ignores the old state. Only a `modify`, whose new state
-   * depends on the old one, needs consensus.
+   * A `read` changes nothing, and a `write` ignores the old state. A `delete` needs that state only
+   * for its reply. Only a `modify`, whose new state depends on the old one, always needs consensus.
    */
-  kind: "read" | "write" | "modify";
+  kind: "read" | "write" | "delete" | "modify";
   change: ChangeFunction<Reply>;
   /** For a `read` that ignores the bytes: whether it needs only the header, or also the type. */
   needs?: "header" | "type" | undefined;
-  /** For a `modify`: whether it usually changes nothing, as a renewal with a slack does. */
-  isLikelyRead?: boolean;
+  /** For a `write`: whether its expiry time is a Unix time, instead of relative to `now`. */
+  hasAbsoluteExpiry?: boolean;
+  /** For a `modify`: what it nearly always does, if that is known when the step is about to run. */
+  likelyEffect?: LikelyEffect | undefined;
   gate?: Gate;
 }
 
@@ -184,19 +187,28 @@ export function readStep(key: string, replyOf: ReplyOf, needs?: Step["needs"]): 
 
 /** Replies with the number of keys that it has deleted. */
 export function deleteStep(key: string): Step {
-  return { key, kind: "modify", change: (current) => ({ next: null, result: current ? 1 : 0 }) };
+  return { key, kind: "delete", change: (current) => ({ next: null, result: current ? 1 : 0 }) };
 }
 
 export function readKey(key: string, replyOf: ReplyOf, needs?: Step["needs"]): Plan {
   return onKey(readStep(key, replyOf, needs));
 }
 
-export function modifyKey(key: string, change: ChangeFunction<Reply>): Plan {
-  return onKey({ key, kind: "modify", change });
+export function modifyKey(
+  key: string,
+  change: ChangeFunction<Reply>,
+  likelyEffect?: LikelyEffect,
+): Plan {
+  return onKey({ key, kind: "modify", change, likelyEffect });
+}
+
+/** The plan of a command that changes its key unless it fails. */
+export function rewriteKey(key: string, change: ChangeFunction<Reply>): Plan {
+  return modifyKey(key, change, "write");
 }
 
 export function renewKey(key: string, slackMs: number, change: ChangeFunction<Reply>): Plan {
-  return onKey({ key, kind: "modify", change, isLikelyRead: slackMs > 0 });
+  return modifyKey(key, change, slackMs > 0 ? "read" : undefined);
 }
 
 /**

@@ -3,11 +3,11 @@ import type { StoredValue } from "../host.ts";
 import { FLOAT_BUFFER_BYTES, formatSum, type LongDouble, parseLongDouble } from "../long_double.ts";
 import { ReplyError, toText } from "../reply.ts";
 import { isInt64, toInteger, toKey } from "./arguments.ts";
-import { type Command, FIRST_KEY, modifyKey, type Plan } from "./command.ts";
+import { type Command, FIRST_KEY, type Plan, rewriteKey } from "./command.ts";
 import { stringOf, stringTypeOf } from "./types.ts";
 
 function increment(key: string, by: bigint): Plan {
-  return modifyKey(key, (current) => {
+  return rewriteKey(key, (current) => {
     const sum = addIntegers(current ? toInteger(digitsOf(current)) : 0n, by);
     return { next: withNumber(current, String(sum)), result: sum };
   });
@@ -94,7 +94,7 @@ export const COUNTER_COMMANDS: Command[] = [
     summary: "Adds a number to a floating-point number. Hexadecimal notation is an error.",
     arity: 3,
     plan: ([key, by], client) =>
-      modifyKey(toKey(key, client), (current) => {
+      rewriteKey(toKey(key, client), (current) => {
         const sum = addFloats(current ? toFloat(digitsOf(current)) : 0n, toFloat(by));
         return { next: withNumber(current, sum), result: sum };
       }),

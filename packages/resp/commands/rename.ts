@@ -1,11 +1,14 @@
 // RENAME, as a copy and a delete. The source is deleted only after the copy is durable, and only if
 // it is still the version that was copied. A failure or a race can therefore leave the value under
 // both keys, but never under neither.
-import type { Keyspace } from "../host.ts";
+import type { ChangeHints, Keyspace } from "../host.ts";
 import { OK, type Reply, ReplyError } from "../reply.ts";
 import { toKey } from "./arguments.ts";
 import type { Command } from "./command.ts";
 import { withExpiry } from "./expiry.ts";
+
+const READS: ChangeHints = { likelyEffect: "read" };
+const WRITES: ChangeHints = { likelyEffect: "write" };
 
 async function rename(
   keyspace: Keyspace,
@@ -13,7 +16,7 @@ async function rename(
 ): Promise<Reply> {
   // Read through `modify` instead of `get`, because `Keyspace` promises the `version` of a value
   // only to a change function. The delete below compares that version.
-  const copied = await keyspace.modify(source, (current) => ({ result: current }));
+  const copied = await keyspace.modify(source, (current) => ({ result: current }), READS);
   if (copied === undefined) {
     throw new ReplyError("ERR no such key");
   }
@@ -21,18 +24,26 @@ async function rename(
     return OK;
   }
 
-  await keyspace.modify(destination, (_, now) => ({
-    next: withExpiry(copied, copied.expiresAt, now),
-    result: undefined,
-  }));
+  await keyspace.modify(
+    destination,
+    (_, now) => ({
+      next: withExpiry(copied, copied.expiresAt, now),
+      result: undefined,
+    }),
+    WRITES,
+  );
   onWrite();
 
   // If another client has written the source since the copy, deleting it would lose that write.
   // The value then stays under both keys.
-  return keyspace.modify(source, (current) => {
-    const isRewritten = current !== undefined && current.version !== copied.version;
-    return { next: isRewritten ? undefined : null, result: OK };
-  });
+  return keyspace.modify(
+    source,
+    (current) => {
+      const isRewritten = current !== undefined && current.version !== copied.version;
+      return { next: isRewritten ? undefined : null, result: OK };
+    },
+    WRITES,
+  );
 }
 
 export const RENAME_COMMAND: Command = {

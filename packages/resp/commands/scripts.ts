@@ -79,6 +79,9 @@ function planEval(
     kind: writeRefusal === undefined ? "modify" : "read",
     change: (current, now) => evaluation.change(current, now),
     gate: evaluation,
+    get likelyEffect() {
+      return evaluation.likelyEffect;
+    },
   });
 }
 

@@ -21,6 +21,7 @@ import {
   readKey,
   readStep,
   renewKey,
+  rewriteKey,
   type Step,
 } from "./command.ts";
 import { type Expiry, isWithinSlack, TIME_FORMATS, toExpiry, withExpiry } from "./expiry.ts";
@@ -84,10 +85,12 @@ function set(
   checkStringLength(value.length, client);
 
   const { condition, reply } = options;
-  const isBlind = !condition && !reply && [undefined, "ex", "px"].includes(options.expiry);
+  const isBlind = !condition && !reply && options.expiry !== "keepttl";
   return {
     key: toKey(key, client),
     kind: isBlind ? "write" : "modify",
+    hasAbsoluteExpiry: options.expiry === "exat" || options.expiry === "pxat",
+    likelyEffect: condition === undefined ? "write" : undefined,
     change(current, now) {
       const isRefused = condition === (current === undefined ? "xx" : "nx");
       if (isRefused) {
@@ -286,7 +289,7 @@ export const STRING_COMMANDS: Command[] = [
     summary: "Appends bytes to a value.",
     arity: 3,
     plan: ([key, suffix], client) =>
-      modifyKey(toKey(key, client), (current) => {
+      rewriteKey(toKey(key, client), (current) => {
         const content = stringOf(current);
         checkStringLength(content.length + suffix.length, client);
         const appended = new AppendedString(content, suffix);

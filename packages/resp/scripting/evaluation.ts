@@ -15,7 +15,7 @@ import {
   tryChange,
 } from "../commands/command.ts";
 import { collectionOf, contentOf, typeOf } from "../commands/types.ts";
-import type { Changed, StoredValue } from "../host.ts";
+import type { Changed, LikelyEffect, StoredValue } from "../host.ts";
 import {
   INTERRUPTED,
   RefusalError,
@@ -33,6 +33,12 @@ const KEYLESS_COMMANDS = ["echo", "ping", "time"];
 /** The commands that need each order of a collection. A wrong guess only costs time. */
 const NEEDS_RANKING = /z(rev|rem)?ran[gk]|zpop|z(lex)?count/i;
 const NEEDS_HASH_RANKING = /[hsz]scan|spop|rand(member|field)/i;
+
+/**
+ * A script is expected to write after this many runs that all did. The script of a contended lock
+ * must stay below that: its refusals are cheap, and disturb no holder, only if they are predicted.
+ */
+const MIN_CONSECUTIVE_WRITES = 16;
 
 const NO_WRITES_SHEBANG = /^#!lua .*\bno-writes\b/;
 const MAX_SHEBANG_BYTES = 256;
@@ -79,6 +85,10 @@ export class Evaluation implements Gate {
     this.#request = request;
   }
 
+  get likelyEffect(): LikelyEffect | undefined {
+    return (this.#script?.consecutiveWrites ?? 0) >= MIN_CONSECUTIVE_WRITES ? "write" : undefined;
+  }
+
   prepare(): void {
     const found = this.#request.findScript();
     if (found instanceof Promise) {
@@ -120,18 +130,24 @@ export class Evaluation implements Gate {
       throw this.#failure;
     }
 
+    const script = this.#script as Script;
     const isLarge = current !== undefined && contentOf(current).length > SMALL_COLLECTION_BYTES;
-    const memberCount = isLarge ? setUpCollection(current, this.#script as Script) : 0;
+    const memberCount = isLarge ? setUpCollection(current, script) : 0;
 
     const effects: Effects = { now: Math.floor(now), current };
     const call = (request: Buffer[]) => this.#call(request, effects);
+    const isFirstRun = !this.#hasRun;
     this.#hasRun = true;
     const invocation = { keys, args, call, timeoutMs: scriptTimeoutMs(memberCount) };
-    const reply = client.scripts.runner.run(this.#script as Script, this.#usage, invocation);
+    const reply = client.scripts.runner.run(script, this.#usage, invocation);
     if (reply === INTERRUPTED) {
       this.#hasRun = false;
       return { result: reply };
     }
+
+    const { consecutiveWrites = 0 } = script;
+    script.consecutiveWrites =
+      effects.next === undefined ? 0 : consecutiveWrites + Number(isFirstRun);
 
     if (effects.violation !== undefined) {
       throw effects.violation;

@@ -8,7 +8,7 @@ export const SCRIPT_TIMEOUT_MS = 250;
 /** A script may call a command for each member, so its time limit grows with its collection. */
 const MEMBERS_PER_MS = 25;
 
-/** The node serves nothing meanwhile, and an update often runs its script twice. */
+/** The node serves nothing meanwhile, and an update may run its script twice. */
 const MAX_SCRIPT_TIMEOUT_MS = 2500;
 
 export interface Invocation {

@@ -21,6 +21,8 @@ const CACHE_TTL_MS = 1_000;
 export interface Script {
   source: Buffer;
   sha: string;
+  /** How many of its latest runs on this node have all changed their key. Default: 0. */
+  consecutiveWrites?: number;
 }
 
 /**
@@ -149,11 +151,12 @@ export class ScriptStore {
   }
 
   #remember(bucket: string, stored: StoredScript[]): Map<string, Script> {
+    const known = this.#cache.get(bucket)?.scripts;
     const scripts = new Map<string, Script>();
     for (const { source: text } of stored) {
       const source = Buffer.from(text, "latin1");
       const sha = sha1Hex(source);
-      scripts.set(sha, { source, sha });
+      scripts.set(sha, known?.get(sha) ?? { source, sha });
     }
     this.#cache.set(bucket, { stored, scripts, checkedAt: performance.now() });
     return scripts;

@@ -26,6 +26,7 @@ import {
   valueBytesOf,
 } from "@dnd/replication";
 import type {
+  ChangeHints,
   FullScan,
   KeyCount,
   Keyspace,
@@ -60,6 +61,7 @@ interface SharedCount {
 export class ReplicatedKeyspace implements Keyspace {
   readonly maxKeyBytes: number = MAX_KEY_BYTES;
   readonly maxValueBytes: number;
+  readonly isAlwaysWritable: boolean;
   readonly #context: RedisContext;
   readonly #level: "quorum" | "one";
   readonly #pages = new Semaphore(MAX_CONCURRENT_PAGES);
@@ -72,6 +74,7 @@ export class ReplicatedKeyspace implements Keyspace {
     this.maxValueBytes = core.settings.maxValueBytes;
     this.#context = context;
     this.#level = core.settings.redisConsistency;
+    this.isAlwaysWritable = this.#level === "one";
   }
 
   now(): number {
@@ -101,16 +104,17 @@ export class ReplicatedKeyspace implements Keyspace {
     );
   }
 
-  async put(key: string, { value, contentType }: StoredValue, ttlMs?: number): Promise<void> {
-    await this.#execute({ op: "put", key, value, contentType, ttlMs });
+  async put(key: string, stored: StoredValue, ttlMs?: number): Promise<void> {
+    const { value, contentType, expiresAt: absoluteExpiry } = stored;
+    await this.#execute({ op: "put", key, value, contentType, ttlMs, absoluteExpiry });
   }
 
-  async delete(key: string): Promise<void> {
-    await this.#execute({ op: "delete", key });
+  async delete(key: string): Promise<boolean> {
+    return (await this.#execute({ op: "delete", key })).existed;
   }
 
-  modify<T>(key: string, change: ChangeFunction<T>, hint?: { isLikelyRead: boolean }): Promise<T> {
-    return this.#execute({ op: "modify", key, change, isLikelyRead: hint?.isLikelyRead });
+  modify<T>(key: string, change: ChangeFunction<T>, hints?: ChangeHints): Promise<T> {
+    return this.#execute({ op: "modify", key, change, ...hints });
   }
 
   scan(request: KeyScan, clientSignal?: AbortSignal): Promise<ScanPage> {

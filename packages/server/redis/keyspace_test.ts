@@ -1,8 +1,12 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { mock } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { invalidArgument } from "@dnd/api";
-import { RequestCoordinator } from "@dnd/replication";
+import { RequestCoordinator, type WriteAck } from "@dnd/replication";
 import { expect } from "chai";
+import { eventually, GENEROUS_TIMEOUT, TEST_TIMEOUT_MS } from "../_test_utils.ts";
 import { useRedisNodes } from "./_test_utils.ts";
 import type { RedisContext } from "./context.ts";
 import { ReplicatedKeyspace } from "./keyspace.ts";
@@ -46,6 +50,64 @@ describe("Commands that ignore the bytes of a value", () => {
       expect(await client.call(name, "key")).to.equal(reply);
     }
     expect(executeRun.callCount()).to.equal(0);
+  });
+});
+
+describe("SET with an absolute expiry time", () => {
+  const startNode = useRedisNodes();
+  afterEach(() => mock.reset());
+
+  it("is an unconditional write that keeps the exact time", async () => {
+    const client = (await startNode()).connect();
+    const executeRun = mock.method(RequestCoordinator.prototype, "executeRun").mock;
+    const expiresAt = Date.now() + 60_000;
+
+    await client.call("SET", "key", "value", "PXAT", String(expiresAt));
+
+    expect(executeRun.calls.map((call) => call.arguments[0]?.[0]?.op)).to.deep.equal(["put"]);
+    expect(await client.call("PEXPIRETIME", "key")).to.equal(`:${expiresAt}`);
+  });
+
+  it("is a delete with a full grace period if the time has passed", async () => {
+    const client = (await startNode()).connect();
+    await client.call("SET", "key", "old");
+    const executeRun = mock.method(RequestCoordinator.prototype, "executeRun").mock;
+
+    expect(await client.call("SET", "key", "new", "PXAT", "1")).to.equal("+OK");
+
+    const [{ value }] = (await executeRun.calls[0]?.result) as [PromiseFulfilledResult<WriteAck>];
+    expect([value.entry.value, value.entry.expiresAt]).to.deep.equal([undefined, undefined]);
+    expect(await client.call("EXISTS", "key")).to.equal(":0");
+  });
+});
+
+describe("A Redis port at the level one, without a majority", function () {
+  this.timeout(TEST_TIMEOUT_MS);
+
+  const startNode = useRedisNodes();
+  let directory: string;
+
+  before(async () => (directory = await mkdtemp(join(tmpdir(), "dnd-keyspace-"))));
+  after(() => rm(directory, { recursive: true, force: true }));
+
+  it("serves a pipeline of SET, GET and DEL, and refuses an update", async () => {
+    const options = { profile: "local", redisConsistency: "one" } as const;
+    const { node, connect } = await startNode({ ...options, dataDir: join(directory, "node") });
+    const seeds = [node.gossipAddress];
+    const peer = await startNode({ ...options, seeds, dataDir: join(directory, "peer") });
+    await peer.node.ready(GENEROUS_TIMEOUT);
+    await eventually(async () => {
+      expect((await node.cluster()).members).to.have.length(2);
+      expect(await node.ring()).to.include({ health: "healthy", pendingPartitions: 0 });
+    });
+    await peer.node.close();
+    const client = connect();
+
+    await client.write(["SET k 1", "GET k", "DEL k", "INCR k", "QUIT", ""].join("\r\n"));
+
+    const [set, get, del, increment] = await client.readAll();
+    expect([set, get, del]).to.deep.equal(["+OK", "1", ":1"]);
+    expect(increment).to.include("No quorum");
   });
 });
 

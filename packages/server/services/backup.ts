@@ -166,7 +166,7 @@ export async function importLines(
 
     try {
       const { expiresAt, ...content } = parseImportLine(text, core.settings.maxValueBytes);
-      const operation: Operation = { op: "put", restoredExpiresAt: expiresAt, ...content };
+      const operation: Operation = { op: "put", absoluteExpiry: expiresAt, ...content };
       authorize?.(operation);
       batch.push({ ...operation, lineNumber });
     } catch (error) {
@@ -200,11 +200,11 @@ export async function importLines(
 
 /** @throws {DndError} `EXPIRED`, or `invalid-value` if the expiry time is too far away */
 function checkExpiry({ map }: Core, operation: Operation): void {
-  if (operation.op !== "put" || operation.restoredExpiresAt === undefined) {
+  if (operation.op !== "put" || operation.absoluteExpiry === undefined) {
     return;
   }
 
-  const ttlMs = operation.restoredExpiresAt - map.clock.now();
+  const ttlMs = operation.absoluteExpiry - map.clock.now();
   if (ttlMs <= 0) {
     throw EXPIRED;
   }

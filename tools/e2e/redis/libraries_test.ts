@@ -13,7 +13,7 @@ import session from "express-session";
 import { Redis } from "ioredis";
 import Keyv from "keyv";
 import { createClient } from "redis";
-import { serveApp } from "../adapters/_test_utils.ts";
+import { requireOtherHost, serveApp } from "../adapters/_test_utils.ts";
 import { temporaryPath, useNodeProcesses } from "../support/fixtures.ts";
 import { PYTHON_CANDIDATES, requirePrograms, skip } from "../support/prerequisites.ts";
 import { encode } from "./_test_connection.ts";
@@ -206,6 +206,33 @@ for (const password of [undefined, WRITE_TOKEN]) {
         expect([...values]).to.have.members(KEYS);
         expect(await users.hasMany(KEYS)).not.to.include(true);
         expect(await carts.get("kept")).to.equal(1);
+      });
+    });
+
+    describe("@keyv/redis 6", () => {
+      function connect(node: NodeProcess): Keyv {
+        const { Keyv: Keyv6 } = requireOtherHost<{ Keyv: typeof Keyv }>("keyv");
+        const Store = requireOtherHost<{ default: typeof KeyvRedis }>("@keyv/redis").default;
+        const keyv = new Keyv6(new Store(urlOf(node)), { namespace: "users" });
+        cleanUps.push(() => keyv.disconnect());
+        return keyv;
+      }
+
+      it("stores values with an absolute expiry time, and clears them", async () => {
+        const [writer, reader] = [connect(first), connect(second)];
+        const redis = await connectNodeRedis(third);
+        const ttl = HOUR_SECONDS * 1000;
+
+        await writer.set("jack", { age: 30 }, ttl);
+        await writer.setMany(KEYS.map((key) => ({ key, value: key, ttl })));
+
+        expect(await reader.get("jack")).to.deep.equal({ age: 30 });
+        expect(await reader.getMany(KEYS)).to.deep.equal(KEYS);
+        const [storedKey = ""] = await redis.keys("*jack");
+        expect(await redis.ttl(storedKey)).to.be.closeTo(HOUR_SECONDS, 60);
+
+        await reader.clear();
+        expect(await writer.hasMany(KEYS)).not.to.include(true);
       });
     });
 
