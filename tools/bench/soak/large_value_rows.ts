@@ -1,6 +1,7 @@
 // Requests that make a node load many different large values at once.
+import { Redis } from "ioredis";
 import { openClients } from "./raw_sockets.ts";
-import { batchRequest, putLargeValues, statusOf, WRITE_TOKEN } from "./requests.ts";
+import { batchRequest, MEGABYTE_VALUE, putLargeValues, statusOf, WRITE_TOKEN } from "./requests.ts";
 import { hold, type Row, tally } from "./row.ts";
 
 const CLIENT_COUNT = 8;
@@ -47,6 +48,29 @@ export const LARGE_VALUE_ROWS: Record<string, Row> = {
       const send = [[...commands, ...gets, ""].join("\r\n")];
       await openClients(context, { count: CLIENT_COUNT, send, reads: true, port: node.redisPort });
       await hold(context);
+    },
+  },
+
+  "large-redis-updates": {
+    description: "60 Redis clients that each set 10 values of 1 MB with NX, on three nodes",
+    nodeCount: 3,
+    async run({ node, expect }) {
+      const options = { port: node.redisPort, password: WRITE_TOKEN, enableReadyCheck: false };
+      const setValues = async (prefix: string) => {
+        const redis = new Redis(options);
+        const replies: string[] = [];
+        for (const key of keysOf(`${prefix}/`, 10)) {
+          const reply = redis.set(key, MEGABYTE_VALUE, "NX");
+          replies.push(await reply.then(String, (error: Error) => error.message.slice(0, 24)));
+        }
+        redis.disconnect();
+        return replies;
+      };
+
+      const replies = (await Promise.all(keysOf("client", 60).map(setValues))).flat();
+      const okCount = replies.filter((reply) => reply === "OK").length;
+      const isCertain = replies.every((reply) => !reply.startsWith("ERR"));
+      expect(isCertain && okCount > replies.length / 2, `replies: ${tally(replies)}`);
     },
   },
 };
