@@ -53,7 +53,7 @@ const FOLDER_LAYERS = {
     ["replica/", "link/"],
     ["placement/"],
     ["rpc/"],
-    ["events.ts"],
+    ["events.ts", "concurrency_limits.ts"],
     ["paxos/", "peer.ts", "size_classes.ts"],
   ],
   server: [

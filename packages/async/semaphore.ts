@@ -1,9 +1,18 @@
 import { offAbort, onAbort } from "./abort.ts";
+import { performance } from "./timers.ts";
+
+/**
+ * Length alone cannot distinguish a burst, which should be absorbed, from overload. As in CoDel
+ * (Nichols and Jacobson, "Controlling Queue Delay", 2012), the queue must also have this delay.
+ */
+const OVERLOAD_DELAY_MS = 100;
 
 interface Waiter {
   weight: number;
   signal: AbortSignal | undefined;
+  queuedAt: number;
   start(): void;
+  next?: Waiter | undefined;
 }
 
 /** Options of {@linkcode Semaphore.run}. */
@@ -17,7 +26,11 @@ export interface TaskOptions {
 /** Limits the number of concurrent tasks, or their total weight. Tasks start in order. */
 export class Semaphore {
   readonly #capacity: number;
-  readonly #waiters: Waiter[] = [];
+  /** A linked list, because shifting a long array takes time in proportion to its length. */
+  #firstWaiter: Waiter | undefined;
+  #lastWaiter: Waiter | undefined;
+  #waitingCount = 0;
+  #waitingWeight = 0;
   #used = 0;
 
   constructor(capacity: number) {
@@ -31,7 +44,17 @@ export class Semaphore {
 
   /** Whether a task of weight 1 would start at once. */
   get hasRoom(): boolean {
-    return this.#waiters.length === 0 && this.#hasRoomFor(1);
+    return this.#firstWaiter === undefined && this.#hasRoomFor(1);
+  }
+
+  get waitingCount(): number {
+    return this.#waitingCount;
+  }
+
+  /** Whether at least this much weight is waiting, and the oldest task has waited for 100 ms. */
+  isOverloaded(burstWeight: number): boolean {
+    const delayMs = this.#firstWaiter ? performance.now() - this.#firstWaiter.queuedAt : 0;
+    return this.#waitingWeight >= burstWeight && delayMs > OVERLOAD_DELAY_MS;
   }
 
   /**
@@ -54,7 +77,7 @@ export class Semaphore {
 
   /** Takes a part of the capacity if that needs no wait. The caller must then release it. */
   tryAcquire(weight = 1): boolean {
-    const isFree = this.#waiters.length === 0 && this.#hasRoomFor(weight);
+    const isFree = this.#firstWaiter === undefined && this.#hasRoomFor(weight);
     if (isFree) {
       this.#used += weight;
     }
@@ -69,17 +92,24 @@ export class Semaphore {
   acquire({ weight = 1, signal }: TaskOptions = {}): Promise<void> {
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted();
+      const stopWaiting = () => {
+        offAbort(signal, giveUp);
+        this.#waitingCount--;
+        this.#waitingWeight -= weight;
+      };
       const giveUp = () => {
+        stopWaiting();
         reject(signal?.reason as Error);
         this.#startWaiters();
       };
       const start = () => {
-        offAbort(signal, giveUp);
+        stopWaiting();
         this.#used += weight;
         resolve();
       };
+
       onAbort(signal, giveUp);
-      this.#waiters.push({ weight, signal, start });
+      this.#append({ weight, signal, start, queuedAt: performance.now() });
       this.#startWaiters();
     });
   }
@@ -89,16 +119,42 @@ export class Semaphore {
     this.#startWaiters();
   }
 
+  /**
+   * Lets other tasks use a part of what the caller holds, while the caller waits. It gets that part
+   * back at once, even if the capacity is then exceeded.
+   */
+  async lend<T>(weight: number, wait: Promise<T>): Promise<T> {
+    this.release(weight);
+    try {
+      return await wait;
+    } finally {
+      this.#used += weight;
+    }
+  }
+
+  #append(waiter: Waiter): void {
+    if (this.#lastWaiter === undefined) {
+      this.#firstWaiter = waiter;
+    } else {
+      this.#lastWaiter.next = waiter;
+    }
+    this.#lastWaiter = waiter;
+    this.#waitingCount++;
+    this.#waitingWeight += waiter.weight;
+  }
+
   #startWaiters(): void {
-    for (let next = this.#waiters[0]; next !== undefined; next = this.#waiters[0]) {
-      if (next.signal?.aborted !== true) {
-        if (!this.#hasRoomFor(next.weight)) {
+    for (let first = this.#firstWaiter; first !== undefined; first = this.#firstWaiter) {
+      if (first.signal?.aborted !== true) {
+        if (!this.#hasRoomFor(first.weight)) {
           return;
         }
-        next.start();
+        first.start();
       }
-      this.#waiters.shift();
+      this.#firstWaiter = first.next;
+      first.next = undefined;
     }
+    this.#lastWaiter = undefined;
   }
 
   #hasRoomFor(weight: number): boolean {

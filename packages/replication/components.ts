@@ -1,10 +1,10 @@
 // The parts of a node, from the lowest layer up.
-import type { ConsistencyLevel } from "@dnd/api";
 import type { WorkContext } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import { UpdateQueue } from "./atomic/update_queue.ts";
 import { ChangeFeed } from "./change_feed.ts";
+import { ConcurrencyLimits } from "./concurrency_limits.ts";
 import type { NodeContext } from "./context.ts";
 import { StartupGate } from "./coordinator/startup_gate.ts";
 import type { ReplicationEmitter } from "./events.ts";
@@ -67,7 +67,7 @@ export function createComponents(
     ...replica,
     localReplica: new LocalReplica(replica),
     inbound: new InboundValues(map),
-    waitingReads: new Map<ConsistencyLevel, number>(),
+    limits: new ConcurrencyLimits(),
     rpc,
     hints,
     events,

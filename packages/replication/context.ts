@@ -1,4 +1,4 @@
-import type { ConsistencyLevel } from "@dnd/api";
+import type { ConcurrencyLimits } from "./concurrency_limits.ts";
 import type { ReplicationEmitter } from "./events.ts";
 import type { HintStore } from "./hints/hint_store.ts";
 import type { RpcClient } from "./peers/client.ts";
@@ -16,8 +16,7 @@ export interface NodeContext extends ReplicaContext {
   readonly rpc: RpcClient;
   readonly hints: HintStore;
   readonly events: ReplicationEmitter;
-  /** How many reads of each level are waiting for a replica to send their value. */
-  readonly waitingReads: Map<ConsistencyLevel, number>;
+  readonly limits: ConcurrencyLimits;
 }
 
 /** What a coordinator can ask of a member. Every request is idempotent. */

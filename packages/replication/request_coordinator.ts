@@ -1,13 +1,7 @@
 // Where a client's request enters replication. It is validated, given a deadline, let through the
-// startup gate and the quarantine, and then passed to the read, write or update path.
-import {
-  checkLevel,
-  type ConsistencyLevel,
-  DndError,
-  invalidArgument,
-  kindOf,
-  type OperationWith,
-} from "@dnd/api";
+// concurrency limits, the startup gate and the quarantine, and then passed to the read, write or
+// update path.
+import { checkLevel, DndError, invalidArgument, kindOf, type OperationWith } from "@dnd/api";
 import {
   MAX_QUEUED_ITEMS,
   performance,
@@ -19,6 +13,7 @@ import {
 import { type EntryHeader, partitionOf } from "@dnd/protocol";
 import { update } from "./atomic/update.ts";
 import type { UpdateQueue } from "./atomic/update_queue.ts";
+import type { OperationClass } from "./concurrency_limits.ts";
 import type { NodeContext } from "./context.ts";
 import { paceWrites } from "./coordinator/bulk_writes.ts";
 import { count, type CountRequest } from "./coordinator/count.ts";
@@ -29,6 +24,7 @@ import {
   type Operation,
   type ResultOf,
   soleResult,
+  valueBytesOf,
   type WriteOperation,
 } from "./coordinator/operation.ts";
 import { needsQuorum } from "./coordinator/quorum.ts";
@@ -56,6 +52,13 @@ const READS_PER_YIELD = 128;
 const RATE_WINDOW_MS = 5_000;
 
 type CoordinatorContext = NodeContext & { readonly updates: UpdateQueue };
+
+interface CoordinateOptions extends Pick<ExecuteOptions, "signal" | "checkStart"> {
+  /** Absent unless the request is for a single key. */
+  operationClass?: OperationClass;
+  /** The partition that the request writes to. Absent for a read. */
+  writesTo?: number;
+}
 
 /**
  * Coordinates clients' requests, for any key. Besides the errors listed with each method, a request
@@ -109,7 +112,7 @@ export class RequestCoordinator {
    */
   async executeRun<T extends Operation>(
     run: readonly T[],
-    { r, w, maxValueBytes, signal, priority }: ExecuteOptions = {},
+    { r, w, maxValueBytes, signal, priority, checkStart }: ExecuteOptions = {},
   ): Promise<PromiseSettledResult<ResultOf<T>>[]> {
     const [first] = run;
     if (first === undefined) {
@@ -120,18 +123,24 @@ export class RequestCoordinator {
     const kind = kindOf(first);
     checkLevel(r);
     checkLevel(w);
+    const operationClass = { kind, level: kind === "read" ? r : w, bytes: 0 };
     for (const operation of run) {
       checkOperation(operation, maxValueBytes);
       if (operation.key !== key || kindOf(operation) !== kind) {
         throw invalidArgument("Cannot execute a run with different keys or kinds of operations");
       }
       (kind === "read" ? this.#readRate : this.#writeRate).record();
+      operationClass.bytes += valueBytesOf(operation);
     }
 
     this.#countOperations(key, run.length, priority);
     const context = this.#begin(priority);
     if (kind === "read") {
-      const entry = await this.#coordinate((signal) => read(context, key, { r, signal }), signal);
+      const entry = await this.#coordinate((signal) => read(context, key, { r, signal }), {
+        signal,
+        operationClass,
+        checkStart,
+      });
       return run.map(() => ({ status: "fulfilled", value: entry as ResultOf<T> }));
     }
 
@@ -141,9 +150,8 @@ export class RequestCoordinator {
       (signal) =>
         kind === "write"
           ? write(context, key, writes as UnconditionalWrite[], { w, signal })
-          : update(context, key, writes, { w, maxValueBytes, signal }),
-      signal,
-      partitionOf(key),
+          : update(context, key, writes, { w, maxValueBytes, signal, checkStart }),
+      { signal, operationClass, checkStart, writesTo: partitionOf(key) },
     );
     return results as PromiseSettledResult<ResultOf<T>>[];
   }
@@ -152,16 +160,20 @@ export class RequestCoordinator {
    * Like a `get`, with the same guarantees and errors, for a caller that does not need the value.
    * Resolves to undefined if the key is absent, deleted or expired.
    */
-  async readHeader(key: string, options: HeaderReadOptions = {}): Promise<EntryHeader | undefined> {
+  async readHeader(
+    key: string,
+    options: HeaderReadOptions & Pick<ExecuteOptions, "checkStart"> = {},
+  ): Promise<EntryHeader | undefined> {
     checkLevel(options.r);
     checkOperation({ op: "get", key });
     this.#readRate.record();
     this.#countOperations(key, 1);
     const context = this.#begin();
-    return this.#coordinate(
-      (signal) => readHeader(context, key, { ...options, signal }),
-      options.signal,
-    );
+    return this.#coordinate((signal) => readHeader(context, key, { ...options, signal }), {
+      signal: options.signal,
+      operationClass: { kind: "read", level: options.r, bytes: 0 },
+      checkStart: options.checkStart,
+    });
   }
 
   /**
@@ -174,7 +186,7 @@ export class RequestCoordinator {
   scan(request: ScanRequest, { r, signal }: CoordinatorReadOptions = {}): Promise<ScanResult> {
     this.#readRate.record();
     const context = this.#begin(request.priority);
-    return this.#coordinate((signal) => scan(context, request, { r, signal }), signal);
+    return this.#coordinate((signal) => scan(context, request, { r, signal }), { signal });
   }
 
   /**
@@ -191,7 +203,7 @@ export class RequestCoordinator {
     this.#readRate.record();
     const listPage = needsQuorum(request.r ?? "one") ? listQuorum : list;
     const context = this.#begin(request.priority);
-    return this.#coordinate((deadline) => listPage(context, request, deadline), signal);
+    return this.#coordinate((deadline) => listPage(context, request, deadline), { signal });
   }
 
   /**
@@ -225,7 +237,7 @@ export class RequestCoordinator {
    * @throws {DndError} `not-ready` if it has not joined a cluster by then, or if the signal aborts
    */
   awaitStart(signal?: AbortSignal): Promise<void> {
-    return this.#coordinate(() => Promise.resolve(), signal);
+    return this.#coordinate(() => Promise.resolve(), { signal });
   }
 
   /** From now on, fails the requests that would wait for this node to start. Others still run. */
@@ -243,14 +255,14 @@ export class RequestCoordinator {
     }
   }
 
-  /** How many reads of each level are waiting for a replica to send their value. */
-  get waitingReads(): ReadonlyMap<ConsistencyLevel, number> {
-    return this.#context.waitingReads;
+  /** How many operations are waiting for others to end, not counting those on the same key. */
+  get queuedCount(): number {
+    return this.#context.limits.queuedCount;
   }
 
-  /** Whether the updates of a key are taking turns with those of other large values. */
-  isUpdatingLargeValue(key: string): boolean {
-    return this.#context.updates.hasLargeValue(key);
+  /** Whether such operations arrive faster than they end. A server should refuse new ones then. */
+  isOverloaded(operation: OperationClass): boolean {
+    return this.#context.limits.isOverloaded(operation);
   }
 
   /** The requests that this node has coordinated, averaged over the last few seconds. */
@@ -274,25 +286,20 @@ export class RequestCoordinator {
     return this.#context;
   }
 
-  /**
-   * Runs a client request through the startup gate, with a default timeout.
-   *
-   * @param writesTo the partition that the request writes to; absent for a read
-   */
+  /** Runs a client request through the limits and the startup gate, with a default timeout. */
   async #coordinate<T>(
     request: (signal: AbortSignal) => Promise<T>,
-    callerSignal: AbortSignal | undefined,
-    writesTo?: number,
+    { signal: callerSignal, operationClass, checkStart, writesTo }: CoordinateOptions,
   ): Promise<T> {
-    const { quarantine } = this.#context;
+    const { limits, quarantine } = this.#context;
     const isReadOnly = writesTo === undefined;
-    const run = (signal: AbortSignal) =>
-      this.#startupGate.run(() => quarantine.guard(() => request(signal), { isReadOnly }), {
-        signal,
-        writesTo,
-      });
+    const run = (signal: AbortSignal) => {
+      const guarded = () => quarantine.guard(() => request(signal), { isReadOnly });
+      const start = () => this.#startupGate.run(guarded, { signal, writesTo });
+      return operationClass ? limits.run(operationClass, start, { signal, checkStart }) : start();
+    };
 
-    // Limit the requests here, because the startup gate and the quorums would queue any number.
+    // Limit the requests here, because the limits and the startup gate would queue any number.
     if (this.#requestsInFlight >= MAX_QUEUED_ITEMS) {
       const message = `Overloaded: ${MAX_QUEUED_ITEMS} requests are in progress. Retry later`;
       throw new DndError("too-many-requests", message);

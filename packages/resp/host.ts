@@ -51,6 +51,8 @@ export interface KeyCount {
 /** What a store may use to run a change more cheaply. It is free to ignore them. */
 export interface ChangeHints {
   likelyEffect?: LikelyEffect | undefined;
+  /** The size of the arguments that the change may store. */
+  inputBytes?: number | undefined;
 }
 
 /**

@@ -257,6 +257,7 @@ async function runSteps(
   } else {
     replies = await keyspace.modify(key, (current, now) => evaluate(steps, current, now), {
       likelyEffect: likelyEffectOf(steps),
+      inputBytes: steps.reduce((sum, { step }) => sum + (step.inputBytes ?? 0), 0),
     });
   }
 

@@ -90,6 +90,14 @@ describe("Scheduler", () => {
     });
   }
 
+  it("tells the store how many bytes the commands of a change carry", async () => {
+    const host = new MemoryHost();
+
+    await connect(host)(`SET k ${"x".repeat(5_000)} NX`, `APPEND k ${"x".repeat(3_000)}`);
+
+    expect(host.keyspace.lastHints?.inputBytes).to.be.within(8_000, 8_010);
+  });
+
   it("expects a script to write until it has once changed nothing", async () => {
     const host = new MemoryHost();
     const send = connect(host);

@@ -382,6 +382,13 @@ export class Session {
       }
       throw error;
     }
+
+    if (plan.type === "keys") {
+      const bytes = args.reduce((sum, { length }) => sum + length, 0);
+      for (const step of plan.steps) {
+        step.inputBytes = Math.ceil(bytes / plan.steps.length);
+      }
+    }
     return confine(plan, this.#permitted(command));
   }
 }

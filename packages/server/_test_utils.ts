@@ -1,4 +1,5 @@
 import { setTimeout } from "node:timers/promises";
+import type { RequestCoordinator } from "@dnd/replication";
 
 /** Bounds every wait and request. It only ends a failing test, so it can be very generous. */
 export const DEADLINE_MS = 90_000;
@@ -43,3 +44,9 @@ export async function waitUntil(
 export function generateKeys(count: number): string[] {
   return Array.from({ length: count }, (_, index) => `key${index}`).sort();
 }
+
+/** A coordinator without a backlog, for tests of admission control alone. */
+export const IDLE_COORDINATOR: Pick<RequestCoordinator, "isOverloaded" | "queuedCount"> = {
+  isOverloaded: () => false,
+  queuedCount: 0,
+};

@@ -13,10 +13,10 @@ export interface UpdateRequest {
    * placeholder. `draft.encode` returns its bytes.
    */
   change: (current: StoredValue | undefined, now: number, draft: Draft) => Changed<unknown>;
-  /**
-   * The size of the function's value or patch, which counts against the queue's limit. Default: 0.
-   */
+  /** The size of the function's value or patch. Default: 0. */
   inputBytes?: number | undefined;
+  /** Whether the result includes a copy of the value. Default: false. */
+  returnsDocument?: boolean;
   /** Default: the coordinator predicts the effect from its own copy of the key. */
   likelyEffect?: LikelyEffect | undefined;
   /** Whether the result may be purged an hour after it expires. Default: false. */

@@ -41,8 +41,13 @@ export function toUpdateRequest(operation: WriteOperation, maxValueBytes: number
     return { next, result: current !== undefined };
   };
 
-  const likelyEffect = likelyEffectOf(operation);
-  return { key, change, likelyEffect, inputBytes: valueBytesOf(operation) };
+  return {
+    key,
+    change,
+    likelyEffect: likelyEffectOf(operation),
+    inputBytes: valueBytesOf(operation),
+    returnsDocument: op === "patch",
+  };
 }
 
 function likelyEffectOf(operation: WriteOperation): LikelyEffect | undefined {

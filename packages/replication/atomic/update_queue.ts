@@ -5,7 +5,7 @@
 // A batch is fixed before its first Prepare, and all of its results wait for its commit. Its
 // updates are thus concurrent, and no client can tell that the states between them were never
 // stored.
-import { DndError } from "@dnd/api";
+import { DndError, hasCode } from "@dnd/api";
 import {
   batched,
   type BatchQueue,
@@ -16,12 +16,14 @@ import {
   onAbort,
 } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
+import type { RoundSize, StartOptions } from "../concurrency_limits.ts";
 import type { NodeContext } from "../context.ts";
+import { queryOne } from "../coordinator/read.ts";
+import { valueSizeOf } from "../replica/replica.ts";
 import type { UpdateRequest } from "./change.ts";
 import type { PendingUpdate, CommandResult, Decided } from "./evaluate.ts";
 import { propose } from "./proposer.ts";
 import { tryReadOnly } from "./read_only_update.ts";
-import { RoundBudget } from "./round_budget.ts";
 
 /** The result of one update, and the commit that it was part of. */
 export interface CommittedResult extends CommandResult {
@@ -29,8 +31,7 @@ export interface CommittedResult extends CommandResult {
   acked: number;
 }
 
-interface SubmitOptions {
-  signal: AbortSignal;
+interface SubmitOptions extends StartOptions {
   /** Whether the Prepare should briefly wait for the replicas beyond a majority. Default: false. */
   awaitsAllReplicas?: boolean;
 }
@@ -46,18 +47,15 @@ interface KeyQueue {
   pendingCount: number;
 }
 
+type BatchResults = ItemResult<CommittedResult>[];
+
 /** The updates that this node coordinates, with one queue for each key that has any. */
 export class UpdateQueue {
   readonly #context: NodeContext;
-  readonly #budget = new RoundBudget();
   readonly #queues = new InFlightMap<string, KeyQueue>();
 
   constructor(context: NodeContext) {
     this.#context = context;
-  }
-
-  hasLargeValue(key: string): boolean {
-    return this.#budget.has(key);
   }
 
   /** @throws {DndError} with the outcome `unknown` if the update may still take effect */
@@ -76,7 +74,8 @@ export class UpdateQueue {
         const message = `Cannot update ${JSON.stringify(request.key)}: timed out`;
         throw new DndError("timeout", message, { outcome });
       }
-      throw cause instanceof DndError
+      const isRefusal = hasCode(cause, "too-many-requests") && !command.wasProposed;
+      throw cause instanceof DndError && !isRefusal
         ? new DndError(cause.code, cause.message, { outcome })
         : cause;
     }
@@ -106,26 +105,19 @@ export class UpdateQueue {
     return queue;
   }
 
-  async #runBatch(key: string, commands: QueuedCommand[]): Promise<ItemResult<CommittedResult>[]> {
+  #runBatch(key: string, commands: QueuedCommand[]): Promise<BatchResults> {
     // If all commands share one abort signal, as is usual, reuse it. Creating one is expensive.
     const { signal } = commands[0] as QueuedCommand;
-    const {
-      entry: committed,
-      results,
-      acked,
-    } = commands.every((command) => command.signal === signal)
-      ? await this.#run(key, commands, signal)
-      : await this.#runWhileAwaited(key, commands);
-    return results.map((result) =>
-      result.status === "deferred" ? DEFERRED : { committed, acked, ...result },
-    );
+    return commands.every((command) => command.signal === signal)
+      ? this.#run(key, commands, signal)
+      : this.#runWhileAwaited(key, commands);
   }
 
   /**
    * Runs a batch until it ends or all its commands have aborted. A command that aborts earlier
    * fails on its own.
    */
-  async #runWhileAwaited(key: string, commands: QueuedCommand[]): Promise<Decided> {
+  async #runWhileAwaited(key: string, commands: QueuedCommand[]): Promise<BatchResults> {
     const batch = new AbortController();
     const signals = new Set(commands.map(({ signal }) => signal));
     const handleAbort = () => {
@@ -145,8 +137,34 @@ export class UpdateQueue {
     }
   }
 
-  #run(key: string, commands: readonly QueuedCommand[], signal: AbortSignal): Promise<Decided> {
-    return this.#budget.run(this.#context, key, signal, () => this.#decide(key, commands, signal));
+  #run(key: string, commands: QueuedCommand[], signal: AbortSignal): Promise<BatchResults> {
+    const size: RoundSize = {
+      inputBytes: commands.map(({ request }) => request.inputBytes ?? 0),
+      documentCount: commands.filter(({ request }) => request.returnsDocument).length,
+      // A replica needs the header for the round anyway, and then finds it in its cache. If the
+      // lookup fails, assume a small value: the round reports the error if it persists.
+      measureValue: () =>
+        queryOne(this.#context, key, signal).then(
+          ({ record }) => (record === undefined ? 0 : valueSizeOf(record)),
+          () => 0,
+        ),
+    };
+    return this.#context.limits.runRound(size, () => this.#start(key, commands, signal), signal);
+  }
+
+  /** Decides the commands that their callers still want, now that their wait has ended. */
+  async #start(key: string, commands: QueuedCommand[], signal: AbortSignal): Promise<BatchResults> {
+    const refusals = commands.map(refusalOf);
+    const wanted = commands.filter((_, position) => refusals[position] === undefined);
+    if (wanted.length === 0) {
+      return refusals as Error[];
+    }
+
+    const { entry: committed, results, acked } = await this.#decide(key, wanted, signal);
+    const decided = results.map((result) =>
+      result.status === "deferred" ? DEFERRED : { committed, acked, ...result },
+    );
+    return refusals.map((refusal) => refusal ?? (decided.shift() as BatchResults[number]));
   }
 
   async #decide(
@@ -166,5 +184,17 @@ export class UpdateQueue {
     }
 
     return propose(this.#context, key, commands, signal, { awaitsAllReplicas });
+  }
+}
+
+/** A refusal promises that the update had no effect, so a proposed one cannot be refused. */
+function refusalOf({ checkStart, wasProposed }: QueuedCommand): Error | undefined {
+  try {
+    if (!wasProposed) {
+      checkStart?.();
+    }
+    return undefined;
+  } catch (error) {
+    return error as Error;
   }
 }

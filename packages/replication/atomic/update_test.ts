@@ -1,3 +1,4 @@
+import { DndError } from "@dnd/api";
 import { expect } from "chai";
 import {
   put,
@@ -96,6 +97,24 @@ describe("applyOperation", () => {
     await applyOperation(first, { op: "put", ...textEntry("k", "new") }, patiently());
 
     expect(textOf(await read(first, "k", patiently()))).to.equal("new");
+  });
+
+  it("leaves an update out of its round if the caller refuses to start it", async () => {
+    const refusal = new DndError("too-many-requests", "The client has gone");
+    const refuse = () => {
+      throw refusal;
+    };
+    const increment = (checkStart?: () => void) =>
+      applyOperation(
+        roles.first,
+        { op: "increment", key: "count" },
+        { ...patiently(), checkStart },
+      );
+
+    const [first, refused, last] = [increment(), increment(refuse), increment()];
+
+    expect(await failureOf(refused)).to.equal(refusal);
+    expect([textOf((await first).entry), textOf((await last).entry)]).to.deep.equal(["1", "2"]);
   });
 
   it("does not create a key by touching it", async () => {

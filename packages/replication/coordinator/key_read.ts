@@ -40,7 +40,7 @@ export class KeyRead {
   #failed: Set<Replica | undefined> | undefined;
   #localRead: Promise<ReadResponse> | undefined;
 
-  /** @param level the level under which `waitingReads` counts this read while it fetches a value */
+  /** @param level the level of a client's read, which holds a share of the concurrency limits */
   constructor(context: NodeContext, key: string, detail: ReadDetail, level?: ConsistencyLevel) {
     this.#context = context;
     this.key = key;
@@ -131,21 +131,14 @@ export class KeyRead {
     let isWaiting = true;
     const options = { signal, isNeeded: () => isWaiting, priority: this.#context.priority };
 
-    this.#countWaiting(1);
-    const [entry] = await gatherResponses([fetchAtLeast(source, header, options)], {
+    const fetched = gatherResponses([fetchAtLeast(source, header, options)], {
       shouldGiveUp: () => source.isFetchStalled,
       signal,
     });
-    this.#countWaiting(-1);
+    const level = this.#level;
+    const [entry] = await (level ? this.#context.limits.whileFetching(level, fetched) : fetched);
     isWaiting = false;
     return entry;
-  }
-
-  #countWaiting(change: number): void {
-    const { waitingReads } = this.#context;
-    if (this.#level !== undefined) {
-      waitingReads.set(this.#level, (waitingReads.get(this.#level) ?? 0) + change);
-    }
   }
 }
 

@@ -56,6 +56,8 @@ export type WriteOperation =
       key: string;
       change: ChangeFunction<unknown>;
       likelyEffect?: LikelyEffect | undefined;
+      /** About how many bytes the function carries, such as a value that it stores. Default: 0. */
+      inputBytes?: number | undefined;
     };
 
 /**
@@ -83,6 +85,11 @@ export interface ExecuteOptions {
   priority?: Extract<Priority, "client" | "unpaced">;
   /** Ends the wait for replicas, but does not undo a write. Default: a timeout of 10 s. */
   signal?: AbortSignal;
+  /**
+   * Called when an operation that may have waited for others is about to start. If it throws a
+   * `DndError`, the operation fails with that error, and has no effect.
+   */
+  checkStart?: (() => void) | undefined;
 }
 
 /** An acknowledged write. */
@@ -108,7 +115,7 @@ export type ResultOf<T extends Operation> = T extends { op: OperationWith<{ kind
 
 /** Returns the size of the value that an operation carries, or 0. */
 export function valueBytesOf(operation: Operation & { value?: Uint8Array }): number {
-  return operation.value?.length ?? 0;
+  return (operation.op === "modify" ? operation.inputBytes : operation.value?.length) ?? 0;
 }
 
 /** Returns the result of a run of one operation, or throws its error. */

@@ -31,6 +31,8 @@ export interface Step {
   hasAbsoluteExpiry?: boolean;
   /** For a `modify`: what it nearly always does, if that is known when the step is about to run. */
   likelyEffect?: LikelyEffect | undefined;
+  /** The step's part of the size of its command's arguments. The session sets it. */
+  inputBytes?: number;
   gate?: Gate;
 }
 

@@ -1,14 +1,11 @@
 // RENAME, as a copy and a delete. The source is deleted only after the copy is durable, and only if
 // it is still the version that was copied. A failure or a race can therefore leave the value under
 // both keys, but never under neither.
-import type { ChangeHints, Keyspace } from "../host.ts";
+import type { Keyspace } from "../host.ts";
 import { OK, type Reply, ReplyError } from "../reply.ts";
 import { toKey } from "./arguments.ts";
 import type { Command } from "./command.ts";
 import { withExpiry } from "./expiry.ts";
-
-const READS: ChangeHints = { likelyEffect: "read" };
-const WRITES: ChangeHints = { likelyEffect: "write" };
 
 async function rename(
   keyspace: Keyspace,
@@ -16,7 +13,9 @@ async function rename(
 ): Promise<Reply> {
   // Read through `modify` instead of `get`, because `Keyspace` promises the `version` of a value
   // only to a change function. The delete below compares that version.
-  const copied = await keyspace.modify(source, (current) => ({ result: current }), READS);
+  const copied = await keyspace.modify(source, (current) => ({ result: current }), {
+    likelyEffect: "read",
+  });
   if (copied === undefined) {
     throw new ReplyError("ERR no such key");
   }
@@ -30,7 +29,7 @@ async function rename(
       next: withExpiry(copied, copied.expiresAt, now),
       result: undefined,
     }),
-    WRITES,
+    { likelyEffect: "write", inputBytes: copied.value.length },
   );
   onWrite();
 
@@ -42,7 +41,7 @@ async function rename(
       const isRewritten = current !== undefined && current.version !== copied.version;
       return { next: isRewritten ? undefined : null, result: OK };
     },
-    WRITES,
+    { likelyEffect: "write" },
   );
 }
 

@@ -1,31 +1,18 @@
 import { setTimeout } from "node:timers/promises";
 import { expect } from "chai";
+import { IDLE_COORDINATOR } from "../_test_utils.ts";
 import {
   Admission,
-  ADMISSION_LIMITS,
   type AdmissionRequest,
+  type Admitted,
+  classOf,
   REJECTIONS,
   SLOTS_PER_QUEUE,
 } from "./admission.ts";
 
-/**
- * Each request resolves to "done" or to the reason for its rejection. No limit depends on time
- * unless a test sets it.
- */
-function createAdmission(limits: Partial<typeof ADMISSION_LIMITS> = {}) {
-  const waitingReads = new Map<"one" | "quorum", number>();
-  const admission = new Admission({
-    isUpdatingLargeValue: (key) => key.startsWith("large/"),
-    waitingReads: () => waitingReads,
-    limits: {
-      ...ADMISSION_LIMITS,
-      targetDelayMs: Infinity,
-
-      maxDelayMs: Infinity,
-      timeSliceMs: Infinity,
-      ...limits,
-    },
-  });
+/** Each request resolves to "done" or to the reason for its rejection. */
+function createAdmission(coordinator = IDLE_COORDINATOR) {
+  const admission = new Admission(coordinator);
 
   let unblock = () => {};
   const blocked = new Promise<void>((resolve) => {
@@ -33,17 +20,17 @@ function createAdmission(limits: Partial<typeof ADMISSION_LIMITS> = {}) {
   });
 
   async function submit(
-    work: (timeoutMs: number) => Promise<unknown>,
+    work: (admitted: Admitted) => Promise<unknown>,
     request: Partial<AdmissionRequest> = {},
   ) {
     try {
-      if (admission.isOverloaded(request.queue ?? "one", request.updates?.[0]?.key)) {
+      if (admission.isOverloaded(request.requestClass ?? "list")) {
         return "overloaded";
       }
       await admission.run(work, {
-        queue: "one",
+        requestClass: "list",
         slots: SLOTS_PER_QUEUE,
-        timeoutMs: Infinity,
+        timeoutMs: 600_000,
         isAbandoned: () => false,
         ...request,
       });
@@ -52,73 +39,51 @@ function createAdmission(limits: Partial<typeof ADMISSION_LIMITS> = {}) {
       return Object.entries(REJECTIONS).find(([, rejection]) => rejection === error)?.[0] ?? error;
     }
   }
-  return { submit, block: () => blocked, unblock, waitingReads };
+  return { submit, block: () => blocked, unblock, admission };
 }
 
 const finishAtOnce = () => Promise.resolve();
 const mustNotRun = () => Promise.reject(new Error("the request has started"));
 
-function updateOf(key: string, op: "increment" | "patch" = "increment"): Partial<AdmissionRequest> {
-  return { queue: "update quorum", slots: 1, updates: [{ op, key }] };
+function blockEventLoop(durationMs: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, durationMs);
 }
 
+const READ = { requestClass: classOf("read", {}) };
+
 describe("Admission", () => {
-  it("starts a read while those in all slots are waiting for large values", async () => {
-    const { submit, block, unblock, waitingReads } = createAdmission();
-    const waiting = Array.from({ length: SLOTS_PER_QUEUE }, () => submit(block, { slots: 1 }));
+  it("leaves it to the coordinator to limit the running operations on keys", async () => {
+    const { submit, block, unblock } = createAdmission();
+    void submit(block, READ);
 
-    waitingReads.set("quorum", SLOTS_PER_QUEUE);
-    expect(await submit(mustNotRun, { slots: 1, timeoutMs: 1 })).to.equal("queue-timeout");
-    waitingReads.set("one", SLOTS_PER_QUEUE);
-    expect(await submit(finishAtOnce, { slots: 1 })).to.equal("done");
-
+    expect(await submit(finishAtOnce, READ)).to.equal("done");
     unblock();
-    await Promise.all(waiting);
   });
 
-  for (const [what, requestOf] of Object.entries({
-    "increments of one key": () => updateOf("hot"),
-    "increments of ten keys": (index: number) => updateOf(`hot/${index % 10}`),
-    "patches of three keys": (index: number) => updateOf(`hot/${index % 3}`, "patch"),
-    "updates of large values": (index: number) => updateOf(`large/${index}`),
-  })) {
-    it(`starts an update while hundreds of ${what} are waiting`, async () => {
-      const { submit, block, unblock } = createAdmission();
-      const waiting = Array.from({ length: 500 }, (_, index) => submit(block, requestOf(index)));
-
-      expect(await submit(finishAtOnce, updateOf("other"))).to.equal("done");
-
-      unblock();
-      expect(new Set(await Promise.all(waiting))).to.deep.equal(new Set(["done"]));
-      // This request needs every slot, so it starts only if all have been returned.
-      expect(await submit(finishAtOnce, { queue: "update quorum" })).to.equal("done");
+  it("sheds the operations that the coordinator cannot keep up with", async () => {
+    const { submit } = createAdmission({
+      queuedCount: 1,
+      isOverloaded: ({ kind }) => kind === "read",
     });
-  }
 
-  it("counts a whole slot for a key whose first update has ended", async () => {
-    const { submit, block, unblock } = createAdmission({ maxDelayMs: 0 });
-    for (let index = 0; index < SLOTS_PER_QUEUE; index++) {
-      const first = submit(finishAtOnce, updateOf(`key/${index}`));
-      void submit(block, updateOf(`key/${index}`));
-      await first;
-    }
-
-    const twoSlots = { ...updateOf("other"), slots: 2 };
-    expect(await submit(finishAtOnce, twoSlots)).not.to.equal("done");
-    unblock();
+    expect(await submit(mustNotRun, READ)).to.equal("overloaded");
+    expect(await submit(finishAtOnce, { requestClass: classOf("write", {}) })).to.equal("done");
   });
 
-  it("sheds only the updates of the key that is overloaded", async () => {
-    const { submit, block, unblock } = createAdmission({ targetDelayMs: -1, burstSlots: 1 });
-    const hot = Array.from({ length: 200 }, () => submit(block, updateOf("hot", "patch")));
+  it("lets the coordinator drop an operation whose client has gone meanwhile", async () => {
+    const { submit } = createAdmission();
+    let hasGone = false;
+    const work = async ({ checkStart }: Admitted) => {
+      checkStart();
+      hasGone = true;
+      checkStart();
+    };
 
-    expect(await hot.at(-1)).to.equal("overloaded");
-    expect(await submit(finishAtOnce, updateOf("other"))).to.equal("done");
-    unblock();
+    expect(await submit(work, { ...READ, isAbandoned: () => hasGone })).to.equal("queue-timeout");
   });
 
   it("absorbs a burst, and starts its requests in order", async () => {
-    const { submit } = createAdmission({ targetDelayMs: -1 });
+    const { submit } = createAdmission();
 
     const started: number[] = [];
     const indexes = Array.from({ length: 1000 }, (_, index) => index);
@@ -132,22 +97,47 @@ describe("Admission", () => {
   });
 
   it("sheds load once too many requests have arrived behind an overdue one", async () => {
-    const { submit, block, unblock } = createAdmission({
-      targetDelayMs: -1,
-      burstSlots: 2 * SLOTS_PER_QUEUE,
-    });
-    const accepted = [submit(block), submit(finishAtOnce), submit(finishAtOnce)];
+    const { submit, block, unblock } = createAdmission();
+    const accepted = [submit(block), ...Array.from({ length: 8 }, () => submit(finishAtOnce))];
+    await setTimeout(150);
 
     expect(await submit(mustNotRun)).to.equal("overloaded");
     unblock();
-    expect(await Promise.all(accepted)).to.deep.equal(["done", "done", "done"]);
+    expect(new Set(await Promise.all(accepted))).to.deep.equal(new Set(["done"]));
+  });
+
+  it("lets the event loop poll between slow starts", async () => {
+    const { submit } = createAdmission();
+    const events: string[] = [];
+    const startSlowly = async () => {
+      blockEventLoop(15);
+      events.push("start");
+      setImmediate(() => events.push("iteration"));
+    };
+
+    await Promise.all([submit(startSlowly, READ), submit(startSlowly, READ)]);
+
+    expect(events.slice(0, 3)).to.deep.equal(["start", "iteration", "start"]);
+  });
+
+  it("starts requests although connections never stop arriving", async () => {
+    const { submit, admission } = createAdmission();
+    const accepting = setInterval(() => {
+      admission.connectionAccepted();
+      blockEventLoop(2);
+    }, 1);
+    admission.connectionAccepted();
+
+    const result = await submit(finishAtOnce, READ).finally(() => clearInterval(accepting));
+
+    expect(result).to.equal("done");
   });
 
   it("serves one queue while another is stuck", async () => {
     const { submit, block, unblock } = createAdmission();
     void submit(block);
 
-    expect(await submit(finishAtOnce, { queue: "all" })).to.equal("done");
+    expect(await submit(finishAtOnce, { requestClass: "bulk" })).to.equal("done");
     unblock();
   });
 
@@ -156,8 +146,9 @@ describe("Admission", () => {
     void submit(block);
 
     expect(await submit(mustNotRun, { timeoutMs: 1 })).to.equal("queue-timeout");
-    expect(await submit(mustNotRun, { isAbandoned: () => true })).to.equal("queue-timeout");
+    const abandoned = submit(mustNotRun, { isAbandoned: () => true });
     unblock();
+    expect(await abandoned).to.equal("queue-timeout");
   });
 
   it("deducts the wait from the timeout of a request", async () => {
@@ -165,7 +156,7 @@ describe("Admission", () => {
     let remainingMs = Infinity;
     void submit(() => setTimeout(1).then(() => setTimeout(50)));
 
-    await submit(async (timeoutMs) => (remainingMs = timeoutMs), { timeoutMs: 60_000 });
+    await submit(async ({ timeoutMs }) => (remainingMs = timeoutMs), { timeoutMs: 60_000 });
 
     expect(remainingMs).to.be.below(59_960);
   });

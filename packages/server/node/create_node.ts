@@ -87,10 +87,7 @@ async function serve(
   { http, redis }: { http: HttpApi; redis: RedisApi },
 ): Promise<DndNode> {
   const changes = new ChangeLog(core.replicator.changeFeed);
-  const admission = new Admission({
-    isUpdatingLargeValue: (key) => core.replicator.coordinator.isUpdatingLargeValue(key),
-    waitingReads: () => core.replicator.coordinator.waitingReads,
-  });
+  const admission = new Admission(core.replicator.coordinator);
   const limits = new ResourceLimits(metrics.limits, admission);
   const shutdown = new Shutdown({ core, changes, http, redis });
   const node = new DndNode({ core, changes, metrics, http, redis, shutdown });

@@ -21,7 +21,7 @@ import { isServerFailure } from "../metrics/traffic_history.ts";
 import type { RedisApi } from "../redis/redis_api.ts";
 import { EMBEDDED_CALLER } from "../services/audit.ts";
 import { exportLines, importLines } from "../services/backup.ts";
-import { createSharedLoading, type OperationResult, runBatch } from "../services/batch.ts";
+import { type OperationResult, runBatch } from "../services/batch.ts";
 import {
   describeCluster,
   forgetMember,
@@ -96,7 +96,6 @@ export class DndNode implements client.KeyValue, client.AdminApi {
    * credentials that a later one has revoked.
    */
   readonly #reloadQueue = new Semaphore(1);
-  readonly #sharedLoading = createSharedLoading();
   /** These bypass the gate, so that an accepted `update()` or `lock()` can take all its steps. */
   readonly #steps: LockTarget["store"] = {
     entry: async <T>(key: string, options: client.ReadOptions = {}) => {
@@ -396,10 +395,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
       await requireCluster(this.#core, options);
     }
 
-    return runBatch(this.#core, operations, toOperation, {
-      ...options,
-      sharedLoading: this.#sharedLoading,
-    });
+    return runBatch(this.#core, operations, toOperation, options);
   }
 
   async *#watch<T>(options: client.WatchOptions): AsyncGenerator<client.Change<T>, void> {

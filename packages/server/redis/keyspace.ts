@@ -8,7 +8,6 @@
 //
 // KEYS, DBSIZE and FLUSHDB are paced instead. They take no slots, and may wait for any time.
 import {
-  type BatchOptions,
   type ChangeFunction,
   DEFAULT_TIMEOUT_MS,
   kindOf,
@@ -35,7 +34,7 @@ import type {
   ScanPage,
   ValueHeader,
 } from "@dnd/resp";
-import { queueFor, type QueueName, REJECTIONS } from "../limits/admission.ts";
+import { type Admitted, classOf, REJECTIONS, type RequestClass } from "../limits/admission.ts";
 import { runBulkBatch } from "../services/bulk_batch.ts";
 import { toDndError } from "../services/errors.ts";
 import { execute, withDeadline } from "../services/execute.ts";
@@ -82,13 +81,18 @@ export class ReplicatedKeyspace implements Keyspace {
   }
 
   get(key: string, isNeeded?: () => boolean): Promise<StoredValue | undefined> {
+    const { admission, core } = this.#context;
     const r = this.#level;
-    const read = (timeoutMs: number) =>
-      isNeeded?.() === false
-        ? Promise.resolve(undefined)
-        : execute(this.#context.core, { op: "get", key }, { timeoutMs, r });
+    const isAbandoned = () => core.isClosed() || isNeeded?.() === false;
+    const read = admission.run(
+      ({ timeoutMs, checkStart }) =>
+        execute(core, { op: "get", key }, { r, timeoutMs, checkStart }),
+      { requestClass: classOf("read", { r }), timeoutMs: DEFAULT_TIMEOUT_MS, isAbandoned },
+    );
     // A read returns no tombstones, so its entry has a value.
-    return this.#admit(queueFor("read", { r }, 0), read) as Promise<StoredValue | undefined>;
+    return (read as Promise<StoredValue | undefined>).catch((error: unknown) =>
+      isNeeded?.() === false ? undefined : this.#report(error),
+    );
   }
 
   getHeader(
@@ -97,11 +101,11 @@ export class ReplicatedKeyspace implements Keyspace {
   ): Promise<ValueHeader | undefined> {
     const { replicator } = this.#context.core;
     const r = this.#level;
-    return this.#admit(queueFor("read", { r }, 0), (timeoutMs) =>
-      withDeadline((signal) => replicator.coordinator.readHeader(key, { r, includeType, signal }), {
-        timeoutMs,
-      }),
-    );
+    return this.#admit(classOf("read", { r }), ({ timeoutMs, checkStart }) => {
+      const read = (signal: AbortSignal) =>
+        replicator.coordinator.readHeader(key, { r, includeType, signal, checkStart });
+      return withDeadline(read, { timeoutMs });
+    });
   }
 
   async put(key: string, stored: StoredValue, ttlMs?: number): Promise<void> {
@@ -114,12 +118,15 @@ export class ReplicatedKeyspace implements Keyspace {
   }
 
   modify<T>(key: string, change: ChangeFunction<T>, hints?: ChangeHints): Promise<T> {
-    return this.#execute({ op: "modify", key, change, ...hints });
+    // However much the commands carry, their result is one value.
+    const inputBytes = Math.min(hints?.inputBytes ?? 0, this.maxValueBytes);
+    const likelyEffect = hints?.likelyEffect;
+    return this.#execute({ op: "modify", key, change, likelyEffect, inputBytes });
   }
 
   scan(request: KeyScan, clientSignal?: AbortSignal): Promise<ScanPage> {
     const { replicator } = this.#context.core;
-    return this.#admit("list", (timeoutMs) => {
+    return this.#admit("list", ({ timeoutMs }) => {
       clientSignal?.throwIfAborted();
       const scan = (signal: AbortSignal) =>
         replicator.coordinator.scan(request, { r: this.#level, signal });
@@ -269,26 +276,20 @@ export class ReplicatedKeyspace implements Keyspace {
   }
 
   #execute<T extends Operation>(operation: T): Promise<ResultOf<T>> {
-    const levels: BatchOptions = { r: this.#level, w: this.#level };
-    const kind = kindOf(operation);
-    return this.#admit(
-      queueFor(kind, levels, valueBytesOf(operation)),
-      (timeoutMs) => execute(this.#context.core, operation, { timeoutMs, ...levels }),
-      kind === "update" ? [operation] : undefined,
-    );
+    const level = this.#level;
+    const operationClass = { kind: kindOf(operation), level, bytes: valueBytesOf(operation) };
+    const work = ({ timeoutMs, checkStart }: Admitted) =>
+      execute(this.#context.core, operation, { r: level, w: level, timeoutMs, checkStart });
+    return this.#admit(operationClass, work);
   }
 
-  #admit<T>(
-    queue: QueueName,
-    work: (timeoutMs: number) => Promise<T>,
-    updates?: Operation[],
-  ): Promise<T> {
+  #admit<T>(requestClass: RequestClass, work: (admitted: Admitted) => Promise<T>): Promise<T> {
     const { admission, core } = this.#context;
     // A write is completed even if its client has gone, so that a disconnection cannot interrupt
     // it between two keys.
     const isAbandoned = () => core.isClosed();
     return admission
-      .run(work, { queue, updates, timeoutMs: DEFAULT_TIMEOUT_MS, isAbandoned })
+      .run(work, { requestClass, timeoutMs: DEFAULT_TIMEOUT_MS, isAbandoned })
       .catch(this.#report);
   }
 

@@ -18,13 +18,7 @@ import { Deadline, performance, Semaphore } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import { checkOperation, type Operation, valueBytesOf, type WriteAck } from "@dnd/replication";
 import type { Core } from "../core/core.ts";
-import {
-  type Admission,
-  queueFor,
-  type QueueName,
-  REJECTIONS,
-  SLOTS_PER_QUEUE,
-} from "../limits/admission.ts";
+import { type Admission, classOf, LARGE_REQUEST_BYTES, REJECTIONS } from "../limits/admission.ts";
 import { keyNotFoundError, toDndError, withTimeoutAdvice } from "./errors.ts";
 import { GRACE_MS } from "./execute.ts";
 
@@ -39,19 +33,10 @@ const MAX_RESPONSE_BYTES = 16 * MIB;
  * Limits the values that a batch loads at once. A value's size is unknown until it is loaded, so
  * each counts as `maxValueBytes`.
  */
-const MAX_LOADING_BYTES = SLOTS_PER_QUEUE * MIB;
+const MAX_LOADING_BYTES = 128 * MIB;
 
-/**
- * The admission slots of an operation that loads no value of its own, such as an unconditional
- * write.
- */
-const SLOTS_PER_OPERATION = 1 / 8;
-
-/**
- * Caps the slots of one run. A run that needed most of its queue's slots would have to wait for
- * nearly all running requests to end, and would block the requests behind it meanwhile.
- */
-const MAX_SLOTS_PER_RUN = 16;
+/** A waiting write of a batch counts as less than a request, so that a burst may be a few batches. */
+const SLOTS_PER_WRITE = 1 / 8;
 
 /** The updates of a run enter the queue of their key all at once, and must not overflow it. */
 const MAX_UPDATE_BYTES_PER_RUN = 16 * MIB;
@@ -83,22 +68,7 @@ export interface ClientLimits {
   onFailure?: (error: unknown) => void;
 }
 
-/** Limits on the values that several batches load together, by the replicas that they wait for. */
-type SharedLoading = Partial<Record<QueueName, Semaphore>>;
-
-type Options = BatchOptions & {
-  limits?: ClientLimits;
-  sharedLoading?: SharedLoading;
-  priority?: "unpaced";
-};
-
-/**
- * Creates the limits for batches that bypass admission control. Only reads of several replicas need
- * one, because they hold the first response while they wait for the others.
- */
-export function createSharedLoading(): SharedLoading {
-  return { quorum: new Semaphore(MAX_LOADING_BYTES), all: new Semaphore(MAX_LOADING_BYTES) };
-}
+type Options = BatchOptions & { limits?: ClientLimits; priority?: "unpaced" };
 
 /** An operation and its position in the batch. */
 interface Step {
@@ -148,8 +118,7 @@ export async function runBatch<Input extends Pick<Operation, "op">>(
   // out, at the expense of requests for other queues.
   const isOverloaded = ({ operation }: Step) =>
     options.limits?.admission.isOverloaded(
-      queueFor(kindOf(operation), options, valueBytesOf(operation)),
-      operation.key,
+      classOf(kindOf(operation), options, valueBytesOf(operation)),
     );
   const keys = [...stepsByKey.values()];
   if (keys.some((steps) => steps.some(isOverloaded))) {
@@ -252,13 +221,11 @@ class Batch {
         return admit();
       case "update":
         return this.#loading.run(admit, { weight: maxValueBytes });
-      case "read": {
-        const shared = this.#options.sharedLoading?.[queueFor("read", this.#options, 0)];
-        return (shared ?? this.#loading).run(admit, {
+      case "read":
+        return this.#loading.run(admit, {
           weight: maxValueBytes,
           signal: this.#readDeadline.signal,
         });
-      }
     }
   }
 
@@ -270,19 +237,15 @@ class Batch {
 
     const kind = kindOf(run[0] as Operation);
     const bytes = run.reduce((sum, each) => sum + valueBytesOf(each), 0);
-    const documents = run.filter(({ op }) => op === "patch").length;
-    const slots = Math.max(run.length * SLOTS_PER_OPERATION, kind === "write" ? 0 : 1, documents);
-
-    return limits.admission.run(() => this.#execute(run), {
-      queue: queueFor(kind, this.#options, bytes),
-      slots: Math.min(slots, MAX_SLOTS_PER_RUN),
-      updates: kind === "update" ? run : undefined,
+    return limits.admission.run(({ checkStart }) => this.#execute(run, checkStart), {
+      requestClass: classOf(kind, this.#options, bytes),
+      slots: kind === "write" && bytes <= LARGE_REQUEST_BYTES ? SLOTS_PER_WRITE : undefined,
       timeoutMs: this.#endsAt - performance.now(),
       isAbandoned: limits.isAbandoned,
     });
   }
 
-  async #execute(run: Operation[]): Promise<OperationResult[]> {
+  async #execute(run: Operation[], checkStart?: () => void): Promise<OperationResult[]> {
     const {
       replicator,
       settings: { maxValueBytes },
@@ -301,7 +264,14 @@ class Batch {
 
     const operations = limitDocuments(run, MAX_RESPONSE_BYTES - this.#responseBytes);
     const outcomes = await deadline.wait(
-      replicator.coordinator.executeRun(operations, { r, w, maxValueBytes, signal, priority }),
+      replicator.coordinator.executeRun(operations, {
+        r,
+        w,
+        maxValueBytes,
+        signal,
+        priority,
+        checkStart,
+      }),
     );
     return outcomes.map((outcome, position) => {
       const operation = run[position] as Operation;

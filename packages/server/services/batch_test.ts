@@ -3,10 +3,11 @@ import { mock } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { type BatchOperation, DndError } from "@dnd/api";
 import type { Operation } from "@dnd/replication";
+import { IDLE_COORDINATOR } from "../_test_utils.ts";
 import type { Core } from "../core/core.ts";
 import { Admission } from "../limits/admission.ts";
 import { createNode } from "../node/create_node.ts";
-import { createSharedLoading, runBatch } from "./batch.ts";
+import { runBatch } from "./batch.ts";
 
 describe("runBatch", () => {
   const value = new Uint8Array(1024 * 1024);
@@ -73,7 +74,7 @@ describe("runBatch", () => {
   it("keeps only the values for which there is room, and then stops reading", async () => {
     let room = 3;
     const limits = {
-      admission: new Admission(),
+      admission: new Admission(IDLE_COORDINATOR),
       tryReserve: () => room-- > 0,
       isAbandoned: () => false,
     };
@@ -101,19 +102,11 @@ describe("runBatch", () => {
     assert.equal(servedCount, 18);
   });
 
-  it("limits the quorum reads of all embedded batches together", async () => {
-    const options = { r: "quorum", timeoutMs: 100, sharedLoading: createSharedLoading() } as const;
-    const gets = Array.from({ length: 100 }, (_, key) => `get ${key}`);
-    const hang = () => new Promise(() => {});
-
-    const batches = await Promise.all([1, 2, 3].map(() => run(gets, hang, options)));
-
-    assert.ok(batches.flatMap(({ runs }) => runs).length <= 128);
-  });
-
   it("refuses a whole batch if the queue of any of its operations is overloaded", async () => {
-    const admission = new Admission();
-    admission.isOverloaded = (queue) => queue === "all";
+    const admission = new Admission({
+      queuedCount: 1,
+      isOverloaded: ({ level }) => level === "all",
+    });
     const limits = { admission, tryReserve: () => true, isAbandoned: () => false };
     const options = { r: "all", w: "one", limits } as const;
 
@@ -124,8 +117,7 @@ describe("runBatch", () => {
   });
 
   it("judges a large value of a batch by the queue for large requests", async () => {
-    const admission = new Admission();
-    admission.isOverloaded = (queue) => queue === "large one";
+    const admission = new Admission({ queuedCount: 1, isOverloaded: ({ bytes }) => bytes > 0 });
     const limits = { admission, tryReserve: () => true, isAbandoned: () => false };
     const core = { settings: { maxValueBytes: value.length } } as Core;
     const put: Operation = { op: "put", key: "a", value };
@@ -139,7 +131,7 @@ describe("runBatch", () => {
   it("starts no run once the caller has left", async () => {
     let hasLeft = false;
     const limits = {
-      admission: new Admission(),
+      admission: new Admission(IDLE_COORDINATOR),
       tryReserve: () => true,
       isAbandoned: () => hasLeft,
     };

@@ -1,6 +1,7 @@
 import { DndError } from "@dnd/api";
 import { TaskList } from "@dnd/async";
 import { expect } from "chai";
+import { IDLE_COORDINATOR } from "../_test_utils.ts";
 import type { Core } from "../core/core.ts";
 import { Admission } from "../limits/admission.ts";
 import { importLines } from "./backup.ts";
@@ -14,7 +15,7 @@ describe("runBulkBatch", () => {
       return batch();
     };
     const core = { replicator: { coordinator: { paceWrites } }, settings: {} } as unknown as Core;
-    const admission = new Admission();
+    const admission = new Admission(IDLE_COORDINATOR);
     admission.isOverloaded = () => true;
     const limits = { admission, tryReserve: () => true, isAbandoned: () => attempts >= 2 };
 

@@ -2,7 +2,7 @@
 // and format, and leave the rest of an operation to the replicator, under one deadline.
 import { type BatchOptions, type CallOptions, DEFAULT_TIMEOUT_MS, DndError } from "@dnd/api";
 import { SharedDeadlines } from "@dnd/async";
-import { type Operation, type ResultOf, soleResult } from "@dnd/replication";
+import { type ExecuteOptions, type Operation, type ResultOf, soleResult } from "@dnd/replication";
 import type { Core } from "../core/core.ts";
 import { toDndError, withTimeoutAdvice } from "./errors.ts";
 
@@ -18,16 +18,16 @@ const deadlines = new SharedDeadlines({ timeoutMs: DEFAULT_TIMEOUT_MS, graceMs: 
 export async function execute<T extends Operation>(
   { replicator, settings: { maxValueBytes } }: Core,
   operation: T,
-  options: BatchOptions,
+  options: BatchOptions & Pick<ExecuteOptions, "checkStart">,
 ): Promise<ResultOf<T>> {
-  const { r, w, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+  const { r, w, checkStart, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
   if (Number.isNaN(timeoutMs) || timeoutMs <= 0) {
     const message = "Timed out before the operation started: use a longer timeout";
     throw new DndError("timeout", message, { outcome: "not-applied" });
   }
 
   const run = (signal: AbortSignal) =>
-    replicator.coordinator.executeRun([operation], { r, w, maxValueBytes, signal });
+    replicator.coordinator.executeRun([operation], { r, w, maxValueBytes, signal, checkStart });
   try {
     return soleResult(await withDeadline(run, options));
   } catch (error) {

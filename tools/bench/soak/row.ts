@@ -9,7 +9,7 @@ import { Worker } from "node:worker_threads";
 import { Cluster, median, type NodeProcess, startCluster } from "@dnd/harness";
 import { limitedHost, type Limits } from "../limits.ts";
 import type { MonitorOptions, MonitorRequest, Observations, ProbeResult } from "./monitor.ts";
-import { READ_TOKEN, type Status, WRITE_TOKEN } from "./requests.ts";
+import { READ_TOKEN, WRITE_TOKEN } from "./requests.ts";
 
 const MAX_MEMORY_MB = 500;
 const MAX_HEALTH_MS = 1000;
@@ -158,7 +158,7 @@ export function hold({ signal }: RowContext, durationMs = 6000): Promise<void> {
 }
 
 /** Formats statuses as in "3 x 200, 5 x 429". */
-export function tally(statuses: readonly (Status | "pending")[]): string {
+export function tally(statuses: readonly (number | string)[]): string {
   return [...new Set(statuses)]
     .map((status) => `${statuses.filter((other) => other === status).length} x ${status}`)
     .join(", ");

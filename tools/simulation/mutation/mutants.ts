@@ -438,14 +438,14 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "update: the default level waits only for a majority": {
     file: "replication/atomic/update.ts",
-    original: "{ signal, awaitsAllReplicas }",
-    replacement: "{ signal, awaitsAllReplicas: isLevelOne }",
+    original: "awaitsAllReplicas, checkStart",
+    replacement: "awaitsAllReplicas: isLevelOne",
     caughtBy: "update-after-plain-write",
   },
   "update: the level one waits only for a majority": {
     file: "replication/atomic/update.ts",
-    original: "{ signal, awaitsAllReplicas }",
-    replacement: "{ signal, awaitsAllReplicas: w === undefined }",
+    original: "awaitsAllReplicas, checkStart",
+    replacement: "awaitsAllReplicas: w === undefined",
     caughtBy: "update-after-plain-write",
   },
   "update: a commit does not wait for the local store": {

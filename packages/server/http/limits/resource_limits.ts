@@ -7,8 +7,9 @@
 //   1. A body is charged to the byte budget as it arrives, and a response until it is flushed. The
 //      response to a read is dropped if it does not fit. The response to a write overdraws the
 //      budget instead, so that a 429 always means that the request had no effect.
-//   2. Work runs in the slots of a queue (admission.ts). An overloaded queue refuses new requests
-//      before they are routed, because a refusal must cost far less than an accepted request.
+//   2. Only so much work runs at once, and the rest waits in queues (admission.ts). An overloaded
+//      queue refuses new requests before they are routed, because a refusal must cost far less than
+//      an accepted request.
 //   3. A connection runs one request at a time, and is closed if it stalls (connections.ts).
 //
 // A public route reads no body and sends small or shared responses, so it takes neither bytes nor
@@ -24,17 +25,18 @@ import { performance } from "@dnd/async";
 import type { Operation } from "@dnd/replication";
 import {
   type Admission,
+  type Admitted,
+  classOf,
   LARGE_REQUEST_BYTES,
-  queueFor,
-  type QueueName,
   REJECTIONS,
+  type RequestClass,
 } from "../../limits/admission.ts";
 import { ByteBudget, type MemoryLease } from "../../limits/byte_budget.ts";
 import type { LimitMetrics } from "../../metrics/limit_metrics.ts";
 import { isKeyOperation, OTHER_OPERATIONS, type RouteOperation } from "../operations.ts";
 import { PROBLEM_CONTENT_TYPE, toProblem } from "../problem.ts";
 import type { RequestContext } from "../request_context.ts";
-import { keyFromPath, parseHead, type Route } from "../route.ts";
+import { parseHead, type Route } from "../route.ts";
 import { Connections } from "./connections.ts";
 import { readBody, readLines } from "./request_body.ts";
 
@@ -67,18 +69,19 @@ export class ResourceLimits {
 
   /** Responds with 429 if the queue of a request is overloaded, and returns whether it did. */
   refuseIfOverloaded(ctx: RequestContext, findRoute: () => Route | undefined): boolean {
-    if (!this.admission.hasBacklog) {
+    if (this.admission.queuedCount === 0) {
       return false;
     }
     const op = findRoute()?.op;
     const levels = peekLevels(ctx.querystring);
     // Before a batch is parsed, the best guess is that its operations are small unconditional
     // writes.
-    const queue =
+    const requestClass =
       op === "batch"
-        ? queueFor("write", { w: levels.w ?? levels.r }, 0)
-        : queueOf(op, ctx, levels, ctx.request.length ?? 0);
-    if (queue === undefined || queue === "cluster" || !this.admission.isOverloaded(queue)) {
+        ? classOf("write", { w: levels.w ?? levels.r })
+        : classOfRequest(op, ctx, levels, ctx.request.length ?? 0);
+    const isExempt = requestClass === undefined || requestClass === "cluster";
+    if (isExempt || !this.admission.isOverloaded(requestClass)) {
       return false;
     }
 
@@ -106,18 +109,16 @@ export class ResourceLimits {
       const { body, bytes } = await readBody(route, ctx, lease, endsAt);
       const lines = () => readLines(ctx, lease);
       const tryReserve = (extraBytes: number) => lease.tryResize(lease.bytes + extraBytes);
-      const handle = async (timeoutMs: number) => {
-        // A small patch can return a large document, and the response to a write is never dropped.
-        // Once such responses have overdrawn the budget, refuse further patches before they apply.
-        if (
-          isKeyOperation(op) &&
-          OPERATIONS[op].returns === "document" &&
-          this.budget.isOverdrawn
-        ) {
-          throw REJECTIONS.memory;
-        }
+      const handle = async (admitted: Admitted) => {
+        const { timeoutMs } = admitted;
+        const checkStart = () => {
+          admitted.checkStart();
+          this.#checkRoomForResponse(op);
+        };
+        this.#checkRoomForResponse(op);
 
-        const input = { query, headers: head.headers, body, bytes, lines, tryReserve, timeoutMs };
+        const { headers } = head;
+        const input = { query, headers, body, bytes, lines, tryReserve, timeoutMs, checkStart };
         const chunks = await route.handle(ctx, input);
         if (chunks !== undefined) {
           await stream(ctx, chunks);
@@ -128,21 +129,14 @@ export class ResourceLimits {
       };
 
       const timeoutMs = endsAt - performance.now();
-      const queue = queueOf(op, ctx, query, bytes.length);
-      if (queue === undefined) {
-        await handle(timeoutMs);
+      const requestClass = classOfRequest(op, ctx, query, bytes.length);
+      if (requestClass === undefined) {
+        await handle({ timeoutMs, checkStart: () => {} });
         return;
       }
-      const isUpdate = isKeyOperation(op) && kindOfRequest(op, ctx) === "update";
-      const update = isUpdate ? { op, key: keyFromPath(ctx) } : undefined;
-      // `refuseIfOverloaded` does not know the key, whose excess waits in a queue of its own.
-      if (update !== undefined && this.admission.isOverloaded(queue, update.key)) {
-        throw REJECTIONS.overloaded;
-      }
       await this.admission.run(handle, {
-        queue,
+        requestClass,
         slots: route.slots,
-        updates: update && [update],
         timeoutMs,
         isAbandoned: () => !ctx.response.writable,
       });
@@ -150,6 +144,16 @@ export class ResourceLimits {
       lease.release();
       this.countIfRejection(error);
       throw error;
+    }
+  }
+
+  /**
+   * A small patch can return a large document, and the response to a write is never dropped. Once
+   * such responses have overdrawn the budget, further patches are refused before they apply.
+   */
+  #checkRoomForResponse(op: RouteOperation | undefined): void {
+    if (isKeyOperation(op) && OPERATIONS[op].returns === "document" && this.budget.isOverdrawn) {
+      throw REJECTIONS.memory;
     }
   }
 
@@ -163,17 +167,17 @@ export class ResourceLimits {
   }
 }
 
-/** Returns the queue in which a request waits, if any. */
-function queueOf(
+/** Returns undefined for a request that does not wait for admission. */
+function classOfRequest(
   op: RouteOperation | undefined,
   ctx: RequestContext,
   levels: BatchOptions,
   bodyBytes: number,
-): QueueName | undefined {
+): RequestClass | undefined {
   if (!isKeyOperation(op)) {
     return op && OTHER_OPERATIONS[op].queue;
   }
-  return queueFor(kindOfRequest(op, ctx), levels, bodyBytes);
+  return classOf(kindOfRequest(op, ctx), levels, bodyBytes);
 }
 
 function kindOfRequest(op: Operation["op"], { req: { headers } }: RequestContext): OperationKind {

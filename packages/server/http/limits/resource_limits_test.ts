@@ -1,22 +1,16 @@
-import { EventEmitter, once } from "node:events";
+import { once } from "node:events";
 import type { Server } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import { text } from "node:stream/consumers";
 import { expect } from "chai";
 import Koa from "koa";
-import { z } from "zod";
 import { Registry } from "prom-client";
-import { eventually } from "../../_test_utils.ts";
+import { eventually, IDLE_COORDINATOR } from "../../_test_utils.ts";
 import { LimitMetrics } from "../../metrics/limit_metrics.ts";
 import { openSocket, sendRaw, useNode } from "../_test_utils.ts";
 import type { RequestContext, RequestState } from "../request_context.ts";
 import type { Route } from "../route.ts";
-import {
-  Admission,
-  ADMISSION_LIMITS,
-  SLOTS_PER_KEY,
-  SLOTS_PER_QUEUE,
-} from "../../limits/admission.ts";
+import { Admission } from "../../limits/admission.ts";
 import { BUDGET_LIMITS } from "../../limits/byte_budget.ts";
 import { MAX_PIPELINE_DEPTH } from "./connections.ts";
 import { ResourceLimits } from "./resource_limits.ts";
@@ -31,14 +25,11 @@ function closed(socket: Socket): Promise<void> {
 
 describe("ResourceLimits", () => {
   let server: Server;
-  let limits: ResourceLimits;
 
   /** Serves every request with one route, and returns a function that sends a request. */
-  async function serve(
-    route: Pick<Route, "method" | "handle"> & Partial<Route>,
-    admission = new Admission(),
-  ) {
-    limits = new ResourceLimits(new LimitMetrics(new Registry()), admission);
+  async function serve(route: Pick<Route, "method" | "handle"> & Partial<Route>) {
+    const admission = new Admission(IDLE_COORDINATOR);
+    const limits = new ResourceLimits(new LimitMetrics(new Registry()), admission);
     const app = new Koa<RequestState>();
     app.silent = true;
     app.use((ctx) =>
@@ -68,54 +59,6 @@ describe("ResourceLimits", () => {
   }
 
   afterEach(() => server.close().closeAllConnections());
-
-  it("serves quorum requests while those that need all replicas are stuck", async () => {
-    const gate = new EventEmitter().setMaxListeners(0);
-    const send = await serve({
-      method: "post",
-      query: z.object({ w: z.string() }),
-
-      async handle(ctx) {
-        if (ctx.query["w"] === "all") {
-          await once(gate, "open");
-        }
-        ctx.body = "OK";
-      },
-    });
-    void Promise.allSettled(Array.from({ length: SLOTS_PER_QUEUE + 1 }, () => send("?w=all")));
-    await eventually(() => expect(limits.admission.queuedCount).to.equal(1));
-
-    expect((await send("?w=quorum")).status).to.equal(200);
-  });
-
-  it("serves large plain writes while lists are stuck", async () => {
-    const gate = new EventEmitter().setMaxListeners(0);
-    const handle = async () => void (await once(gate, "open"));
-    const send = await serve({ method: "get", op: "list", slots: SLOTS_PER_QUEUE, handle });
-    void Promise.allSettled([send(), send()]);
-    await eventually(() => expect(limits.admission.queuedCount).to.equal(1));
-
-    const request = { queue: "large one", timeoutMs: 1, isAbandoned: () => false } as const;
-    expect(await limits.admission.run(async () => "written", request)).to.equal("written");
-  });
-
-  it("refuses an update of an overloaded key without queueing it", async () => {
-    const admission = new Admission({
-      limits: { ...ADMISSION_LIMITS, targetDelayMs: -1, burstSlots: 1, maxDelayMs: Infinity },
-    });
-    const gate = new EventEmitter().setMaxListeners(0);
-    const handle = async () => void (await once(gate, "open"));
-    const send = await serve({ method: "patch", op: "patch", handle }, admission);
-    for (let count = 1; count <= SLOTS_PER_KEY; count++) {
-      void Promise.allSettled([send()]);
-      await once(gate, "newListener");
-    }
-    void Promise.allSettled([send()]);
-    await eventually(() => expect(admission.queuedCount).to.equal(1));
-
-    expect((await send()).status).to.equal(429);
-    expect(admission.queuedCount).to.equal(1);
-  });
 
   it("drops the response to a read if it does not fit", async () => {
     const send = await serve({ method: "get", handle: respondBeyondBudget });

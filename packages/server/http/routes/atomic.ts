@@ -57,7 +57,7 @@ export function incrementRoute(core: Core): Route {
     }),
     headers: preconditionsSchema,
     responses: { 200: { ...jsonResponse("The new number", z.int()), headers: UPDATE_HEADERS } },
-    async handle(ctx, { query, headers, bytes, timeoutMs }) {
+    async handle(ctx, { query, headers, bytes, timeoutMs, checkStart }) {
       const key = keyFromPath(ctx);
       // Ignoring a body such as {"by": 5} would silently add the wrong amount.
       if (bytes.length > 0) {
@@ -67,7 +67,7 @@ export function incrementRoute(core: Core): Route {
       const result = await execute(
         core,
         { op: "increment", key, by: query.by, ttlMs: query.ttl, ...toPreconditions(headers) },
-        { w: query.w, timeoutMs },
+        { w: query.w, timeoutMs, checkStart },
       );
       respondWithValue(ctx, result);
     },
@@ -98,7 +98,7 @@ export function patchRoute(core: Core): Route {
     responses: {
       200: { ...jsonResponse("The new document", z.unknown()), headers: UPDATE_HEADERS },
     },
-    async handle(ctx, { query, headers, bytes, timeoutMs }) {
+    async handle(ctx, { query, headers, bytes, timeoutMs, checkStart }) {
       const key = keyFromPath(ctx);
       checkPatchType(ctx);
       const value = encodePatch(bytes);
@@ -106,7 +106,7 @@ export function patchRoute(core: Core): Route {
       const result = await execute(
         core,
         { op: "patch", key, value, ttlMs: query.ttl, ...toPreconditions(headers) },
-        { w: query.w, timeoutMs },
+        { w: query.w, timeoutMs, checkStart },
       );
       respondWithValue(ctx, result);
     },

@@ -18,16 +18,16 @@ describe("POST /batch", () => {
     expect(result).to.include({ status: 200, acked: 1, required: 1, replicas: 1 });
   });
 
-  describe("with an overloaded key", () => {
+  describe("on an overloaded node", () => {
     before(() => {
-      mock.method(Admission.prototype, "isOverloaded", (_: string, key?: string) => key === "hot");
+      mock.method(Admission.prototype, "isOverloaded", () => true);
     });
     after(() => mock.restoreAll());
 
     it("rejects a background delete, but not the request as a whole", async () => {
       const { status, body } = await api.request("POST /batch?timeout=300ms", {
         headers: { Priority: PACED_PRIORITY },
-        body: JSON.stringify({ ops: [{ op: "delete", key: "hot" }] }),
+        body: JSON.stringify({ ops: [{ op: "delete", key: "a" }] }),
       });
 
       expect(status).to.equal(200);

@@ -70,14 +70,14 @@ export function putRoute(core: Core, method: keyof typeof PUT_VARIANTS): Route {
         headers: WRITE_RESULT_HEADERS,
       },
     },
-    async handle(ctx, { query, headers, bytes, timeoutMs }) {
+    async handle(ctx, { query, headers, bytes, timeoutMs, checkStart }) {
       const key = keyFromPath(ctx);
       const { value, contentType } = encodeValue(bytes, bodyContentType(ctx));
 
       const result = await execute(
         core,
         { op: "put", key, value, contentType, ttlMs: query.ttl, ...toPreconditions(headers) },
-        { w: query.w, timeoutMs },
+        { w: query.w, timeoutMs, checkStart },
       );
 
       setWriteResultHeaders(ctx, result);
@@ -111,16 +111,16 @@ export function getRoute(core: Core): Route {
         headers: { ETag: "The version of the value" },
       },
     },
-    async handle(ctx, { query, timeoutMs }) {
+    async handle(ctx, { query, timeoutMs, checkStart }) {
       const key = keyFromPath(ctx);
 
       const { r } = query;
       const readHeader = (signal: AbortSignal) =>
-        core.replicator.coordinator.readHeader(key, { r, includeType: true, signal });
+        core.replicator.coordinator.readHeader(key, { r, includeType: true, signal, checkStart });
       const entry =
         ctx.method === "HEAD"
           ? await withDeadline(readHeader, { timeoutMs })
-          : await execute(core, { op: "get", key }, { r, timeoutMs });
+          : await execute(core, { op: "get", key }, { r, timeoutMs, checkStart });
       if (entry === undefined) {
         throw keyNotFoundError(key);
       }
@@ -155,12 +155,12 @@ export function deleteRoute(core: Core): Route {
         headers: { ...WRITE_RESULT_HEADERS, "Dnd-Existed": "`true` if the key had a value" },
       },
     },
-    async handle(ctx, { query, headers, timeoutMs }) {
+    async handle(ctx, { query, headers, timeoutMs, checkStart }) {
       const key = keyFromPath(ctx);
       const result = await execute(
         core,
         { op: "delete", key, ...toPreconditions(headers) },
-        { w: query.w, timeoutMs },
+        { w: query.w, timeoutMs, checkStart },
       );
 
       setWriteResultHeaders(ctx, result);

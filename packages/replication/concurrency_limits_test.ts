@@ -1,0 +1,119 @@
+import { sleep } from "@dnd/async";
+import { expect } from "chai";
+import { failureOf, patiently } from "./_test_utils.ts";
+import { ConcurrencyLimits, type OperationClass, type RoundSize } from "./concurrency_limits.ts";
+
+const MIB = 1024 * 1024;
+
+const read = (level: OperationClass["level"]) => ({ kind: "read", level, bytes: 0 }) as const;
+const write = (bytes: number) => ({ kind: "write", level: "one", bytes }) as const;
+const update = (level: OperationClass["level"]) => ({ kind: "update", level, bytes: 0 }) as const;
+
+function round({ valueBytes = 0, inputBytes = [0], documentCount = 0 } = {}): RoundSize {
+  return { inputBytes, documentCount, measureValue: () => Promise.resolve(valueBytes) };
+}
+
+describe("ConcurrencyLimits", () => {
+  let limits: ConcurrencyLimits;
+  const hang = () => new Promise<void>(() => {});
+
+  beforeEach(() => (limits = new ConcurrencyLimits()));
+
+  /** Submits operations or rounds that never end, and returns how many of them have started. */
+  async function countStarted(count: number, demand: OperationClass | RoundSize, work = hang) {
+    const { signal } = new AbortController();
+    let startedCount = 0;
+    const start = () => {
+      startedCount++;
+      return work();
+    };
+    for (let index = 0; index < count; index++) {
+      void ("kind" in demand
+        ? limits.run(demand, start, { signal })
+        : limits.runRound(demand, start, signal));
+    }
+    await sleep(1);
+    return startedCount;
+  }
+
+  it("starts reads of one level while those of the others are stuck", async () => {
+    for (const level of ["all", "quorum", "one"] as const) {
+      expect(await countStarted(200, read(level))).to.equal(128);
+    }
+  });
+
+  it("starts few large writes at once, and small ones beside them", async () => {
+    expect(await countStarted(60, write(MIB))).to.equal(8);
+    expect(await countStarted(60, write(100))).to.equal(60);
+  });
+
+  it("starts a read while hundreds are waiting for large values", async () => {
+    const fetch = () => limits.whileFetching("quorum", hang());
+
+    expect(await countStarted(500, read("quorum"), fetch)).to.equal(500);
+    expect(await countStarted(1, read("quorum"))).to.equal(1);
+  });
+
+  it("takes no share for updates that wait for their key, unless they need all replicas", async () => {
+    expect(await countStarted(500, update("quorum"))).to.equal(500);
+    expect(await countStarted(500, update("all"))).to.equal(128);
+  });
+
+  for (const [what, size] of Object.entries({
+    input: round({ inputBytes: [MIB] }),
+    "current value": round({ valueBytes: MIB }),
+  })) {
+    it(`starts few rounds with a large ${what} at once, and small ones beside them`, async () => {
+      expect(await countStarted(500, size)).to.equal(8);
+      expect(await countStarted(200, round())).to.equal(128);
+    });
+  }
+
+  it("leaves room beside three hot documents, however many patches they have", async () => {
+    await countStarted(4, round());
+
+    expect(await countStarted(3, round({ valueBytes: 10_000, documentCount: 500 }))).to.equal(3);
+    expect(await countStarted(200, round())).to.equal(32);
+  });
+
+  it("is overloaded only once a long queue has also waited, and only for that class", async () => {
+    await countStarted(2_000, read("all"));
+    await countStarted(2_000, round());
+    await countStarted(200, read("one"));
+    expect(limits.isOverloaded(read("all"))).to.equal(false);
+
+    await sleep(200);
+
+    const classes = [read("all"), update("quorum"), read("one"), read("quorum")];
+    expect(classes.map((each) => limits.isOverloaded(each))).to.deep.equal([
+      true,
+      true,
+      false,
+      false,
+    ]);
+  });
+
+  it("reports a timeout in the queue as not applied", async () => {
+    await countStarted(1, write(8 * MIB));
+    const controller = new AbortController();
+
+    const waiting = limits.run(write(MIB), hang, controller);
+    controller.abort();
+
+    expect(await failureOf(waiting)).to.include({ code: "timeout", outcome: "not-applied" });
+    expect(limits.queuedCount).to.equal(0);
+  });
+
+  it("lets the caller drop an operation that has waited, and frees its share", async () => {
+    const refusal = new Error("The client has gone");
+    const checkStart = () => {
+      throw refusal;
+    };
+    void countStarted(1, write(8 * MIB), () => sleep(10));
+
+    const dropped = limits.run(write(MIB), hang, { ...patiently(), checkStart });
+
+    expect(await failureOf(dropped)).to.equal(refusal);
+    expect(await countStarted(8, write(MIB))).to.equal(8);
+  });
+});
