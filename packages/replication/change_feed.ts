@@ -19,7 +19,7 @@ import {
 import type { VersionedMap } from "@dnd/store";
 import type { NodeContext } from "./context.ts";
 import type { Peer } from "./peer.ts";
-import type { RpcClient } from "./peers/client.ts";
+import type { PeerTable } from "./peers/peer_table.ts";
 import { gatherResponses } from "./peers/gather_responses.ts";
 import type { Placement } from "./placement/placement.ts";
 import { type KeyRecord, omitsValue, toClientEntry, toEntry } from "./replica/replica.ts";
@@ -71,7 +71,7 @@ interface Cursor {
 export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
   readonly #map: VersionedMap;
   readonly #placement: Placement;
-  readonly #rpc: RpcClient;
+  readonly #rpc: PeerTable;
   #isClosed = false;
 
   // The changes that this node has stored, for its peers to poll.

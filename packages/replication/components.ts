@@ -13,7 +13,7 @@ import { Heartbeats } from "./heartbeat/heartbeats.ts";
 import { HintDelivery } from "./hints/hint_delivery.ts";
 import { HintStore } from "./hints/hint_store.ts";
 import { MaintenanceLoop, type MaintenanceOptions } from "./maintenance.ts";
-import { RpcClient } from "./peers/client.ts";
+import { PeerTable } from "./peers/peer_table.ts";
 import { ReportTable } from "./peers/report_table.ts";
 import type { Placement } from "./placement/placement.ts";
 import { InboundValues } from "./replica/inbound_values.ts";
@@ -58,7 +58,7 @@ export function createComponents(
   const { map, pacer, tasks, transport, spansRegions } = options;
   const quarantine = new Quarantine({ map, placement }, events, options);
   const hints = new HintStore({ placement, events });
-  const rpc = new RpcClient({ placement, transport, events, quarantine, hints, spansRegions });
+  const rpc = new PeerTable({ placement, transport, events, quarantine, hints, spansRegions });
   const changeFeed = new ChangeFeed({ map, placement, rpc });
   const publish = (entries: readonly Entry[]) => changeFeed.publish(entries);
   const forward = (entry: Entry) => rpc.replicateAsync(entry);

@@ -1,7 +1,7 @@
 import type { ConcurrencyLimits } from "./concurrency_limits.ts";
 import type { ReplicationEmitter } from "./events.ts";
 import type { HintStore } from "./hints/hint_store.ts";
-import type { RpcClient } from "./peers/client.ts";
+import type { PeerTable } from "./peers/peer_table.ts";
 import type { RemoteReplica } from "./peers/remote_replica.ts";
 import type { InboundValues } from "./replica/inbound_values.ts";
 import type { LocalReplica } from "./replica/local_replica.ts";
@@ -13,7 +13,7 @@ export interface NodeContext extends ReplicaContext {
   readonly localReplica: LocalReplica;
   readonly quarantine: Quarantine;
   readonly inbound: InboundValues;
-  readonly rpc: RpcClient;
+  readonly rpc: PeerTable;
   readonly hints: HintStore;
   readonly events: ReplicationEmitter;
   readonly limits: ConcurrencyLimits;

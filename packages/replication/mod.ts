@@ -98,9 +98,9 @@ export type { ScanRequest } from "./replica/scan_page.ts";
 export { Replicator, type ReplicatorOptions } from "./replicator.ts";
 export { RequestCoordinator } from "./request_coordinator.ts";
 export type { PeerIdentity } from "./rpc/http.ts";
-export { PeerClient } from "./rpc/peer_client.ts";
+export { RpcClient } from "./rpc/rpc_client.ts";
 export type { ConnectionLimits } from "./rpc/connection_table.ts";
-export { PeerServer, type PeerServerOptions } from "./rpc/peer_server.ts";
+export { RpcServer, type RpcServerOptions } from "./rpc/rpc_server.ts";
 export {
   isRpcError,
   type RpcHandler,

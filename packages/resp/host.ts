@@ -65,9 +65,9 @@ export interface Keyspace {
   /** The largest value, in bytes. */
   readonly maxValueBytes: number;
   /**
-   * Whether `get`, `put` and `delete` keep working in outages in which `modify` fails. Commands then
-   * avoid `modify` where they can: DEL uses `delete`, and a pipeline is not combined into one change.
-   * Default: false.
+   * Whether `get`, `put` and `delete` keep working in outages in which `modify` fails. Commands
+   * then avoid `modify` where they can: DEL uses `delete`, and a pipeline is not combined into one
+   * change. Default: false.
    */
   readonly isAlwaysWritable?: boolean;
   /** The time by which values expire, in Unix milliseconds. */

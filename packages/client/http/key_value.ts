@@ -65,7 +65,7 @@ function createMethods(
   forBatches: AutoBatcher,
 ): Omit<KeyValueApi, "lock"> {
   function send<T>(call: KeyCall<T>): Promise<T> {
-    // Only the coordinator of a plain write is sure to see it, so calls at `one` stay at the home.
+    // Only the coordinator of a write at `w=one` is sure to see it, so such calls stay at the home.
     if (needsSeveralReplicas(call.level)) {
       call.request.partition = transport.nodes.route(call.key);
     }

@@ -64,7 +64,7 @@ export function describeRequests(ring: Ring): string {
 
   const quorum = `Quorum requests fail for ${keysOf(partitionsWithoutQuorum)}.`;
   if (unavailablePartitions > 0) {
-    return `Reads fail for ${keysOf(unavailablePartitions)}. ${quorum} Plain writes work.`;
+    return `Reads fail for ${keysOf(unavailablePartitions)}. ${quorum} Writes at w=one work.`;
   }
   return `Plain requests work. ${quorum}`;
 }

@@ -281,7 +281,7 @@ function checkFailingLinks({ ring }: ClusterState): Condition | undefined {
     requests:
       ring.partitionsWithoutQuorum > 0
         ? undefined
-        : "Requests that need such a link can fail, and plain reads can be stale.",
+        : "Requests that need such a link can fail, and reads at r=one can be stale.",
     remedy:
       "Stop no member. Remove the cause that the issues below name, and check with `dnd doctor`.",
   };

@@ -1,5 +1,5 @@
-// What anti-entropy remembers about a peer between sessions, and how each heartbeat and session
-// changes it. planner.ts decides from this state. It is forgotten when the peer goes down.
+// What anti-entropy remembers about a peer between repair sessions, and how each heartbeat and
+// session changes it. planner.ts decides from this state. It is forgotten when the peer goes down.
 import { hasCode } from "@dnd/api";
 import { RPC_TIMEOUT_MS } from "../link/link.ts";
 import type { PartitionOutcome } from "./session.ts";

@@ -1,5 +1,5 @@
 // Decides which peers an anti-entropy cycle syncs with, and which partitions it repairs. These are
-// pure functions: scheduler.ts gathers the facts and runs the sessions.
+// pure functions: scheduler.ts gathers the facts and runs the repair sessions.
 //
 // Routine anti-entropy takes turns among the peers whose last heartbeat has shown a difference, one
 // per cycle. A lagging partition is synced with all its replicas in every cycle, and one that is

@@ -3,7 +3,7 @@
 import { type Changed, DndError, type LikelyEffect, type StoredValue } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import { checkContent, checkTtl, withoutBallot } from "@dnd/store/replica";
-import type { Draft } from "./merge_patch.ts";
+import type { JsonDraft } from "./merge_patch.ts";
 
 /** A key and the function to apply to it. */
 export interface UpdateRequest {
@@ -12,7 +12,7 @@ export interface UpdateRequest {
    * Like a `ChangeFunction`, except that after a patch in the same round, `current.value` may be a
    * placeholder. `draft.encode` returns its bytes.
    */
-  change: (current: StoredValue | undefined, now: number, draft: Draft) => Changed<unknown>;
+  change: (current: StoredValue | undefined, now: number, draft: JsonDraft) => Changed<unknown>;
   /** The size of the function's value or patch. Default: 0. */
   inputBytes?: number | undefined;
   /** Whether the result includes a copy of the value. Default: false. */
@@ -41,7 +41,7 @@ export function runChange(
   { key, change }: UpdateRequest,
   state: Entry | undefined,
   now: number,
-  draft: Draft,
+  draft: JsonDraft,
 ): ChangeEffect {
   const current = currentValueOf(state);
 

@@ -16,7 +16,7 @@ import {
 import { absentVersion } from "../coordinator/absent_key.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
 import { type ChangeOutcome, runChange, type UpdateRequest } from "./change.ts";
-import { Draft } from "./merge_patch.ts";
+import { JsonDraft } from "./merge_patch.ts";
 
 /** Evaluation blocks the event loop, so the remaining commands are deferred after this long. */
 const TIME_SLICE_MS = 50;
@@ -34,7 +34,9 @@ export interface PendingUpdate {
 export interface CommandResult {
   status: "applied" | "unchanged";
   outcome: ChangeOutcome;
-  /** After a patch that does not return its document, the value may be a `Draft` placeholder. */
+  /**
+   * After a patch that does not return its document, the value may be a `JsonDraft` placeholder.
+   */
   entry: Entry;
 }
 
@@ -71,7 +73,7 @@ export function evaluateAll(
   let elapsedMs = 0;
   let now = 0;
   let startedAt = performance.now();
-  const draft = new Draft();
+  const draft = new JsonDraft();
 
   const results = commands.map(({ request, signal }): Evaluated["results"][number] => {
     // Skip a command whose client has given up: the state may include that client's later writes,

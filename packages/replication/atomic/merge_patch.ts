@@ -9,14 +9,14 @@ import { checkJsonDepth, decodeUtf8, scanJson } from "@dnd/api";
 /** The members of an object, or the source text of any other value. */
 type Node = Map<string, Node> | string;
 
-/** A placeholder for a patched JSON object that its `Draft` has not serialized yet. */
+/** A placeholder for a patched JSON object that its `JsonDraft` has not serialized yet. */
 const UNENCODED = new Uint8Array();
 
 /**
  * The JSON document that the updates of one round patch. It is parsed once, and encoded only when
  * its bytes are needed, so the cost of a further patch does not depend on the document's size.
  */
-export class Draft {
+export class JsonDraft {
   #root: Node | undefined;
   #encoded: Uint8Array | undefined;
   /**

@@ -1,6 +1,6 @@
 import { expect } from "chai";
 import fc from "fast-check";
-import { Draft } from "./merge_patch.ts";
+import { JsonDraft } from "./merge_patch.ts";
 
 /** RFC 7396, appendix A: the original, the patch and the result. */
 const RFC_EXAMPLES = [
@@ -22,12 +22,12 @@ const RFC_EXAMPLES = [
 ] as const;
 
 function applyMergePatch(target: string, patch: string): string {
-  const draft = new Draft();
+  const draft = new JsonDraft();
   const value = draft.patch(Buffer.from(target), Buffer.from(patch), Infinity) as Uint8Array;
   return draft.encode(value).toString();
 }
 
-describe("Draft", () => {
+describe("JsonDraft", () => {
   it("applies a series of patches like separate ones, up to the exact size limit", () => {
     const { json } = fc.letrec((tie) => ({
       json: fc.oneof({ maxDepth: 3 }, fc.constantFrom(null, 1, "ä", [null]), {
@@ -38,7 +38,7 @@ describe("Draft", () => {
     const text = json.map((value) => JSON.stringify(value, null, 1));
 
     const property = fc.property(text, fc.array(fc.tuple(text, fc.boolean())), (model, patches) => {
-      const draft = new Draft();
+      const draft = new JsonDraft();
       let value: Uint8Array = Buffer.from(model);
       for (const [patch, fits] of patches) {
         const expected = applyMergePatch(model, patch);

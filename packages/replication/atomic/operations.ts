@@ -12,7 +12,7 @@ import {
 } from "@dnd/api";
 import { valueBytesOf, type WriteOperation } from "../coordinator/operation.ts";
 import type { UpdateRequest } from "./change.ts";
-import type { Draft } from "./merge_patch.ts";
+import type { JsonDraft } from "./merge_patch.ts";
 
 /** A JSON number (RFC 8259, section 6), with optional whitespace around it. */
 const JSON_NUMBER = /^[ \t\r\n]*(-?)((?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)[ \t\r\n]*$/;
@@ -77,7 +77,7 @@ function nextValue(
   operation: Exclude<WriteOperation, { op: "modify" }>,
   current: StoredValue | undefined,
   expiresAt: number | undefined,
-  draft: Draft,
+  draft: JsonDraft,
   maxValueBytes: number,
 ): StoredValue | null | undefined {
   if (operation.op === "delete") {
@@ -137,7 +137,7 @@ function integerOf(current: StoredValue): number | undefined {
 function patched(
   { key, value: patch, selectDocument }: WriteOperation & { op: "patch" },
   current: StoredValue | undefined,
-  draft: Draft,
+  draft: JsonDraft,
   maxBytes: number,
 ): Uint8Array {
   if (current !== undefined && !isJsonType(contentTypeOf(current))) {

@@ -3,9 +3,9 @@
 // its key (update_queue.ts), and is decided by Paxos (proposer.ts). It needs a majority of the
 // replicas at every consistency level.
 //
-// Below `quorum`, which includes the default, the Prepare also waits briefly for the other replicas.
-// That lets an update build on a write at `w=one` that has reached only one of them. An update that
-// does not wait for them, and changes nothing, needs no round (read_only_update.ts).
+// Below `quorum`, which includes the default, the Prepare also waits briefly for the other
+// replicas. That lets an update build on a write at `w=one` that has reached only one of them. An
+// update that does not wait for them, and changes nothing, needs no round (read_only_update.ts).
 import { type ConsistencyLevel, DndError, hasCode } from "@dnd/api";
 import { offAbort, onAbort } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";

@@ -5,7 +5,7 @@
 // nothing here, and each kind of failure lasts until something of its own kind has worked:
 //
 //     writes          a write as large as the lost ones has arrived
-//     sessions        a session has succeeded
+//     sessions        a repair session has succeeded
 //
 // On a link that carries less than the clients write, nothing fails, but the peer falls ever
 // further behind. That shows in the delay of its send queue.

@@ -3,9 +3,9 @@
 // scan the whole bucket of each key, on both replicas.
 //
 // That saving is lost if anti-entropy scans before the hints are delivered, and any member may have
-// hints, because any member may have coordinated the missed writes. So before a session scans, it
-// asks the members that have reported hints for either of its two replicas to deliver them, and
-// defers the scan for as long as a delivery makes progress.
+// hints, because any member may have coordinated the missed writes. So before a repair session
+// scans, it asks the members that have reported hints for either of its two replicas to deliver
+// them, and defers the scan for as long as a delivery makes progress.
 //
 // No guarantee depends on hints. A lagging replica still catches up only by comparing digests, and
 // a delivery sends what anti-entropy would: an entry that a member stores now, in a `Repair` RPC
@@ -22,7 +22,7 @@ import {
 import { decode, partitionOf, type RpcResponse } from "@dnd/protocol";
 import type { ReplicationEmitter } from "../events.ts";
 import type { Peer } from "../peer.ts";
-import type { RpcClient } from "../peers/client.ts";
+import type { PeerTable } from "../peers/peer_table.ts";
 import type { ReportTable } from "../peers/report_table.ts";
 import { handleRead } from "../replica/read.ts";
 import type { ReplicaContext } from "../replica/replica.ts";
@@ -43,7 +43,7 @@ const EMPTY_READ = decode("ReadRequest", new Uint8Array());
 
 interface DeliveryContext extends ReplicaContext {
   readonly hints: HintStore;
-  readonly rpc: RpcClient;
+  readonly rpc: PeerTable;
   readonly events: ReplicationEmitter;
 }
 

@@ -3,8 +3,8 @@
 // while its TCP port is blocked, and the seconds before a failed peer is declared dead.
 //
 // It reacts in two stages. A peer that has been *silent* for a moment still gets requests, but
-// plain writes stop waiting for it. Once an RPC has failed, the circuit *opens*: requests fail at
-// once, and only a background probe is sent until the peer responds again.
+// writes at `w=one` stop waiting for it. Once an RPC has failed, the circuit *opens*: requests fail
+// at once, and only a background probe is sent until the peer responds again.
 //
 // Both stages depend on silence, not on latency. A busy peer is slow, but it keeps responding.
 // The progress of a large message counts as a response.

@@ -3,11 +3,11 @@ import type { RpcResponse } from "@dnd/protocol";
 import type { Peer } from "../peer.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
-import type { RpcClient } from "./client.ts";
+import type { PeerTable } from "./peer_table.ts";
 
 interface PeerContext {
   readonly placement: Placement;
-  readonly rpc: RpcClient;
+  readonly rpc: PeerTable;
 }
 
 /** Short, so that one slow member does not delay the status of the whole cluster. */

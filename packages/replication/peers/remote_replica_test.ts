@@ -15,11 +15,11 @@ import type { NodeContext } from "../context.ts";
 import { read } from "../coordinator/read.ts";
 import type { Peer } from "../peer.ts";
 import { replicaStatus } from "../replica/replica.ts";
-import { RpcClient } from "./client.ts";
+import { PeerTable } from "./peer_table.ts";
 
 /** Returns a peer that gives the same response to every request. */
 function replicaAnswering(node: NodeContext, peerId: string, response: Uint8Array) {
-  const rpc = new RpcClient({ ...node, transport: () => Promise.resolve(response) });
+  const rpc = new PeerTable({ ...node, transport: () => Promise.resolve(response) });
   return rpc.to(node.placement.findPeer(peerId) as Peer);
 }
 

@@ -8,7 +8,7 @@
 //     any state                       +---------------------------- lagging
 //                                  markOutOfSync (also from caught-up)
 //
-//     state           accepts writes   in sync: counts in quorums   serves plain reads alone
+//     state           accepts writes   in sync: counts in quorums   serves `r=one` alone
 //     absent          no               no                           no
 //     bootstrapping   yes              no                           no
 //     lagging         yes              yes                          no

@@ -222,7 +222,7 @@ export class Placement {
   /**
    * Records that this node lacks some writes, because its disk refused them or was too slow. It has
    * not acknowledged them, so it still counts in quorums. Their partitions start to lag, unless no
-   * other replica is alive to answer plain reads.
+   * other replica is alive to answer reads at `r=one`.
    */
   markMissed(writes: readonly { key: string }[]): void {
     const partitions = writes

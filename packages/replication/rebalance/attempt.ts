@@ -1,4 +1,5 @@
-// One cycle's attempt at a transfer: what held when it began, and what its sessions have shown.
+// One cycle's attempt at a transfer: what held when it began, and what its repair sessions have
+// shown.
 import type { PartitionOutcome } from "../anti_entropy/session.ts";
 import { isSettled, type SyncResult } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../context.ts";

@@ -1,6 +1,6 @@
-// The fast way to get much data. Values lie in key order, so a session, which goes partition by
-// partition, reads and writes them at random. In a *bulk copy*, a replica instead scans its values
-// once, and sends those of the wanted partitions.
+// The fast way to get much data. Values lie in key order, so a repair session, which goes partition
+// by partition, reads and writes them at random. In a *bulk copy*, a replica instead scans its
+// values once, and sends those of the wanted partitions.
 //
 // The copy proves nothing. It starts only after this node has registered, so it misses no delete,
 // and the bootstrap still ends only on the sessions that follow it. Those also find the tombstones.

@@ -1,8 +1,8 @@
 // Decides which transfers to attempt in a cycle, so that those that must wait cost no RPCs.
 //
-// An attempt takes a session with every partner of the partition, and most of the time it cannot
-// succeed: a handoff waits for the new replicas to bootstrap, however long that takes. Asking them
-// in every cycle would take the most from the machines that are already the slowest.
+// An attempt takes a repair session with every partner of the partition, and most of the time it
+// cannot succeed: a handoff waits for the new replicas to bootstrap, however long that takes.
+// Asking them in every cycle would take the most from the machines that are already the slowest.
 //
 // A node therefore applies the rules of transfer.ts first to what it last heard of its partners,
 // in a session or in the reports that heartbeats spread. It attempts only the transfers that would

@@ -1,9 +1,10 @@
 // The values that are on their way to this node.
 //
 // A replica that has missed writes gets them from all sides at once: from the hints of every
-// coordinator, from the sessions of its peers, and from its own. On a narrow link, each would send
-// the same values side by side. So each first *offers* them, and the first offer of a key *claims*
-// it. No guarantee depends on claims: one that is lost or ignored only costs a second transfer.
+// coordinator, from the repair sessions of its peers, and from its own. On a narrow link, each
+// would send the same values side by side. So each first *offers* them, and the first offer of a
+// key *claims* it. No guarantee depends on claims: one that is lost or ignored only costs a second
+// transfer.
 import { performance } from "@dnd/async";
 import type { KeyVersion, Messages } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";

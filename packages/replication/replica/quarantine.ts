@@ -72,7 +72,7 @@ export class Quarantine {
   readonly #options: QuarantineOptions & WorkContext;
   /** When this process started, by the monotonic clock. */
   readonly #startedAt = performance.now();
-  /** Sessions run concurrently, but a directory can be opened only once at a time. */
+  /** Repair sessions run concurrently, but a directory can be opened only once at a time. */
   readonly #storeLock = new Semaphore(1);
   #lastInMajorityAt: number | undefined;
   #lastObservedAt: number;

@@ -68,7 +68,7 @@ export interface Exchange {
   isExecuting: boolean;
 }
 
-/** The open connections of a `PeerServer`, and the bytes that their requests hold. */
+/** The open connections of a `RpcServer`, and the bytes that their requests hold. */
 export class ConnectionTable {
   readonly #limits: ConnectionLimits;
   readonly #onRejection: (reason: RejectionReason) => void;

@@ -10,8 +10,8 @@ import { expect } from "chai";
 import { blackhole, patiently, until } from "../_test_utils.ts";
 import type { RejectionReason } from "../events.ts";
 import type { ConnectionLimits } from "./connection_table.ts";
-import { PeerClient } from "./peer_client.ts";
-import { PeerServer } from "./peer_server.ts";
+import { RpcClient } from "./rpc_client.ts";
+import { RpcServer } from "./rpc_server.ts";
 import type { RpcHandler } from "./transport.ts";
 import { clientTlsOptions } from "./websocket_client.ts";
 
@@ -29,8 +29,8 @@ function requestHead(contentLength: number): string {
 }
 
 describe("the limits of the peer port", () => {
-  let server: PeerServer;
-  let client: PeerClient;
+  let server: RpcServer;
+  let client: RpcClient;
   let key: Psk | undefined;
   let port: number;
   let rejections: RejectionReason[];
@@ -41,8 +41,8 @@ describe("the limits of the peer port", () => {
     const identity = { cluster: "dnd", id: "a", psks };
     rejections = [];
     const onRejection = (reason: RejectionReason) => rejections.push(reason);
-    server = new PeerServer(identity, handler, { limits, onRejection });
-    client = new PeerClient(identity);
+    server = new RpcServer(identity, handler, { limits, onRejection });
+    client = new RpcClient(identity);
     key = psks[0];
     port = await server.listen(0, HOST);
   }

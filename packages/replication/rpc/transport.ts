@@ -41,7 +41,7 @@ export interface TransportRequest {
 }
 
 /**
- * Delivers a request to a peer and resolves to its encoded response. `PeerClient.send` does this
+ * Delivers a request to a peer and resolves to its encoded response. `RpcClient.send` does this
  * over TCP; tests and the simulator call the peer's `Replicator.handleRpc` directly.
  */
 export type PeerTransport = (peer: Peer, request: TransportRequest) => Promise<Uint8Array>;

@@ -8,8 +8,8 @@ import { Keyring } from "@dnd/protocol";
 import { expect } from "chai";
 import { blackhole, until } from "../_test_utils.ts";
 import type { ConnectionLimits } from "./connection_table.ts";
-import { PeerClient } from "./peer_client.ts";
-import { PeerServer } from "./peer_server.ts";
+import { RpcClient } from "./rpc_client.ts";
+import { RpcServer } from "./rpc_server.ts";
 import type { RpcHandler, TransportRequest } from "./transport.ts";
 
 const HOST = "127.0.0.1";
@@ -59,16 +59,16 @@ class BufferingProxy {
 const { psks: keys } = Keyring.parse(randomBytes(32).toString("base64"));
 for (const [mode, psks] of Object.entries({ "with keys": keys, "without keys @slow": [] })) {
   describe(`WebSocketPool, ${mode}`, () => {
-    let server: PeerServer;
-    let client: PeerClient;
+    let server: RpcServer;
+    let client: RpcClient;
     let proxy: BufferingProxy;
     let handle: RpcHandler;
 
     async function start(limits: Partial<ConnectionLimits> = {}): Promise<void> {
       const identity = { cluster: "dnd", id: "a", psks };
       handle = async (_name, body) => body;
-      server = new PeerServer(identity, (name, body) => handle(name, body), { limits });
-      client = new PeerClient(identity);
+      server = new RpcServer(identity, (name, body) => handle(name, body), { limits });
+      client = new RpcClient(identity);
       proxy = new BufferingProxy();
       proxy.targetPort = await server.listen(0, HOST);
       await once(proxy.server.listen(0, HOST), "listening");

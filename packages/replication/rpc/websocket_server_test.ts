@@ -11,8 +11,8 @@ import { blackhole, patiently, until } from "../_test_utils.ts";
 import type { RejectionReason } from "../events.ts";
 import { RPCS } from "./catalog.ts";
 import type { ConnectionLimits } from "./connection_table.ts";
-import { PeerClient } from "./peer_client.ts";
-import { PeerServer } from "./peer_server.ts";
+import { RpcClient } from "./rpc_client.ts";
+import { RpcServer } from "./rpc_server.ts";
 import type { RpcHandler } from "./transport.ts";
 import { encodeCall } from "./websocket.ts";
 import { clientTlsOptions } from "./websocket_client.ts";
@@ -41,8 +41,8 @@ function frame(bodyBytes = 0, missingBytes = 0): Buffer {
 
 for (const [mode, psks] of Object.entries({ "with keys": generateKeys(), "without keys": [] })) {
   describe(`WebSockets on the peer port, ${mode}`, () => {
-    let server: PeerServer;
-    let client: PeerClient;
+    let server: RpcServer;
+    let client: RpcClient;
     let port: number;
     let clusterIds: { server: string; client: string };
     let rejections: RejectionReason[];
@@ -61,11 +61,11 @@ for (const [mode, psks] of Object.entries({ "with keys": generateKeys(), "withou
         return respond?.() ?? body;
       };
       const identity = { cluster: "dnd", id: "a", psks, clusterId: () => clusterIds.server };
-      server = new PeerServer(identity, handler, {
+      server = new RpcServer(identity, handler, {
         limits: { probationMs: 600_000, requestMs: 600_000, ...limits },
         onRejection: (reason) => rejections.push(reason),
       });
-      client = new PeerClient({ ...identity, id: "b", clusterId: () => clusterIds.client });
+      client = new RpcClient({ ...identity, id: "b", clusterId: () => clusterIds.client });
       port = await server.listen(0, HOST);
     }
 

@@ -35,7 +35,9 @@ const MAX_RESPONSE_BYTES = 16 * MIB;
  */
 const MAX_LOADING_BYTES = 128 * MIB;
 
-/** A waiting write of a batch counts as less than a request, so that a burst may be a few batches. */
+/**
+ * A waiting write of a batch counts as less than a request, so that a burst may be a few batches.
+ */
 const SLOTS_PER_WRITE = 1 / 8;
 
 /** The updates of a run enter the queue of their key all at once, and must not overflow it. */

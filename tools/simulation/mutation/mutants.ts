@@ -199,7 +199,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "slow-replica",
   },
   "latency: a plain request prefers a slow replica": {
-    file: "replication/peers/client.ts",
+    file: "replication/peers/peer_table.ts",
     original: 'first("healthy") ?? first("slow")',
     replacement: "peers.find((peer) => this.to(peer).isResponsive)",
     caughtBy: "slow-preferred-replica",

@@ -1,6 +1,6 @@
 // Chooses the node for a client's requests. A client has one *home* node, and clients differ in
 // their homes. Spreading one client's keys instead would split its batches, and no node could list
-// what the client has just written: only its coordinator is sure to see a plain write at once.
+// what the client has just written: only its coordinator is sure to see a write at `w=one` at once.
 //
 //            the node fails                  the home passes its checks
 //     home -------------------> away ------------------------------------> returning

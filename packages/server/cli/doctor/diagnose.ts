@@ -2,7 +2,7 @@ import { ADDRCONFIG } from "node:dns";
 import { lookup } from "node:dns/promises";
 import { withTimeout } from "@dnd/async";
 import { formatHostPort, type HostPort } from "@dnd/gossip";
-import { isRpcError, PeerClient } from "@dnd/replication";
+import { isRpcError, RpcClient } from "@dnd/replication";
 import {
   type CallNode,
   CHECK_TIMEOUT_MS,
@@ -46,7 +46,7 @@ async function checkByRpcs(
   address: string,
   { cluster, keyring }: CheckOptions,
 ): Promise<CheckResult[]> {
-  const client = new PeerClient({ cluster, id: "doctor", psks: keyring?.psks ?? [] });
+  const client = new RpcClient({ cluster, id: "doctor", psks: keyring?.psks ?? [] });
   const callerOf =
     (id: string): CallNode =>
     (name, body, timeoutMs) =>

@@ -29,9 +29,9 @@ describe("a server with a trusted certificate, but without the cluster key", () 
 
       const script = `
         import { Keyring } from "${import.meta.resolve("@dnd/protocol")}";
-        import { PeerClient } from "${import.meta.resolve("@dnd/replication")}";
+        import { RpcClient } from "${import.meta.resolve("@dnd/replication")}";
         const { psks } = Keyring.parse("${randomBytes(32).toString("base64")}");
-        const client = new PeerClient({ cluster: "dnd", id: "a", psks });
+        const client = new RpcClient({ cluster: "dnd", id: "a", psks });
         const { signal } = new AbortController();
         console.log(await client.probe({ id: "b", address: "127.0.0.1:${port}" }, signal));`;
       const args = ["--input-type=module", "--eval", script];

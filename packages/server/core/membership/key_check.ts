@@ -19,7 +19,7 @@ import { hasCode, type Issue } from "@dnd/api";
 import { Semaphore, sleep, withTimeout } from "@dnd/async";
 import { formatHostPort, type GossipMember, type GossipNode, parseHostPort } from "@dnd/gossip";
 import { decode, type Keyring } from "@dnd/protocol";
-import type { PeerClient, Replicator } from "@dnd/replication";
+import type { RpcClient, Replicator } from "@dnd/replication";
 import type { Logger } from "../../options.ts";
 import { type KeyMismatch, probePeerPort } from "./probe_peer_port.ts";
 
@@ -46,7 +46,7 @@ const DESCRIPTIONS: Record<KeyMismatch | "other-revision", string> = {
 interface KeyCheckOptions {
   cluster: string;
   keyring: Keyring | undefined;
-  peerClient: PeerClient;
+  rpcClient: RpcClient;
   logger: Logger;
 }
 
@@ -167,7 +167,7 @@ export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
     const keyring = this.#keyring;
     try {
       const body = await this.#withTimeout((signal) =>
-        this.#options.peerClient.send(
+        this.#options.rpcClient.send(
           { id, address, isAlive: true },
           { name: "GetStatus", body: new Uint8Array(), signal },
         ),

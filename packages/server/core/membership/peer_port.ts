@@ -2,7 +2,7 @@
 // same port number, so one address identifies a node.
 import { DndError, type DndErrorCode, invalidArgument } from "@dnd/api";
 import { GossipNode, type GossipOptions } from "@dnd/gossip";
-import type { PeerClient, PeerServer } from "@dnd/replication";
+import type { RpcClient, RpcServer } from "@dnd/replication";
 import { defaultNodeName } from "../../addresses.ts";
 import type { NodeState } from "../node_state.ts";
 
@@ -15,10 +15,7 @@ const DUPLICATE_PROBE_TIMEOUT_MS = 1_000;
  * @throws {DndError} with the system's error code, such as `EADDRINUSE`, or `invalid-argument` if
  *   gossip rejects its options
  */
-export async function bindPeerPort(
-  server: PeerServer,
-  options: GossipOptions,
-): Promise<GossipNode> {
+export async function bindPeerPort(server: RpcServer, options: GossipOptions): Promise<GossipNode> {
   const { port: requestedPort = 0, address = "127.0.0.1" } = options;
 
   for (let attempt = 1; ; attempt++) {
@@ -59,7 +56,7 @@ export async function bindPeerPort(
  * @throws {DndError} `data-directory-in-use` if a node with the same id responds there
  */
 export async function assertUniqueNodeId(
-  client: PeerClient,
+  client: RpcClient,
   { id, address }: NodeState,
 ): Promise<void> {
   if (address === undefined) {

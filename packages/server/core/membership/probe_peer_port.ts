@@ -8,7 +8,7 @@
 import { randomBytes } from "node:crypto";
 import type { DndError } from "@dnd/api";
 import { Keyring } from "@dnd/protocol";
-import { isRpcError, PeerClient } from "@dnd/replication";
+import { isRpcError, RpcClient } from "@dnd/replication";
 
 /**
  * - `other-key`: both sides have keys, but one lacks the other's primary key.
@@ -53,7 +53,7 @@ export async function probePeerPort(address: string, options: ProbeOptions): Pro
 
 async function sendProbe(address: string, options: ProbeOptions): Promise<ProbeResult> {
   const { cluster, keyring, signal } = options;
-  const client = new PeerClient({ cluster, id: "probe", psks: keyring?.psks ?? [] });
+  const client = new RpcClient({ cluster, id: "probe", psks: keyring?.psks ?? [] });
   const recipient = { id: "no-such-node", address, isAlive: true };
 
   try {

@@ -9,7 +9,7 @@ import { isIP } from "node:net";
 import { performance, withTimeout } from "@dnd/async";
 import { formatHostPort, type GossipNode, type HostPort, parseHostPort } from "@dnd/gossip";
 import { decode, encode, type RpcRequest, type RpcResponse } from "@dnd/protocol";
-import { PeerClient } from "@dnd/replication";
+import { RpcClient } from "@dnd/replication";
 import type { StartupContext } from "../startup/startup_context.ts";
 import { ping } from "./ping.ts";
 
@@ -154,7 +154,7 @@ export async function callNode<Name extends "Join" | "PrepareInit">(
   request: RpcRequest<Name>,
 ): Promise<RpcResponse<Name>> {
   const psks = credentials.keyring?.psks ?? [];
-  const client = new PeerClient({ cluster: settings.cluster, id: "newcomer", psks });
+  const client = new RpcClient({ cluster: settings.cluster, id: "newcomer", psks });
   const body = encode(`${name}Request`, request);
 
   try {

@@ -52,7 +52,7 @@ export async function startCore(
     const context = { settings, logger, failures, lifecycle, directory, credentials, work, state };
 
     const replicationComponents = await startReplication(context);
-    await assertUniqueNodeId(replicationComponents.peerClient, state);
+    await assertUniqueNodeId(replicationComponents.rpcClient, state);
     const gossipComponents = await startGossip(context, replicationComponents);
 
     const core = createCore(context, { ...replicationComponents, ...gossipComponents });
@@ -98,7 +98,7 @@ function createCore(
   components: ReplicationComponents & GossipComponents,
 ): Core {
   const { settings, logger, failures, lifecycle, directory, credentials } = context;
-  const { map, replicator, gossip, metadata, peerClient, peerServer, keyCheck } = components;
+  const { map, replicator, gossip, metadata, rpcClient, rpcServer, keyCheck } = components;
 
   let isDecommissioned = false;
   let closing: Promise<void> | undefined;
@@ -142,15 +142,15 @@ function createCore(
     isCutOff: (reach) => isCutOff(components, reach),
     seemsAlive(peerId) {
       const member = gossip.members().find(({ id }) => id === peerId);
-      return member?.state === "alive" && !member.stalled && peerClient.isConnectedTo(peerId);
+      return member?.state === "alive" && !member.stalled && rpcClient.isConnectedTo(peerId);
     },
     init: (options) => components.founding.init(options),
     advertise: (ports) => metadata.publish(ports),
     async applyKeys() {
       const { keyring } = credentials;
       if (keyring !== undefined) {
-        peerClient.setKeys(keyring.psks);
-        peerServer.setKeys(keyring.psks);
+        rpcClient.setKeys(keyring.psks);
+        rpcServer.setKeys(keyring.psks);
         keyCheck.setKeys(keyring);
         await gossip.setKeys(keyring.keys);
       }

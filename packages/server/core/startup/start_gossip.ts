@@ -28,10 +28,10 @@ export async function startGossip(
   replication: ReplicationComponents,
 ): Promise<GossipComponents> {
   const { settings, logger, failures, lifecycle, directory, credentials, state } = context;
-  const { map, membership, replicator, peerClient, peerServer, keyCheck, events } = replication;
+  const { map, membership, replicator, rpcClient, rpcServer, keyCheck, events } = replication;
   const initialMetadata = { ...fixedMetadata(settings) };
 
-  const gossip = await bindPeerPort(peerServer, {
+  const gossip = await bindPeerPort(rpcServer, {
     port: settings.port,
     address: settings.address,
     advertise: settings.advertise,
@@ -48,7 +48,7 @@ export async function startGossip(
     savedMembership: state.membership,
     established: state.membership !== undefined && map.size > 0,
     logger,
-    probe: (member, signal) => peerClient.probe(member, signal),
+    probe: (member, signal) => rpcClient.probe(member, signal),
     mayForget: createLastReplicaGuard(replication, logger),
     onForgotten: () => replicator.membership.rejoin(),
   });

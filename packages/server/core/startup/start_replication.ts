@@ -1,7 +1,7 @@
 import { parseDuration } from "@dnd/api";
 import {
-  PeerClient,
-  PeerServer,
+  RpcClient,
+  RpcServer,
   type ReplacementOptions,
   Replicator,
   type SealProblem,
@@ -39,8 +39,8 @@ export interface ReplicationComponents {
   map: VersionedMap;
   membership: NodeMembership;
   replicator: Replicator;
-  peerClient: PeerClient;
-  peerServer: PeerServer;
+  rpcClient: RpcClient;
+  rpcServer: RpcServer;
   keyCheck: KeyCheck;
   events: EventLog;
   corruptionCount: () => number;
@@ -68,8 +68,8 @@ export async function startReplication(context: StartupContext): Promise<Replica
     id,
     psks: keyring?.psks ?? [],
   };
-  const peerClient = new PeerClient(peerIdentity);
-  const keyCheck = new KeyCheck({ cluster, keyring, peerClient, logger });
+  const rpcClient = new RpcClient(peerIdentity);
+  const keyCheck = new KeyCheck({ cluster, keyring, rpcClient, logger });
   const replicator = new Replicator({
     ...context.work,
     map,
@@ -83,7 +83,7 @@ export async function startReplication(context: StartupContext): Promise<Replica
     savedPlacement: placement,
     storeId: state.storeId,
     savePlacement: async (bytes) => directory?.writePlacement(bytes),
-    transport: peerClient.send,
+    transport: rpcClient.send,
     spansRegions: settings.profile === "wan",
     lastInMajorityAt,
     quarantineLocation: (cutoff) => dataDir && quarantinePath(dataDir, cutoff),
@@ -109,13 +109,13 @@ export async function startReplication(context: StartupContext): Promise<Replica
     corruptionCount++;
   }
   // The client closes first, which aborts any RPC that the replicator would otherwise wait for.
-  lifecycle.onClose(() => peerClient.close());
+  lifecycle.onClose(() => rpcClient.close());
 
-  const peerServer = new PeerServer(peerIdentity, replicator.handleRpc, {
+  const rpcServer = new RpcServer(peerIdentity, replicator.handleRpc, {
     onRejection: (reason) => replicator.events.emit("rejection", reason),
     onError: (error) => context.failures.report("serving a peer", error),
   });
-  lifecycle.onClose(() => peerServer.close());
+  lifecycle.onClose(() => rpcServer.close());
 
   const events = new EventLog(map.clock);
   events.record("info", "This node started");
@@ -126,8 +126,8 @@ export async function startReplication(context: StartupContext): Promise<Replica
     map,
     membership,
     replicator,
-    peerClient,
-    peerServer,
+    rpcClient,
+    rpcServer,
     keyCheck,
     events,
     corruptionCount: () => corruptionCount,

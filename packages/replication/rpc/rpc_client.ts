@@ -21,7 +21,7 @@ import { WebSocketPool } from "./websocket_pool.ts";
 const MAX_CONCURRENT_CHECKS = 4;
 
 /** Sends peer RPCs over WebSockets. */
-export class PeerClient {
+export class RpcClient {
   readonly #identity: PeerIdentity;
   readonly #pools = new Map<
     string,

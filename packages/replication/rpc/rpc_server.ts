@@ -45,7 +45,7 @@ const MAX_CONCURRENT_PACED = 16;
 
 const RPC_BY_PATH = new Map(RPC_NAMES.map((name) => [rpcPath(name), name]));
 
-export interface PeerServerOptions {
+export interface RpcServerOptions {
   /** Called whenever a limit refuses a request or closes a connection. */
   onRejection?: (reason: RejectionReason) => void;
   /** Called if a handler fails unexpectedly, or a connection cannot be accepted. */
@@ -55,7 +55,7 @@ export interface PeerServerOptions {
 }
 
 /** Serves RPCs to nodes over WebSockets, and to tools over HTTP, with the same limits. */
-export class PeerServer {
+export class RpcServer {
   readonly #identity: PeerIdentity;
   readonly #handler: RpcHandler;
   readonly #server: http.Server | https.Server;
@@ -67,12 +67,12 @@ export class PeerServer {
     ]),
   );
   readonly #pacedSlots = new Semaphore(MAX_CONCURRENT_PACED);
-  readonly #options: PeerServerOptions;
+  readonly #options: RpcServerOptions;
   /** The identity of the key that each encrypted connection was opened with. */
   readonly #keyIdBySocket = new Map<Socket, string>();
   #psks: readonly Psk[];
 
-  constructor(identity: PeerIdentity, handler: RpcHandler, options: PeerServerOptions = {}) {
+  constructor(identity: PeerIdentity, handler: RpcHandler, options: RpcServerOptions = {}) {
     const limits = { ...DEFAULT_LIMITS, ...options.limits };
     this.#options = options;
     this.#connections = new ConnectionTable(limits, (reason) => options.onRejection?.(reason));

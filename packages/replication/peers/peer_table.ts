@@ -10,16 +10,19 @@ import { RemoteReplica, type RemoteReplicaOptions } from "./remote_replica.ts";
  */
 const MAX_CONCURRENT_PROBES = 4;
 
-type RpcClientOptions = RemoteReplicaOptions & Pick<LinkOptions, "transport" | "spansRegions">;
+type PeerTableOptions = RemoteReplicaOptions & Pick<LinkOptions, "transport" | "spansRegions">;
 
-/** The client side of the peer RPCs: one {@linkcode RemoteReplica} for each peer. */
-export class RpcClient {
-  readonly #options: RpcClientOptions;
+/**
+ * One {@linkcode RemoteReplica} for each peer. Their connections belong to the transport, which is
+ * `RpcClient` in a node, and a simulated network in the simulator.
+ */
+export class PeerTable {
+  readonly #options: PeerTableOptions;
   readonly #replicas = new Map<string, RemoteReplica>();
   readonly #probeSlots = new Semaphore(MAX_CONCURRENT_PROBES);
   #isClosed = false;
 
-  constructor(options: RpcClientOptions) {
+  constructor(options: PeerTableOptions) {
     this.#options = options;
   }
 

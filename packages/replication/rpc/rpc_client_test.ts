@@ -8,13 +8,13 @@ import { expect } from "chai";
 import { WebSocketServer } from "ws";
 import { patiently, until } from "../_test_utils.ts";
 import { REVISION_HEADER } from "./http.ts";
-import { PeerClient } from "./peer_client.ts";
+import { RpcClient } from "./rpc_client.ts";
 import { decodeCall, encodeReply } from "./websocket.ts";
 import { MAX_CONNECTIONS } from "./websocket_pool.ts";
 
-describe("PeerClient", () => {
+describe("RpcClient", () => {
   let server: Server;
-  let client: PeerClient;
+  let client: RpcClient;
   let address: string;
   let sockets: Socket[];
   let handle: (echo: () => void) => void;
@@ -26,7 +26,7 @@ describe("PeerClient", () => {
     server.on("connection", (socket) => sockets.push(socket));
     await once(server.listen(0, "127.0.0.1"), "listening");
     address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-    client = new PeerClient({ cluster: "dnd", id: "a", psks: [] });
+    client = new RpcClient({ cluster: "dnd", id: "a", psks: [] });
   });
 
   afterEach(() => {

@@ -9,16 +9,16 @@ import { decode, Keyring, type Psk, type RpcName, rpcPath } from "@dnd/protocol"
 import { expect } from "chai";
 import { patiently } from "../_test_utils.ts";
 import { TLS_OPTIONS } from "./http.ts";
-import { PeerClient } from "./peer_client.ts";
-import { PeerServer } from "./peer_server.ts";
+import { RpcClient } from "./rpc_client.ts";
+import { RpcServer } from "./rpc_server.ts";
 import { Connection } from "./websocket_client.ts";
 
 const IDENTITY = { cluster: "dnd", clusterId: () => "ours", id: "a", psks: [] };
 const HEADERS = { "Dnd-Cluster": "dnd", "Dnd-To": "a" };
 const HOST = "127.0.0.1";
 
-describe("PeerServer", () => {
-  let server: PeerServer;
+describe("RpcServer", () => {
+  let server: RpcServer;
   let port: number;
   let errors: unknown[];
   /** Runs during each RPC. */
@@ -32,7 +32,7 @@ describe("PeerServer", () => {
       return new Uint8Array();
     };
     const onError = (error: unknown) => errors.push(error);
-    server = new PeerServer({ ...IDENTITY, psks }, handler, { onError });
+    server = new RpcServer({ ...IDENTITY, psks }, handler, { onError });
     port = await server.listen(0, HOST);
   }
   afterEach(() => server.close());
@@ -103,8 +103,8 @@ describe("PeerServer", () => {
       });
     }
 
-    it("reports a refusal to a PeerClient as a typed error", async () => {
-      const client = new PeerClient({ ...IDENTITY, cluster: "other" });
+    it("reports a refusal to a RpcClient as a typed error", async () => {
+      const client = new RpcClient({ ...IDENTITY, cluster: "other" });
       const peer = { id: "a", address: `${HOST}:${port}`, isAlive: true };
       const sent = client.send(peer, { name: "Read", body: Buffer.of(), ...patiently() });
 
@@ -134,7 +134,7 @@ describe("PeerServer", () => {
     beforeEach(() => listen([oldKey]));
 
     async function accepts(key: Psk): Promise<boolean> {
-      const client = new PeerClient({ ...IDENTITY, psks: [key] });
+      const client = new RpcClient({ ...IDENTITY, psks: [key] });
       const responds = await client.probe(
         { id: "a", address: `${HOST}:${port}` },
         patiently().signal,
@@ -164,7 +164,7 @@ describe("PeerServer", () => {
 
     for (const side of ["server", "client"] as const) {
       it(`fails RPCs in flight only if the ${side} removes their key`, async () => {
-        const client = new PeerClient({ ...IDENTITY, psks: [oldKey] });
+        const client = new RpcClient({ ...IDENTITY, psks: [oldKey] });
         const peer = { id: "a", address: `${HOST}:${port}`, isAlive: true };
 
         // There are more RPCs than connections, so some are still queued in the client.
