@@ -3,30 +3,25 @@ import { execFileSync } from "node:child_process";
 import { existsSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import process from "node:process";
-import type { Host } from "@dnd/harness";
+import { type Host, localHost } from "@dnd/harness";
 import { createCgroup } from "./cgroup.ts";
 
 export interface Limits {
   /** Includes the page cache. */
   memoryMib: number | undefined;
-  openFiles?: number | undefined;
 }
 
 /** Returns a host for one node. With a memory limit, evicts its files from the page cache. */
 export function limitedHost(address: string, dataDir: string, limits: Limits): Host {
-  const steps: string[] = [];
-  if (limits.openFiles !== undefined) {
-    // This also sets the hard limit, to which Node.js would raise a soft one.
-    steps.push(`ulimit -n ${limits.openFiles}`);
-  }
-  if (limits.memoryMib !== undefined) {
-    const name = `dnd-bench-${process.pid}-${basename(dataDir)}`;
-    const cgroup = createMemoryCgroup(name, limits.memoryMib * 2 ** 20);
-    steps.push(`echo $$ > '${cgroup}/cgroup.procs'`);
-    evictFromPageCache(dataDir);
+  if (limits.memoryMib === undefined) {
+    return localHost(address);
   }
 
-  const script = [...steps, 'exec "$0" "$@"'].join(" && ");
+  const name = `dnd-bench-${process.pid}-${basename(dataDir)}`;
+  const cgroup = createMemoryCgroup(name, limits.memoryMib * 2 ** 20);
+  evictFromPageCache(dataDir);
+
+  const script = `echo $$ > '${cgroup}/cgroup.procs' && exec "$0" "$@"`;
   return { address, command: (program, args) => ["sh", ["-c", script, program, ...args]] };
 }
 

@@ -1,14 +1,10 @@
-// Measures what bench:service does not: the load that more nodes carry, the quarantine of a large
-// store, and a cluster with millions of tombstones. It runs real processes, on Linux. The CPU
-// quotas of `size` need root.
+// Measures the load that more nodes carry, and the cost of larger Redis collections. It runs real
+// processes, on Linux. The CPU quotas of `size` need root.
 //
 //     npx nx run bench:scale                                             all
 //     npx nx run bench:scale -- --only size --publish                    also updates the docs
 //     npx nx run bench:scale -- --only size --sizes 3,12                 on a larger machine
 //     npx nx run bench:scale -- --only size --from <file> --publish      publishes saved results
-//     npx nx run bench:scale -- --only quarantine --keys 200000          a smaller store
-//     npx nx run bench:scale -- --only tombstones --tombstones 200000    fewer tombstones
-//     npx nx run bench:scale -- --only purge                             a restart during a purge
 //     npx nx run bench:scale -- --only collections                       edits of Redis sets
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -17,31 +13,25 @@ import { Cluster, parsePositive, runProgram, select } from "@dnd/harness";
 import { describeEnvironment } from "../comparison/environment.ts";
 import { ROOT } from "../pages.ts";
 import { measureCollections } from "./collections.ts";
-import { measureQuarantine } from "./quarantine.ts";
 import { GROUP_SIZE } from "./scaling/layout.ts";
 import { measureScaling, quotaOf } from "./scaling/measure.ts";
 import { publish, renderReport, type ScalingReport } from "./scaling/report.ts";
-import { measurePurge, measureTombstones } from "./tombstones.ts";
 
 await runProgram(async () => {
   const { values: flags } = parseArgs({
     options: {
-      keys: { type: "string", default: "5000000" },
       sizes: { type: "string", default: "3,6,9" },
       rounds: { type: "string", default: "3" },
       seconds: { type: "string", default: "120" },
       "warm-up": { type: "string", default: "10000" },
       "auto-batch": { type: "boolean", default: false },
       from: { type: "string" },
-      tombstones: { type: "string", default: "2000000" },
       only: { type: "string" },
       publish: { type: "boolean", default: false },
     },
   });
 
   const parseCount = (flag: string, text: string) => Math.ceil(parsePositive(flag, text));
-  const keyCount = parseCount("--keys", flags.keys);
-  const tombstoneCount = parseCount("--tombstones", flags.tombstones);
   const settings = {
     sizes: flags.sizes.split(",").map((size) => parseCount("--sizes", size)),
     rounds: parseCount("--rounds", flags.rounds),
@@ -86,23 +76,14 @@ await runProgram(async () => {
     }
   }
 
-  async function onNewCluster(measure: (cluster: Cluster) => Promise<void>): Promise<void> {
+  async function reportCollections(): Promise<void> {
     await using cluster = new Cluster(options);
-    await measure(cluster);
+    await measureCollections(cluster);
   }
 
   const benchmarks = [
     { name: "size", run: reportScaling },
-    {
-      name: "quarantine",
-      run: () => onNewCluster((cluster) => measureQuarantine(cluster, keyCount)),
-    },
-    {
-      name: "tombstones",
-      run: () => onNewCluster((cluster) => measureTombstones(cluster, tombstoneCount)),
-    },
-    { name: "purge", run: () => onNewCluster((cluster) => measurePurge(cluster, tombstoneCount)) },
-    { name: "collections", run: () => onNewCluster(measureCollections) },
+    { name: "collections", run: reportCollections },
   ];
   for (const { run } of select(benchmarks, flags.only)) {
     await run();

@@ -4,24 +4,15 @@ import { sample } from "@dnd/harness";
 import type { Send } from "./checked_commands.ts";
 import { zipfianIndex } from "./data_set.ts";
 import { type Life, limiter, lock, revisit, session } from "./lives.ts";
-import { pageViews } from "./page_views.ts";
 
 const REVISIT_SHARE = 0.05;
 const MAX_ENDED_KEYS = 100_000;
 
-interface Population {
-  /** The kinds of life, each as often as it is likely. */
-  lives: (() => Life)[];
-  pickUser: () => number;
-}
+/** The kinds of life, each as often as it is likely. */
+const LIVES = [session, session, session, session, session, limiter, limiter, limiter, lock];
 
-/** Popular users keep their sessions alive, and those of the others expire. */
-export const MIXED_USERS: Population = {
-  lives: [session, session, session, session, session, limiter, limiter, limiter, lock],
-  pickUser: () => zipfianIndex(50_000),
-};
-
-export const WEBSITE_USERS: Population = { lives: [pageViews], pickUser: () => randomInt(1000) };
+/** Users have a Zipfian popularity, so some keep their sessions alive, and the others' expire. */
+const USER_COUNT = 50_000;
 
 interface Step {
   user: string;
@@ -36,11 +27,6 @@ export class Churn {
   readonly #ready: Step[] = [];
   /** A sample of the keys that must stay absent. */
   readonly #endedKeys: string[] = [];
-  readonly #population: Population;
-
-  constructor(population: Population) {
-    this.#population = population;
-  }
 
   /** Sends one command. Throws a `WrongReplyError`, or the error of `send`. */
   async step(send: Send): Promise<void> {
@@ -56,10 +42,9 @@ export class Churn {
 
   /** If two visits of a user overlap, the second begins a new life, and one is left to expire. */
   #beginVisit(): void {
-    const { lives, pickUser } = this.#population;
     const isRevisit = this.#endedKeys.length > 0 && Math.random() < REVISIT_SHARE;
-    const begin = isRevisit ? () => revisit(sample(this.#endedKeys)) : sample(lives);
-    const user = `${begin.name} ${pickUser()}`;
+    const begin = isRevisit ? () => revisit(sample(this.#endedKeys)) : sample(LIVES);
+    const user = `${begin.name} ${zipfianIndex(USER_COUNT)}`;
     const life = this.#idle.get(user) ?? begin();
 
     this.#idle.delete(user);

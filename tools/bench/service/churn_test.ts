@@ -1,7 +1,7 @@
 import FakeTimers from "@sinonjs/fake-timers";
 import { expect } from "chai";
 import type { Send } from "./checked_commands.ts";
-import { Churn, MIXED_USERS } from "./churn.ts";
+import { Churn } from "./churn.ts";
 import { TOMBSTONES_PER_COMMAND } from "./options.ts";
 import { CHURN_SHARE } from "./workload.ts";
 
@@ -53,7 +53,7 @@ async function run(ignored?: string) {
     }
   };
 
-  const churn = new Churn(MIXED_USERS);
+  const churn = new Churn();
   const problems = new Set<string>();
   const clock = FakeTimers.install({ toFake: ["Date"] });
   for (let step = 0; step < STEP_COUNT; step++) {

@@ -16,7 +16,6 @@ export interface DeploymentOptions extends Limits {
   keys: number;
   workload: keyof typeof WORKLOADS;
   checkout?: string;
-  renewalSlack?: string;
   cacheSize?: string;
 }
 
@@ -53,7 +52,6 @@ export class Deployment {
     this.manifest = loadManifest(this.#manifestPath, options);
 
     const settings = {
-      "redis-renewal-slack": options.renewalSlack,
       "cache-size": options.cacheSize,
     };
     const flags = Object.entries(settings)

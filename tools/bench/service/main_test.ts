@@ -73,8 +73,8 @@ describe("bench:service", function () {
     expect(samples).to.include(JSON.stringify(levels.at(-1)));
   });
 
-  it("measures a curve of page views, which can be published", async () => {
-    await run("--workload=sessions", "--renewal-slack=1m", "--phases=curve", "--curve-rates=7,20");
+  it("measures a load curve, which can be published", async () => {
+    await run("--phases=curve", "--curve-rates=7,20");
 
     const page = join(directory, "benchmarks.md");
     await copyFile(join(ROOT, "packages/docs/benchmarks.md"), page);

@@ -13,12 +13,10 @@ export type Options = ReturnType<typeof parseOptions>;
 const USAGE = `npx nx run bench:service -- --memory-mib 1024 --phases steady,restart
 
 --workload realistic  sessions, limiters and locks that come and go, beside the permanent keys;
-                      "uniform": only permanent keys, of 1 kB and equally popular;
-                      or "sessions": the page views of express-session, each of two commands
+                      or "uniform": only permanent keys, of 1 kB and equally popular
 --mix mixed           the commands on permanent keys: 60% GET, 20% SET, 10% EXPIRE and 10% INCR;
                       or "reads": 95% GET and 5% SET
 --cache-size <size>   the nodes' --cache-size; the curve then runs without etcd
---renewal-slack <d>   the nodes' --redis-renewal-slack, such as 1m
 --tombstone-hours 2   each run first adds the tombstones of this many past hours
 --tombstones <n>      their number; default: what the workload leaves at --rate
 --keys 2000000        permanent keys; a smaller fill in the directory is grown
@@ -45,7 +43,6 @@ const USAGE = `npx nx run bench:service -- --memory-mib 1024 --phases steady,res
 --data-dir <path>     the data and logs, which are kept; default: in the temporary directory
 --checkout <path>     the nodes run the build of another checkout
 --memory-mib <n>      a cgroup for each node, which needs root; the Helm chart allows 1024
---open-files <n>      "ulimit -n" for each node
 --report <file>       default: .reports/service/<time>.json, see "report.ts";
                       samples are appended to <file>.samples as JSON lines, see "samples.ts"
 --publish <files>     runs nothing, and writes the curves of these reports into packages/docs`;
@@ -65,7 +62,6 @@ export function parseOptions() {
       "curve-rates": { ...text, default: CURVE_RATES },
       mix: text,
       "cache-size": text,
-      "renewal-slack": text,
       nodes: text,
       phases: text,
       "steady-seconds": text,
@@ -73,7 +69,6 @@ export function parseOptions() {
       "expiring-keys": text,
       "data-dir": text,
       "memory-mib": text,
-      "open-files": text,
       report: text,
       publish: text,
       help: { type: "boolean" },
@@ -98,10 +93,8 @@ export function parseOptions() {
   }
 
   const { workload = "realistic" } = values;
-  if (workload !== "realistic" && workload !== "uniform" && workload !== "sessions") {
-    throw new RangeError(
-      `There is no --workload ${workload}: choose realistic, uniform or sessions`,
-    );
+  if (workload !== "realistic" && workload !== "uniform") {
+    throw new RangeError(`There is no --workload ${workload}: choose realistic or uniform`);
   }
 
   const { mix = "mixed" } = values;
@@ -128,7 +121,6 @@ export function parseOptions() {
       .split(",")
       .map((each) => parsePositive("--curve-rates", each))
       .sort((a, b) => a - b),
-    renewalSlack: values["renewal-slack"],
     cacheSize: values["cache-size"],
     workload,
     mix,
@@ -145,7 +137,6 @@ export function parseOptions() {
       values["data-dir"] ?? join(tmpdir(), `dnd-bench-service-${workload}-${nodes}`),
     ),
     memoryMib: integer("memory-mib"),
-    openFiles: integer("open-files"),
     publish: values.publish?.split(","),
     report: values.report ?? `.reports/service/${timestamp}.json`,
   } as const;

@@ -1,8 +1,8 @@
-// Chooses the commands. The uniform workload uses the permanent keys of the data set, the sessions
-// workload uses keys that come and go beside them, and the realistic one uses both.
+// Chooses the commands. The uniform workload uses only the permanent keys of the data set, and the
+// realistic one also uses keys that come and go beside them.
 import { randomInt } from "node:crypto";
 import { CheckedCommands, type Send } from "./checked_commands.ts";
-import { Churn, MIXED_USERS, WEBSITE_USERS } from "./churn.ts";
+import { Churn } from "./churn.ts";
 import {
   countCounters,
   DATABASES,
@@ -32,15 +32,13 @@ const MIXES = {
 
 export const CHURN_SHARE = 0.7;
 
-const UNIFORM_KEYS = {
-  pickIndex: (count: number) => randomInt(count),
-  valueBytes: () => VALUE_BYTES,
-};
-
 export const WORKLOADS = {
   realistic: { churnShare: CHURN_SHARE, pickIndex: zipfianIndex, valueBytes: randomValueBytes },
-  uniform: { churnShare: 0, ...UNIFORM_KEYS },
-  sessions: { churnShare: 1, ...UNIFORM_KEYS },
+  uniform: {
+    churnShare: 0,
+    pickIndex: (count: number) => randomInt(count),
+    valueBytes: () => VALUE_BYTES,
+  },
 };
 
 /** Sends one command, and checks its reply. */
@@ -49,7 +47,7 @@ export type Workload = (sendTo: (database: number) => Send) => Promise<void>;
 export function createWorkload({ workload, mix, keys }: Options): Workload {
   const { churnShare, pickIndex, valueBytes } = WORKLOADS[workload];
   const commands = new CheckedCommands();
-  const churn = new Churn(workload === "sessions" ? WEBSITE_USERS : MIXED_USERS);
+  const churn = new Churn();
   let sentCount = 0;
 
   return (sendTo) => {
