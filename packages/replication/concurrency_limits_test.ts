@@ -1,3 +1,4 @@
+import { DndError } from "@dnd/api";
 import { sleep } from "@dnd/async";
 import { expect } from "chai";
 import { failureOf, patiently } from "./_test_utils.ts";
@@ -105,7 +106,7 @@ describe("ConcurrencyLimits", () => {
   });
 
   it("lets the caller drop an operation that has waited, and frees its share", async () => {
-    const refusal = new Error("The client has gone");
+    const refusal = new DndError("overloaded", "The client has gone");
     const checkStart = () => {
       throw refusal;
     };

@@ -203,11 +203,7 @@ for (const w of [undefined, "one", "quorum"] as const) {
         ),
       );
 
-      // At the level one, a change that has not been sent falls back.
-      expect(await Promise.all(outcomes)).to.deep.equal([
-        "unknown",
-        w === "one" ? "ok" : "not-applied",
-      ]);
+      expect(await Promise.all(outcomes)).to.deep.equal(["unknown", "not-applied"]);
     });
 
     it("does not report a key as absent without an in-sync replica", async () => {
@@ -224,18 +220,14 @@ for (const w of [undefined, "one", "quorum"] as const) {
       expect(await failureOf(modify(outsider, inspect))).to.include({ outcome: "not-applied" });
     });
 
-    it(`${w === "one" ? "works" : "fails without effect"} with one node of three`, async () => {
+    it("fails without effect with one node of three", async () => {
       await modify(third, increment);
       await stored();
       await cluster.stop(preferred);
       await cluster.stop(second);
 
-      if (w === "one") {
-        expect(await modify(third, increment)).to.equal(2);
-      } else {
-        const failure = await failureOf(modify(third, inspect));
-        expect(failure).to.include({ code: "quorum-unavailable", outcome: "not-applied" });
-      }
+      const failure = await failureOf(modify(third, increment));
+      expect(failure).to.include({ code: "quorum-unavailable", outcome: "not-applied" });
     });
   });
 }

@@ -82,14 +82,17 @@ describe("Admission", () => {
     expect(await submit(work, { ...READ, isAbandoned: () => hasGone })).to.equal("queue-timeout");
   });
 
-  it("absorbs a burst, and starts its requests in order", async () => {
+  it("absorbs a burst of operations, and starts them in order over several time slices", async () => {
     const { submit } = createAdmission();
-
     const started: number[] = [];
-    const indexes = Array.from({ length: 1000 }, (_, index) => index);
+    const start = async (index: number) => {
+      blockEventLoop(index % 100 === 0 ? 15 : 0);
+      started.push(index);
+    };
 
+    const indexes = Array.from({ length: 1000 }, (_, index) => index);
     const results = await Promise.all(
-      indexes.map((index) => submit(() => Promise.resolve(void started.push(index)), { slots: 1 })),
+      indexes.map((index) => submit(() => start(index), { ...READ, slots: 1 })),
     );
 
     expect(new Set(results)).to.deep.equal(new Set(["done"]));
