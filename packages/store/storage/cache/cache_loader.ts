@@ -109,6 +109,7 @@ export class CacheLoader {
     } finally {
       this.#cache.endScan(isComplete ? partition : undefined);
     }
+    await Promise.all(scan.damagedKeys.map(this.#options.repairKey));
   }
 
   /** Returns whether the cache has received every header of the partition. */
@@ -144,19 +145,18 @@ export class CacheLoader {
     while (cache.hasRoomForValues && scannedBytes < MAX_SCANNED_FACTOR * cache.maxBytes) {
       // Each page is read afresh, so only the commits during that read can be newer than it.
       const scan = cache.beginScan();
-      let damagedKeys: string[];
       try {
         const page = await pages.next();
         if (page.done === true) {
           return;
         }
-        damagedKeys = cache.addScannedValues(scan, page.value);
+        cache.addScannedValues(scan, page.value);
         scannedBytes += page.value.reduce((sum, { value }) => sum + (value?.length ?? 0), 0);
       } finally {
         cache.endScan();
       }
 
-      await Promise.all(damagedKeys.map(this.#options.repairKey));
+      await Promise.all(scan.damagedKeys.map(this.#options.repairKey));
       yield;
     }
   }

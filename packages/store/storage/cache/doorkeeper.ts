@@ -1,4 +1,5 @@
 import { crc32 } from "node:zlib";
+import { tryAllocate } from "./try_allocate.ts";
 
 /**
  * Remembers the keys that were read recently, in a fixed space. It lets a full cache admit only
@@ -19,7 +20,11 @@ export class Doorkeeper {
 
   /** Records a read, and returns whether the key has had another one recently. */
   recordRead(key: string): boolean {
-    this.#hashes ??= new Uint32Array(this.#slotCount);
+    this.#hashes ??= tryAllocate(() => new Uint32Array(this.#slotCount));
+    if (this.#hashes === undefined) {
+      return false;
+    }
+
     const hash = crc32(key);
     const slot = hash % this.#slotCount;
     const isRepeated = this.#hashes[slot] === hash;

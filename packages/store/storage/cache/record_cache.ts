@@ -70,6 +70,8 @@ export interface CacheStats {
 export interface Scan {
   /** Kept outside the items, or an eviction would let an old row in. */
   readonly changedKeys: Set<string>;
+  /** The keys whose index row and value row disagree. The caller repairs them. */
+  readonly damagedKeys: string[];
 }
 
 interface PendingChange {
@@ -224,7 +226,7 @@ export class RecordCache implements CacheStats {
     if (partition !== undefined) {
       this.#partitions[partition] = "loading";
     }
-    this.#scan = { changedKeys: new Set(this.#pending.keys()) };
+    this.#scan = { changedKeys: new Set(this.#pending.keys()), damagedKeys: [] };
     return this.#scan;
   }
 
@@ -234,20 +236,22 @@ export class RecordCache implements CacheStats {
       if (this.#partitions[partition] !== "loading" || this.#items.usage.isFullOfHeaders) {
         return false;
       }
-      if (!scan.changedKeys.has(header.key)) {
-        this.#addHeader(header.key, header);
+      if (!scan.changedKeys.has(header.key) && !this.#addHeader(header.key, header)) {
+        scan.damagedKeys.push(header.key);
       }
     }
     return true;
   }
 
-  /** Adds a page of values while there is room. Returns the keys whose rows are damaged. */
-  addScannedValues(scan: Scan, entries: readonly Entry[]): string[] {
+  /** Adds a page of values while there is room. */
+  addScannedValues(scan: Scan, entries: readonly Entry[]): void {
     const isWanted = ({ key }: Entry) =>
       scan === this.#scan && !scan.changedKeys.has(key) && this.hasRoomForValues;
-    return entries
-      .filter((entry) => isWanted(entry) && !this.#addValue(entry))
-      .map(({ key }) => key);
+    for (const entry of entries) {
+      if (isWanted(entry) && !this.#addValue(entry)) {
+        scan.damagedKeys.push(entry.key);
+      }
+    }
   }
 
   /** @param loadedPartition the partition whose whole index the scan has added, if it has */

@@ -115,6 +115,15 @@ describe("RecordCache", () => {
     });
   });
 
+  it("reports a scanned index row that does not list a cached value", () => {
+    read(NEW);
+    const scan = cache.beginScan(PARTITION);
+
+    cache.addScannedHeaders(scan, PARTITION, [headerOf(tombstoneOf(OLD))]);
+
+    expect(scan.damagedKeys).to.deep.equal(["k"]);
+  });
+
   describe("with a complete partition", () => {
     it("knows that a key is absent, unless the index is in doubt", () => {
       load([]);
@@ -189,7 +198,8 @@ describe("RecordCache", () => {
     it("neither adds nor reports a value that a commit has replaced, or from before a clear", () => {
       const scan = cache.beginScan();
       write("k", NEW);
-      expect(cache.addScannedValues(scan, [OLD])).to.deep.equal([]);
+      cache.addScannedValues(scan, [OLD]);
+      expect(scan.damagedKeys).to.deep.equal([]);
 
       const abandoned = cache.beginScan();
       cache.clear();
@@ -209,7 +219,9 @@ describe("RecordCache", () => {
         load(indexed);
 
         expect(cache.trackRead("k", "entry")({ record: OLD })).to.equal(false);
-        expect(cache.addScannedValues(cache.beginScan(), [OLD])).to.deep.equal(["k"]);
+        const scan = cache.beginScan();
+        cache.addScannedValues(scan, [OLD]);
+        expect(scan.damagedKeys).to.deep.equal(["k"]);
         expect(cache.get("k", "entry")?.record?.value).to.equal(undefined);
       });
 
