@@ -8,7 +8,8 @@
 //   - The operation ends early, between two transactions, if a script has to wait or if the steps
 //     have held the event loop for long. The remaining steps become another operation.
 //   - If the store is always writable, only steps that need the same kind of operation are
-//     composed. A SET and a GET would otherwise become a change, which needs a majority.
+//     composed. A SET and a GET would otherwise become a change, which needs a majority. Reads may
+//     join a change that is needed anyway, because they can be repeated if it fails.
 //   - A command on whole databases is a barrier. It waits for all earlier commands, and all later
 //     ones wait for it.
 import { DndError } from "@dnd/api";
@@ -181,26 +182,45 @@ async function getUnloaded(
   return header && new Unloaded(header);
 }
 
-/** Settles every step. After a failure of the store, the remaining steps fail with it. */
+/**
+ * Settles every step. After a failure of the store, the remaining steps fail with it, except those
+ * that do not need the majority that a change may have lacked.
+ */
 async function runBatch(
   keyspace: Keyspace,
   key: string,
   steps: Submitted[],
   signal: AbortSignal,
 ): Promise<void> {
-  try {
-    while (steps.length > 0) {
+  while (steps.length > 0) {
+    const composed = keyspace.isAlwaysWritable === true ? takeSameKind(steps) : steps;
+    try {
       for (const { step } of transactionAt(steps, 0)) {
         if (step.gate !== undefined) {
           await step.gate.wait();
         }
       }
-      const replies = await runSteps(keyspace, key, takeComposable(keyspace, steps), signal);
+      const replies = await runSteps(keyspace, key, composed, signal);
       replies.forEach((reply, index) => steps[index]?.resolve(reply));
       steps = steps.slice(replies.length);
+    } catch (error) {
+      const mayContinue = keyspace.isAlwaysWritable === true && kindOf(composed) === "modify";
+      const fails = (transaction: Submitted[]) => !mayContinue || kindOf(transaction) === "modify";
+      const transactions = [...transactionsOf(steps)];
+      transactions
+        .filter(fails)
+        .flat()
+        .forEach(({ reject }) => reject(error));
+      steps = transactions.filter((transaction) => !fails(transaction)).flat();
     }
-  } catch (error) {
-    steps.forEach(({ reject }) => reject(error));
+  }
+}
+
+function* transactionsOf(steps: readonly Submitted[]): Generator<Submitted[]> {
+  for (let start = 0; start < steps.length;) {
+    const transaction = transactionAt(steps, start);
+    start += transaction.length;
+    yield transaction;
   }
 }
 
@@ -219,17 +239,13 @@ function kindOf(steps: readonly Submitted[]): Step["kind"] {
   return steps.every(({ step }) => step.kind === kind) ? kind : "modify";
 }
 
-/** Returns the first steps that may share one operation. They are always whole transactions. */
-function takeComposable(keyspace: Keyspace, steps: Submitted[]): Submitted[] {
-  if (keyspace.isAlwaysWritable !== true) {
-    return steps;
-  }
-
-  const kind = kindOf(transactionAt(steps, 0));
+/** Returns the first transactions that are of one kind. Reads may also follow a change. */
+function takeSameKind(steps: Submitted[]): Submitted[] {
+  const firstKind = kindOf(transactionAt(steps, 0));
   let end = 0;
-  while (end < steps.length) {
-    const transaction = transactionAt(steps, end);
-    if (kindOf(transaction) !== kind) {
+  for (const transaction of transactionsOf(steps)) {
+    const kind = kindOf(transaction);
+    if (kind !== firstKind && !(firstKind === "modify" && kind === "read")) {
       break;
     }
     end += transaction.length;

@@ -131,10 +131,10 @@ describe("Scheduler", () => {
       });
     });
 
-    it("combines updates with each other, but not with the commands around them", async () => {
-      const { operations } = await run("SET k 1", "INCR k", "INCR k", "GET k");
+    it("combines updates with each other and with later reads, but with no SET", async () => {
+      const { operations } = await run("SET k 1", "INCR k", "PTTL k", "INCR k", "SET k 1", "GET k");
 
-      expect(operations).to.deep.equal(["put", "modify", "get"]);
+      expect(operations).to.deep.equal(["put", "modify", "put", "get"]);
     });
 
     it("keeps a transaction atomic on its key", async () => {

@@ -71,7 +71,7 @@ export function isQuorum(
  * All replicas together intersect every other quorum, and a write is on as many disks as usual. One
  * of them must be in sync, or none may have the earlier writes.
  */
-export function isKeyQuorum(
+function isKeyQuorum(
   responses: ReadonlyMap<string, ReplicaResponse>,
   replicaIds: readonly string[],
   required: number,

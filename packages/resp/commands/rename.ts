@@ -1,7 +1,7 @@
 // RENAME, as a copy and a delete. The source is deleted only after the copy is durable, and only if
 // it is still the version that was copied. A failure or a race can therefore leave the value under
 // both keys, but never under neither.
-import type { Keyspace } from "../host.ts";
+import type { Keyspace, StoredValue } from "../host.ts";
 import { OK, type Reply, ReplyError } from "../reply.ts";
 import { toKey } from "./arguments.ts";
 import type { Command } from "./command.ts";
@@ -23,14 +23,7 @@ async function rename(
     return OK;
   }
 
-  await keyspace.modify(
-    destination,
-    (_, now) => ({
-      next: withExpiry(copied, copied.expiresAt, now),
-      result: undefined,
-    }),
-    { likelyEffect: "write", inputBytes: copied.value.length },
-  );
+  await copyTo(keyspace, destination, copied);
   onWrite();
 
   // If another client has written the source since the copy, deleting it would lose that write.
@@ -42,6 +35,18 @@ async function rename(
       return { next: isRewritten ? undefined : null, result: OK };
     },
     { likelyEffect: "write" },
+  );
+}
+
+/** Resolves once a majority has the copy, which a plain `put` on some stores does not ensure. */
+function copyTo(keyspace: Keyspace, destination: string, copied: StoredValue): Promise<void> {
+  if (keyspace.isAlwaysWritable !== true) {
+    return keyspace.put(destination, copied);
+  }
+  return keyspace.modify(
+    destination,
+    (_, now) => ({ next: withExpiry(copied, copied.expiresAt, now), result: undefined }),
+    { likelyEffect: "write", inputBytes: copied.value.length },
   );
 }
 

@@ -84,8 +84,8 @@ export const writeConsistencyParam = consistencyLevel
   .optional()
   .describe(
     "Write consistency level: how many replicas must persist the write. Default: one, or a " +
-      "majority for an update, which depends on the current value. With an explicit one, an " +
-      "update also works without a majority, but may then be lost",
+      "majority for an update, which depends on the current value. An update needs a " +
+      "majority at every level",
   );
 
 export const readConsistencyParam = consistencyLevel

@@ -90,7 +90,7 @@ describe("A Redis port at the level one, without a majority", function () {
   before(async () => (directory = await mkdtemp(join(tmpdir(), "dnd-keyspace-"))));
   after(() => rm(directory, { recursive: true, force: true }));
 
-  it("serves a pipeline of SET, GET and DEL, and refuses an update", async () => {
+  it("serves a pipeline of SET, GET and DEL, and refuses the updates between them", async () => {
     const options = { profile: "local", redisConsistency: "one" } as const;
     const { node, connect } = await startNode({ ...options, dataDir: join(directory, "node") });
     const seeds = [node.gossipAddress];
@@ -103,11 +103,13 @@ describe("A Redis port at the level one, without a majority", function () {
     await peer.node.close();
     const client = connect();
 
-    await client.write(["SET k 1", "GET k", "DEL k", "INCR k", "QUIT", ""].join("\r\n"));
+    const commands = ["SET k 1", "GET k", "INCR k", "GET k", "SET k 5", "INCR k", "DEL k", "QUIT"];
+    await client.write(`${commands.join("\r\n")}\r\n`);
 
-    const [set, get, del, increment] = await client.readAll();
-    expect([set, get, del]).to.deep.equal(["+OK", "1", ":1"]);
-    expect(increment).to.include("No quorum");
+    const replies = (await client.readAll()).map((reply) =>
+      String(reply).includes("No quorum") ? "refused" : reply,
+    );
+    expect(replies).to.deep.equal(["+OK", "1", "refused", "1", "+OK", "refused", ":1", "+OK"]);
   });
 });
 
