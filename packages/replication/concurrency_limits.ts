@@ -5,7 +5,7 @@
 // those that need it:
 //
 //     reads and unconditional writes    by the replicas that they wait for, and by size
-//     rounds of atomic updates          by size
+//     rounds of atomic updates          by size, because every round waits for a majority
 //
 // A round takes one share for all its updates. Those that wait for their key hold none, so a hot
 // key delays no other key.
@@ -89,24 +89,17 @@ export class ConcurrencyLimits {
 
   /** Whether an operation would join a queue that is both long and slow. */
   isOverloaded(operation: OperationClass): boolean {
-    return (
-      this.#bulkheadOf(operation)?.isOverloaded(BURST_BYTES) === true ||
-      (operation.kind === "update" && this.#roundsOf(operation.bytes).isOverloaded(BURST_BYTES))
-    );
+    return this.#bulkheadOf(operation).isOverloaded(BURST_BYTES);
   }
 
   /**
-   * Runs an operation once it has its share.
+   * Runs a read or an unconditional write once it has its share.
    *
    * @throws {DndError} `timeout` if the signal aborts first; the error of `checkStart`
    */
   run<T>(operation: OperationClass, work: () => Promise<T>, options: StartOptions): Promise<T> {
-    const bulkhead = this.#bulkheadOf(operation);
-    if (bulkhead === undefined) {
-      return work();
-    }
     const share = Math.max(operation.bytes, operation.kind === "write" ? MIN_BYTES : READ_BYTES);
-    return runIn(bulkhead, share, work, options);
+    return runIn(this.#bulkheadOf(operation), share, work, options);
   }
 
   /** Shrinks the share of a running read while it waits for a replica to send a large value. */
@@ -146,13 +139,11 @@ export class ConcurrencyLimits {
     return runIn(bulkhead, Math.max(share, READ_BYTES), round, { signal });
   }
 
-  /** An update needs a share of its own only if it waits for more replicas than its round does. */
-  #bulkheadOf({ kind, level = "one", bytes }: OperationClass): Semaphore | undefined {
-    const awaited = awaitedReplicas(level);
-    if (kind === "update" && awaited !== "all") {
-      return undefined;
+  #bulkheadOf({ kind, level = "one", bytes }: OperationClass): Semaphore {
+    if (kind === "update") {
+      return this.#roundsOf(bytes);
     }
-    return (bytes > MEDIUM_VALUE_BYTES ? this.#large : this.#small)[awaited];
+    return (bytes > MEDIUM_VALUE_BYTES ? this.#large : this.#small)[awaitedReplicas(level)];
   }
 
   #roundsOf(bytes: number): Semaphore {
@@ -179,7 +170,11 @@ async function runIn<T>(
 ): Promise<T> {
   const hasToWait = !bulkhead.tryAcquire(share);
   if (hasToWait) {
-    await acquire(bulkhead, share, signal);
+    await acquire(bulkhead, share, signal).catch((timeout: unknown) => {
+      // Prefer the caller's refusal, which tells its client to retry instead of waiting longer.
+      checkStart?.();
+      throw timeout;
+    });
   }
 
   try {

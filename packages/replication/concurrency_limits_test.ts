@@ -55,11 +55,6 @@ describe("ConcurrencyLimits", () => {
     expect(await countStarted(1, read("quorum"))).to.equal(1);
   });
 
-  it("takes no share for updates that wait for their key, unless they need all replicas", async () => {
-    expect(await countStarted(500, update("quorum"))).to.equal(500);
-    expect(await countStarted(500, update("all"))).to.equal(128);
-  });
-
   for (const [what, size] of Object.entries({
     input: round({ inputBytes: [MIB] }),
     "current value": round({ valueBytes: MIB }),

@@ -54,7 +54,7 @@ const RATE_WINDOW_MS = 5_000;
 type CoordinatorContext = NodeContext & { readonly updates: UpdateQueue };
 
 interface CoordinateOptions extends Pick<ExecuteOptions, "signal" | "checkStart"> {
-  /** Absent unless the request is for a single key. */
+  /** Absent for a request for many keys, and for an update, whose round takes the share. */
   operationClass?: OperationClass;
   /** The partition that the request writes to. Absent for a read. */
   writesTo?: number;
@@ -146,13 +146,16 @@ export class RequestCoordinator {
 
     type UnconditionalWrite = WriteOperation & { op: OperationWith<{ kind: "write" }> };
     const writes = run as readonly WriteOperation[];
-    const results = await this.#coordinate(
-      (signal) =>
-        kind === "write"
-          ? write(context, key, writes as UnconditionalWrite[], { w, signal })
-          : update(context, key, writes, { w, maxValueBytes, signal, checkStart }),
-      { signal, operationClass, checkStart, writesTo: partitionOf(key) },
-    );
+    const writesTo = partitionOf(key);
+    const results = await (kind === "write"
+      ? this.#coordinate(
+          (signal) => write(context, key, writes as UnconditionalWrite[], { w, signal }),
+          { signal, operationClass, checkStart, writesTo },
+        )
+      : this.#coordinate(
+          (signal) => update(context, key, writes, { w, maxValueBytes, signal, checkStart }),
+          { signal, writesTo },
+        ));
     return results as PromiseSettledResult<ResultOf<T>>[];
   }
 

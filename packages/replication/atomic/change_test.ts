@@ -188,6 +188,20 @@ for (const w of [undefined, "one", "quorum"] as const) {
       expect(textOf(await stored())).to.equal(String(counts.length));
     });
 
+    it("holds up no other key while many updates wait for theirs, even at all", async () => {
+      cluster.network.intercept = ({ name }) => (name === "Paxos" ? blackhole() : undefined);
+      const controller = new AbortController();
+      const { coordinator } = second.replicator;
+      const waiting = oneTo(500).map(() =>
+        coordinator.execute({ op: "increment", key: KEY }, { w: "all", signal: controller.signal }),
+      );
+
+      await coordinator.execute({ op: "get", key: "other" }, { r: "all", ...briefly() });
+
+      controller.abort();
+      await Promise.allSettled(waiting);
+    });
+
     it("reports an unknown outcome only for a change that has been sent", async () => {
       let paxosCount = 0;
       cluster.network.intercept = ({ name }) => {

@@ -25,6 +25,9 @@ import type { PendingUpdate, CommandResult, Decided } from "./evaluate.ts";
 import { propose } from "./proposer.ts";
 import { tryReadOnly } from "./read_only_update.ts";
 
+/** More than a server buffers for all its clients, so that only an embedded caller can reach it. */
+const MAX_QUEUED_BYTES = 256 * 1024 * 1024;
+
 /** The result of one update, and the commit that it was part of. */
 export interface CommittedResult extends CommandResult {
   committed: Entry;
@@ -99,6 +102,7 @@ export class UpdateQueue {
     const enqueue = batched((commands: QueuedCommand[]) => this.#runBatch(key, commands), {
       name: "the queue of the key",
       sizeOf: ({ request }) => request.inputBytes ?? 0,
+      maxQueuedBytes: MAX_QUEUED_BYTES,
     });
     const queue: KeyQueue = { enqueue, pendingCount: 0 };
     this.#queues.set(key, queue);

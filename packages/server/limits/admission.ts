@@ -37,7 +37,7 @@ export const LARGE_REQUEST_BYTES = 256 * 1024;
 /** A queue is overloaded only once its waiting requests need this many slots. */
 const BURST_SLOTS = 8 * SLOTS_PER_QUEUE;
 
-/** A request that has not started after this long, or after half of a longer timeout, fails. */
+/** A request that has waited this long, or half of a longer timeout, is no longer started. */
 const MAX_DELAY_MS = 5_000;
 
 /** After this long, no more requests are started until the event loop has polled for I/O. */
@@ -74,6 +74,8 @@ export interface AdmissionRequest {
   requestClass: RequestClass;
   /** Default: that of its class. An operation on a key counts its slots only while it waits. */
   slots?: number | undefined;
+  /** Whether its client is slowed down instead of shed. Such a backlog must not shed others. */
+  hasBackpressure?: boolean;
   /** The time until the request's deadline. */
   timeoutMs: number;
   /** Whether the client has gone, in which case the request is dropped. */
@@ -101,7 +103,10 @@ export class Admission {
     // Without any capacity, these let one operation at a time wait for a time slice.
     small: new Semaphore(0),
     large: new Semaphore(0),
+    backpressured: new Semaphore(0),
   };
+  /** The queues take turns in waiting for a time slice, or a busy one would use them all. */
+  readonly #turn = new Semaphore(1);
   #sliceStartedAt: number | undefined;
   #acceptPause: Promise<void> | undefined;
   #hasJustAccepted = false;
@@ -142,7 +147,8 @@ export class Admission {
       }
     };
 
-    const queue = this.#queueOf(requestClass);
+    const hasOwnQueue = request.hasBackpressure === true && !holdsSlots;
+    const queue = hasOwnQueue ? this.#queues.backpressured : this.#queueOf(requestClass);
     const hasSlots = queue.tryAcquire(slots);
     if (!hasSlots) {
       // The queue for a time slice always moves, so it needs no timer.
@@ -153,9 +159,7 @@ export class Admission {
 
     try {
       if (!hasSlots || this.#isLoopBusy) {
-        while (this.#isLoopBusy) {
-          await (this.#acceptPause ?? nextIteration());
-        }
+        await this.#turn.run(() => this.#awaitTimeSlice());
         checkStart();
       }
 
@@ -185,6 +189,12 @@ export class Admission {
       await nextIteration();
     }
     this.#acceptPause = undefined;
+  }
+
+  async #awaitTimeSlice(): Promise<void> {
+    while (this.#isLoopBusy) {
+      await (this.#acceptPause ?? nextIteration());
+    }
   }
 
   get #isLoopBusy(): boolean {

@@ -123,6 +123,29 @@ describe("Admission", () => {
     expect(events.slice(0, 3)).to.deep.equal(["start", "iteration", "start"]);
   });
 
+  it("neither starves nor sheds other requests during a backlog with backpressure", async () => {
+    const { submit, admission } = createAdmission();
+    const startSlowly = async () => blockEventLoop(1);
+    const backlog = Array.from({ length: 2000 }, () =>
+      admission.run(startSlowly, {
+        ...READ,
+        hasBackpressure: true,
+        timeoutMs: 600_000,
+        isAbandoned: () => false,
+      }),
+    );
+    await setTimeout(150);
+
+    const classes = ["cluster", "list", classOf("write", {}, 2 ** 20), READ.requestClass] as const;
+    const results = await Promise.all(
+      classes.map((requestClass) => submit(finishAtOnce, { requestClass })),
+    );
+
+    expect(results).to.deep.equal(["done", "done", "done", "done"]);
+    expect(admission.queuedCount).to.be.above(0);
+    await Promise.all(backlog);
+  });
+
   it("starts requests although connections never stop arriving", async () => {
     const { submit, admission } = createAdmission();
     const accepting = setInterval(() => {

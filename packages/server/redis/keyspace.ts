@@ -81,18 +81,16 @@ export class ReplicatedKeyspace implements Keyspace {
   }
 
   get(key: string, isNeeded?: () => boolean): Promise<StoredValue | undefined> {
-    const { admission, core } = this.#context;
+    const { core } = this.#context;
     const r = this.#level;
-    const isAbandoned = () => core.isClosed() || isNeeded?.() === false;
-    const read = admission.run(
+    const read = this.#admit(
+      classOf("read", { r }),
       ({ timeoutMs, checkStart }) =>
         execute(core, { op: "get", key }, { r, timeoutMs, checkStart }),
-      { requestClass: classOf("read", { r }), timeoutMs: DEFAULT_TIMEOUT_MS, isAbandoned },
+      isNeeded,
     );
     // A read returns no tombstones, so its entry has a value.
-    return (read as Promise<StoredValue | undefined>).catch((error: unknown) =>
-      isNeeded?.() === false ? undefined : this.#report(error),
-    );
+    return read as Promise<StoredValue | undefined>;
   }
 
   getHeader(
@@ -283,14 +281,25 @@ export class ReplicatedKeyspace implements Keyspace {
     return this.#admit(operationClass, work);
   }
 
-  #admit<T>(requestClass: RequestClass, work: (admitted: Admitted) => Promise<T>): Promise<T> {
+  /**
+   * @param isNeeded lets a read be dropped, which then resolves to undefined. A write is completed
+   * even if its client has gone, so that a disconnection cannot interrupt it between two keys.
+   */
+  #admit<T>(
+    requestClass: RequestClass,
+    work: (admitted: Admitted) => Promise<T>,
+    isNeeded?: () => boolean,
+  ): Promise<T> {
     const { admission, core } = this.#context;
-    // A write is completed even if its client has gone, so that a disconnection cannot interrupt
-    // it between two keys.
-    const isAbandoned = () => core.isClosed();
+    const isAbandoned = () => core.isClosed() || isNeeded?.() === false;
     return admission
-      .run(work, { requestClass, timeoutMs: DEFAULT_TIMEOUT_MS, isAbandoned })
-      .catch(this.#report);
+      .run(work, {
+        requestClass,
+        hasBackpressure: true,
+        timeoutMs: DEFAULT_TIMEOUT_MS,
+        isAbandoned,
+      })
+      .catch((error: unknown) => (isNeeded?.() === false ? (undefined as T) : this.#report(error)));
   }
 
   readonly #report = (thrown: unknown): never => {
