@@ -3,7 +3,7 @@
 import { expect } from "chai";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { requirePrograms } from "../support/prerequisites.ts";
 import {
   compileExamples,
@@ -21,6 +21,9 @@ const PAGES = new Map([
   ...PAGE_NAMES.map((name) => [name, new URL(name, DOCS_ROOT)] as const),
   ["repository-README.md", new URL("../../README.md", DOCS_ROOT)],
 ]);
+
+/** These pages start several clusters or compile other languages, and only run in the full suite. */
+const SLOW_PAGES = ["backup", "deployment", "languages", "operations", "scaling", "security"];
 
 const OPTIONAL_PROGRAMS = /\b(?:redis-cli|openssl)\b|^python3\b|^go\b/gm;
 
@@ -58,7 +61,9 @@ describe("documentation examples", () => {
   after(() => rmSync(directory, { recursive: true, force: true }));
 
   for (const name of PAGES.keys()) {
-    it(`work as described in ${name}`, async function () {
+    const tag = SLOW_PAGES.includes(basename(name, ".md")) ? " @slow" : "";
+
+    it(`work as described in ${name}${tag}`, async function () {
       const script = scripts.get(name) as PageScript;
       requirePrograms(this, [...new Set(script.commands.match(OPTIONAL_PROGRAMS))]);
 

@@ -16,7 +16,7 @@ describeSimulation("randomRun", () => {
     expect(replacedMembers).to.be.greaterThan(0);
   });
 
-  it("repeats the same run for the same seed", async () => {
+  it("repeats the same run for the same seed @slow", async () => {
     // This thread has run other test files. If a timer that one has left behind fired during a run,
     // it could draw from the seeded random numbers, or add a virtual timer.
     const script = `
