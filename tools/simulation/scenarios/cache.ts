@@ -105,7 +105,10 @@ export const CACHE_SCENARIOS: readonly Scenario[] = [
 
       await node.map.reader.read(KEY, "entry");
 
-      invariant((await versionOf(node)) === version, "The header is not that of the index");
+      // The loader may have noticed the damage by now, and its repair purges the key.
+      const found = await versionOf(node);
+      const isPurged = !node.disk.rows.some(([name]) => name === `e/${KEY}`);
+      invariant(found === (isPurged ? undefined : version), "The header is not that of the index");
     },
   },
 ];

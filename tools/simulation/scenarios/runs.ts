@@ -70,12 +70,12 @@ export const RUN_SCENARIOS: readonly Scenario[] = [
     title: "does not let an update overtake a refused one of its run",
     size: 1,
     async run(_cluster, [node]) {
-      // The queue of the key has room for four of these, and for the delete.
+      // The queue of the key has room for sixteen of these, and for the delete.
       const large = { op: "put", key: KEY, value: new Uint8Array(16e6), ifMatch: "0" } as const;
       await put(node, { key: KEY });
 
       const run = node.replicator.coordinator.executeRun([
-        ...Array<typeof large>(5).fill(large),
+        ...Array<typeof large>(17).fill(large),
         { op: "delete", key: KEY, ifMatch: "*" },
       ]);
 
