@@ -3,39 +3,35 @@
 //
 // A request starts only while the current event-loop iteration has not run for too long. An
 // operation on a key then goes to the coordinator, which knows its size, and limits how many run at
-// once (replication/concurrency_limits.ts). A request for many keys also needs a free slot in its
-// queue here, which bounds the memory of its pages.
+// once (replication/concurrency_limits.ts). Requests for many keys are limited here, by their
+// queue, which bounds the memory of their pages.
 import { type BatchOptions, DndError, type OperationKind } from "@dnd/api";
 import { performance, Semaphore, setImmediate, withTimeout } from "@dnd/async";
 import type { OperationClass, RequestCoordinator } from "@dnd/replication";
 
-export const SLOTS_PER_QUEUE = 128;
-
-/** The queues of requests for many keys, each with the slots that a request takes by default. */
-const SLOTS_PER_REQUEST = {
+/** How many requests of each queue may run at once, and how many may wait before it sheds load. */
+const QUEUES = {
   /** Lists and scans, which ask every member, and so would wait for any that hangs. */
-  list: SLOTS_PER_QUEUE / 8,
+  list: { running: 4, burst: 64 },
   /** Imports and prefix deletes, which can take arbitrarily long. */
-  bulk: SLOTS_PER_QUEUE / 4,
-  /**
-   * Exports have their own queue. An import may be reading the output of an export, and the two
-   * would deadlock if imports could take every slot.
-   */
-  export: SLOTS_PER_QUEUE / 4,
+  bulk: { running: 4, burst: 32 },
+  /** An import may be reading the output of an export, so a shared queue could deadlock. */
+  export: { running: 4, burst: 32 },
   /** Monitoring and administration, which ask every member and must work under overload. */
-  cluster: 1,
+  cluster: { running: 128, burst: Infinity },
+  // Operations on one key are here only until they start, one at a time.
+  small: { running: 0, burst: 1024 },
+  large: { running: 0, burst: 64 },
+  backpressured: { running: 0, burst: Infinity },
 };
 
-export type QueueName = keyof typeof SLOTS_PER_REQUEST;
+export type QueueName = Exclude<keyof typeof QUEUES, "small" | "large" | "backpressured">;
 
 /** The queue of a request for many keys, or the class of an operation on one. */
 export type RequestClass = QueueName | OperationClass;
 
 /** Operations above this size wait apart from the others, because starting one takes long. */
 export const LARGE_REQUEST_BYTES = 256 * 1024;
-
-/** A queue is overloaded only once its waiting requests need this many slots. */
-const BURST_SLOTS = 8 * SLOTS_PER_QUEUE;
 
 /** A request that has waited this long, or half of a longer timeout, is no longer started. */
 const MAX_DELAY_MS = 5_000;
@@ -72,8 +68,8 @@ export function classOf(kind: OperationKind, { r, w }: BatchOptions, bytes = 0):
 
 export interface AdmissionRequest {
   requestClass: RequestClass;
-  /** Default: that of its class. An operation on a key counts its slots only while it waits. */
-  slots?: number | undefined;
+  /** How many requests it counts as in a burst. Default: 1. */
+  weight?: number | undefined;
   /** Whether its client is slowed down instead of shed. Such a backlog must not shed others. */
   hasBackpressure?: boolean;
   /** The time until the request's deadline. */
@@ -95,16 +91,9 @@ type Coordinator = Pick<RequestCoordinator, "isOverloaded" | "queuedCount">;
 /** Decides when each request starts, or that it is rejected. */
 export class Admission {
   readonly #coordinator: Coordinator;
-  readonly #queues = {
-    list: new Semaphore(SLOTS_PER_QUEUE),
-    bulk: new Semaphore(SLOTS_PER_QUEUE),
-    export: new Semaphore(SLOTS_PER_QUEUE),
-    cluster: new Semaphore(SLOTS_PER_QUEUE),
-    // Without any capacity, these let one operation at a time wait for a time slice.
-    small: new Semaphore(0),
-    large: new Semaphore(0),
-    backpressured: new Semaphore(0),
-  };
+  readonly #queues = Object.fromEntries(
+    Object.entries(QUEUES).map(([name, { running }]) => [name, new Semaphore(running)]),
+  ) as Record<keyof typeof QUEUES, Semaphore>;
   /** The queues take turns in waiting for a time slice, or a busy one would use them all. */
   readonly #turn = new Semaphore(1);
   #sliceStartedAt: number | undefined;
@@ -125,8 +114,9 @@ export class Admission {
 
   /** Whether new requests of a class should be refused. */
   isOverloaded(requestClass: RequestClass): boolean {
+    const name = queueOf(requestClass);
     return (
-      this.#queueOf(requestClass).isOverloaded(BURST_SLOTS) ||
+      this.#queues[name].isOverloaded(QUEUES[name].burst) ||
       (typeof requestClass !== "string" && this.#coordinator.isOverloaded(requestClass))
     );
   }
@@ -137,8 +127,8 @@ export class Admission {
    * @throws {DndError} `too-many-requests`, without having called `work`
    */
   async run<T>(work: (admitted: Admitted) => Promise<T>, request: AdmissionRequest): Promise<T> {
-    const { requestClass, slots = slotsOf(requestClass), timeoutMs, isAbandoned } = request;
-    const holdsSlots = typeof requestClass === "string";
+    const { requestClass, weight = 1, hasBackpressure, timeoutMs, isAbandoned } = request;
+    const isForManyKeys = typeof requestClass === "string";
     const queuedAt = performance.now();
     const maxDelayMs = Math.min(timeoutMs, Math.max(MAX_DELAY_MS, timeoutMs / 2));
     const checkStart = () => {
@@ -147,27 +137,24 @@ export class Admission {
       }
     };
 
-    const hasOwnQueue = request.hasBackpressure === true && !holdsSlots;
-    const queue = hasOwnQueue ? this.#queues.backpressured : this.#queueOf(requestClass);
-    const hasSlots = queue.tryAcquire(slots);
-    if (!hasSlots) {
+    const queue = this.#queues[queueOf(requestClass, hasBackpressure)];
+    const hasToWait = !queue.tryAcquire(weight);
+    if (hasToWait) {
       // The queue for a time slice always moves, so it needs no timer.
-      await (holdsSlots
-        ? acquireWithin(queue, slots, maxDelayMs)
-        : queue.acquire({ weight: slots }));
+      await (isForManyKeys ? acquireWithin(queue, maxDelayMs) : queue.acquire({ weight }));
     }
 
     try {
-      if (!hasSlots || this.#isLoopBusy) {
+      if (hasToWait || this.#isLoopBusy) {
         await this.#turn.run(() => this.#awaitTimeSlice());
         checkStart();
       }
 
       this.#openTimeSlice();
       const result = work({ timeoutMs: timeoutMs - (performance.now() - queuedAt), checkStart });
-      return holdsSlots ? await result : result;
+      return isForManyKeys ? await result : result;
     } finally {
-      queue.release(slots);
+      queue.release(weight);
     }
   }
 
@@ -209,28 +196,22 @@ export class Admission {
       setImmediate(() => (this.#sliceStartedAt = undefined));
     }
   }
-
-  #queueOf(requestClass: RequestClass): Semaphore {
-    if (typeof requestClass === "string") {
-      return this.#queues[requestClass];
-    }
-    return requestClass.bytes > LARGE_REQUEST_BYTES ? this.#queues.large : this.#queues.small;
-  }
 }
 
 function nextIteration(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
-function acquireWithin(queue: Semaphore, weight: number, timeoutMs: number): Promise<void> {
-  return withTimeout((signal) => queue.acquire({ weight, signal }), { timeoutMs }).catch(() => {
+function acquireWithin(queue: Semaphore, timeoutMs: number): Promise<void> {
+  return withTimeout((signal) => queue.acquire({ signal }), { timeoutMs }).catch(() => {
     throw REJECTIONS["queue-timeout"];
   });
 }
 
-function slotsOf(requestClass: RequestClass): number {
+function queueOf(requestClass: RequestClass, hasBackpressure = false): keyof typeof QUEUES {
   if (typeof requestClass === "string") {
-    return SLOTS_PER_REQUEST[requestClass];
+    return requestClass;
   }
-  return requestClass.bytes > LARGE_REQUEST_BYTES ? SLOTS_PER_QUEUE / 8 : 1;
+  const bySize = requestClass.bytes > LARGE_REQUEST_BYTES ? "large" : "small";
+  return hasBackpressure ? "backpressured" : bySize;
 }

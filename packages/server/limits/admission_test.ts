@@ -7,7 +7,6 @@ import {
   type Admitted,
   classOf,
   REJECTIONS,
-  SLOTS_PER_QUEUE,
 } from "./admission.ts";
 
 /** Each request resolves to "done" or to the reason for its rejection. */
@@ -29,7 +28,6 @@ function createAdmission(coordinator = IDLE_COORDINATOR) {
       }
       await admission.run(work, {
         requestClass: "list",
-        slots: SLOTS_PER_QUEUE,
         timeoutMs: 600_000,
         isAbandoned: () => false,
         ...request,
@@ -39,7 +37,11 @@ function createAdmission(coordinator = IDLE_COORDINATOR) {
       return Object.entries(REJECTIONS).find(([, rejection]) => rejection === error)?.[0] ?? error;
     }
   }
-  return { submit, block: () => blocked, unblock, admission };
+
+  const occupyLists = (work = () => blocked) => {
+    Array.from({ length: LISTS_AT_ONCE }, () => void submit(work));
+  };
+  return { submit, block: () => blocked, occupyLists, unblock, admission };
 }
 
 const finishAtOnce = () => Promise.resolve();
@@ -49,6 +51,7 @@ function blockEventLoop(durationMs: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, durationMs);
 }
 
+const LISTS_AT_ONCE = 4;
 const READ = { requestClass: classOf("read", {}) };
 
 describe("Admission", () => {
@@ -91,17 +94,16 @@ describe("Admission", () => {
     };
 
     const indexes = Array.from({ length: 1000 }, (_, index) => index);
-    const results = await Promise.all(
-      indexes.map((index) => submit(() => start(index), { ...READ, slots: 1 })),
-    );
+    const results = await Promise.all(indexes.map((index) => submit(() => start(index), READ)));
 
     expect(new Set(results)).to.deep.equal(new Set(["done"]));
     expect(started).to.deep.equal(indexes);
   });
 
   it("sheds load once too many requests have arrived behind an overdue one", async () => {
-    const { submit, block, unblock } = createAdmission();
-    const accepted = [submit(block), ...Array.from({ length: 8 }, () => submit(finishAtOnce))];
+    const { submit, occupyLists, unblock } = createAdmission();
+    occupyLists();
+    const accepted = Array.from({ length: 64 }, () => submit(finishAtOnce));
     await setTimeout(150);
 
     expect(await submit(mustNotRun)).to.equal("overloaded");
@@ -160,16 +162,16 @@ describe("Admission", () => {
   });
 
   it("serves one queue while another is stuck", async () => {
-    const { submit, block, unblock } = createAdmission();
-    void submit(block);
+    const { submit, occupyLists, unblock } = createAdmission();
+    occupyLists();
 
     expect(await submit(finishAtOnce, { requestClass: "bulk" })).to.equal("done");
     unblock();
   });
 
   it("drops a waiting request whose deadline has passed or whose client has gone", async () => {
-    const { submit, block, unblock } = createAdmission();
-    void submit(block);
+    const { submit, occupyLists, unblock } = createAdmission();
+    occupyLists();
 
     expect(await submit(mustNotRun, { timeoutMs: 1 })).to.equal("queue-timeout");
     const abandoned = submit(mustNotRun, { isAbandoned: () => true });
@@ -178,9 +180,9 @@ describe("Admission", () => {
   });
 
   it("deducts the wait from the timeout of a request", async () => {
-    const { submit } = createAdmission();
+    const { submit, occupyLists } = createAdmission();
     let remainingMs = Infinity;
-    void submit(() => setTimeout(1).then(() => setTimeout(50)));
+    occupyLists(() => setTimeout(1).then(() => setTimeout(50)));
 
     await submit(async ({ timeoutMs }) => (remainingMs = timeoutMs), { timeoutMs: 60_000 });
 

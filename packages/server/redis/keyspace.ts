@@ -6,7 +6,7 @@
 // do not retry, and the window of each connection already slows its client down. An operation is
 // rejected only when it has waited too long.
 //
-// KEYS, DBSIZE and FLUSHDB are paced instead. They take no slots, and may wait for any time.
+// KEYS, DBSIZE and FLUSHDB are paced instead. They join no queue, and may wait for any time.
 import {
   type ChangeFunction,
   DEFAULT_TIMEOUT_MS,

@@ -35,10 +35,8 @@ const MAX_RESPONSE_BYTES = 16 * MIB;
  */
 const MAX_LOADING_BYTES = 128 * MIB;
 
-/**
- * A waiting write of a batch counts as less than a request, so that a burst may be a few batches.
- */
-const SLOTS_PER_WRITE = 1 / 8;
+/** A waiting write counts as less than a request, so that a burst may be a few batches. */
+const WRITE_WEIGHT = 1 / 8;
 
 /** The updates of a run enter the queue of their key all at once, and must not overflow it. */
 const MAX_UPDATE_BYTES_PER_RUN = 16 * MIB;
@@ -241,7 +239,7 @@ class Batch {
     const bytes = run.reduce((sum, each) => sum + valueBytesOf(each), 0);
     return limits.admission.run(({ checkStart }) => this.#execute(run, checkStart), {
       requestClass: classOf(kind, this.#options, bytes),
-      slots: kind === "write" && bytes <= LARGE_REQUEST_BYTES ? SLOTS_PER_WRITE : undefined,
+      weight: kind === "write" && bytes <= LARGE_REQUEST_BYTES ? WRITE_WEIGHT : 1,
       timeoutMs: this.#endsAt - performance.now(),
       isAbandoned: limits.isAbandoned,
     });

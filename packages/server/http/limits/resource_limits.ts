@@ -80,8 +80,7 @@ export class ResourceLimits {
       op === "batch"
         ? classOf("write", { w: levels.w ?? levels.r })
         : classOfRequest(op, ctx, levels, ctx.request.length ?? 0);
-    const isExempt = requestClass === undefined || requestClass === "cluster";
-    if (isExempt || !this.admission.isOverloaded(requestClass)) {
+    if (requestClass === undefined || !this.admission.isOverloaded(requestClass)) {
       return false;
     }
 
@@ -136,7 +135,6 @@ export class ResourceLimits {
       }
       await this.admission.run(handle, {
         requestClass,
-        slots: route.slots,
         timeoutMs,
         isAbandoned: () => !ctx.response.writable,
       });

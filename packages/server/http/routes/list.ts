@@ -1,6 +1,5 @@
 // `/kv`: operations on all keys that share a prefix.
 import { z } from "zod";
-import { SLOTS_PER_QUEUE } from "../../limits/admission.ts";
 import { callerOf } from "../../services/audit.ts";
 import { toItem, toWireItem } from "../../services/item.ts";
 import { deletePrefix, listPage } from "../../services/list.ts";
@@ -73,8 +72,6 @@ export function listRoute({ core, changes }: ApiContext): Route {
     op: "list",
     role: "read",
     scope: { keysOf: ({ prefix }) => prefix },
-    // A page of values is in memory several times: from each replica, and as the response.
-    slots: SLOTS_PER_QUEUE / 4,
     query: listQuerySchema,
     responses: {
       200: {
