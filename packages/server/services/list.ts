@@ -62,7 +62,7 @@ const REMEDIES_FOR_GROWTH = {
 export interface ClientCheck {
   /**
    * Called before each page, and throws if the client has gone. Unlike a signal, it lets a running
-   * page finish within its admission slots, which bound the memory.
+   * page finish while admission still counts it, which bounds the memory.
    */
   checkClient?: () => void;
 }

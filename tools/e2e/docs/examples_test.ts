@@ -22,7 +22,7 @@ const PAGES = new Map([
   ["repository-README.md", new URL("../../README.md", DOCS_ROOT)],
 ]);
 
-/** These pages start several clusters or compile other languages, and only run in the full suite. */
+/** These pages start several clusters or compile other languages. Only the full suite runs them. */
 const SLOW_PAGES = ["backup", "deployment", "languages", "operations", "scaling", "security"];
 
 const OPTIONAL_PROGRAMS = /\b(?:redis-cli|openssl)\b|^python3\b|^go\b/gm;

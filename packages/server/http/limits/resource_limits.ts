@@ -12,8 +12,8 @@
 //      an accepted request.
 //   3. A connection runs one request at a time, and is closed if it stalls (connections.ts).
 //
-// A public route reads no body and sends small or shared responses, so it takes neither bytes nor
-// a slot. A client without a token therefore cannot cause a 429 for others.
+// A public route reads no body and sends small or shared responses, so it takes no bytes and joins
+// no queue. A client without a token therefore cannot cause a 429 for others.
 import {
   type BatchOptions,
   DEFAULT_TIMEOUT_MS,
@@ -104,7 +104,7 @@ export class ResourceLimits {
     const endsAt = ctx.state.arrivedAt + (query.timeout ?? DEFAULT_TIMEOUT_MS);
 
     try {
-      // The body is read before admission, so that a slow client cannot occupy a slot.
+      // The body is read before admission, so that a slow client cannot hold up a queue.
       const { body, bytes } = await readBody(route, ctx, lease, endsAt);
       const lines = () => readLines(ctx, lease);
       const tryReserve = (extraBytes: number) => lease.tryResize(lease.bytes + extraBytes);
