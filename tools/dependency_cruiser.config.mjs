@@ -6,7 +6,7 @@ const ALLOWED_IMPORTS = {
   protocol: ["api"],
   async: ["api"],
   store: ["api", "async", "protocol"],
-  gossip: ["protocol"],
+  gossip: ["async", "protocol"],
   replication: ["api", "async", "protocol", "store"],
   resp: ["api", "async"],
   locking: ["api", "async"],

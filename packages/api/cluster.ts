@@ -81,6 +81,7 @@ export function describeMemberState({ state, stalled, keyMismatch }: Member): st
  * - `foreign-cluster`: a seed, or a node that has this one as a seed, is in another cluster.
  * - `data-loss`: some partitions lost every in-sync replica, so keys may be missing or outdated.
  * - `peer-unreachable`: a member is down, or is alive but RPCs to it fail.
+ * - `dns-failing`: the node has no address for a member, because no name server answers.
  * - `link-failing`: a member responds, but writes or sessions keep failing.
  * - `peer-slow`: a member keeps taking over three times as long to respond as the others.
  * - `peer-unknown`: the node is waiting for a member that it has not discovered yet.
@@ -104,6 +105,7 @@ export const ISSUE_CODES = [
   "data-loss",
   "disk-full",
   "disk-stalled",
+  "dns-failing",
   "foreign-cluster",
   "incompatible-build",
   "key-mismatch",

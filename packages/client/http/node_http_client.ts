@@ -5,13 +5,20 @@ import type { Agent, ClientRequest, IncomingMessage } from "node:http";
 import type { AgentOptions } from "node:https";
 import type { Duplex, Readable } from "node:stream";
 import { DndError, hasCode, invalidArgument } from "@dnd/api";
-import { clearTimeout, performance, setImmediate, setTimeout } from "@dnd/async";
+import {
+  clearTimeout,
+  MAX_TIMEOUT_MS,
+  performance,
+  setImmediate,
+  setTimeout,
+  socketLookup,
+} from "@dnd/async";
 import type { HttpClient, HttpRequest, HttpResponse } from "./http_client.ts";
 
 /** Shorter than the keep-alive timeout of common proxies, which close without a response. */
 const IDLE_TIMEOUT_MS = 4_000;
 
-/** Includes the TLS handshake. A request with little time left has a lower limit. */
+/** Includes the TLS handshake, but not the lookup of the name, which a retry would not speed up. */
 const MAX_CONNECT_MS = 5_000;
 
 /** After a pause this long between two requests, the process may have been blocked or suspended. */
@@ -55,7 +62,12 @@ export function createNodeHttpClient(options: TlsOptions & { inOrder?: boolean }
   const { ca, cert, key, inOrder } = options;
   checkClientCertificate({ cert, key });
   const agents = new Map<string, Agent>();
-  const agentOptions = { ca, cert, key, keepAlive: true, timeout: IDLE_TIMEOUT_MS } as AgentOptions;
+  const agentOptions: AgentOptions = {
+    ...({ ca, cert, key } as AgentOptions),
+    keepAlive: true,
+    timeout: IDLE_TIMEOUT_MS,
+    lookup: socketLookup,
+  };
   const clientId = Math.random().toString(36).slice(2);
 
   /** By the wall clock, which also runs while the machine is suspended. */
@@ -92,8 +104,8 @@ export function createNodeHttpClient(options: TlsOptions & { inOrder?: boolean }
       request.on("close", () => signal.removeEventListener("abort", abort));
       let isConnected = request.reusedSocket;
       if (!isConnected) {
-        const timeoutMs = Math.min(httpRequest.connectTimeoutMs ?? Infinity, MAX_CONNECT_MS);
-        limitConnectTime(request, { startedAt, timeoutMs, onConnect: () => (isConnected = true) });
+        const endsAt = startedAt + (httpRequest.connectTimeoutMs ?? Infinity);
+        limitConnectTime(request, { endsAt, onConnect: () => (isConnected = true) });
       }
       request.on("response", (response) => resolve(toHttpResponse(response)));
       request.on("error", (error) => {
@@ -175,26 +187,39 @@ function checkClientCertificate({ cert, key }: TlsOptions): void {
   }
 }
 
+/**
+ * Fails a request that has no connection at `endsAt`, or `MAX_CONNECT_MS` after its lookup.
+ *
+ * @param endsAt by the monotonic clock. It is not a duration, because loading the certificate
+ *   authorities may have taken long. If that moved this limit beyond the call's own, a write that
+ *   was never sent would have an unknown outcome.
+ */
 function limitConnectTime(
   request: ClientRequest,
-  {
-    startedAt,
-    timeoutMs,
-    onConnect,
-  }: { startedAt: number; timeoutMs: number; onConnect: () => void },
+  { endsAt, onConnect }: { endsAt: number; onConnect: () => void },
 ): void {
-  const expire = () => request.destroy(new Error(`no connection after ${timeoutMs.toFixed()} ms`));
-  // Loading the certificate authorities may have taken long. If that moved this limit beyond the
-  // call's own, a write that was never sent would have an unknown outcome.
-  const timer = setTimeout(expire, Math.max(startedAt + timeoutMs - performance.now(), 0));
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const failAfter = (maxMs: number, problem: string) => {
+    const timeoutMs = Math.max(Math.min(endsAt - performance.now(), maxMs), 0);
+    const fail = () => request.destroy(new Error(`${problem} after ${timeoutMs.toFixed()} ms`));
+    clearTimeout(timer);
+    timer = setTimeout(fail, timeoutMs);
+  };
+  const onAddress = () => failAfter(MAX_CONNECT_MS, "no connection");
   const stop = () => {
     clearTimeout(timer);
     onConnect();
   };
 
+  if (process.getBuiltinModule("node:net").isIP(request.host) === 0) {
+    failAfter(MAX_TIMEOUT_MS, `no answer from DNS for ${request.host}`);
+  } else {
+    onAddress();
+  }
   request.once("close", () => clearTimeout(timer));
   request.once("socket", (socket) => {
     if (socket.connecting) {
+      socket.once("lookup", onAddress);
       socket.once(request.protocol === "https:" ? "secureConnect" : "connect", stop);
     } else {
       stop();

@@ -68,6 +68,7 @@ export function summarize(state: ClusterState): Summary {
     checkClusterKeys(state) ??
     checkBuilds(state) ??
     checkDataLoss(state) ??
+    checkLookups(state) ??
     checkDownMembers(state) ??
     checkFullDisks(state) ??
     checkJoin(state) ??
@@ -203,6 +204,21 @@ function checkDataLoss({ ring }: ClusterState): Condition | undefined {
     headline: "it may have lost data",
     effect: "Some partitions lost every in-sync replica, so keys may be missing or outdated.",
     remedy: "Check the data or import a backup. The issues below say how to dismiss this report.",
+  };
+}
+
+/** A member whose name does not resolve looks dead too. */
+function checkLookups({ ring }: ClusterState): Condition | undefined {
+  const reporters = reportersOf(ring, "dns-failing");
+  if (reporters.length === 0) {
+    return undefined;
+  }
+
+  return {
+    severity: "warning",
+    headline: `DNS lookups are failing on ${formatNames(reporters)}`,
+    effect: "Members whose names do not resolve appear to be down, but may be running.",
+    remedy: `Repair the name servers that /etc/resolv.conf lists on ${formatNames(reporters)}.`,
   };
 }
 

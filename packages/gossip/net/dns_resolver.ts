@@ -1,5 +1,4 @@
 import { ADDRCONFIG } from "node:dns";
-import { lookup } from "node:dns/promises";
 import { isIPv6 } from "node:net";
 
 /** Short, because a name's addresses change whenever a container restarts. */
@@ -15,65 +14,55 @@ const MAX_WAITING_CALLS = 1_000;
 /** As in `dns.lookup`, 0 means both IPv4 and IPv6. */
 type Family = 0 | 4 | 6;
 
-/** The part of `dns.lookup` that the resolver uses. */
+/** Resolves a name to all its addresses. The options are those of `dns.lookup`. */
 export type Lookup = (
   name: string,
-  options: { all: true; family: Family; hints: number },
+  options: { family: Family; hints: number },
 ) => Promise<{ address: string }[]>;
 
-interface CacheEntry {
-  readonly requestedAtMs: number;
-  readonly lookup: Promise<string[]>;
+/** What the last lookup of a name returned, and when. */
+type Outcome = { endedAtMs: number } & ({ addresses: string[] } | { error: string });
 
-  /** The result of `lookup`, once it has resolved. */
-  addresses?: string[];
-}
-
-/** Resolves DNS names, with a short-lived cache. */
+/** Resolves DNS names, with a short-lived cache. Only the first packet to a name waits. */
 export class DnsResolver {
   readonly #family: Family;
   readonly #lookup: Lookup;
-  readonly #cache = new Map<string, CacheEntry>();
-  readonly #errors = new Map<string, string>();
-  #lookupQueue: Promise<unknown> = Promise.resolve();
+  readonly #outcomes = new Map<string, Outcome>();
+  readonly #pendingLookups = new Map<string, Promise<void>>();
+  #lookupQueue: Promise<void> = Promise.resolve();
   #waitingCalls = 0;
 
   /** @param family the addresses that the socket can reach */
-  constructor(family: Family, lookupName: Lookup = lookup) {
+  constructor(family: Family, lookup: Lookup) {
     this.#family = family;
-    this.#lookup = lookupName;
+    this.#lookup = lookup;
   }
 
   /**
-   * Returns one of a name's addresses, chosen at random.
+   * Returns one of a name's addresses, chosen at random. Expired addresses are used while they are
+   * refreshed, or a slow name server would make probes time out.
    *
    * @throws {Error} if the name does not resolve, or too many calls are waiting for lookups
    */
   async resolve(name: string): Promise<string> {
-    const isResolved = this.#freshEntry(name)?.addresses !== undefined;
-    if (!isResolved && this.#waitingCalls >= MAX_WAITING_CALLS) {
-      throw new Error(`Cannot resolve ${name}: too many lookups are waiting`);
+    const outcome = this.#outcomes.get(name);
+    if (outcome === undefined || "error" in outcome) {
+      await this.#waitForLookup(name);
+    } else if (performance.now() - outcome.endedAtMs > CACHE_TTL_MS) {
+      void this.#refresh(name);
     }
-    const entry = this.#freshEntry(name) ?? this.#addEntry(name);
 
-    this.#waitingCalls++;
-    try {
-      const addresses = await entry.lookup;
-      entry.addresses = addresses;
-      this.#errors.delete(name);
-      return addresses[Math.floor(Math.random() * addresses.length)] ?? "";
-    } catch (error) {
-      this.#cache.delete(name);
-      this.#recordError(name, error);
-      throw error;
-    } finally {
-      this.#waitingCalls--;
+    const addresses = this.#addressesOf(name);
+    const address = addresses[Math.floor(Math.random() * addresses.length)];
+    if (address === undefined) {
+      throw new Error(`Cannot resolve ${name}: ${this.lastError(name) ?? "it has no address"}`);
     }
+    return address;
   }
 
   /** Whether a name last resolved to several addresses of one family, and so to several hosts. */
   hasSeveralHosts(name: string): boolean {
-    const addresses = [...new Set(this.#cache.get(name)?.addresses)];
+    const addresses = [...new Set(this.#addressesOf(name))];
     const ipv6Count = addresses.filter((address) => isIPv6(address)).length;
     const ipv4Count = addresses.length - ipv6Count;
     return ipv4Count > 1 || ipv6Count > 1;
@@ -81,46 +70,55 @@ export class DnsResolver {
 
   /** Returns the error message of a name's last lookup, or `undefined` if it has not failed. */
   lastError(name: string): string | undefined {
-    return this.#errors.get(name);
+    const outcome = this.#outcomes.get(name);
+    return outcome && "error" in outcome ? outcome.error : undefined;
   }
 
-  #freshEntry(name: string): CacheEntry | undefined {
-    const cached = this.#cache.get(name);
-    const isFresh =
-      cached !== undefined && performance.now() - cached.requestedAtMs <= CACHE_TTL_MS;
-    return isFresh ? cached : undefined;
+  #addressesOf(name: string): string[] {
+    const outcome = this.#outcomes.get(name);
+    return outcome && "addresses" in outcome ? outcome.addresses : [];
   }
 
-  #addEntry(name: string): CacheEntry {
-    if (this.#cache.size >= MAX_CACHED_NAMES) {
-      this.#cache.clear();
+  async #waitForLookup(name: string): Promise<void> {
+    if (this.#waitingCalls >= MAX_WAITING_CALLS) {
+      throw new Error(`Cannot resolve ${name}: too many lookups are waiting`);
     }
-    const entry = { requestedAtMs: performance.now(), lookup: this.#enqueueLookup(name) };
-    this.#cache.set(name, entry);
-    return entry;
+
+    this.#waitingCalls++;
+    await this.#refresh(name);
+    this.#waitingCalls--;
   }
 
   /**
-   * Lookups run one at a time. Each occupies a thread of libuv's small pool, so an unresponsive
-   * name server could otherwise block all file I/O.
+   * Looks a name up, and never rejects. Lookups run one at a time, because each occupies a thread
+   * of a small pool that the application's own lookups need too.
    */
-  async #enqueueLookup(name: string): Promise<string[]> {
-    // A dual-stack socket cannot reach a family in which the machine has no address.
-    const hints = this.#family === 0 ? ADDRCONFIG : 0;
-    const result = this.#lookupQueue.then(() =>
-      this.#lookup(name, { all: true, family: this.#family, hints }),
-    );
-    // The caller receives the error through `result`; the queue only needs to move on.
-    this.#lookupQueue = result.catch(() => undefined);
+  #refresh(name: string): Promise<void> {
+    const pending = this.#pendingLookups.get(name);
+    if (pending !== undefined) {
+      return pending;
+    }
 
-    const records = await result;
-    return records.map(({ address }) => address);
+    this.#lookupQueue = this.#lookupQueue.then(async () => {
+      const outcome = await this.#lookUp(name);
+      if (this.#outcomes.size >= MAX_CACHED_NAMES) {
+        this.#outcomes.clear();
+      }
+      this.#outcomes.set(name, outcome);
+      this.#pendingLookups.delete(name);
+    });
+    this.#pendingLookups.set(name, this.#lookupQueue);
+    return this.#lookupQueue;
   }
 
-  #recordError(name: string, error: unknown): void {
-    if (this.#errors.size >= MAX_CACHED_NAMES) {
-      this.#errors.clear();
+  async #lookUp(name: string): Promise<Outcome> {
+    // A dual-stack socket cannot reach a family in which the machine has no address.
+    const hints = this.#family === 0 ? ADDRCONFIG : 0;
+    try {
+      const records = await this.#lookup(name, { family: this.#family, hints });
+      return { addresses: records.map(({ address }) => address), endedAtMs: performance.now() };
+    } catch (error) {
+      return { error: (error as Error).message, endedAtMs: performance.now() };
     }
-    this.#errors.set(name, error instanceof Error ? error.message : String(error));
   }
 }

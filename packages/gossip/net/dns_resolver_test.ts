@@ -1,4 +1,5 @@
 import { setImmediate } from "node:timers/promises";
+import { install } from "@sinonjs/fake-timers";
 import { expect } from "chai";
 import { DnsResolver } from "./dns_resolver.ts";
 
@@ -35,6 +36,30 @@ describe("DnsResolver", () => {
 
     expect(await resolver.resolve("late")).to.equal("10.0.0.2");
     expect(resolver.lastError("late")).to.equal(undefined);
+  });
+
+  it("uses expired addresses until the name server has answered", async () => {
+    const clock = install({ toFake: ["performance"] });
+    const answers: ((address: string) => void)[] = [];
+    const resolver = new DnsResolver(4, async () => [
+      { address: await new Promise((resolve) => answers.push(resolve)) },
+    ]);
+    const answer = async (address: string) => {
+      await setImmediate();
+      answers.shift()?.(address);
+      await setImmediate();
+    };
+
+    try {
+      await Promise.all([resolver.resolve("db"), answer("10.0.0.1")]);
+      clock.tick(60_000);
+      expect(await resolver.resolve("db")).to.equal("10.0.0.1");
+
+      await answer("10.0.0.2");
+      expect(await resolver.resolve("db")).to.equal("10.0.0.2");
+    } finally {
+      clock.uninstall();
+    }
   });
 
   it("runs one lookup at a time", async () => {

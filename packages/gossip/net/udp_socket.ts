@@ -1,7 +1,7 @@
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { isIP } from "node:net";
-import { DnsResolver } from "./dns_resolver.ts";
+import { DnsResolver, type Lookup } from "./dns_resolver.ts";
 import { formatHostPort, type HostPort, IPV4_MAPPED_PREFIX, parseHostPort } from "./host_port.ts";
 
 const BIND_ERROR_REASONS: Readonly<Record<string, string>> = {
@@ -26,11 +26,13 @@ export class UdpSocket {
    * Binds a new socket.
    *
    * @param onDatagram receives each datagram and its source as `host:port`
+   * @param lookup resolves the names of destinations
    * @throws {Error} with the system's `code`, such as `EADDRINUSE`
    */
   static async bind(
     { host, port }: HostPort,
     onDatagram: (bytes: Buffer, from: string) => void,
+    lookup: Lookup,
   ): Promise<UdpSocket> {
     const socket = createSocket(isIP(host) === 6 ? "udp6" : "udp4");
 
@@ -49,16 +51,16 @@ export class UdpSocket {
     socket.on("message", (bytes, source) => {
       onDatagram(bytes, formatHostPort(source.address, source.port));
     });
-    return new UdpSocket(socket);
+    return new UdpSocket(socket, lookup);
   }
 
   /** @param socket a socket that is already bound */
-  constructor(socket: Socket) {
+  constructor(socket: Socket, lookup: Lookup) {
     const { address, port, family } = socket.address();
     this.boundAddress = { host: address, port };
     this.#family = family === "IPv6" ? 6 : 4;
     const isDualStack = address === "::" || address.startsWith(IPV4_MAPPED_PREFIX);
-    this.resolver = new DnsResolver(isDualStack ? 0 : this.#family);
+    this.resolver = new DnsResolver(isDualStack ? 0 : this.#family, lookup);
     this.#socket = socket;
 
     socket.on("error", treatAsPacketLoss);

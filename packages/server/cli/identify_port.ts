@@ -4,6 +4,7 @@ import { once } from "node:events";
 import net, { type Socket } from "node:net";
 import tls from "node:tls";
 import { DndError } from "@dnd/api";
+import { socketLookup } from "@dnd/async";
 import { type ClientFlags, readOptionalFile, toUrls } from "./client_options.ts";
 import { CommandError } from "./exit_code.ts";
 
@@ -36,15 +37,16 @@ async function findMistake(url: URL, flags: ClientFlags): Promise<string | undef
   const isHttps = url.protocol === "https:";
   const host = url.hostname.replace(/^\[|\]$/g, "");
   const port = Number(url.port || (isHttps ? 443 : 80));
+  const endpoint = { host, port, lookup: socketLookup };
   const [cert, key] = [flags.tlsCert, flags.tlsKey].map(readOptionalFile);
 
   // The probe sends no token, so it need not trust the server.
-  const secure = await ping(tls.connect({ host, port, cert, key, rejectUnauthorized: false }));
+  const secure = await ping(tls.connect({ ...endpoint, cert, key, rejectUnauthorized: false }));
   if (secure.errorCode?.endsWith("ALERT_HANDSHAKE_FAILURE") === true) {
     return `this looks like the encrypted port between nodes. ${USE_HTTP_PORT}`;
   }
 
-  const { reply } = secure.isConnected ? secure : await ping(net.connect({ host, port }));
+  const { reply } = secure.isConnected ? secure : await ping(net.connect(endpoint));
   if (/^[+-][A-Z]/.test(reply)) {
     return `this is the Redis port of a node. ${USE_HTTP_PORT}`;
   }
@@ -52,7 +54,7 @@ async function findMistake(url: URL, flags: ClientFlags): Promise<string | undef
     return "the port uses TLS. Use https://";
   }
   if (!secure.isConnected && isHttps && reply.startsWith("HTTP/")) {
-    const response = await ping(net.connect({ host, port }), "GET / HTTP/1.0\r\n\r\n");
+    const response = await ping(net.connect(endpoint), "GET / HTTP/1.0\r\n\r\n");
     return /^content-type: application\/protobuf/im.test(response.reply)
       ? `this is the port between nodes. ${USE_HTTP_PORT}`
       : "the port does not use TLS. Use http://";

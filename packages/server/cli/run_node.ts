@@ -1,5 +1,6 @@
 // Runs a node as the whole process: logging, signal handling, the ready line and the exit code.
 import process from "node:process";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { DestinationStream } from "pino";
 import { reachableAddress } from "../addresses.ts";
 import type { DndNode } from "../node/dnd_node.ts";
@@ -25,6 +26,9 @@ const DUPLICATE_SIGNAL_WINDOW_MS = 1000;
  * partitions, 2 s to deliver hints, and up to 2.5 s to announce the shutdown.
  */
 const SHUTDOWN_TIMEOUT_MS = 19_500;
+
+/** Long enough for a name server that works. */
+const LOOKUP_GRACE_MS = 250;
 
 const logOutput = new LogOutput(process.stderr.fd);
 const readyOutput = new LogOutput(process.stdout.fd);
@@ -166,7 +170,25 @@ async function exit(code: number): Promise<never> {
     // `process.exit` would wait for the thread that is blocked in writing the log.
     process.kill(process.pid, "SIGKILL");
   }
+  if (code === ExitCode.success && hasLookupInFlight()) {
+    await exitDespiteLookup();
+  }
   process.exit(code);
+}
+
+function hasLookupInFlight(): boolean {
+  return process.getActiveResourcesInfo().includes("GetAddrInfoReqWrap");
+}
+
+/**
+ * `process.exit` waits for DNS lookups, which cannot be cancelled. If one does not end soon, this
+ * ends the process by SIGTERM, which process managers also count as a clean stop.
+ */
+async function exitDespiteLookup(): Promise<void> {
+  await sleep(LOOKUP_GRACE_MS);
+  if (hasLookupInFlight()) {
+    process.removeAllListeners("SIGTERM").kill(process.pid, "SIGTERM");
+  }
 }
 
 /** Creates a logger on standard error: human-readable on a terminal, JSON lines otherwise. */

@@ -8,7 +8,7 @@ import {
   PacketCipher,
 } from "@dnd/protocol";
 import { advertisedAddress } from "../../net/advertised_address.ts";
-import type { DnsResolver } from "../../net/dns_resolver.ts";
+import type { DnsResolver, Lookup } from "../../net/dns_resolver.ts";
 import { parseHostPort } from "../../net/host_port.ts";
 import { UdpSocket } from "../../net/udp_socket.ts";
 import type { Environment, SwimEvent } from "../../swim/environment.ts";
@@ -60,6 +60,7 @@ const JOIN_POLL_INTERVAL_MS = 10;
 export class Engine {
   readonly #settings: EngineSettings;
   readonly #emit: (event: EngineEvent) => void;
+  readonly #lookup: Lookup;
   readonly #lastWarningAtMs = new Map<WarningCode, number>();
   readonly #floodGuard = new FloodGuard();
 
@@ -70,9 +71,10 @@ export class Engine {
   #swim: Swim | undefined;
   #onShutdownComplete: (() => void) | undefined;
 
-  constructor(settings: EngineSettings, emit: (event: EngineEvent) => void) {
+  constructor(settings: EngineSettings, emit: (event: EngineEvent) => void, lookup: Lookup) {
     this.#settings = settings;
     this.#emit = emit;
+    this.#lookup = lookup;
     this.setKeys(settings.keys);
   }
 
@@ -80,9 +82,10 @@ export class Engine {
   async start(): Promise<string> {
     const settings = this.#settings;
     const bindAddress = { host: settings.address, port: settings.port };
-    const socket = await UdpSocket.bind(bindAddress, (bytes, from) => {
+    const onDatagram = (bytes: Buffer, from: string) => {
       this.#logErrors(() => this.#receive(bytes, from));
-    });
+    };
+    const socket = await UdpSocket.bind(bindAddress, onDatagram, this.#lookup);
     this.#socket = socket;
 
     const address = advertisedAddress(socket.boundAddress, settings.advertise);

@@ -1,8 +1,15 @@
 import process from "node:process";
 import { Worker } from "node:worker_threads";
+import { lookUpHost } from "@dnd/async";
 import type { Engine, EngineEvent, EngineSettings } from "./engine.ts";
 import { type Heartbeat, startHeartbeat } from "./stall_detector.ts";
-import type { WorkerMessage, WorkerRequest } from "./worker.ts";
+import type { LookupReply, WorkerMessage, WorkerRequest } from "./worker.ts";
+
+/** The words of NODE_OPTIONS, in which double quotes protect spaces. */
+const OPTION_WORDS = /(?:[^\s"]|"(?:\\.|[^"\\])*")+/g;
+
+/** With Yarn's Plug'n'Play, no package can be found without these preloaded files. */
+const YARN_LOADER = /\.pnp\.(?:cjs|loader\.mjs)$/;
 
 interface PendingCall {
   resolve(value: unknown): void;
@@ -27,11 +34,11 @@ export class EngineThread {
     this.#heartbeat = startHeartbeat(settings.profile);
     const workerData: EngineSettings = { ...settings, heartbeat: this.#heartbeat.timestamp };
 
-    // A worker inherits Node's command-line options, and with --input-type it cannot load a file.
-    const hasInputType = process.execArgv.some((option) => option.includes("--input-type"));
-    const execArgv = hasInputType ? [] : undefined;
-
-    this.#worker = new Worker(new URL("./worker.js", import.meta.url), { workerData, execArgv });
+    this.#worker = new Worker(new URL("./worker.js", import.meta.url), {
+      workerData,
+      execArgv: moduleResolutionOptions(),
+      env: { ...process.env, NODE_OPTIONS: "" },
+    });
     this.#worker.on("message", (message: WorkerMessage) => this.#handleMessage(message));
     this.#worker.on("error", (error) => this.#handleCrash(error));
   }
@@ -81,6 +88,14 @@ export class EngineThread {
       case "event":
         this.#onEvent(message.event);
         return;
+      case "lookup": {
+        const reply = (value: LookupReply) => message.replyTo.postMessage(value);
+        lookUpHost(...message.args).then(
+          (addresses) => reply({ addresses }),
+          (error: Error) => reply({ error }),
+        );
+        return;
+      }
       case "result":
         this.#pendingCalls.get(message.requestId)?.resolve(message.value);
         return;
@@ -105,4 +120,26 @@ export class EngineThread {
     const message = "the gossip thread has crashed; restart this node";
     this.#onEvent({ type: "log", level: "error", fields: { error }, message });
   }
+}
+
+/**
+ * Returns the only options of Node.js that the worker inherits: those that locate its modules. A
+ * preloaded module, such as a metrics exporter, would otherwise run a second time, and fail to bind
+ * its port. With `--input-type`, the worker could not load a file at all.
+ */
+function moduleResolutionOptions(): string[] {
+  const fromEnvironment = (process.env["NODE_OPTIONS"]?.match(OPTION_WORDS) ?? []).map((word) =>
+    word.replace(/\\(.)|"/g, "$1"),
+  );
+  const words = [...fromEnvironment, ...process.execArgv];
+
+  return words.flatMap((word, index) => {
+    if (word.startsWith("--preserve-symlinks")) {
+      return [word];
+    }
+    if (!YARN_LOADER.test(word)) {
+      return [];
+    }
+    return word.startsWith("--") ? [word] : words.slice(index - 1, index + 1);
+  });
 }

@@ -1,8 +1,7 @@
-import { lookup } from "node:dns/promises";
 import { BlockList, isIP, isIPv6 } from "node:net";
 import { networkInterfaces } from "node:os";
 import { invalidArgument } from "@dnd/api";
-import { withTimeout } from "@dnd/async";
+import { lookUpHost, withTimeout } from "@dnd/async";
 import { parseHostPort } from "@dnd/gossip";
 
 /** An unresponsive name server must not block startup. */
@@ -58,7 +57,7 @@ function hostOf(seed: string): string {
 
 async function resolveHost(host: string): Promise<string[]> {
   try {
-    const results = await withTimeout(lookup(host, { all: true }), {
+    const results = await withTimeout(lookUpHost(host), {
       timeoutMs: LOOKUP_TIMEOUT_MS,
     });
     return results.map(({ address }) => address);

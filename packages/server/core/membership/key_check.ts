@@ -13,10 +13,9 @@
 //
 // Second, more than half of the members differ from it. The rest of the cluster has then moved to a
 // new key, and this node has missed the rotation.
-import { lookup } from "node:dns/promises";
 import { EventEmitter } from "node:events";
 import { hasCode, type Issue } from "@dnd/api";
-import { Semaphore, sleep, withTimeout } from "@dnd/async";
+import { lookUpHost, Semaphore, sleep, withTimeout } from "@dnd/async";
 import { formatHostPort, type GossipMember, type GossipNode, parseHostPort } from "@dnd/gossip";
 import { decode, type Keyring } from "@dnd/protocol";
 import type { RpcClient, Replicator } from "@dnd/replication";
@@ -207,7 +206,7 @@ export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
   async #resolve(seed: string): Promise<string[]> {
     const { host, port } = parseHostPort(seed);
     // Gossip reports a name that does not resolve.
-    const hosts = await this.#withTimeout(() => lookup(host, { all: true })).catch(() => []);
+    const hosts = await this.#withTimeout(() => lookUpHost(host)).catch(() => []);
     return hosts.map(({ address }) => formatHostPort(address, port));
   }
 

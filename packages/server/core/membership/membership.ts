@@ -1,12 +1,15 @@
 // Adapts gossip's view of the cluster to what replication needs.
+import { isIP } from "node:net";
 import { isDeepStrictEqual } from "node:util";
 import { invalidArgument, type Issue } from "@dnd/api";
+import { lacksNameServer } from "@dnd/async";
 import {
   type DepartedMember,
   type GossipMember,
   type GossipNode,
   type SavedMembership,
   memberStates,
+  parseHostPort,
 } from "@dnd/gossip";
 import { type Peer, type Replicator, supportsWebSockets } from "@dnd/replication";
 import type { VersionedMap } from "@dnd/store";
@@ -54,7 +57,7 @@ export class NodeMembership {
     return this.#gossip?.clusterId ?? this.#saved?.clusterId;
   }
 
-  /** What this node is waiting for, joins that fail for their cluster id, and poor placement. */
+  /** What this node is waiting for, failing joins and lookups, and poor placement. */
   get issues(): Issue[] {
     if (this.#gossip === undefined || this.#replicator === undefined || this.#self === undefined) {
       return [];
@@ -64,6 +67,7 @@ export class NodeMembership {
     return [
       ...(this.#founding?.issues ?? []),
       ...this.#gossip.foreignNodes().map((node) => foreignClusterIssue(node, self)),
+      ...this.#peers.flatMap(checkLookup),
       ...checkSharedHost(
         { ...this.#self, machine: this.#machine },
         this.#peers,
@@ -209,6 +213,16 @@ export function checkRuntimeSupportsPeers(
         "seeds. Run this node on Node.js",
     );
   }
+}
+
+function checkLookup({ id, name, address }: Peer): Issue[] {
+  const { host } = parseHostPort(address);
+  if (isIP(host) !== 0 || !lacksNameServer(host)) {
+    return [];
+  }
+
+  const message = `Cannot resolve ${host}, the address of ${name}: no DNS server answers`;
+  return [{ code: "dns-failing", message, member: id }];
 }
 
 function isPeer({ self, state, ephemeral }: GossipMember | DepartedMember): boolean {

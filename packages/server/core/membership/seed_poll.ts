@@ -4,9 +4,8 @@
 // Two candidates need not be seeds of each other. Each seed therefore names the waiting nodes that
 // have contacted it, including other candidates, and those must answer too.
 import { ADDRCONFIG } from "node:dns";
-import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
-import { performance, withTimeout } from "@dnd/async";
+import { lookUpHost, performance, withTimeout } from "@dnd/async";
 import { formatHostPort, type GossipNode, type HostPort, parseHostPort } from "@dnd/gossip";
 import { decode, encode, type RpcRequest, type RpcResponse } from "@dnd/protocol";
 import { RpcClient } from "@dnd/replication";
@@ -142,7 +141,7 @@ async function resolve(address: string, bindAddress: string): Promise<HostPort[]
   const isDualStack = bindAddress === "::" || bindAddress.startsWith("::ffff:");
   const families = isDualStack ? { hints: ADDRCONFIG } : { family: isIP(bindAddress) };
 
-  const records = await lookup(host, { all: true, ...families });
+  const records = await lookUpHost(host, families);
   return records.map((record) => ({ host: record.address, port }));
 }
 
