@@ -192,11 +192,15 @@ export async function digestsOf(map: VersionedMap): Promise<BigUint64Array> {
 
 /** Opens a map that scrubs and collects garbage only when the test calls `collectGarbage()`. */
 export async function openWithoutMaintenance(
-  ...args: Parameters<typeof VersionedMap.open>
+  ...[location, options = {}]: Parameters<typeof VersionedMap.open>
 ): Promise<VersionedMap> {
+  // A map that is given a clock makes no first pass when it opens.
+  const clock = options.clock === undefined ? { now: () => Date.now() } : {};
   setTimerSource(globalThis);
   const timers = FakeTimers.install({ toFake: ["setInterval"] });
-  const map = await VersionedMap.open(...args).finally(() => timers.uninstall());
+  const map = await VersionedMap.open(location, { ...clock, ...options }).finally(() =>
+    timers.uninstall(),
+  );
   await map.digestsReady;
   return map;
 }

@@ -14,8 +14,8 @@
 //
 // A peer's time is kept as an offset from the monotonic clock. A step of the local wall clock
 // therefore changes only one vote, and is outvoted from the very first reading.
-import { EventEmitter } from "node:events";
 import { performance } from "@dnd/async";
+import { IsolatingEmitter } from "./isolating_emitter.ts";
 
 /** A smaller clock difference is corrected, but is not reported as a step or as skew. */
 export const RESOLUTION_MS = 1_000;
@@ -87,7 +87,7 @@ interface Verdict {
  * console.log(Math.round(clock.skewMs / 60_000)); // 60
  * ```
  */
-export class Clock extends EventEmitter<ClockEvents> {
+export class Clock extends IsolatingEmitter<ClockEvents> {
   /**
    * Reads the uncorrected local clock. This is the time that peers receive: a corrected time would
    * echo their own votes back to them.

@@ -61,6 +61,7 @@ export class GarbageCollector {
   /** Whether there has been a commit since `expire` last began a scan. */
   #hasCommitted = true;
   #mustRestart = false;
+  #purgeDelayMs = PURGE_DELAY_MS;
 
   constructor(options: GarbageCollectorOptions) {
     this.#options = options;
@@ -76,6 +77,12 @@ export class GarbageCollector {
     this.#mustRestart = true;
     this.#purgedHour = 0;
     this.#purgedHorizon = 0;
+  }
+
+  /** Lets the next purge remove every tombstone whose grace period has ended. */
+  skipPurgeDelay(): void {
+    this.#purgeDelayMs = 0;
+    this.#purgedHour = 0;
   }
 
   /** Turns the values that have expired by now into tombstones. */
@@ -296,7 +303,7 @@ export class GarbageCollector {
     // Trust the elapsed time only if a peer confirms this node's clock, or there are no peers. An
     // isolated node with a fast clock could otherwise purge the only copy of a tombstone.
     const { settledAt = Infinity, isUnsupported } = this.#options.clock;
-    const hadTimeToReplicate = !isUnsupported && confirmedTime - settledAt >= PURGE_DELAY_MS;
+    const hadTimeToReplicate = !isUnsupported && confirmedTime - settledAt >= this.#purgeDelayMs;
     const wasDelivered = isBehindHorizon(current, purgeHorizon) || hadTimeToReplicate;
     const mayPurge = isDueForGc(current, confirmedTime, purgeHorizon) && wasDelivered;
     this.#awaitsClockSupport ||= isUnsupported && !wasDelivered;

@@ -12,7 +12,7 @@ export interface CommitEvent {
   mutationCount: number;
 }
 
-/** The events of a `VersionedMap`. */
+/** The events of a `VersionedMap`. A listener that throws causes only a process warning. */
 export interface MapEvents {
   /** Entries were set, deleted, merged or expired. Emitted once the change is durable. */
   change: [entries: Entry[]];

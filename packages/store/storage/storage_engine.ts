@@ -12,7 +12,9 @@ import process from "node:process";
 import { DndError } from "@dnd/api";
 import {
   clearInterval,
+  Pacer,
   performance,
+  resultWithin,
   setImmediate,
   setInterval,
   sleepInBackground,
@@ -40,6 +42,12 @@ import { Snapshots } from "./snapshots.ts";
 
 const MAINTENANCE_INTERVAL_MS = 1000;
 
+/** How long `close()` waits for the maintenance of a map that may be short-lived. */
+const MAX_CLOSING_WORK_MS = 1000;
+
+/** Compacting more would outlast that wait. LevelDB's own compactions bound a larger store. */
+const MAX_FIRST_COMPACTION_BYTES = 32 * 1024 * 1024;
+
 type CollectorStep = "expire" | "purge";
 
 /** Why rows may have changed outside a commit. `digestCache` is absent if the swap failed. */
@@ -65,9 +73,11 @@ export class StorageEngine {
   readonly #events: EventEmitter<MapEvents>;
   readonly #work: WorkContext;
   readonly #closing = new AbortController();
-  readonly #runningJobs = new Set<Job>();
+  readonly #runningJobs = new Map<Job, Promise<void>>();
   readonly #lastCollection = { expire: Promise.resolve(), purge: Promise.resolve() };
   #maintenanceTimer: NodeJS.Timeout | undefined;
+  /** Set only for a map that may be short-lived. */
+  #firstPass: Promise<void> | undefined;
   #isSwapping = false;
   #closed: Promise<void> | undefined;
 
@@ -200,7 +210,15 @@ export class StorageEngine {
     }
   }
 
-  startMaintenance(): void {
+  /**
+   * @param options.mayBeShortLived whether the map could be closed before the first periodic run
+   *   every time, as in a command-line tool. It then makes a first pass at once.
+   */
+  startMaintenance({ mayBeShortLived }: { mayBeShortLived: boolean }): void {
+    if (mayBeShortLived) {
+      this.#firstPass = this.#runFirstPass();
+    }
+
     this.#maintenanceTimer = setInterval(() => {
       this.digestTracker.retry();
       this.#startJob("recovery", () => this.#runTask("recovery", () => this.#checkRecentWrites()));
@@ -251,6 +269,13 @@ export class StorageEngine {
     this.#discardDerivedState({ cause: "swap", digestCache });
   }
 
+  /** @throws {DndError} `closed` from the moment at which `close()` is called */
+  assertOpen(): void {
+    if (this.#closed !== undefined) {
+      throw closedError();
+    }
+  }
+
   /** Commits the queued writes, rejects later ones, and closes the database. Idempotent. */
   close(): Promise<void> {
     this.#closed ??= this.#close();
@@ -286,12 +311,39 @@ export class StorageEngine {
 
   /** Starts a periodic job, unless its previous run is still going on. */
   #startJob(name: Job, run: () => Promise<void>): void {
-    if (!this.#runningJobs.has(name)) {
-      this.#runningJobs.add(name);
-      // Ignore a failure: the job has emitted `backgroundError`, and its next run tries again.
-      const end = () => this.#runningJobs.delete(name);
-      run().then(end, end);
+    void this.#runJob(name, run);
+  }
+
+  /** Like {@linkcode #startJob}, but resolves when the job has ended, with or without success. */
+  #runJob(name: Job, run: () => Promise<void>): Promise<void> {
+    // Ignore a failure: the job has emitted `backgroundError`, and its next run tries again.
+    const end = () => void this.#runningJobs.delete(name);
+    const job = this.#runningJobs.get(name) ?? run().then(end, end);
+    this.#runningJobs.set(name, job);
+    return job;
+  }
+
+  /** Frees what has expired or was deleted in earlier runs of the application. */
+  async #runFirstPass(): Promise<void> {
+    await this.#runJob("expire", () => this.#collectGarbage("expire"));
+
+    if ((this.database.snapshots?.estimatedBytes ?? 0) <= MAX_FIRST_COMPACTION_BYTES) {
+      // A pacer that sees no requests makes no pauses, for which `close()` would have to wait.
+      const work = { ...this.#work, pacer: new Pacer() };
+      await this.#runJob("compaction", () =>
+        this.#runTask("compaction", () => this.database.reclaimSpace(work)),
+      );
     }
+  }
+
+  /**
+   * A map purges tombstones only after an hour of uptime, so that the application can first pass
+   * them on to other replicas. One that is never open for so long purges them as it closes.
+   */
+  async #finishMaintenance(): Promise<void> {
+    await this.#firstPass;
+    this.#garbageCollector.skipPurgeDelay();
+    await this.#collectGarbage("purge");
   }
 
   #collectGarbage(step: CollectorStep): Promise<void> {
@@ -358,6 +410,9 @@ export class StorageEngine {
 
   async #close(): Promise<void> {
     clearInterval(this.#maintenanceTimer);
+    if (this.#firstPass !== undefined) {
+      await resultWithin(this.#finishMaintenance(), MAX_CLOSING_WORK_MS);
+    }
     this.#closing.abort(closedError());
     await this.writer.close();
     await this.#scrubber.close();
