@@ -38,6 +38,7 @@ buildOrExit(withDependencies(name));
 const destination = resolve(process.env.INIT_CWD ?? ".", directoryArg);
 mkdirSync(destination, { recursive: true });
 
-for (const { path } of pack(withDependencies(name), destination, withSiblingsAsPeers).values()) {
+const tarballs = pack(withDependencies(name), destination, { editManifest: withSiblingsAsPeers });
+for (const { path } of tarballs.values()) {
   console.log(path);
 }

@@ -27,7 +27,7 @@ if (String(stdout).trim() === version) {
   buildOrExit([name]);
   const directory = mkdtempSync(join(tmpdir(), "dnd-publish-"));
   try {
-    const { path } = pack([name], directory).get(name);
+    const { path } = pack([name], directory, { source: "npm" }).get(name);
     const { status } = spawnSync("npm", ["publish", path, ...flags], {
       cwd: ROOT,
       stdio: "inherit",

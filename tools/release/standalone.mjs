@@ -22,12 +22,29 @@ export function toStandaloneManifest(original, directory) {
   return manifest;
 }
 
-/** Rewrites a page at the top of a package, which has the given published files. */
-export function toStandalonePage(markdown, { directory, files }) {
+const BUILT_CLONE = /from a\s\[built clone\]\(.*?\)/g;
+
+/** Replaces the instructions that install a package from the clone. */
+function withInstallation(markdown, source) {
+  if (source === "npm") {
+    return markdown
+      .replace(BUILT_CLONE, "from npm")
+      .replace(/^npm install .*/gm, (line) => line.replaceAll("~/dnd/packages/", "@dnd/"));
+  }
   return markdown
-    .replace(/from a\s\[built clone\]\(.*?\)/g, "from npm")
-    .replace(/^npm install .*/gm, (line) => line.replaceAll("~/dnd/packages/", "@dnd/"))
-    .replace(RELATIVE_LINK, (link, imageMark, text, target) => {
+    .replace(BUILT_CLONE, "from its tarball and those that were packed with it, here in `vendor`")
+    .replace(/^(npm install .*?)~\/dnd\/packages\/.*/gm, "$1./vendor/dnd-*.tgz");
+}
+
+/**
+ * Rewrites a page at the top of a package, which has the given published files.
+ *
+ * @param options.source where readers get the package: `npm`, or `tarballs`
+ */
+export function toStandalonePage(markdown, { directory, files, source }) {
+  return withInstallation(markdown, source).replace(
+    RELATIVE_LINK,
+    (link, imageMark, text, target) => {
       if (repositoryUrl) {
         const view = imageMark === "" ? "blob" : "raw";
         return `${imageMark}[${text}](${repositoryUrl}/${view}/${GITHUB_SHA}/${posix.join(directory, target)})`;
@@ -36,5 +53,6 @@ export function toStandalonePage(markdown, { directory, files }) {
         return link;
       }
       return imageMark === "" ? text : "";
-    });
+    },
+  );
 }

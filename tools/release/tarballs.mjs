@@ -23,8 +23,14 @@ export function withDependencies(name) {
 /**
  * Packs built packages and returns each tarball's path and file list, by package name. The files
  * are copied first, so that manifests and pages can differ from those in the repository.
+ *
+ * @param options.source where the pages tell readers to get the package: `npm`, or `tarballs`
  */
-export function pack(names, destination, editManifest = (manifest) => manifest) {
+export function pack(
+  names,
+  destination,
+  { source = "tarballs", editManifest = (manifest) => manifest } = {},
+) {
   const stage = mkdtempSync(join(tmpdir(), "dnd-stage-"));
   try {
     const workspaceArgs = names.flatMap((name) => ["--workspace", name]);
@@ -32,6 +38,7 @@ export function pack(names, destination, editManifest = (manifest) => manifest) 
       copyPackage(name, {
         files: files.map(({ path }) => path),
         target: join(stage, name),
+        source,
         editManifest,
       });
     }
@@ -50,16 +57,16 @@ export function pack(names, destination, editManifest = (manifest) => manifest) 
   }
 }
 
-function copyPackage(name, { files, target, editManifest }) {
-  const { directory: source, manifest } = publicPackages.get(name);
-  const directory = `packages/${basename(source)}`;
+function copyPackage(name, { files, target, source, editManifest }) {
+  const { directory: root, manifest } = publicPackages.get(name);
+  const directory = `packages/${basename(root)}`;
   for (const path of files) {
-    cpSync(join(source, path), join(target, path));
+    cpSync(join(root, path), join(target, path));
   }
 
   for (const page of files.filter((path) => /^\w+\.md$/.test(path))) {
-    const markdown = readFileSync(join(source, page), "utf8");
-    writeFileSync(join(target, page), toStandalonePage(markdown, { directory, files }));
+    const markdown = readFileSync(join(root, page), "utf8");
+    writeFileSync(join(target, page), toStandalonePage(markdown, { directory, files, source }));
   }
   const published = editManifest(toStandaloneManifest(manifest, directory));
   writeFileSync(join(target, "package.json"), JSON.stringify(published, null, 2));
