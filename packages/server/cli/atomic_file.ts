@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { closeSync, existsSync, fsync, openSync, rmSync, writeFileSync } from "node:fs";
+import { closeSync, existsSync, fsync, openSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { link, rename } from "node:fs/promises";
 import { constants } from "node:os";
 import { dirname } from "node:path";
@@ -13,6 +13,8 @@ import { TERMINATION_SIGNALS } from "./signals.ts";
 
 /** One flush of a whole backup would hold up the commits of a node on the same disk. */
 const FLUSH_BYTES = 16 * 1024 * 1024;
+
+const DESCRIPTOR_PATH = /^\/(?:dev\/std(?:out|err)|(?:dev|proc\/self)\/fd\/\d+)$/;
 
 /**
  * Writes to standard output for `-`. Otherwise it creates a file that other users cannot read, and
@@ -28,10 +30,7 @@ export async function writeBackup<T>(
   if (file === "-") {
     return produce((chunk) => print(chunk, { failOnClosedPipe: true }));
   }
-  if (file === "" || existsSync(file)) {
-    const reason = file === "" ? "the name is empty" : "the file exists";
-    throw invalidArgument(`Cannot write ${JSON.stringify(file)}: ${reason}. Choose another name`);
-  }
+  checkNewFile(file);
 
   const temporaryFile = `${file}.${randomBytes(4).toString("hex")}.partial`;
   const removeTemporaryFile = () => rmSync(temporaryFile, { force: true });
@@ -61,6 +60,24 @@ export async function writeBackup<T>(
     }
   }
   return undoUnlessCompleted(create, removeTemporaryFile);
+}
+
+function checkNewFile(file: string): void {
+  const refuse = (reason: string) =>
+    invalidArgument(`Cannot write ${JSON.stringify(file)}: ${reason}`);
+  if (file === "") {
+    throw refuse("the name is empty. Choose another name");
+  }
+  if (!existsSync(file)) {
+    return;
+  }
+
+  // `/dev/stdout` looks like a regular file if the output is redirected to one.
+  const stats = statSync(file);
+  if (DESCRIPTOR_PATH.test(file) || !(stats.isFile() || stats.isDirectory())) {
+    throw refuse("it is a device or a pipe. Use - as the name to write to standard output");
+  }
+  throw refuse("the file exists. Choose another name");
 }
 
 /** Calls `undo` if the work fails, or if a termination signal ends the process meanwhile. */

@@ -244,6 +244,14 @@ describe("dnd snapshot", () => {
     expect(readdirSync(inUse)).to.include.members(["map", "node.json"]);
   });
 
+  it("suggests - instead of the path of a device", async () => {
+    for (const command of ["snapshot save /dev/stdout", "export /dev/null"]) {
+      expect((await runInProcess(`${command} --url ${url}`)).stderr).to.include(
+        "Use - as the name",
+      );
+    }
+  });
+
   it("names the right command for the other kind of backup", async () => {
     const exported = join(scratch, "backup.ndjson");
     writeFileSync(exported, await (await fetch(`${url}/export?prefix=user`)).text());
