@@ -1,6 +1,8 @@
+import { inspect } from "node:util";
 import { expect } from "chai";
 import fc from "fast-check";
 import { decode, encode } from "./codec.ts";
+import { FIELD_TYPES } from "./generated/fields.ts";
 import type { Entry } from "./messages.ts";
 
 const entry: Entry = {
@@ -49,6 +51,44 @@ describe("encode and decode", () => {
 describe("encode", () => {
   it("treats an undefined field as absent", () => {
     expect(encode("ReadResponse", { entries: undefined, status: undefined })).to.have.length(0);
+  });
+
+  const WRONG_INPUTS: [name: string, message: unknown, error: RegExp][] = [
+    [
+      "Update",
+      { entries: [{ key: "a", value: "paid" }] },
+      /Update\.entries\[0\]\.value: expected a Uint8Array .* but got the string "paid"/,
+    ],
+    ["Entry", { value: new Uint16Array(1) }, /Entry\.value: .* the type Uint16Array/],
+    ["Entry", { key: 7 }, /Entry\.key: expected a string, but got the number 7/],
+    ["Entry", { shortTombstone: "false" }, /Entry\.shortTombstone: expected a boolean/],
+    ["Entry", { expiresAt: new Date(0) }, /Entry\.expiresAt: .* the type Date/],
+    ["Entry", { expiresAt: -1 }, /Entry\.expiresAt: expected a number from 0/],
+    ["Entry", { expiresAt: NaN }, /Entry\.expiresAt: .* the number NaN/],
+    ["MemberUpdate", { state: "alive" }, /MemberUpdate\.state: expected a number/],
+    ["ReadRequest", { keys: "user1" }, /ReadRequest\.keys: expected an array/],
+    ["Update", { entries: [null] }, /Update\.entries\[0\]: expected an object/],
+    ["Update", [{ key: "a" }], /Update: expected an object/],
+    ["toString", {}, /no message of that name/],
+  ];
+  for (const [name, message, error] of WRONG_INPUTS) {
+    it(`refuses ${name} ${inspect(message, { breakLength: Infinity, compact: true })}`, () => {
+      expect(() => encode(name as "Entry", message as object)).to.throw(TypeError, error);
+    });
+  }
+
+  it("accepts an empty value of the right type in every field of the schema", () => {
+    const scalars: Record<string, unknown> = { string: "", bool: false, bytes: Buffer.of() };
+    const emptyValueOf = (type: string): unknown =>
+      type.endsWith("[]")
+        ? [emptyValueOf(type.slice(0, -2))]
+        : (scalars[type] ?? (type in FIELD_TYPES ? {} : 0));
+
+    for (const [name, fields] of Object.entries(FIELD_TYPES)) {
+      for (const [field, type] of Object.entries(fields)) {
+        expect(() => encode(name as "Entry", { [field]: emptyValueOf(type) })).to.not.throw();
+      }
+    }
   });
 
   it("truncates a fraction in an integer field", () => {

@@ -5,7 +5,7 @@
 //     byte 2   the encryption: 0 for none, 1 for AES-256-GCM
 //     rest     a `Packet`, in plain text or as encrypted by `PacketCipher`
 import { Buffer } from "node:buffer";
-import { decode, encode } from "./codec.ts";
+import { decode, encode, encodeUnchecked } from "./codec.ts";
 import type { MessageInput, Packet } from "./messages.ts";
 import type { PacketCipher } from "./packet_cipher.ts";
 import { PROTOCOL_REVISION } from "./protocol_version.ts";
@@ -59,6 +59,8 @@ export class DatagramError extends Error {
 /**
  * Encodes a gossip packet as the payload of a UDP datagram.
  *
+ * @param options.unchecked whether to skip the check of the types of the fields. Default: false.
+ * @throws {TypeError} as {@linkcode encode}
  * @example
  * ```ts
  * import { decodeDatagram, encodeDatagram } from "@dnd/protocol";
@@ -69,9 +71,9 @@ export class DatagramError extends Error {
  */
 export function encodeDatagram(
   packet: MessageInput<"Packet">,
-  { cipher }: DatagramOptions = {},
+  { cipher, unchecked = false }: DatagramOptions & { unchecked?: boolean } = {},
 ): Uint8Array {
-  const plaintext = encode("Packet", packet);
+  const plaintext = unchecked ? encodeUnchecked("Packet", packet) : encode("Packet", packet);
   const header = Buffer.of(MAGIC_BYTE, PROTOCOL_REVISION, cipher ? ENCRYPTED : PLAINTEXT);
   const body = cipher ? cipher.encrypt(plaintext) : plaintext;
   return Buffer.concat([header, body]);

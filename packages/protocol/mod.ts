@@ -14,7 +14,7 @@
  *
  * @module
  */
-export { countFields, decode, encode, type MessageShape } from "./codec.ts";
+export { countFields, decode, encode, encodeUnchecked, type MessageShape } from "./codec.ts";
 export {
   DATAGRAM_HEADER_BYTES,
   DatagramError,

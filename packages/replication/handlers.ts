@@ -1,7 +1,7 @@
 // Dispatches the RPCs of peers. `peer.proto` in @dnd/protocol specifies each of them.
 import { DndError } from "@dnd/api";
 import {
-  encode,
+  encodeUnchecked,
   type MessageInput,
   type Messages,
   type ReplicaStatus,
@@ -183,5 +183,5 @@ async function serve(
   if (status !== undefined) {
     status.cleanAtMs = repairedAt;
   }
-  return encode(`${name}Response`, response);
+  return encodeUnchecked(`${name}Response`, response);
 }

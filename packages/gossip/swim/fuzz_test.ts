@@ -2,7 +2,7 @@ import { expect } from "chai";
 import {
   DATAGRAM_HEADER_BYTES,
   decode,
-  encode,
+  encodeUnchecked,
   ENCRYPTION_OVERHEAD,
   MAX_DATAGRAM_BYTES,
   MemberState,
@@ -86,7 +86,7 @@ function fuzz() {
     uptimeMs: () => uptimeMs,
     wallClockMs: () => Date.UTC(2026, 5, 1),
     random,
-    send: (_address, packet) => sentPackets.push(encode("Packet", packet)),
+    send: (_address, packet) => sentPackets.push(encodeUnchecked("Packet", packet)),
     schedule: (_delayMs, timer) => timers.push(timer),
     notify(event) {
       // After these events the node would ignore all remaining packets.

@@ -23,11 +23,11 @@ const BANNER =
 const pbjs = promisify(cli.pbjs.main);
 const pbts = promisify(cli.pbts.main);
 
+const fileNames = await readdir(join(PROTO_ROOT, "dnd/v1"));
+const files = fileNames.sort().map((name) => join(PROTO_ROOT, "dnd/v1", name));
+
 /** Returns the static ES module that pbjs generates for the schema. */
 async function compileSchema(extraFlags) {
-  const fileNames = await readdir(join(PROTO_ROOT, "dnd/v1"));
-  const files = fileNames.sort().map((name) => join(PROTO_ROOT, "dnd/v1", name));
-
   return pbjs([
     "--target=static-module",
     "--wrap=esm",
@@ -77,8 +77,29 @@ async function generateTypes() {
   }
 }
 
+/** Lists the type of every field, for `checkMessage`. A repeated field's type ends in `[]`. */
+async function generateFields() {
+  const schema = JSON.parse(await pbjs(["--target=json", `--path=${PROTO_ROOT}`, ...files]));
+  const definitions = schema.nested.dnd.nested.v1.nested;
+  const typeOf = ({ type, rule }) =>
+    (definitions[type]?.values ? "enum" : type) + (rule === "repeated" ? "[]" : "");
+
+  const lines = Object.entries(definitions)
+    .filter(([, { fields }]) => fields !== undefined)
+    .map(([name, { fields }]) => {
+      const types = Object.entries(fields).map(([field, each]) => `${field}: "${typeOf(each)}"`);
+      return `  ${name}: { ${types.join(", ")} },\n`;
+    });
+  const declaration = "export const FIELD_TYPES: Record<string, Record<string, string>>";
+  return `${BANNER}${declaration} = {\n${lines.join("")}};\n`;
+}
+
 const { values: flags } = parseArgs({ options: { check: { type: "boolean" } } });
-const outputs = { "codecs.ts": await generateCodecs(), "types.ts": await generateTypes() };
+const outputs = {
+  "codecs.ts": await generateCodecs(),
+  "fields.ts": await generateFields(),
+  "types.ts": await generateTypes(),
+};
 
 for (const [name, content] of Object.entries(outputs)) {
   const path = join(OUTPUT_DIRECTORY, name);

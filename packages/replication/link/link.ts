@@ -12,7 +12,13 @@ import {
   type Semaphore,
   setTimeout,
 } from "@dnd/async";
-import { decode, encode, type RpcName, type RpcRequest, type RpcResponse } from "@dnd/protocol";
+import {
+  decode,
+  encodeUnchecked,
+  type RpcName,
+  type RpcRequest,
+  type RpcResponse,
+} from "@dnd/protocol";
 import type { ReplicationEmitter } from "../events.ts";
 import type { Peer } from "../peer.ts";
 import { priorityOf, RPCS } from "../rpc/catalog.ts";
@@ -132,7 +138,7 @@ export class Link {
     options: CallOptions = {},
   ): Promise<RpcResponse<Name>> {
     const { reveals } = RPCS[name];
-    const body = encode(`${name}Request`, request);
+    const body = encodeUnchecked(`${name}Request`, request);
     const isPaced = priorityOf(name, request) === "paced";
     if (reveals === "nothing") {
       return decode(`${name}Response`, await this.#send(name, body, isPaced, options));

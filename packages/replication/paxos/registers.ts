@@ -10,7 +10,7 @@
 // An idle key has no registers. Acceptors refuse ballots that are older than a *lifetime*, so a
 // promise that is twice as old protects nothing. A proposal of that age may still be the only
 // record of a decision, and goes only once the replica's entry covers it.
-import { decode, encode, type Entry, internalKey, isInternalKey } from "@dnd/protocol";
+import { decode, encodeUnchecked, type Entry, internalKey, isInternalKey } from "@dnd/protocol";
 import type { EntryHeader, KeyVersion, PaxosMessage, Proposal } from "@dnd/protocol";
 import { ballotOf, baseTime } from "@dnd/store/replica";
 
@@ -38,7 +38,7 @@ export function registerKey({ key, proposal }: PaxosMessage): string {
 /** Returns the entry that records a Prepare or an Accept in its register. */
 export function toRegister(message: PaxosMessage): Entry {
   const { ballot, proposal } = message;
-  const value = proposal === undefined ? EMPTY : encode("Proposal", proposal);
+  const value = proposal === undefined ? EMPTY : encodeUnchecked("Proposal", proposal);
   return { key: registerKey(message), version: ballot, value };
 }
 

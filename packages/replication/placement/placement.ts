@@ -11,7 +11,7 @@ import { DndError } from "@dnd/api";
 import { performance, setImmediate } from "@dnd/async";
 import {
   decode,
-  encode,
+  encodeUnchecked,
   type Messages,
   partitionOf,
   type RoutingTableMessage,
@@ -341,7 +341,7 @@ export class Placement {
 
   async save(): Promise<void> {
     const horizon = this.#routingTable.horizon.time;
-    const bytes = encode("PlacementSnapshot", {
+    const bytes = encodeUnchecked("PlacementSnapshot", {
       table: this.#routingTable.toMessage(),
       inSyncPartitions: this.#states.inSync.toBytes(),
       damagedPartitions: this.#states.damaged.toBytes(),

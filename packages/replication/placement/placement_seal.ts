@@ -2,7 +2,12 @@
 // only of the node and the store that it was saved with, so it is sealed with their ids and a
 // checksum. In addition, the seal records the store's commit number, and the store records the
 // seal's sequence number. If either is restored from an older copy, the other reveals that.
-import { decode, encode, type PlacementSnapshot, type SealedSnapshot } from "@dnd/protocol";
+import {
+  decode,
+  encodeUnchecked,
+  type PlacementSnapshot,
+  type SealedSnapshot,
+} from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import { isSameOrLaterId, prependChecksum, verifyChecksum } from "@dnd/store/replica";
 import { ALL_PARTITIONS, PartitionSet } from "./partition_set.ts";
@@ -97,7 +102,7 @@ export class PlacementSeal {
     this.#sequence = Math.max(sealed?.sequence ?? 0, map.witness.position.snapshot);
     this.placementOptions = {
       ...options,
-      savedPlacement: encode("PlacementSnapshot", placement),
+      savedPlacement: encodeUnchecked("PlacementSnapshot", placement),
       savePlacement: (unsealed) => this.#save(unsealed),
     };
   }
@@ -126,7 +131,7 @@ export class PlacementSeal {
     const { witness } = this.#map;
     const sequence = ++this.#sequence;
     const { id: storeId, commit: storeCommit } = witness.position;
-    const sealed = encode("SealedSnapshot", {
+    const sealed = encodeUnchecked("SealedSnapshot", {
       snapshot: placement,
       sequence,
       nodeId: this.#options.self.id,

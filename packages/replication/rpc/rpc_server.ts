@@ -6,7 +6,7 @@ import type { AddressInfo, Socket } from "node:net";
 import { DndError } from "@dnd/api";
 import { Semaphore } from "@dnd/async";
 import {
-  encode,
+  encodeUnchecked,
   PROTOCOL_REVISION,
   PROTOCOL_VERSION,
   type Psk,
@@ -236,7 +236,12 @@ export class RpcServer {
     }
 
     const { cluster, id: nodeId } = this.#identity;
-    const body = encode("RpcError", { code, message: publicReason(error), cluster, nodeId });
+    const body = encodeUnchecked("RpcError", {
+      code,
+      message: publicReason(error),
+      cluster,
+      nodeId,
+    });
     return { code, body };
   }
 

@@ -169,7 +169,8 @@ export class Engine {
       wallClockMs: Date.now,
       random: new Random(Math.random),
       send: (address, packet) => {
-        void socket.send(address, encodeDatagram(packet, { cipher: this.#cipher }));
+        const datagram = encodeDatagram(packet, { cipher: this.#cipher, unchecked: true });
+        void socket.send(address, datagram);
       },
       schedule: (delayMs, timer) => {
         setTimeout(() => this.#logErrors(() => this.#swim?.handleTimer(timer)), delayMs);

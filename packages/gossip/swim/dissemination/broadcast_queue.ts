@@ -1,4 +1,4 @@
-import { encode, type MemberUpdate } from "@dnd/protocol";
+import { encodeUnchecked, type MemberUpdate } from "@dnd/protocol";
 
 interface Broadcast {
   readonly update: MemberUpdate;
@@ -25,7 +25,7 @@ const FIELD_OVERHEAD_BYTES = 3;
 
 /** Returns the bytes that an update occupies in a packet. */
 export function encodedSize(update: MemberUpdate): number {
-  return encode("MemberUpdate", update).length + FIELD_OVERHEAD_BYTES;
+  return encodeUnchecked("MemberUpdate", update).length + FIELD_OVERHEAD_BYTES;
 }
 
 /**

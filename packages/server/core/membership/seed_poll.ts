@@ -7,7 +7,7 @@ import { ADDRCONFIG } from "node:dns";
 import { isIP } from "node:net";
 import { lookUpHost, performance, withTimeout } from "@dnd/async";
 import { formatHostPort, type GossipNode, type HostPort, parseHostPort } from "@dnd/gossip";
-import { decode, encode, type RpcRequest, type RpcResponse } from "@dnd/protocol";
+import { decode, encodeUnchecked, type RpcRequest, type RpcResponse } from "@dnd/protocol";
 import { RpcClient } from "@dnd/replication";
 import type { StartupContext } from "../startup/startup_context.ts";
 import { ping } from "./ping.ts";
@@ -154,7 +154,7 @@ export async function callNode<Name extends "Join" | "PrepareInit">(
 ): Promise<RpcResponse<Name>> {
   const psks = credentials.keyring?.psks ?? [];
   const client = new RpcClient({ cluster: settings.cluster, id: "newcomer", psks });
-  const body = encode(`${name}Request`, request);
+  const body = encodeUnchecked(`${name}Request`, request);
 
   try {
     const response = await withTimeout(
