@@ -5,6 +5,7 @@ import { z } from "zod";
 import type { Core } from "../../core/core.ts";
 import { execute } from "../../services/execute.ts";
 import { asBuffer } from "../../services/item.ts";
+import { withoutCopy } from "../limits/request_body.ts";
 import type { RequestContext } from "../request_context.ts";
 import {
   bodyContentType,
@@ -101,7 +102,7 @@ export function patchRoute(core: Core): Route {
     async handle(ctx, { query, headers, bytes, timeoutMs, checkStart }) {
       const key = keyFromPath(ctx);
       checkPatchType(ctx);
-      const value = encodePatch(bytes);
+      const value = withoutCopy(bytes, encodePatch(bytes));
 
       const result = await execute(
         core,

@@ -9,6 +9,7 @@ import { keyNotFoundError } from "../../services/errors.ts";
 import { execute, withDeadline } from "../../services/execute.ts";
 import { asBuffer, toItem, valueSize } from "../../services/item.ts";
 import type { RequestContext } from "../request_context.ts";
+import { withoutCopy } from "../limits/request_body.ts";
 import { bodyContentType, defineRoute, keyFromPath, keyRoute, type Route } from "../route.ts";
 import {
   preconditionHeader,
@@ -72,7 +73,8 @@ export function putRoute(core: Core, method: keyof typeof PUT_VARIANTS): Route {
     },
     async handle(ctx, { query, headers, bytes, timeoutMs, checkStart }) {
       const key = keyFromPath(ctx);
-      const { value, contentType } = encodeValue(bytes, bodyContentType(ctx));
+      const contentType = bodyContentType(ctx);
+      const value = withoutCopy(bytes, encodeValue(bytes, contentType).value);
 
       const result = await execute(
         core,
