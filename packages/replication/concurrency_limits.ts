@@ -18,11 +18,14 @@ import { MEDIUM_VALUE_BYTES, SMALL_VALUE_BYTES } from "./size_classes.ts";
 const KIB = 1024;
 const BULKHEAD_BYTES = 8 * KIB * KIB;
 
-/** The share of a read, whose size is unknown until it has loaded its value. */
-const READ_BYTES = BULKHEAD_BYTES / 128;
+/**
+ * The share of a small request, and of a read, whose size is unknown until it has loaded its value.
+ * With more requests at once, peers would seem silent, and writes at `w=one` would outrun them.
+ */
+const REQUEST_BYTES = BULKHEAD_BYTES / 128;
 
-/** The smallest share, which a small write takes, and a read while it waits for a large value. */
-const MIN_BYTES = READ_BYTES / 8;
+/** The share of a small write in a batch, and of a read while it waits for a large value. */
+const MIN_BYTES = REQUEST_BYTES / 8;
 
 /** A round keeps more copies of a value than a write does, in its votes and proposals. */
 const ROUND_BYTES_PER_VALUE_BYTE = 2;
@@ -48,6 +51,8 @@ export interface OperationClass {
   level: ConsistencyLevel | undefined;
   /** The size of the values that it carries. */
   bytes: number;
+  /** Whether it is part of a batch, and so costs far less than a request. Default: false. */
+  isBatched?: boolean | undefined;
 }
 
 /** What decides the share of a round. */
@@ -98,13 +103,14 @@ export class ConcurrencyLimits {
    * @throws {DndError} `timeout` if the signal aborts first; the error of `checkStart`
    */
   run<T>(operation: OperationClass, work: () => Promise<T>, options: StartOptions): Promise<T> {
-    const share = Math.max(operation.bytes, operation.kind === "write" ? MIN_BYTES : READ_BYTES);
+    const isCheap = operation.kind === "write" && operation.isBatched === true;
+    const share = Math.max(operation.bytes, isCheap ? MIN_BYTES : REQUEST_BYTES);
     return runIn(this.#bulkheadOf(operation), share, work, options);
   }
 
   /** Shrinks the share of a running read while it waits for a replica to send a large value. */
   whileFetching<T>(level: ConsistencyLevel, fetch: Promise<T>): Promise<T> {
-    return this.#small[awaitedReplicas(level)].lend(READ_BYTES - MIN_BYTES, fetch);
+    return this.#small[awaitedReplicas(level)].lend(REQUEST_BYTES - MIN_BYTES, fetch);
   }
 
   /**
@@ -120,7 +126,7 @@ export class ConcurrencyLimits {
 
     // Look the size up within the share of a small round, which most rounds then simply keep.
     const { small } = this.#rounds;
-    await acquire(small, READ_BYTES, signal);
+    await acquire(small, REQUEST_BYTES, signal);
     const valueBytes = await size.measureValue();
 
     const largestBytes = Math.max(valueBytes, ...size.inputBytes);
@@ -131,12 +137,12 @@ export class ConcurrencyLimits {
     const share =
       ROUND_BYTES_PER_VALUE_BYTE * Math.max(largestBytes, Math.min(totalBytes, MAX_BATCH_BYTES));
     const bulkhead = this.#roundsOf(largestBytes);
-    if (bulkhead === small && share <= READ_BYTES) {
-      return round().finally(() => small.release(READ_BYTES));
+    if (bulkhead === small && share <= REQUEST_BYTES) {
+      return round().finally(() => small.release(REQUEST_BYTES));
     }
 
-    small.release(READ_BYTES);
-    return runIn(bulkhead, Math.max(share, READ_BYTES), round, { signal });
+    small.release(REQUEST_BYTES);
+    return runIn(bulkhead, Math.max(share, REQUEST_BYTES), round, { signal });
   }
 
   #bulkheadOf({ kind, level = "one", bytes }: OperationClass): Semaphore {

@@ -48,6 +48,13 @@ describe("ConcurrencyLimits", () => {
     expect(await countStarted(60, write(100))).to.equal(60);
   });
 
+  it("starts more small writes of batches than of separate requests", async () => {
+    expect(await countStarted(2000, write(100))).to.equal(128);
+    expect(await countStarted(2000, { ...write(100), level: "all", isBatched: true })).to.equal(
+      1024,
+    );
+  });
+
   it("starts a read while hundreds are waiting for large values", async () => {
     const fetch = () => limits.whileFetching("quorum", hang());
 

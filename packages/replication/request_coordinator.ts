@@ -112,7 +112,7 @@ export class RequestCoordinator {
    */
   async executeRun<T extends Operation>(
     run: readonly T[],
-    { r, w, maxValueBytes, signal, priority, checkStart }: ExecuteOptions = {},
+    { r, w, maxValueBytes, signal, priority, checkStart, isBatched }: ExecuteOptions = {},
   ): Promise<PromiseSettledResult<ResultOf<T>>[]> {
     const [first] = run;
     if (first === undefined) {
@@ -123,7 +123,7 @@ export class RequestCoordinator {
     const kind = kindOf(first);
     checkLevel(r);
     checkLevel(w);
-    const operationClass = { kind, level: kind === "read" ? r : w, bytes: 0 };
+    const operationClass = { kind, level: kind === "read" ? r : w, bytes: 0, isBatched };
     for (const operation of run) {
       checkOperation(operation, maxValueBytes);
       if (operation.key !== key || kindOf(operation) !== kind) {

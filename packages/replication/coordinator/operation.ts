@@ -83,6 +83,8 @@ export interface ExecuteOptions {
    * `client`.
    */
   priority?: Extract<Priority, "client" | "unpaced">;
+  /** Lets more small writes run at once, for a caller that has a batch of them. Default: false. */
+  isBatched?: boolean;
   /** Ends the wait for replicas, but does not undo a write. Default: a timeout of 10 s. */
   signal?: AbortSignal;
   /**
