@@ -28,12 +28,15 @@ const SYSTEMS = [dndWithClient, dndWithIoredis, defaultRedis, tunedRedis, etcd];
 /** Twice the default node timeout of Redis Cluster, which gives it the time to fail over. */
 const FAULT_SECONDS = 30;
 
+const TRIALS_PER_ROW = 3;
+
 function parseFlags() {
   return parseArgs({
     options: {
       only: { type: "string" },
       faults: { type: "string" },
       seconds: { type: "string", default: String(FAULT_SECONDS) },
+      trials: { type: "string", default: String(TRIALS_PER_ROW) },
       publish: { type: "boolean", default: false },
       from: { type: "string" },
     },
@@ -41,18 +44,22 @@ function parseFlags() {
 }
 
 function assertPublishable(trialCount: number, faultMs: number): void {
-  if (trialCount !== SYSTEMS.length * FAULTS.length || faultMs !== 1000 * FAULT_SECONDS) {
-    throw new RangeError("--publish needs every system and fault, and the default --seconds");
+  const fullCount = SYSTEMS.length * FAULTS.length * TRIALS_PER_ROW;
+  if (trialCount !== fullCount || faultMs !== 1000 * FAULT_SECONDS) {
+    throw new RangeError(
+      "--publish needs every system and fault, and the default --seconds and --trials",
+    );
   }
 }
 
 async function measure(flags: ReturnType<typeof parseFlags>): Promise<Report> {
   const faultMs = 1000 * parsePositive("--seconds", flags.seconds);
+  const rounds = parsePositive("--trials", flags.trials);
   const faults = select(FAULTS, flags.faults);
   const cases = withInstalledDrivers([{ drivers: select(SYSTEMS, flags.only) }]);
   const systems = cases.flatMap(({ drivers }) => drivers);
   if (flags.publish) {
-    assertPublishable(systems.length * faults.length, faultMs);
+    assertPublishable(systems.length * faults.length * rounds, faultMs);
   }
 
   const report: Report = { ...describeEnvironment(cases), faultMs, trials: [] };
@@ -66,10 +73,16 @@ async function measure(flags: ReturnType<typeof parseFlags>): Promise<Report> {
   mkdirSync(directory, { recursive: true });
   console.log(`Results: ${path}`);
 
-  for (const fault of faults) {
-    console.log(`Measuring ${fault.name}`);
-    report.trials.push(...(await measureFault(fault, systems, { faultMs, directory })));
-    writeFileSync(path, JSON.stringify(report));
+  // Alternating the systems spreads any drift of the machine over all of them.
+  for (let round = 1; round <= rounds; round++) {
+    for (const fault of faults) {
+      for (const system of systems) {
+        console.log(`Trial ${round}: ${fault.name}, ${system.name}`);
+        const logDirectory = join(directory, fault.name, system.name, String(round));
+        report.trials.push(await measureFault(fault, system, { faultMs, logDirectory }));
+        writeFileSync(path, JSON.stringify(report));
+      }
+    }
   }
   return report;
 }

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { sum } from "@dnd/harness";
+import { median, sum } from "@dnd/harness";
 import { joinBlocks, table } from "@dnd/reference/markdown";
 import { type Environment, renderEnvironment } from "../comparison/environment.ts";
 import { replaceResults, ROOT } from "../pages.ts";
@@ -41,16 +41,32 @@ function longestGapMs(writes: Write[], faultMs: number): number {
   return Math.max(...[...times, faultMs].map((time, index) => time - (times[index - 1] ?? 0)));
 }
 
+/** Formats the median, and the range unless it rounds to one number. */
+function describe(values: number[], decimals = 0, unit = ""): string {
+  const [low, middle, high] = [Math.min(...values), median(values), Math.max(...values)].map(
+    (value) => value.toFixed(decimals),
+  );
+  return `${middle}${unit}${low === high ? "" : ` (${low} to ${high})`}`;
+}
+
 export function renderTable({ trials, faultMs }: Report): string {
-  const rows = trials.map(({ fault, system, writers }, index) => {
-    const { gapMs, hasResumed, failed, slow, lost } = costOf(writers, faultMs);
+  const cases = [...new Map(trials.map((trial) => [trial.fault + trial.system, trial])).values()];
+  const rows = cases.map(({ fault, system }, index) => {
+    const costs = trials
+      .filter((trial) => trial.fault === fault && trial.system === system)
+      .map(({ writers }) => costOf(writers, faultMs));
+    const gap = describe(
+      costs.map(({ gapMs }) => gapMs / 1000),
+      1,
+      " s",
+    );
     return [
-      fault === trials[index - 1]?.fault ? "" : fault,
+      fault === cases[index - 1]?.fault ? "" : fault,
       system,
-      `${(gapMs / 1000).toFixed(1)} s${hasResumed ? "" : ", did not resume"}`,
-      String(failed),
-      String(slow),
-      String(lost),
+      costs.every(({ hasResumed }) => hasResumed) ? gap : `${gap}, did not resume`,
+      describe(costs.map(({ failed }) => failed)),
+      describe(costs.map(({ slow }) => slow)),
+      describe(costs.map(({ lost }) => lost)),
     ];
   });
 
@@ -68,7 +84,10 @@ export function renderTable({ trials, faultMs }: Report): string {
 }
 
 export async function publish(report: Report): Promise<void> {
-  const environment = renderEnvironment(report, "Each row is one trial.");
+  const environment = renderEnvironment(
+    report,
+    "Each cell has the median and the range of three trials.",
+  );
   const page = join(ROOT, "packages/docs/benchmarks.md");
   await replaceResults(page, "failover", joinBlocks([environment, renderTable(report)]));
 }
