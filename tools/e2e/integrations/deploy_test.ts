@@ -248,8 +248,11 @@ describe("The Helm chart", () => {
   it("passes helm lint with and without its optional parts", () => {
     for (const isEnabled of [true, false]) {
       const parts = ["zones", "redis", "backup", "serviceMonitor", "podDisruptionBudget"];
+      const switches = parts.map((part) => `${part}.enabled=${isEnabled}`);
 
-      const { status, stdout } = lint(parts.map((part) => `${part}.enabled=${isEnabled}`).join());
+      const { status, stdout } = lint(
+        `${switches.join()},tls.secretName=${isEnabled ? "tls" : ""}`,
+      );
 
       expect(status, stdout).to.equal(0);
     }

@@ -92,6 +92,63 @@ async function installWithBackups(): Promise<void> {
   await startWriter(operator, { image, ...operator.yaml("secretKeyRef") });
 }
 
+/** Writes the Secret that cert-manager would, with a certificate from the same CA each time. */
+async function issueCertificate(days: number): Promise<void> {
+  const { spec } = operator.yaml("kind: Certificate") as { spec: { dnsNames: string[] } };
+  const names = spec.dnsNames.map((name) => `DNS:${name.replace("default", operator.namespace)}`);
+  const request = "openssl req -x509 -newkey rsa:2048 -nodes";
+
+  await operator.run(`
+    [ -e ca.crt ] || ${request} -keyout ca.key -out ca.crt -subj /CN=ca -days 365
+    ${request} -keyout tls.key -out tls.crt -subj /CN=db -days ${days} -CA ca.crt -CAkey ca.key \\
+      -addext 'subjectAltName=${names.join()}' -addext basicConstraints=CA:FALSE
+    kubectl create secret generic db-tls --type=kubernetes.io/tls --dry-run=client -o yaml \\
+      --from-file=tls.crt --from-file=tls.key --from-file=ca.crt | kubectl apply -f -`);
+}
+
+async function installWithTls(): Promise<void> {
+  await issueCertificate(30);
+  await operator.edit({
+    ...operator.yaml("tls: {"),
+    ...operator.yaml("backup: {"),
+    image: { repository, tag },
+    redis: { enabled: true },
+  });
+  await operator.follow("helm install");
+  await waitUntilHealthy(3);
+  await assert.rejects(operator.run(`${DND} status --url http://localhost:6080`), /uses TLS/);
+  await operator.run(`${DND} put greeting hello --consistency quorum`);
+
+  await operator.follow("first-backup");
+  await operator.run("kubectl wait job/first-backup --for=condition=Complete --timeout=2m");
+  await assert.rejects(operator.run(`${UPGRADE} --set replicaCount=2`), /db-dnd-guard/);
+  expect(await operator.run("kubectl logs job/db-dnd-guard")).to.include("is still a member");
+}
+
+async function renewCertificate(): Promise<void> {
+  const readExpiries = async () => {
+    const { members } = await operator.json<Ring>(`${DND} ring --json`);
+    return members.map(({ credentials }) => credentials?.certificateExpires);
+  };
+  const [oldExpiry] = await readExpiries();
+
+  await issueCertificate(60);
+
+  await eventually(async () => {
+    const expiries = await readExpiries();
+    expect(new Set(expiries).size).to.equal(1);
+    expect(expiries).to.not.include(oldExpiry);
+  });
+  expect(
+    await read(`pods ${NODES}`, ".items[*].status.containerStatuses[*].restartCount"),
+  ).to.equal("0 0 0");
+
+  await operator.follow("helm uninstall");
+  await operator.follow("delete job,pvc,secret");
+  await operator.run("kubectl delete --ignore-not-found secret/db-tls job/first-backup");
+  await operator.edit({ tls: {} });
+}
+
 async function readRedisClusterMap(): Promise<void> {
   const pods = (await read(`pods ${NODES}`, ".items[*].metadata.name")).split(" ");
   const names = pods.map((pod) => `${pod}.db-dnd-nodes.${operator.namespace}.svc`);
@@ -280,6 +337,8 @@ describe("The Kubernetes guide", function () {
   });
   after(() => operator.stop());
 
+  it("installs with TLS, which its probes, Jobs and guard use", installWithTls);
+  it("loads a renewed TLS certificate without a restart", renewCertificate);
   it("installs the production values with backups", installWithBackups);
   it("gives Redis Cluster clients the stable name of each pod", readRedisClusterMap);
   it("keeps the pods apart during a drain", underWrites(drainWithAntiAffinity));

@@ -53,6 +53,15 @@ persistence:
 # cannot see the generated Secret and would replace it at every run.
 existingSecret: ""
 
+# Serves all client ports with TLS. The traffic between nodes is always encrypted.
+tls:
+  # The name of a Secret of the type kubernetes.io/tls, as cert-manager writes it. Its certificate
+  # must have the names <release>-dnd.<namespace>.svc and *.<release>-dnd-nodes.<namespace>.svc.
+  # The nodes load a renewed certificate without a restart.
+  secretName: ""
+  # The entry of that Secret with the certificate authority, which the chart's own clients trust.
+  caKey: ca.crt
+
 zones:
   # Spreads the pods evenly across zones, and the replicas of each key too. Each pod needs the label
   # topology.kubernetes.io/zone, which Kubernetes 1.35 and later copy from its machine.

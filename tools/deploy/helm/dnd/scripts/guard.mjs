@@ -1,13 +1,17 @@
 // Fails an upgrade or a rollback that would remove the pod of a member. Removing a pod only stops
 // its node, which keeps its partitions and still counts towards their quorums.
 import { lookup } from "node:dns/promises";
+import { once } from "node:events";
+import http from "node:http";
+import https from "node:https";
 import process from "node:process";
+import { json } from "node:stream/consumers";
 
 const TIMEOUT_MS = 5_000;
 
-const { NODES_URL, RELEASE, STATEFUL_SET, DND_CLUSTER, DND_TOKEN } = process.env;
+const { NODES_URL, RELEASE, STATEFUL_SET, DND_CLUSTER, DND_TOKEN, TLS_SERVER_NAME } = process.env;
 const targetCount = Number(process.env.TARGET_POD_COUNT);
-const { hostname, port } = new URL(NODES_URL);
+const { protocol, hostname, port } = new URL(NODES_URL);
 const addresses = await lookup(hostname, { all: true }).catch(skip(hostname));
 // The chart's record misses a `kubectl scale`, and DNS the pods that are not scheduled. Both are
 // absent before the first installation, when a GitOps tool also runs the guard.
@@ -18,7 +22,7 @@ async function fetchViews() {
   const views = await Promise.all(
     addresses.map(({ address, family }) => {
       const host = family === 6 ? `[${address}]` : address;
-      return fetchView(`http://${host}:${port}/cluster`).catch(skip(host));
+      return fetchView(`${protocol}//${host}:${port}/cluster`).catch(skip(host));
     }),
   );
   // A cached address may belong to a pod of another release by now.
@@ -27,13 +31,22 @@ async function fetchViews() {
     .filter(({ cluster, clusterId }) => cluster === DND_CLUSTER && clusterId !== null);
 }
 
+/** `fetch` could not check the certificate of an IP address against another name. */
 async function fetchView(url) {
-  const headers = { authorization: `Bearer ${DND_TOKEN}` };
-  const response = await fetch(url, { headers, signal: AbortSignal.timeout(TIMEOUT_MS) });
-  if (!response.ok) {
-    throw new Error(`HTTP status ${response.status}, with the Secret's read-token`);
+  const request = (protocol === "https:" ? https : http).get(url, {
+    headers: { authorization: `Bearer ${DND_TOKEN}` },
+    servername: TLS_SERVER_NAME,
+    signal: AbortSignal.timeout(TIMEOUT_MS),
+    agent: false,
+  });
+  // Reading the body reports an error that comes after the headers.
+  request.on("error", () => undefined);
+  const [response] = await once(request, "response");
+  const body = await json(response);
+  if (response.statusCode !== 200) {
+    throw new Error(`HTTP status ${response.statusCode}, with the Secret's read-token`);
   }
-  return response.json();
+  return body;
 }
 
 function skip(host) {

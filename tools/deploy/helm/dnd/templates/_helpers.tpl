@@ -23,6 +23,28 @@
 {{ .Values.existingSecret | default (include "dnd.fullname" .) }}
 {{- end }}
 
+{{- define "dnd.scheme" -}}
+{{ if .Values.tls.secretName }}https{{ else }}http{{ end }}
+{{- end }}
+
+{{/* The name of the Service for applications, as a certificate has it. */}}
+{{- define "dnd.serviceHost" -}}
+{{ include "dnd.fullname" . }}.{{ .Release.Namespace }}.svc
+{{- end }}
+
+{{/* The domain under which each pod has its name. */}}
+{{- define "dnd.podDomain" -}}
+{{ include "dnd.fullname" . }}-nodes.{{ .Release.Namespace }}.svc
+{{- end }}
+
+{{/* A volume with the certificate authority, and without the private key. It is for Jobs. */}}
+{{- define "dnd.caVolume" -}}
+- name: tls
+  secret:
+    secretName: {{ quote .Values.tls.secretName }}
+    items: [{ key: {{ quote .Values.tls.caKey }}, path: ca.crt }]
+{{- end }}
+
 {{- define "dnd.image" -}}
 image: {{ printf "%s:%v" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}

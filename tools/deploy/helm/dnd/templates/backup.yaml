@@ -90,7 +90,10 @@ spec:
                 - | {{- $.Files.Get (printf "scripts/%s.sh" $task) | trim | nindent 18 }}
               workingDir: /backups
               env:
-                - { name: DND_URL, value: "http://{{ $name }}:6080" }
+                - { name: DND_URL, value: "{{ include "dnd.scheme" $ }}://{{ include "dnd.serviceHost" $ }}:6080" }
+                {{- if $.Values.tls.secretName }}
+                - { name: DND_TLS_CA, value: /tls/ca.crt }
+                {{- end }}
                 - name: DND_TOKEN
                   valueFrom:
                     secretKeyRef:
@@ -105,8 +108,14 @@ spec:
               securityContext: {{- toYaml $.Values.securityContext | nindent 16 }}
               volumeMounts:
                 - { name: backups, mountPath: /backups, readOnly: {{ not $isBackup }} }
+                {{- if $.Values.tls.secretName }}
+                - { name: tls, mountPath: /tls, readOnly: true }
+                {{- end }}
           volumes:
             - name: backups
               persistentVolumeClaim: { claimName: {{ quote $claim }} }
+            {{- if $.Values.tls.secretName }}
+            {{- include "dnd.caVolume" $ | nindent 12 }}
+            {{- end }}
 {{- end }}
 {{- end }}

@@ -33,7 +33,7 @@ spec:
             - --eval
             - | {{- .Files.Get "scripts/guard.mjs" | trim | nindent 14 }}
           env:
-            - { name: NODES_URL, value: "http://{{ $name }}-nodes:6080" }
+            - { name: NODES_URL, value: "{{ include "dnd.scheme" . }}://{{ $name }}-nodes:6080" }
             - { name: RELEASE, value: {{ quote .Release.Name }} }
             - { name: STATEFUL_SET, value: {{ $name }} }
             - { name: DND_CLUSTER, value: {{ include "dnd.clusterName" . | quote }} }
@@ -47,3 +47,13 @@ spec:
                   name: {{ include "dnd.secretName" . | quote }}
                   key: read-token
                   optional: true
+      {{- if .Values.tls.secretName }}
+            - { name: TLS_SERVER_NAME, value: {{ include "dnd.serviceHost" . | quote }} }
+            - { name: NODE_EXTRA_CA_CERTS, value: /tls/ca.crt }
+          volumeMounts:
+            - { name: tls, mountPath: /tls, readOnly: true }
+      volumes:
+        {{- include "dnd.caVolume" . | nindent 8 }}
+            # A missing Secret must not block the upgrade that repairs the cluster.
+            optional: true
+      {{- end }}

@@ -18,12 +18,18 @@ template:
         args: [init, --expect, "{{ int .Values.replicaCount }}", --timeout, 5m]
         env:
           # Always the same pod, through the Service that also has the pods that are not ready.
-          - { name: DND_URL, value: "http://{{ $name }}-0.{{ $name }}-nodes:6080" }
+          - { name: DND_URL, value: "{{ include "dnd.scheme" . }}://{{ $name }}-0.{{ include "dnd.podDomain" . }}:6080" }
           - name: DND_TOKEN
             valueFrom:
               secretKeyRef:
                 name: {{ include "dnd.secretName" . | quote }}
                 key: admin-token
+    {{- if .Values.tls.secretName }}
+          - { name: DND_TLS_CA, value: /tls/ca.crt }
+        volumeMounts:
+          - { name: tls, mountPath: /tls, readOnly: true }
+    volumes: {{- include "dnd.caVolume" . | nindent 6 }}
+    {{- end }}
 {{- end }}
 {{- $spec := include "dnd.initJobSpec" . -}}
 # Founds the cluster, and changes nothing if there is one. This is not a post-install hook, because

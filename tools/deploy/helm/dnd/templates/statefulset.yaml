@@ -1,5 +1,6 @@
 {{- $assignsGroups := not (or .Values.zones.enabled (eq (toString .Values.replicationFactor) "all")) }}
-{{- $podDomain := printf "%s-nodes.%s.svc" (include "dnd.fullname" .) .Release.Namespace }}
+{{- $podDomain := include "dnd.podDomain" . }}
+{{- $probe := printf "port: http, scheme: %s" (include "dnd.scheme" . | upper) }}
 {{- /* A node refuses to advertise more than 100 characters. */}}
 {{- $advertisesName := le (len (printf "%s-999.%s" (include "dnd.fullname" .) $podDomain)) 100 }}
 {{- range .Values.extraEnv }}
@@ -43,6 +44,11 @@ spec:
       {{- end }}
     spec:
       {{- include "dnd.podSpec" . | nindent 6 }}
+      {{- if .Values.tls.secretName }}
+      # Lets commands in a pod reach their own node under a name that its certificate has.
+      hostAliases:
+        - { ip: 127.0.0.1, hostnames: [{{ include "dnd.serviceHost" . | quote }}] }
+      {{- end }}
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
       {{- with .Values.affinity }}
       affinity: {{- toYaml . | nindent 8 }}
@@ -64,10 +70,17 @@ spec:
       containers:
         - name: dnd
           {{- include "dnd.image" . | nindent 10 }}
-          {{- if $assignsGroups }}
-          # With three replicas, pods 0 to 2 form group 1, and pods 3 to 5 group 2. With zones there
-          # are no groups, because the scheduler may put consecutive pods into one zone.
-          command: [sh, -c, 'exec dnd start --group "$((${DND_NAME##*-} / DND_REPLICAS + 1))"']
+          {{- if or $assignsGroups .Values.tls.secretName }}
+          command:
+            - sh
+            - -c
+            - |
+              {{- if $assignsGroups }}
+              # With three replicas, pods 0 to 2 form group 1, and pods 3 to 5 group 2. With zones
+              # there are no groups, because the scheduler may put consecutive pods into one zone.
+              set -- --group "$((${DND_NAME##*-} / DND_REPLICAS + 1))"
+              {{- end }}
+              {{- .Files.Get "scripts/start.sh" | trim | nindent 14 }}
           {{- else }}
           args: [start]
           {{- end }}
@@ -94,6 +107,10 @@ spec:
             - { name: DND_DATA_DIR, value: /data }
             - { name: DND_KEY_FILE, value: /secrets/keys }
             - { name: DND_TOKEN_FILE, value: /secrets/tokens }
+            {{- if .Values.tls.secretName }}
+            - { name: DND_TLS_CERT, value: /tls/tls.crt }
+            - { name: DND_TLS_KEY, value: /tls/tls.key }
+            {{- end }}
             {{- if .Values.redis.enabled }}
             - { name: DND_REDIS_PORT, value: "6379" }
             - { name: DND_REDIS_CLUSTER_PORT, value: "7379" }
@@ -106,6 +123,10 @@ spec:
             - { name: DND_REDIS_CONSISTENCY, value: {{ .Values.redis.consistency }} }
             {{- end }}
             # For commands such as `kubectl exec <pod> -- dnd status`.
+            {{- if .Values.tls.secretName }}
+            - { name: DND_URL, value: "https://{{ include "dnd.serviceHost" . }}:6080" }
+            - { name: NODE_EXTRA_CA_CERTS, value: "/tls/{{ .Values.tls.caKey }}" }
+            {{- end }}
             - name: DND_TOKEN
               valueFrom:
                 secretKeyRef:
@@ -126,12 +147,12 @@ spec:
             {{- end }}
           # Allows half an hour, because a restart cannot speed up the recovery of a large store.
           startupProbe:
-            httpGet: { path: /health, port: http }
+            httpGet: { path: /health, {{ $probe }} }
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 360
           livenessProbe:
-            httpGet: { path: /health, port: http }
+            httpGet: { path: /health, {{ $probe }} }
             timeoutSeconds: 5
             failureThreshold: 6
           # A pod is ready once it has caught up, for as long as its storage works. A rolling update
@@ -140,10 +161,10 @@ spec:
             {{- if and .Values.redis.enabled (eq .Values.redis.consistency "quorum") }}
             # A pod that is cut off from its peers would fail every Redis command. This cannot block
             # a cold start, because pods start in parallel, and find each other while unready.
-            httpGet: { path: "/health/ready?quorum=true", port: http }
+            httpGet: { path: "/health/ready?quorum=true", {{ $probe }} }
             {{- else }}
             # The failure of other pods does not take this one out of the Service.
-            httpGet: { path: /health/ready, port: http }
+            httpGet: { path: /health/ready, {{ $probe }} }
             {{- end }}
             periodSeconds: 5
             timeoutSeconds: 5
@@ -156,12 +177,19 @@ spec:
             - { name: data, mountPath: /data }
             - { name: secrets, mountPath: /secrets, readOnly: true }
             - { name: tmp, mountPath: /tmp }
+            {{- if .Values.tls.secretName }}
+            - { name: tls, mountPath: /tls, readOnly: true }
+            {{- end }}
       volumes:
         - name: secrets
           secret:
             secretName: {{ include "dnd.secretName" . | quote }}
             defaultMode: 288 # 0440
         - { name: tmp, emptyDir: {} }
+        {{- with .Values.tls.secretName }}
+        - name: tls
+          secret: { secretName: {{ quote . }}, defaultMode: 288 }
+        {{- end }}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim
