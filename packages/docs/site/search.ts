@@ -1,5 +1,5 @@
 // The search script, which runs in the browser. While the search field contains text, the
-// navigation is replaced with links to the sections that contain every search term.
+// navigation is replaced with links to the sections that have a word for every search term.
 
 /** One section of a page. The search index, `search.json`, is an array of these. */
 export interface SearchEntry {
@@ -51,9 +51,16 @@ async function fetchIndex(): Promise<SearchEntry[]> {
   return (await response.json()) as SearchEntry[];
 }
 
-/** Returns the sections that contain all terms. Those that match by title alone come first. */
+/** Matches a term at the start of a word, or of a part of a name such as `ttlMs` or `dnd_ready`. */
+function hasTerm(text: string, term: string): boolean {
+  const escaped = term.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+  const atWordStart = new RegExp(/^[a-z\d]/.test(term) ? `(?<![a-z\\d])${escaped}` : escaped, "i");
+  return atWordStart.test(text) || atWordStart.test(text.replace(/(?<=[a-z])(?=[A-Z])/g, " "));
+}
+
+/** Returns the sections that have all terms. Those that match by title alone come first. */
 function search(index: readonly SearchEntry[], terms: readonly string[]): SearchEntry[] {
-  const hasAllTerms = (text: string) => terms.every((term) => text.toLowerCase().includes(term));
+  const hasAllTerms = (text: string) => terms.every((term) => hasTerm(text, term));
 
   const matches = index.filter(({ title, text }) => hasAllTerms(`${title} ${text}`));
   const titleMatches = matches.filter(({ title }) => hasAllTerms(title));

@@ -33,6 +33,14 @@ describe("The documentation in a browser", function () {
     await page.getByRole("link", { name: "Guarantees" }).waitFor();
   });
 
+  it("matches the starts of words only", async () => {
+    await page.getByRole("searchbox").fill("napshot");
+    await page.getByText("No results").waitFor();
+
+    await page.getByRole("searchbox").fill("snapsh");
+    await page.getByRole("link", { name: /Saving a snapshot/ }).waitFor();
+  });
+
   it("finds a section, and highlights its code in both themes", async () => {
     await page.getByRole("searchbox").fill("embedding");
     await page.locator("li.section").getByRole("link", { name: "Embedding", exact: true }).click();
