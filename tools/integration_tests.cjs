@@ -3,6 +3,7 @@
 const TOOL_FILES = [
   "e2e/dist/docs/examples",
   "e2e/dist/docs/clone",
+  "e2e/dist/docs/references",
   "simulation/dist/random/*",
   "simulation/dist/mutation/mutants",
   "e2e/dist/membership/leave",

@@ -3,6 +3,7 @@ import type { ClusterInfo, KeyDiagnostics, Readiness, Ring } from "./cluster.ts"
 import type { ExportLine } from "./wire/export_format.ts";
 import type { History } from "./history.ts";
 import type { CallOptions, ConsistencyLevel } from "./options.ts";
+import type { Top } from "./top.ts";
 
 /** Monitoring, membership and backup operations. Results have the same shape as over HTTP. */
 export interface AdminApi {
@@ -11,6 +12,9 @@ export interface AdminApi {
 
   /** Reports the node's requests of the last ten minutes, and the latest cluster events. */
   history(options?: CallOptions): Promise<History>;
+
+  /** Reports the busiest keys and the latest slow operations. It needs the role `admin`. */
+  top(options?: CallOptions): Promise<Top>;
 
   /** Reports whether the node is ready and, if it is not, why. */
   readiness(options?: CallOptions): Promise<Readiness>;

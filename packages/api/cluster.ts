@@ -32,6 +32,8 @@ export interface Member {
   address: string;
   /** The address of the HTTP API, or null if the member does not serve it. */
   httpAddress: string | null;
+  /** The address of the HTTP port for browsers, or null if the member has none. */
+  webAddress: string | null;
   /** The member's replica group, or null if it has none. */
   group: string | null;
   /** The failure detector's state for the member. `stopped` follows a graceful shutdown. */
@@ -84,6 +86,7 @@ export function describeMemberState({ state, stalled, keyMismatch }: Member): st
  * - `dns-failing`: the node has no address for a member, because no name server answers.
  * - `link-failing`: a member responds, but writes or sessions keep failing.
  * - `peer-slow`: a member keeps taking over three times as long to respond as the others.
+ * - `overloaded`: requests have kept arriving faster than the node can serve them.
  * - `peer-unknown`: the node is waiting for a member that it has not discovered yet.
  * - `sync-failed`: the last attempt to synchronize with a peer failed.
  * - `transfer-stalled`: the node has partitions to transfer, and has not advanced for a minute.
@@ -110,6 +113,7 @@ export const ISSUE_CODES = [
   "incompatible-build",
   "key-mismatch",
   "link-failing",
+  "overloaded",
   "peer-key-mismatch",
   "peer-slow",
   "peer-unknown",
@@ -207,6 +211,8 @@ export interface RingMember {
   tombstones: number | null;
   /** The size of the member's store, including its reserve file. Also null if not measured. */
   diskUsedBytes: number | null;
+  /** The part of `diskUsedBytes` that holds no data, and is set aside for a full disk. */
+  diskReserveBytes: number | null;
   /** The free disk space for new values. Also null if it could not be measured. */
   diskAvailableBytes: number | null;
   /** A moving average of the client reads that the member coordinates. */

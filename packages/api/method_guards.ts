@@ -74,6 +74,7 @@ const SIGNATURES: { [Name in keyof Methods]: Signature<OptionsOf<Name>> } = {
   ready: { required: [], options: CALL },
   cluster: { required: [], options: CALL },
   history: { required: [], options: CALL },
+  top: { required: [], options: CALL },
   readiness: { required: [], options: CALL },
   explain: { required: ["a string"], options: CALL },
   ring: { required: [], options: CALL },

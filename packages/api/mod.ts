@@ -47,6 +47,7 @@ export type {
 } from "./cluster.ts";
 export { describeMemberState, ISSUE_CODES } from "./cluster.ts";
 export type { ClusterEvent, History, TrafficSample } from "./history.ts";
+export type { BusyKey, SlowOperation, Top } from "./top.ts";
 export { BUCKETS_PER_PARTITION, hashKey, PARTITION_COUNT, SLOT_COUNT, slotOf } from "./key_hash.ts";
 export type { BatchOperation, KeyValue, Updater } from "./key_value.ts";
 export type {

@@ -59,7 +59,11 @@ function App(): JSX.Element {
 
   return (
     <>
-      <Header currentPage={route.page} nodeName={cluster.name} />
+      <Header
+        currentPage={route.page}
+        nodeName={cluster.name}
+        isDisconnected={error !== undefined}
+      />
       {route.page === "keys" ? (
         <KeysPage client={client} canWrite={cluster.role !== "read"} route={route} />
       ) : (
@@ -84,7 +88,11 @@ function LimitedTokenNotice({ onSignOut }: { onSignOut: () => void }): JSX.Eleme
   );
 }
 
-function Header(props: { currentPage: ViewRoute["page"]; nodeName?: string }): JSX.Element {
+function Header(props: {
+  currentPage: ViewRoute["page"];
+  nodeName?: string;
+  isDisconnected?: boolean;
+}): JSX.Element {
   const pageLink = (page: ViewRoute["page"], title: string): JSX.Element => (
     <a href={`#${page}`} aria-current={page === props.currentPage ? "page" : undefined}>
       {title}
@@ -101,7 +109,12 @@ function Header(props: { currentPage: ViewRoute["page"]; nodeName?: string }): J
       </nav>
       {props.nodeName !== undefined && (
         <span class="small muted">
-          <span class="desktop-only">Connected to</span> {props.nodeName}
+          {props.isDisconnected === true ? (
+            <span class="error">No connection to</span>
+          ) : (
+            <span class="desktop-only">Connected to</span>
+          )}{" "}
+          {props.nodeName}
         </span>
       )}
     </header>

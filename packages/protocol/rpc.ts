@@ -22,6 +22,7 @@ export const RPC_NAMES = [
   "ListVersions",
   "AwaitHints",
   "GetStatus",
+  "GetActivity",
   "GetTime",
   "Echo",
   "Heartbeat",

@@ -310,6 +310,27 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
     message: {},
     hex: "",
   },
+  { name: "GetActivityRequest", message: {}, hex: "" },
+  { name: "KeyUse", message: { key: "a", count: 2 }, hex: "0a01611002" },
+  {
+    name: "GetActivityResponse",
+    message: { reads: [{ key: "a", count: 2 }], writes: [], slowOperations: [] },
+    hex: "0a050a01611002",
+  },
+  {
+    name: "SlowOperation",
+    message: {
+      timeMs: 1,
+      api: "a",
+      command: "b",
+      key: "c",
+      sizeBytes: 2,
+      client: "d",
+      durationMs: 1.5,
+      queuedMs: 0.25,
+    },
+    hex: "08011201611a0162220163280232016439000000000000f83f41000000000000d03f",
+  },
   {
     name: "CredentialStatus",
     message: { keyFingerprints: ["a", "b"], certificateExpiresAtMs: 5, lastReloadFailed: true },

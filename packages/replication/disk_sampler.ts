@@ -10,12 +10,14 @@ const MAX_SAMPLE_AGE_MS = 2_000;
  */
 const MAX_WAIT_MS = 200;
 
-type Disk = Pick<VersionedMap["disk"], "availableBytes" | "diskUsage">;
+type Disk = Pick<VersionedMap["disk"], "availableBytes" | "diskUsage" | "reserveBytes">;
 
-/** Both figures are absent if the store has no directory, or could not be measured. */
+/** The figures are absent if the store has no directory, or could not be measured. */
 export interface DiskSample {
   /** The size of the store's files. */
   diskUsedBytes?: number;
+  /** The part of that size that is set aside for a full disk. */
+  diskReserveBytes?: number;
   /** The free space for new values, excluding the headroom for compactions. */
   diskAvailableBytes?: number;
 }
@@ -44,9 +46,10 @@ export class DiskSampler {
     this.#isMeasuring = true;
     try {
       const diskUsedBytes = await this.#disk.diskUsage();
+      const diskReserveBytes = await this.#disk.reserveBytes();
       const diskAvailableBytes = Math.floor(await this.#disk.availableBytes());
       const hasDirectory = Number.isFinite(diskAvailableBytes);
-      this.#latest = hasDirectory ? { diskUsedBytes, diskAvailableBytes } : {};
+      this.#latest = hasDirectory ? { diskUsedBytes, diskReserveBytes, diskAvailableBytes } : {};
     } catch {
       // Omit the figures. Ignoring the error is safe, because the store reports disk failures.
       this.#latest = {};

@@ -2,14 +2,18 @@ import { expect } from "chai";
 import { DiskSampler } from "./disk_sampler.ts";
 
 function samplerOf(diskUsage: () => Promise<number>, availableBytes = 7): DiskSampler {
-  return new DiskSampler({ diskUsage, availableBytes: () => Promise.resolve(availableBytes) });
+  return new DiskSampler({
+    diskUsage,
+    reserveBytes: () => Promise.resolve(2),
+    availableBytes: () => Promise.resolve(availableBytes),
+  });
 }
 
 describe("DiskSampler", () => {
   it("reports the used and the available bytes", async () => {
     const sample = await samplerOf(() => Promise.resolve(3)).sample();
 
-    expect(sample).to.deep.equal({ diskUsedBytes: 3, diskAvailableBytes: 7 });
+    expect(sample).to.deep.equal({ diskUsedBytes: 3, diskReserveBytes: 2, diskAvailableBytes: 7 });
   });
 
   it("reports nothing for a store without a directory", async () => {

@@ -43,6 +43,7 @@ interface HandlerContext extends ReplicaContext {
   readonly hintDelivery: HintDelivery;
   readonly heartbeats: Heartbeats;
   readonly founding?: (() => FoundingHandlers | undefined) | undefined;
+  readonly activity?: (() => MessageInput<"GetActivityResponse">) | undefined;
   localStatus(): Promise<RpcResponse<"GetStatus">>;
 }
 
@@ -64,6 +65,7 @@ const handlers: Handlers = {
   GetDigests: handleGetDigests,
   PollChanges: ({ changeFeed }, request) => changeFeed.handlePoll(request),
   GetStatus: (context) => context.localStatus(),
+  GetActivity: async ({ activity }) => activity?.() ?? {},
   Echo: async (_context, { responseBytes }) => ({ padding: new Uint8Array(responseBytes) }),
   Join: async (context) => foundingOf(context).handleJoin(),
   PrepareInit: async (context, { address }) => foundingOf(context).handlePrepareInit(address),

@@ -14,6 +14,9 @@ import type { ReachOptions } from "./heartbeat/heartbeats.ts";
 import { PartitionSet } from "./placement/partition_set.ts";
 import type { RequestCoordinator } from "./request_coordinator.ts";
 
+/** Longer than for a status, because the member of most interest may be overloaded. */
+const ACTIVITY_TIMEOUT_MS = 3_000;
+
 export interface StatusOptions {
   /**
    * Returns issues of the caller, which this node reports with its own. An issue that names a
@@ -22,6 +25,8 @@ export interface StatusOptions {
   otherIssues?: () => Issue[];
   /** Returns the state of the caller's credentials, which this node reports in its status. */
   credentials?: () => Messages["CredentialStatus"];
+  /** Returns what the caller has recorded of its clients, for `GetActivity`. Default: nothing. */
+  activity?: () => RpcResponse<"GetActivity">;
 }
 
 /** What this node can tell an operator about itself and its cluster. */
@@ -132,6 +137,18 @@ export class NodeStatus {
   /** Queries every member, and returns their statuses and the health of the cluster. */
   async clusterStatus(): Promise<ClusterStatus> {
     return collectClusterStatus(this.#context, await this.localStatus());
+  }
+
+  /** Asks a peer for its busiest keys and slow operations. Undefined if it does not answer. */
+  async activityOf(peerId: string): Promise<RpcResponse<"GetActivity"> | undefined> {
+    const { placement, rpc } = this.#context;
+    const peer = placement.findPeer(peerId);
+    if (peer?.isAlive !== true) {
+      return undefined;
+    }
+    const response = rpc.to(peer).call("GetActivity", {}, { timeoutMs: ACTIVITY_TIMEOUT_MS });
+    // The caller names the members that have not answered, which include those of older releases.
+    return response.catch(() => undefined);
   }
 
   /** Answers the `GetStatus` RPC. */

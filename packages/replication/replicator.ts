@@ -70,7 +70,12 @@ export class Replicator {
     this.quarantine = context.quarantine;
     this.seal = seal;
     const localStatus = () => this.status.localStatus();
-    this.handleRpc = createRpcHandler({ ...context, founding, localStatus });
+    this.handleRpc = createRpcHandler({
+      ...context,
+      founding,
+      activity: options.activity,
+      localStatus,
+    });
 
     if (seal.problem !== undefined) {
       // Save the downgraded placement at once. If the store is an older copy, new writes would soon

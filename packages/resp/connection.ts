@@ -17,7 +17,7 @@
 // answers with a reset. So after a FIN, the first byte of a slow reply is sent ahead as a *probe*.
 // The reset that it provokes stops only reads: the writes of the whole pipeline still run.
 import type { Duplex } from "node:stream";
-import { clearTimeout, setImmediate, setTimeout } from "@dnd/async";
+import { clearTimeout, performance, setImmediate, setTimeout } from "@dnd/async";
 import { PipelineDetector } from "./cluster/pipeline_detector.ts";
 import type { Reserve } from "./host.ts";
 import { type Parsed, RequestParser } from "./parser.ts";
@@ -98,6 +98,8 @@ export interface ConnectionOptions {
   budget: { lease(): MemoryLease };
   /** Called when the connection is closed because of its client. */
   onDrop: (reason: "http" | "memory") => void;
+  /** Receives each stretch of time in which input had to wait because the window was full. */
+  onBacklog?: (durationMs: number) => void;
 }
 
 /** A command whose reply has not been written yet. */
@@ -119,6 +121,7 @@ export class Connection {
   readonly #parser: RequestParser;
   readonly #pipelines = new PipelineDetector();
   readonly #onDrop: ConnectionOptions["onDrop"];
+  readonly #onBacklog: ConnectionOptions["onBacklog"];
   readonly #maxPending: number;
   readonly #pending: Pending[] = [];
   /** Covers the pending commands. */
@@ -131,14 +134,18 @@ export class Connection {
   #input: "open" | "ended" | "stopped" = "open";
   #readAheadTimer: NodeJS.Timeout | undefined;
   #probeTimer: NodeJS.Timeout | undefined;
+  /** Set while input is waiting for the server: when that was last reported. */
+  #backlogSince: number | undefined;
   #hasProbed = false;
   #isScheduled = false;
   #startedCount = 0;
 
-  constructor(socket: Duplex, { session, maxValueBytes, budget, onDrop }: ConnectionOptions) {
+  constructor(socket: Duplex, options: ConnectionOptions) {
+    const { session, maxValueBytes, budget, onDrop, onBacklog } = options;
     this.#socket = socket;
     this.#session = session;
     this.#onDrop = onDrop;
+    this.#onBacklog = onBacklog;
     this.#parser = new RequestParser({
       maxArgumentBytes: Math.max(maxValueBytes, MIN_ARGUMENT_LIMIT_BYTES),
       maxRequestBytes: MAX_REQUEST_BYTES,
@@ -259,11 +266,21 @@ export class Connection {
 
     this.#regulateReading(needsInput || this.#input === "stopped" || this.#shouldLookForFin());
     this.#chargeBuffers(needsInput);
+    this.#measureBacklog(needsInput);
     if (this.#input === "stopped" && this.#pending.length === 0) {
       this.#end();
     } else if (this.#pending[0]?.replyType !== undefined && this.#socket.writable) {
       this.#probeTimer ??= setTimeout(() => this.#probe(), PROBE_INTERVAL_MS).unref();
     }
+  }
+
+  #measureBacklog(needsInput: boolean): void {
+    // A client that does not read its replies is waiting for itself, and not for the server.
+    const hasBacklog = !needsInput && this.isWorking && this.#socket.writableLength === 0;
+    if (this.#backlogSince !== undefined) {
+      this.#onBacklog?.(performance.now() - this.#backlogSince);
+    }
+    this.#backlogSince = hasBacklog ? performance.now() : undefined;
   }
 
   /** Unread input would hide a FIN during a long read, so up to a window of it is buffered. */

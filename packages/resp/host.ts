@@ -48,8 +48,12 @@ export interface KeyCount {
   expiringCount: number;
 }
 
+/** A store that queues operations calls this whenever one leaves a queue. */
+export type OnStart = () => void;
+
 /** What a store may use to run a change more cheaply. It is free to ignore them. */
 export interface ChangeHints {
+  onStart?: OnStart | undefined;
   likelyEffect?: LikelyEffect | undefined;
   /** The size of the arguments that the change may store. */
   inputBytes?: number | undefined;
@@ -73,16 +77,19 @@ export interface Keyspace {
   /** The time by which values expire, in Unix milliseconds. */
   now(): number;
   /** A read that has had to wait may be skipped if `isNeeded` returns false. It finds nothing. */
-  get(key: string, isNeeded?: () => boolean): Promise<StoredValue | undefined>;
+  get(key: string, isNeeded?: () => boolean, onStart?: OnStart): Promise<StoredValue | undefined>;
   /** A cheaper `get` for commands such as EXISTS and TYPE. Default: they use `get`. */
-  getHeader?(key: string, options: { includeType: boolean }): Promise<ValueHeader | undefined>;
+  getHeader?(
+    key: string,
+    options: { includeType: boolean; onStart?: OnStart },
+  ): Promise<ValueHeader | undefined>;
   /**
    * Stores a value without reading the key. It expires after `ttlMs`, or at its `expiresAt`, which
    * may have passed. At most one of the two is set.
    */
-  put(key: string, value: StoredValue, ttlMs?: number): Promise<void>;
+  put(key: string, value: StoredValue, ttlMs?: number, onStart?: OnStart): Promise<void>;
   /** Deletes a key, and resolves to whether it existed. That need not be atomic with the delete. */
-  delete(key: string): Promise<boolean>;
+  delete(key: string, onStart?: OnStart): Promise<boolean>;
   /**
    * Applies a change atomically and at most once, and resolves to its result. RENAME notices a
    * concurrent write only if the change is given the `version` of the value.
@@ -111,6 +118,8 @@ export interface Permissions {
   read: readonly string[];
   /** Empty for a read-only password. The keys must also be readable. */
   write: readonly string[];
+  /** SLOWLOG needs the prefix `""` here. Default: none. */
+  admin?: readonly string[];
 }
 
 /**
@@ -124,6 +133,12 @@ export interface CommandReport {
   name: string;
   status: CommandStatus;
   durationMs: number;
+  /** The part of the duration until its last operation left a queue of the store. */
+  queuedMs: number;
+  /** The size of the request and the reply. */
+  sizeBytes: number;
+  /** The keys that it has used. Any `kind` but `read` may change its key. */
+  keys: readonly { key: string; kind: string }[];
   /**
    * What the keyspace has thrown, if anything, or an error with the code `unavailable` for
    * CLUSTERDOWN. Anything but a `DndError` means a defect.
@@ -161,6 +176,27 @@ export interface FlushRecord {
   end(outcome: "completed" | "failed"): void;
 }
 
+/** An operation that has taken long, through this or any other interface of the server. */
+export interface SlowLogEntry {
+  id: number;
+  /** When it ended, in Unix milliseconds. */
+  timeMs: number;
+  durationMs: number;
+  /** The interface, such as `redis` or `http`. */
+  api: string;
+  command: string;
+  key?: string | undefined;
+  /** The address of the client. */
+  client: string;
+}
+
+/** The server's record of slow operations. */
+export interface SlowLog {
+  /** Newest first. */
+  entries(): readonly SlowLogEntry[];
+  reset(): void;
+}
+
 /** The server's side of one connection. */
 export interface Host {
   readonly keyspace: Keyspace;
@@ -178,6 +214,8 @@ export interface Host {
   readonly renewalSlackMs?: number | undefined;
   /** Whether clients connect with TLS, for `CLUSTER SHARDS`. Default: false. */
   readonly usesTls?: boolean;
+  /** What SLOWLOG shows. Default: it is always empty. */
+  readonly slowLog?: SlowLog;
   /** Makes this a Redis Cluster node. It is called for every command. Default: standalone. */
   readonly clusterState?: (() => ClusterState) | undefined;
   /**

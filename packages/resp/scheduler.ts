@@ -18,7 +18,7 @@ import { measureSetup, type Setup } from "./collections/setup.ts";
 import { awaitTurn, needsTurn } from "./collections/turns.ts";
 import { type Step, tryChange } from "./commands/command.ts";
 import { contentOf, Draft, typeOf, Unloaded } from "./commands/types.ts";
-import type { Changed, Keyspace, LikelyEffect, Reserve, StoredValue } from "./host.ts";
+import type { Changed, Keyspace, LikelyEffect, OnStart, Reserve, StoredValue } from "./host.ts";
 import { INTERRUPTED, LimitError, type Reply, sizeOf } from "./reply.ts";
 import { startStopwatch } from "./stopwatch.ts";
 
@@ -52,10 +52,12 @@ export const OUT_OF_MEMORY: DndError = new DndError(
 );
 
 /** The steps that are submitted with the same object become part of the same operation. */
-interface Transaction {
+export interface Transaction {
   reserve: Reserve;
   /** Set by the scheduler. The reply is then an error, so the remaining reads are skipped. */
   isOutOfMemory?: boolean;
+  /** Set by the scheduler: when one of its operations last left a queue of the store. */
+  startedAt?: number;
 }
 
 interface Submitted {
@@ -173,10 +175,10 @@ function ignore(): void {}
 async function getUnloaded(
   keyspace: Keyspace,
   key: string,
-  options: { includeType: boolean },
+  options: { includeType: boolean; onStart?: OnStart },
 ): Promise<StoredValue | undefined> {
   if (keyspace.getHeader === undefined) {
-    return keyspace.get(key);
+    return keyspace.get(key, undefined, options.onStart);
   }
   const header = await keyspace.getHeader(key, options);
   return header && new Unloaded(header);
@@ -268,10 +270,11 @@ async function runSteps(
   } else if (kind === "write") {
     replies = await runWrites(keyspace, key, steps);
   } else if (kind === "delete" && keyspace.isAlwaysWritable === true) {
-    const existed = await keyspace.delete(key);
+    const existed = await keyspace.delete(key, startOf(steps));
     replies = steps.map((_, index) => (existed && index === 0 ? 1 : 0));
   } else {
     replies = await keyspace.modify(key, (current, now) => evaluate(steps, current, now), {
+      onStart: startOf(steps),
       likelyEffect: likelyEffectOf(steps),
       inputBytes: steps.reduce((sum, { step }) => sum + (step.inputBytes ?? 0), 0),
     });
@@ -296,9 +299,10 @@ async function runReads(
   let current: StoredValue | undefined;
   if (isNeeded()) {
     current = needsValue
-      ? await keyspace.get(key, isNeeded)
+      ? await keyspace.get(key, isNeeded, startOf(steps))
       : await getUnloaded(keyspace, key, {
           includeType: steps.some(({ step }) => step.needs === "type"),
+          onStart: startOf(steps),
         });
   }
 
@@ -322,10 +326,17 @@ async function runWrites(
     const lastApplied = steps[replies.findLastIndex((reply) => !(reply instanceof LimitError))];
     const { expiresAt, ...content } = next;
     await (lastApplied?.step.hasAbsoluteExpiry === true
-      ? keyspace.put(key, next)
-      : keyspace.put(key, content, expiresAt));
+      ? keyspace.put(key, next, undefined, startOf(steps))
+      : keyspace.put(key, content, expiresAt, startOf(steps)));
   }
   return replies;
+}
+
+function startOf(steps: readonly Submitted[]): OnStart {
+  return () => {
+    const now = performance.now();
+    steps.forEach(({ transaction }) => (transaction.startedAt = now));
+  };
 }
 
 function likelyEffectOf(steps: readonly Submitted[]): LikelyEffect | undefined {

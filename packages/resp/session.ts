@@ -10,12 +10,14 @@ import {
   type CommandLookup,
   type CommandSpec,
   hasArity,
+  keysOf,
   type Plan,
   type ReplyType,
   replyWith,
 } from "./commands/command.ts";
 import { lookUp, unsupportedError } from "./commands/table.ts";
-import type { CommandStatus, Host, Refusal, Reserve } from "./host.ts";
+import type { Context } from "./database_view.ts";
+import type { CommandReport, CommandStatus, Host, Refusal, Reserve } from "./host.ts";
 import { confine, isUnderAny } from "./permissions.ts";
 import {
   encodeReply,
@@ -26,7 +28,7 @@ import {
   toText,
   UnsupportedError,
 } from "./reply.ts";
-import { MAX_CONCURRENT_KEYS, OUT_OF_MEMORY, Scheduler } from "./scheduler.ts";
+import { MAX_CONCURRENT_KEYS, OUT_OF_MEMORY, Scheduler, type Transaction } from "./scheduler.ts";
 import { ScriptClient } from "./scripting/script_client.ts";
 import { runTransaction, StoreFailure } from "./transaction.ts";
 
@@ -142,7 +144,7 @@ export class Session {
     reserve: Reserve,
     { isLone = false, onLongRead }: RequestOptions = {},
   ): Promise<Uint8Array[]> {
-    const startedAt = performance.now();
+    const arrivedAt = performance.now();
     const lookup = lookUp(request);
     // Unsupported commands are logged by name. Those of unauthenticated clients are not reported,
     // or anybody could write to the log.
@@ -152,17 +154,22 @@ export class Session {
     let { protocol } = this.#client;
     let reply: Reply;
     let cause: unknown;
+    let work: Work = [];
+    const context: Context & Transaction = {
+      keyspace: this.#host.keyspace,
+      scheduler: this.#scheduler,
+      reserve,
+      signal: this.#reads.signal,
+    };
 
     try {
-      const work = this.#accept(request, lookup, isLone);
+      work = this.#accept(request, lookup, isLone);
       protocol = this.#client.protocol;
       const replyType = replyTypeOf(work);
       if (replyType !== undefined) {
         onLongRead?.(replyType);
       }
 
-      const { keyspace } = this.#host;
-      const context = { keyspace, scheduler: this.#scheduler, reserve, signal: this.#reads.signal };
       const replies = await runTransaction(Array.isArray(work) ? work : [work], context);
       reply = Array.isArray(work) ? replies : (replies[0] ?? null);
       unsupported = replies.find((each) => each instanceof UnsupportedError)?.feature;
@@ -183,14 +190,20 @@ export class Session {
     }
     this.#runningCount--;
 
+    const encoded = encodeReply(reply, protocol);
+    const endedAt = performance.now();
+    const wasRefused = hasCode(cause, "too-many-requests");
     this.#host.onCommand({
       name: unsupported ?? lookup.spec?.name ?? "unknown",
       status: unsupported === undefined ? statusOf(reply) : "unsupported",
-      durationMs: performance.now() - startedAt,
+      durationMs: endedAt - arrivedAt,
+      queuedMs: (wasRefused ? endedAt : (context.startedAt ?? arrivedAt)) - arrivedAt,
+      sizeBytes: totalLength(request) + totalLength(encoded),
+      keys: Array.isArray(work) ? work.flatMap(usedKeysOf) : usedKeysOf(work),
       failure: cause ?? (reply instanceof ReplyError ? reply.cause : undefined),
       isQueued: reply === QUEUED,
     });
-    return encodeReply(reply, protocol);
+    return encoded;
   }
 
   /** Call this for a request that was refused before it could be executed. EXEC then runs none. */
@@ -384,13 +397,21 @@ export class Session {
     }
 
     if (plan.type === "keys") {
-      const bytes = args.reduce((sum, { length }) => sum + length, 0);
+      const bytes = totalLength(args);
       for (const step of plan.steps) {
         step.inputBytes = Math.ceil(bytes / plan.steps.length);
       }
     }
     return confine(plan, this.#permitted(command));
   }
+}
+
+function totalLength(chunks: readonly Uint8Array[]): number {
+  return chunks.reduce((sum, { length }) => sum + length, 0);
+}
+
+function usedKeysOf(plan: Plan): CommandReport["keys"] {
+  return plan.type === "keys" ? plan.steps : keysOf(plan).map((key) => ({ key, kind: "modify" }));
 }
 
 function statusOf(reply: Reply): CommandStatus {

@@ -265,6 +265,10 @@ export const optionsSchema = z.strictObject({
     description: "Minimum level of log messages",
     placeholder: "level",
   }),
+  slowThreshold: durationOrOff.default("100ms").meta({
+    description: "Operations that take this long are listed by dnd top and SLOWLOG, or off",
+    placeholder: "duration",
+  }),
   accessLog: flag.default(false).meta({
     description: "Log every HTTP request",
   }),

@@ -76,6 +76,14 @@ describe("A VersionedMap that is only ever open for a moment", () => {
 });
 
 describe("A VersionedMap in an application with a bug", () => {
+  let warningPrinters: NodeJS.WarningListener[];
+
+  before(() => {
+    warningPrinters = process.listeners("warning");
+    process.removeAllListeners("warning");
+  });
+  after(() => warningPrinters.forEach((print) => process.on("warning", print)));
+
   it("reclaims space after an unfinished iterator was dropped", () => {
     const script = `
       import { randomBytes } from "node:crypto";

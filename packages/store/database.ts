@@ -107,6 +107,8 @@ export interface Database {
   isFull(): Promise<boolean>;
   /** Returns the size of the database's files in bytes, or 0 if the caller supplied it. */
   diskUsage(): Promise<number>;
+  /** Returns the part of {@linkcode diskUsage} that is set aside for a full disk, in bytes. */
+  reserveBytes(): Promise<number>;
   /** Frees the space of obsolete rows, if that is worthwhile now. It may take minutes. */
   reclaimSpace(context: WorkContext): Promise<void>;
   /**

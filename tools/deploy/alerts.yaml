@@ -167,6 +167,17 @@ groups:
             log for the cause.
           runbook_url: http://dnd:6080/docs/monitoring.md#dndantientropystalled
 
+      - alert: DndOverloaded
+        expr: rate(dnd_backlog_seconds_total{job="dnd"}[2m]) > 0.5
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot keep up with its clients"
+          description: >-
+            Requests have been piling up for {{ $value | humanizePercentage }} of the time. Find
+            their source with `dnd top`, and then send less, or add CPU or nodes.
+          runbook_url: http://dnd:6080/docs/monitoring.md#dndoverloaded
+
       - alert: DndSlowCommits
         expr: |
           histogram_quantile(0.99,

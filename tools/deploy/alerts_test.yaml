@@ -50,6 +50,8 @@ tests:
         values: 1300000x45
       - series: dnd_last_reload_failed{job="dnd", instance="a"}
         values: 0x43 1 1
+      - series: dnd_backlog_seconds_total{job="dnd", instance="a"}
+        values: 0x42 30 30 30
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 45m
@@ -183,6 +185,8 @@ tests:
         values: 0+100x45
       - series: dnd_store_corruptions_total{job="dnd", instance="a"}
         values: 0x20 1x24
+      - series: dnd_backlog_seconds_total{job="dnd", instance="a"}
+        values: 0+50x45
       - series: dnd_background_failures_total{job="dnd", instance="a", task="scrub"}
         values: 0+1x45
     promql_expr_test:
@@ -190,6 +194,7 @@ tests:
         eval_time: 45m
         exp_samples:
           - { labels: '{alertname="DndSlowCommits"}', value: 1 }
+          - { labels: '{alertname="DndOverloaded"}', value: 1 }
           - { labels: '{alertname="DndDataCorruption"}', value: 1 }
           - { labels: '{alertname="DndBackgroundTaskFailing"}', value: 1 }
 

@@ -42,6 +42,7 @@ export function createAdminApi(transport: Transport, dataTransport: Transport): 
     cluster: (options) => getJson(transport, { path: "/cluster", fields: ["members"] }, options),
     history: (options) =>
       getJson(transport, { path: "/cluster/history", fields: ["traffic"] }, options),
+    top: (options) => getJson(transport, { path: "/top", fields: ["slowOperations"] }, options),
     readiness: (options) => getReadiness(transport, options),
     init: (options) => initCluster(transport, options),
     export: (options = {}) => exportEntries(dataTransport, options),

@@ -1,7 +1,8 @@
-import type { Client, ClusterInfo } from "@dnd/client";
-import { Fragment, type JSX } from "preact";
+import type { Client, ClusterInfo, Member } from "@dnd/client";
+import { type ComponentChildren, Fragment, type JSX } from "preact";
 import { useState } from "preact/hooks";
 import { POLL_INTERVAL_MS, usePolling } from "../shared/polling.ts";
+import { ActivityView } from "./activity.tsx";
 import { ChangeFeedView } from "./change_feed.tsx";
 import { EventList } from "./event_list.tsx";
 import { IssueList } from "./issue_list.tsx";
@@ -41,7 +42,9 @@ export function ClusterPage({ client, cluster, isDisconnected }: ClusterPageProp
 
   return (
     <main class={isDisconnected ? "stale" : undefined}>
-      <SummaryBanner summary={summarize({ cluster, ring, isDisconnected, now })} />
+      <SummaryBanner summary={summarize({ cluster, ring, isDisconnected, now })}>
+        {isDisconnected && <OtherDashboards members={members} />}
+      </SummaryBanner>
       <IssueList members={members} ring={ring} />
       <RingChart
         members={members}
@@ -58,13 +61,20 @@ export function ClusterPage({ client, cluster, isDisconnected }: ClusterPageProp
       />
       <TaskListView ring={ring} />
       <TrafficCharts history={history} nodeName={cluster.name} />
+      {cluster.role === "admin" && <ActivityView client={client} />}
       <EventList events={history.events} />
       <ChangeFeedView client={client} />
     </main>
   );
 }
 
-function SummaryBanner({ summary }: { summary: Summary }): JSX.Element {
+function SummaryBanner({
+  summary,
+  children,
+}: {
+  summary: Summary;
+  children: ComponentChildren;
+}): JSX.Element {
   const { severity, title, facts } = summary;
   const answers = Object.entries(facts).filter(([, text]) => text !== undefined);
 
@@ -81,8 +91,34 @@ function SummaryBanner({ summary }: { summary: Summary }): JSX.Element {
             <dd>{withCode(text)}</dd>
           </Fragment>
         ))}
+        {children}
       </dl>
     </div>
+  );
+}
+
+/** Links to the other members. Browsers refuse the default API port, so the web port comes first. */
+function OtherDashboards({ members }: { members: readonly Member[] }): JSX.Element | null {
+  const links = members.flatMap(({ id, name, self, webAddress, httpAddress }) => {
+    const address = webAddress ?? httpAddress;
+    return self || address === null
+      ? []
+      : [
+          <a key={id} href={`${location.protocol}//${address}/`}>
+            {name}
+          </a>,
+          " ",
+        ];
+  });
+  if (links.length === 0) {
+    return null;
+  }
+
+  return (
+    <>
+      <dt>Other members</dt>
+      <dd>{links}</dd>
+    </>
   );
 }
 

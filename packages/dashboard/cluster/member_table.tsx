@@ -120,9 +120,15 @@ function DiskUse({ stats }: { stats: RingMember | undefined }): JSX.Element {
     return <>{NO_DATA}</>;
   }
 
+  const reserveBytes = stats?.diskReserveBytes ?? 0;
   return (
     <>
-      {formatBytes(usedBytes)}
+      {formatBytes(Math.max(usedBytes - reserveBytes, 0))}
+      {reserveBytes > 0 && (
+        <div class="detail" title="A file that the node gives up to recover from a full disk">
+          + {formatBytes(reserveBytes)} reserve
+        </div>
+      )}
       <div class={availableBytes === 0 ? "detail error" : "detail"}>
         {formatBytes(availableBytes)} free
       </div>

@@ -73,6 +73,7 @@ export function summarize(state: ClusterState): Summary {
     checkFullDisks(state) ??
     checkJoin(state) ??
     checkStalledMembers(state) ??
+    checkOverload(state) ??
     checkFailingLinks(state) ??
     checkUnreachablePeers(state) ??
     checkStalledTransfers(state) ??
@@ -279,6 +280,23 @@ function checkStalledMembers({ cluster }: ClusterState): Condition | undefined {
   };
 }
 
+function checkOverload({ ring }: ClusterState): Condition | undefined {
+  const overloaded = reportersOf(ring, "overloaded");
+  if (overloaded.length === 0) {
+    return undefined;
+  }
+
+  return {
+    severity: "warning",
+    headline: `${formatNames(overloaded)} cannot keep up with the requests`,
+    requests:
+      ring.partitionsWithoutQuorum > 0
+        ? undefined
+        : "Requests wait, and may time out or be refused.",
+    remedy: "Find the source with `dnd top`. Then send less, or add CPU or nodes.",
+  };
+}
+
 function checkFailingLinks({ ring }: ClusterState): Condition | undefined {
   const links = ring.members.flatMap(({ id, issues }) =>
     issues.filter(({ code }) => code === "link-failing").map(({ member }) => [id, member]),
@@ -308,16 +326,19 @@ function checkUnreachablePeers({ ring }: ClusterState): Condition | undefined {
   const reportedIds = new Set(
     issues.filter(({ code }) => code === "peer-unreachable").map(({ member }) => member),
   );
-  const unreachable = ring.members.filter(
-    (member) => !isResponding(member) || reportedIds.has(member.id),
-  );
-  if (unreachable.length === 0) {
+  const unreachable = ring.members.filter(({ id }) => reportedIds.has(id));
+  const silent = ring.members.filter((member) => !isResponding(member));
+  if (unreachable.length === 0 && silent.length === 0) {
     return undefined;
   }
 
+  // A member that is merely busy, such as one that is joining, can miss the deadline of a status.
   return {
     severity: "warning",
-    headline: `RPCs to ${formatNames(unreachable)} are failing`,
+    headline:
+      unreachable.length > 0
+        ? `RPCs to ${formatNames(unreachable)} are failing`
+        : `${formatNames(silent)} did not respond in time`,
     remedy: "If this lasts, check the TCP connections between the nodes with `dnd doctor`.",
   };
 }

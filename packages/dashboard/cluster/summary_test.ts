@@ -41,6 +41,7 @@ function clusterState(overrides: Overrides = {}): ClusterState {
     name,
     address: "127.0.0.1:5000",
     httpAddress: "127.0.0.1:6000",
+    webAddress: null,
     group: null,
     state: "alive",
     stateSince: null,
@@ -62,6 +63,7 @@ function clusterState(overrides: Overrides = {}): ClusterState {
     inSync: REPLICATION_FACTOR,
     keys: 1,
     diskUsedBytes: 0,
+    diskReserveBytes: 0,
     diskAvailableBytes: 0,
     tasks: [],
     readsPerSecond: 0,
@@ -118,6 +120,37 @@ describe("summarize()", () => {
     expect(title).to.include("healthy");
     expect(facts).to.have.all.keys("Failure tolerance");
     expect(facts["Failure tolerance"]).to.match(/^1 member/);
+  });
+
+  it("blames DNS instead of the members whose names do not resolve", () => {
+    const issues = [{ code: "dns-failing", message: "Any wording", member: "b" } as const];
+    const overrides = { ring: DEGRADED, members: { b: DEAD }, ringMembers: { a: { issues } } };
+
+    const { title, facts } = summarize(clusterState(overrides));
+
+    expect(title).to.include("DNS lookups are failing on a");
+    expect(facts["What to do"]).to.not.match(/restart/i);
+  });
+
+  it("warns of an overloaded member, and points to dnd top", () => {
+    const issues = [{ code: "overloaded", message: "Any wording" } as const];
+
+    const { severity, title, facts } = summarize(clusterState({ ringMembers: { b: { issues } } }));
+
+    expect([severity, title]).to.deep.equal([
+      "warning",
+      "The cluster is healthy, but b cannot keep up with the requests.",
+    ]);
+    expect(facts["What to do"]).to.include("`dnd top`");
+  });
+
+  it("says that RPCs are failing only if a member reports that", () => {
+    const issues = [{ code: "peer-unreachable", message: "Any wording", member: "b" } as const];
+    const titleOf = (a: Partial<RingMember>) =>
+      summarize(clusterState({ ring: DEGRADED, ringMembers: { a, b: SILENT } })).title;
+
+    expect(titleOf({})).to.include("b did not respond in time");
+    expect(titleOf({ issues })).to.include("RPCs to b are failing");
   });
 
   it("warns of a shared host, without blaming it for other conditions", () => {

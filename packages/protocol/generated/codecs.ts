@@ -11115,6 +11115,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             GetStatusResponse.prototype.credentials = null;
             GetStatusResponse.prototype.tasks = $util.emptyArray;
             GetStatusResponse.prototype.tombstoneCount = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            GetStatusResponse.prototype.diskReserveBytes = null;
 
             let $oneOfFields;
 
@@ -11133,6 +11134,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(GetStatusResponse.prototype, "_credentials", {
                 get: $util.oneOfGetter($oneOfFields = ["credentials"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(GetStatusResponse.prototype, "_diskReserveBytes", {
+                get: $util.oneOfGetter($oneOfFields = ["diskReserveBytes"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -11167,6 +11174,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         $root.dnd.v1.TaskProgress.encode(message.tasks[i], writer.uint32(82).fork(), _depth + 1).ldelim();
                 if (message.tombstoneCount != null && $Object.hasOwnProperty.call(message, "tombstoneCount") && (typeof message.tombstoneCount === "object" ? message.tombstoneCount.low || message.tombstoneCount.high : message.tombstoneCount !== 0))
                     writer.uint32(88).uint64(message.tombstoneCount);
+                if (message.diskReserveBytes != null && $Object.hasOwnProperty.call(message, "diskReserveBytes"))
+                    writer.uint32(96).uint64(message.diskReserveBytes);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -11291,6 +11300,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 delete message.tombstoneCount;
                             continue;
                         }
+                    case 12: {
+                            if (wireType !== 0)
+                                break;
+                            message.diskReserveBytes = reader.uint64();
+                            message._diskReserveBytes = "diskReserveBytes";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -11396,6 +11412,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.tombstoneCount = object.tombstoneCount;
                         else if (typeof object.tombstoneCount === "object")
                             message.tombstoneCount = new $util.LongBits(object.tombstoneCount.low >>> 0, object.tombstoneCount.high >>> 0).toNumber(true);
+                if (object.diskReserveBytes != null)
+                    if ($util.Long)
+                        message.diskReserveBytes = $util.Long.fromValue(object.diskReserveBytes, true);
+                    else if (typeof object.diskReserveBytes === "string")
+                        message.diskReserveBytes = $parseInt(object.diskReserveBytes, 10);
+                    else if (typeof object.diskReserveBytes === "number")
+                        message.diskReserveBytes = object.diskReserveBytes;
+                    else if (typeof object.diskReserveBytes === "object")
+                        message.diskReserveBytes = new $util.LongBits(object.diskReserveBytes.low >>> 0, object.diskReserveBytes.high >>> 0).toNumber(true);
                 return message;
             };
 
@@ -11481,6 +11506,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         object.tombstoneCount = options.longs === $String ? $String(message.tombstoneCount) : message.tombstoneCount;
                     else
                         object.tombstoneCount = options.longs === $String ? $util.Long.prototype.toString.call(message.tombstoneCount) : options.longs === $Number ? new $util.LongBits(message.tombstoneCount.low >>> 0, message.tombstoneCount.high >>> 0).toNumber(true) : message.tombstoneCount;
+                if (message.diskReserveBytes != null && $Object.hasOwnProperty.call(message, "diskReserveBytes"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.diskReserveBytes = typeof message.diskReserveBytes === "number" ? $BigInt(message.diskReserveBytes) : $util.Long.fromBits(message.diskReserveBytes.low >>> 0, message.diskReserveBytes.high >>> 0, true).toBigInt();
+                    else if (typeof message.diskReserveBytes === "number")
+                        object.diskReserveBytes = options.longs === $String ? $String(message.diskReserveBytes) : message.diskReserveBytes;
+                    else
+                        object.diskReserveBytes = options.longs === $String ? $util.Long.prototype.toString.call(message.diskReserveBytes) : options.longs === $Number ? new $util.LongBits(message.diskReserveBytes.low >>> 0, message.diskReserveBytes.high >>> 0).toNumber(true) : message.diskReserveBytes;
                 return object;
             };
 
@@ -11489,6 +11521,711 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             };
 
             return GetStatusResponse;
+        })();
+
+        v1.GetActivityRequest = (function() {
+
+            const GetActivityRequest = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            GetActivityRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            GetActivityRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.GetActivityRequest();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    reader.skipType(tag & 7, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            GetActivityRequest.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.GetActivityRequest)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.GetActivityRequest: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                return new $root.dnd.v1.GetActivityRequest();
+            };
+
+            GetActivityRequest.toObject = function () {
+                return {};
+            };
+
+            GetActivityRequest.prototype.toJSON = function() {
+                return GetActivityRequest.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return GetActivityRequest;
+        })();
+
+        v1.GetActivityResponse = (function() {
+
+            const GetActivityResponse = function (properties) {
+                this.reads = [];
+                this.writes = [];
+                this.slowOperations = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            GetActivityResponse.prototype.reads = $util.emptyArray;
+            GetActivityResponse.prototype.writes = $util.emptyArray;
+            GetActivityResponse.prototype.slowOperations = $util.emptyArray;
+
+            GetActivityResponse.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.reads != null && message.reads.length)
+                    for (let i = 0; i < message.reads.length; ++i)
+                        $root.dnd.v1.KeyUse.encode(message.reads[i], writer.uint32(10).fork(), _depth + 1).ldelim();
+                if (message.writes != null && message.writes.length)
+                    for (let i = 0; i < message.writes.length; ++i)
+                        $root.dnd.v1.KeyUse.encode(message.writes[i], writer.uint32(18).fork(), _depth + 1).ldelim();
+                if (message.slowOperations != null && message.slowOperations.length)
+                    for (let i = 0; i < message.slowOperations.length; ++i)
+                        $root.dnd.v1.SlowOperation.encode(message.slowOperations[i], writer.uint32(26).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            GetActivityResponse.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.GetActivityResponse();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.reads && message.reads.length))
+                                message.reads = [];
+                            message.reads.push($root.dnd.v1.KeyUse.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.writes && message.writes.length))
+                                message.writes = [];
+                            message.writes.push($root.dnd.v1.KeyUse.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.slowOperations && message.slowOperations.length))
+                                message.slowOperations = [];
+                            message.slowOperations.push($root.dnd.v1.SlowOperation.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            GetActivityResponse.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.GetActivityResponse)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.GetActivityResponse: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.GetActivityResponse();
+                if (object.reads) {
+                    if (!$Array.isArray(object.reads))
+                        throw $TypeError(".dnd.v1.GetActivityResponse.reads: array expected");
+                    message.reads = $Array(object.reads.length);
+                    for (let i = 0; i < object.reads.length; ++i) {
+                        if (!$util.isObject(object.reads[i]))
+                            throw $TypeError(".dnd.v1.GetActivityResponse.reads: object expected");
+                        message.reads[i] = $root.dnd.v1.KeyUse.fromObject(object.reads[i], _depth + 1);
+                    }
+                }
+                if (object.writes) {
+                    if (!$Array.isArray(object.writes))
+                        throw $TypeError(".dnd.v1.GetActivityResponse.writes: array expected");
+                    message.writes = $Array(object.writes.length);
+                    for (let i = 0; i < object.writes.length; ++i) {
+                        if (!$util.isObject(object.writes[i]))
+                            throw $TypeError(".dnd.v1.GetActivityResponse.writes: object expected");
+                        message.writes[i] = $root.dnd.v1.KeyUse.fromObject(object.writes[i], _depth + 1);
+                    }
+                }
+                if (object.slowOperations) {
+                    if (!$Array.isArray(object.slowOperations))
+                        throw $TypeError(".dnd.v1.GetActivityResponse.slowOperations: array expected");
+                    message.slowOperations = $Array(object.slowOperations.length);
+                    for (let i = 0; i < object.slowOperations.length; ++i) {
+                        if (!$util.isObject(object.slowOperations[i]))
+                            throw $TypeError(".dnd.v1.GetActivityResponse.slowOperations: object expected");
+                        message.slowOperations[i] = $root.dnd.v1.SlowOperation.fromObject(object.slowOperations[i], _depth + 1);
+                    }
+                }
+                return message;
+            };
+
+            GetActivityResponse.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults) {
+                    object.reads = [];
+                    object.writes = [];
+                    object.slowOperations = [];
+                }
+                if (message.reads && message.reads.length) {
+                    object.reads = $Array(message.reads.length);
+                    for (let j = 0; j < message.reads.length; ++j)
+                        object.reads[j] = $root.dnd.v1.KeyUse.toObject(message.reads[j], options, _depth + 1);
+                }
+                if (message.writes && message.writes.length) {
+                    object.writes = $Array(message.writes.length);
+                    for (let j = 0; j < message.writes.length; ++j)
+                        object.writes[j] = $root.dnd.v1.KeyUse.toObject(message.writes[j], options, _depth + 1);
+                }
+                if (message.slowOperations && message.slowOperations.length) {
+                    object.slowOperations = $Array(message.slowOperations.length);
+                    for (let j = 0; j < message.slowOperations.length; ++j)
+                        object.slowOperations[j] = $root.dnd.v1.SlowOperation.toObject(message.slowOperations[j], options, _depth + 1);
+                }
+                return object;
+            };
+
+            GetActivityResponse.prototype.toJSON = function() {
+                return GetActivityResponse.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return GetActivityResponse;
+        })();
+
+        v1.KeyUse = (function() {
+
+            const KeyUse = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            KeyUse.prototype.key = "";
+            KeyUse.prototype.count = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+            KeyUse.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.key != null && $Object.hasOwnProperty.call(message, "key") && message.key !== "")
+                    writer.uint32(10).string(message.key);
+                if (message.count != null && $Object.hasOwnProperty.call(message, "count") && (typeof message.count === "object" ? message.count.low || message.count.high : message.count !== 0))
+                    writer.uint32(16).uint64(message.count);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            KeyUse.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.KeyUse();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.key = value;
+                            else
+                                delete message.key;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.count = value;
+                            else
+                                delete message.count;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            KeyUse.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.KeyUse)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.KeyUse: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.KeyUse();
+                if (object.key != null)
+                    if (typeof object.key !== "string" || object.key.length)
+                        message.key = $String(object.key);
+                if (object.count != null)
+                    if (typeof object.count === "object" ? object.count.low || object.count.high : $Number(object.count) !== 0)
+                        if ($util.Long)
+                            message.count = $util.Long.fromValue(object.count, true);
+                        else if (typeof object.count === "string")
+                            message.count = $parseInt(object.count, 10);
+                        else if (typeof object.count === "number")
+                            message.count = object.count;
+                        else if (typeof object.count === "object")
+                            message.count = new $util.LongBits(object.count.low >>> 0, object.count.high >>> 0).toNumber(true);
+                return message;
+            };
+
+            KeyUse.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults) {
+                    object.key = "";
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.count = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.count = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                }
+                if (message.key != null && $Object.hasOwnProperty.call(message, "key"))
+                    object.key = message.key;
+                if (message.count != null && $Object.hasOwnProperty.call(message, "count"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.count = typeof message.count === "number" ? $BigInt(message.count) : $util.Long.fromBits(message.count.low >>> 0, message.count.high >>> 0, true).toBigInt();
+                    else if (typeof message.count === "number")
+                        object.count = options.longs === $String ? $String(message.count) : message.count;
+                    else
+                        object.count = options.longs === $String ? $util.Long.prototype.toString.call(message.count) : options.longs === $Number ? new $util.LongBits(message.count.low >>> 0, message.count.high >>> 0).toNumber(true) : message.count;
+                return object;
+            };
+
+            KeyUse.prototype.toJSON = function() {
+                return KeyUse.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return KeyUse;
+        })();
+
+        v1.SlowOperation = (function() {
+
+            const SlowOperation = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            SlowOperation.prototype.timeMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            SlowOperation.prototype.api = "";
+            SlowOperation.prototype.command = "";
+            SlowOperation.prototype.key = null;
+            SlowOperation.prototype.sizeBytes = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            SlowOperation.prototype.client = "";
+            SlowOperation.prototype.durationMs = 0;
+            SlowOperation.prototype.queuedMs = 0;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(SlowOperation.prototype, "_key", {
+                get: $util.oneOfGetter($oneOfFields = ["key"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            SlowOperation.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.timeMs != null && $Object.hasOwnProperty.call(message, "timeMs") && (typeof message.timeMs === "object" ? message.timeMs.low || message.timeMs.high : message.timeMs !== 0))
+                    writer.uint32(8).uint64(message.timeMs);
+                if (message.api != null && $Object.hasOwnProperty.call(message, "api") && message.api !== "")
+                    writer.uint32(18).string(message.api);
+                if (message.command != null && $Object.hasOwnProperty.call(message, "command") && message.command !== "")
+                    writer.uint32(26).string(message.command);
+                if (message.key != null && $Object.hasOwnProperty.call(message, "key"))
+                    writer.uint32(34).string(message.key);
+                if (message.sizeBytes != null && $Object.hasOwnProperty.call(message, "sizeBytes") && (typeof message.sizeBytes === "object" ? message.sizeBytes.low || message.sizeBytes.high : message.sizeBytes !== 0))
+                    writer.uint32(40).uint64(message.sizeBytes);
+                if (message.client != null && $Object.hasOwnProperty.call(message, "client") && message.client !== "")
+                    writer.uint32(50).string(message.client);
+                if (message.durationMs != null && $Object.hasOwnProperty.call(message, "durationMs") && !$Object.is(message.durationMs, 0))
+                    writer.uint32(57).double(message.durationMs);
+                if (message.queuedMs != null && $Object.hasOwnProperty.call(message, "queuedMs") && !$Object.is(message.queuedMs, 0))
+                    writer.uint32(65).double(message.queuedMs);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            SlowOperation.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.SlowOperation();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.timeMs = value;
+                            else
+                                delete message.timeMs;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.api = value;
+                            else
+                                delete message.api;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.command = value;
+                            else
+                                delete message.command;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            message.key = reader.stringVerify();
+                            message._key = "key";
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.sizeBytes = value;
+                            else
+                                delete message.sizeBytes;
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.client = value;
+                            else
+                                delete message.client;
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 1)
+                                break;
+                            if (!$Object.is(value = reader.double(), 0))
+                                message.durationMs = value;
+                            else
+                                delete message.durationMs;
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 1)
+                                break;
+                            if (!$Object.is(value = reader.double(), 0))
+                                message.queuedMs = value;
+                            else
+                                delete message.queuedMs;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            SlowOperation.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.SlowOperation)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.SlowOperation: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.SlowOperation();
+                if (object.timeMs != null)
+                    if (typeof object.timeMs === "object" ? object.timeMs.low || object.timeMs.high : $Number(object.timeMs) !== 0)
+                        if ($util.Long)
+                            message.timeMs = $util.Long.fromValue(object.timeMs, true);
+                        else if (typeof object.timeMs === "string")
+                            message.timeMs = $parseInt(object.timeMs, 10);
+                        else if (typeof object.timeMs === "number")
+                            message.timeMs = object.timeMs;
+                        else if (typeof object.timeMs === "object")
+                            message.timeMs = new $util.LongBits(object.timeMs.low >>> 0, object.timeMs.high >>> 0).toNumber(true);
+                if (object.api != null)
+                    if (typeof object.api !== "string" || object.api.length)
+                        message.api = $String(object.api);
+                if (object.command != null)
+                    if (typeof object.command !== "string" || object.command.length)
+                        message.command = $String(object.command);
+                if (object.key != null)
+                    message.key = $String(object.key);
+                if (object.sizeBytes != null)
+                    if (typeof object.sizeBytes === "object" ? object.sizeBytes.low || object.sizeBytes.high : $Number(object.sizeBytes) !== 0)
+                        if ($util.Long)
+                            message.sizeBytes = $util.Long.fromValue(object.sizeBytes, true);
+                        else if (typeof object.sizeBytes === "string")
+                            message.sizeBytes = $parseInt(object.sizeBytes, 10);
+                        else if (typeof object.sizeBytes === "number")
+                            message.sizeBytes = object.sizeBytes;
+                        else if (typeof object.sizeBytes === "object")
+                            message.sizeBytes = new $util.LongBits(object.sizeBytes.low >>> 0, object.sizeBytes.high >>> 0).toNumber(true);
+                if (object.client != null)
+                    if (typeof object.client !== "string" || object.client.length)
+                        message.client = $String(object.client);
+                if (object.durationMs != null)
+                    if (!$Object.is($Number(object.durationMs), 0))
+                        message.durationMs = $Number(object.durationMs);
+                if (object.queuedMs != null)
+                    if (!$Object.is($Number(object.queuedMs), 0))
+                        message.queuedMs = $Number(object.queuedMs);
+                return message;
+            };
+
+            SlowOperation.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults) {
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.timeMs = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.timeMs = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                    object.api = "";
+                    object.command = "";
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.sizeBytes = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.sizeBytes = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                    object.client = "";
+                    object.durationMs = 0;
+                    object.queuedMs = 0;
+                }
+                if (message.timeMs != null && $Object.hasOwnProperty.call(message, "timeMs"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.timeMs = typeof message.timeMs === "number" ? $BigInt(message.timeMs) : $util.Long.fromBits(message.timeMs.low >>> 0, message.timeMs.high >>> 0, true).toBigInt();
+                    else if (typeof message.timeMs === "number")
+                        object.timeMs = options.longs === $String ? $String(message.timeMs) : message.timeMs;
+                    else
+                        object.timeMs = options.longs === $String ? $util.Long.prototype.toString.call(message.timeMs) : options.longs === $Number ? new $util.LongBits(message.timeMs.low >>> 0, message.timeMs.high >>> 0).toNumber(true) : message.timeMs;
+                if (message.api != null && $Object.hasOwnProperty.call(message, "api"))
+                    object.api = message.api;
+                if (message.command != null && $Object.hasOwnProperty.call(message, "command"))
+                    object.command = message.command;
+                if (message.key != null && $Object.hasOwnProperty.call(message, "key"))
+                    object.key = message.key;
+                if (message.sizeBytes != null && $Object.hasOwnProperty.call(message, "sizeBytes"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.sizeBytes = typeof message.sizeBytes === "number" ? $BigInt(message.sizeBytes) : $util.Long.fromBits(message.sizeBytes.low >>> 0, message.sizeBytes.high >>> 0, true).toBigInt();
+                    else if (typeof message.sizeBytes === "number")
+                        object.sizeBytes = options.longs === $String ? $String(message.sizeBytes) : message.sizeBytes;
+                    else
+                        object.sizeBytes = options.longs === $String ? $util.Long.prototype.toString.call(message.sizeBytes) : options.longs === $Number ? new $util.LongBits(message.sizeBytes.low >>> 0, message.sizeBytes.high >>> 0).toNumber(true) : message.sizeBytes;
+                if (message.client != null && $Object.hasOwnProperty.call(message, "client"))
+                    object.client = message.client;
+                if (message.durationMs != null && $Object.hasOwnProperty.call(message, "durationMs"))
+                    object.durationMs = options.json && !$isFinite(message.durationMs) ? $String(message.durationMs) : message.durationMs;
+                if (message.queuedMs != null && $Object.hasOwnProperty.call(message, "queuedMs"))
+                    object.queuedMs = options.json && !$isFinite(message.queuedMs) ? $String(message.queuedMs) : message.queuedMs;
+                return object;
+            };
+
+            SlowOperation.prototype.toJSON = function() {
+                return SlowOperation.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return SlowOperation;
         })();
 
         v1.TaskProgress = (function() {

@@ -3663,6 +3663,9 @@ export declare namespace dnd {
 
             /** The number of tombstones in the receiver's store. */
             tombstoneCount: number;
+
+            /** The part of `disk_used_bytes` that is set aside for a full disk. Absent if it is unknown. */
+            diskReserveBytes: (number|null);
         }
 
         namespace GetStatusResponse {
@@ -3706,12 +3709,225 @@ export declare namespace dnd {
                 /** The number of tombstones in the receiver's store. */
                 tombstoneCount?: number;
 
+                /** The part of `disk_used_bytes` that is set aside for a full disk. Absent if it is unknown. */
+                diskReserveBytes?: (number|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a GetStatusResponse. */
             type $Shape = dnd.v1.GetStatusResponse.$Properties;
+        }
+
+        /**
+         * Properties of a GetActivityRequest.
+         * @deprecated Use dnd.v1.GetActivityRequest.$Properties instead.
+         */
+        interface IGetActivityRequest extends dnd.v1.GetActivityRequest.$Properties {
+        }
+
+        /** The request of PeerService.GetActivity. */
+        class GetActivityRequest {
+
+            /**
+             * Constructs a new GetActivityRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.GetActivityRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+        }
+
+        namespace GetActivityRequest {
+
+            /** Properties of a GetActivityRequest. */
+            interface $Properties {
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a GetActivityRequest. */
+            type $Shape = dnd.v1.GetActivityRequest.$Properties;
+        }
+
+        /**
+         * Properties of a GetActivityResponse.
+         * @deprecated Use dnd.v1.GetActivityResponse.$Properties instead.
+         */
+        interface IGetActivityResponse extends dnd.v1.GetActivityResponse.$Properties {
+        }
+
+        /** The response of PeerService.GetActivity. */
+        class GetActivityResponse {
+
+            /**
+             * Constructs a new GetActivityResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.GetActivityResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The keys that clients have read most often in the last minute. */
+            reads: dnd.v1.KeyUse[];
+
+            /** The keys that clients have written most often in the last minute. */
+            writes: dnd.v1.KeyUse[];
+
+            /** At most 128 operations, newest first. */
+            slowOperations: dnd.v1.SlowOperation[];
+        }
+
+        namespace GetActivityResponse {
+
+            /** Properties of a GetActivityResponse. */
+            interface $Properties {
+
+                /** The keys that clients have read most often in the last minute. */
+                reads?: dnd.v1.KeyUse.$Properties[];
+
+                /** The keys that clients have written most often in the last minute. */
+                writes?: dnd.v1.KeyUse.$Properties[];
+
+                /** At most 128 operations, newest first. */
+                slowOperations?: dnd.v1.SlowOperation.$Properties[];
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a GetActivityResponse. */
+            type $Shape = dnd.v1.GetActivityResponse.$Properties;
+        }
+
+        /**
+         * Properties of a KeyUse.
+         * @deprecated Use dnd.v1.KeyUse.$Properties instead.
+         */
+        interface IKeyUse extends dnd.v1.KeyUse.$Properties {
+        }
+
+        /** How often a key was used. */
+        class KeyUse {
+
+            /**
+             * Constructs a new KeyUse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.KeyUse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The key. */
+            key: string;
+
+            /** An estimate of the number of operations. */
+            count: number;
+        }
+
+        namespace KeyUse {
+
+            /** Properties of a KeyUse. */
+            interface $Properties {
+
+                /** The key. */
+                key?: string;
+
+                /** An estimate of the number of operations. */
+                count?: number;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a KeyUse. */
+            type $Shape = dnd.v1.KeyUse.$Properties;
+        }
+
+        /**
+         * Properties of a SlowOperation.
+         * @deprecated Use dnd.v1.SlowOperation.$Properties instead.
+         */
+        interface ISlowOperation extends dnd.v1.SlowOperation.$Properties {
+        }
+
+        /** An operation of a client that took longer than the receiver's threshold. */
+        class SlowOperation {
+
+            /**
+             * Constructs a new SlowOperation.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.SlowOperation.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** When it ended, in Unix milliseconds. */
+            timeMs: number;
+
+            /** "http", "redis" or "embedded". */
+            api: string;
+
+            /** The name of the operation in that API. */
+            command: string;
+
+            /** Its first key. Absent if it has none. */
+            key: (string|null);
+
+            /** The size of what it sent and received. */
+            sizeBytes: number;
+
+            /** The client's `host:port`, or a description of the client. */
+            client: string;
+
+            /** The time from its arrival to its result. */
+            durationMs: number;
+
+            /** The part of the duration in which it waited for other operations. */
+            queuedMs: number;
+        }
+
+        namespace SlowOperation {
+
+            /** Properties of a SlowOperation. */
+            interface $Properties {
+
+                /** When it ended, in Unix milliseconds. */
+                timeMs?: number;
+
+                /** "http", "redis" or "embedded". */
+                api?: string;
+
+                /** The name of the operation in that API. */
+                command?: string;
+
+                /** Its first key. Absent if it has none. */
+                key?: (string|null);
+
+                /** The size of what it sent and received. */
+                sizeBytes?: number;
+
+                /** The client's `host:port`, or a description of the client. */
+                client?: string;
+
+                /** The time from its arrival to its result. */
+                durationMs?: number;
+
+                /** The part of the duration in which it waited for other operations. */
+                queuedMs?: number;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a SlowOperation. */
+            type $Shape = dnd.v1.SlowOperation.$Properties;
         }
 
         /**

@@ -25,6 +25,7 @@ export interface MemberReplicas {
 }
 
 const UNREACHABLE_CODES: readonly IssueCode[] = [
+  "dns-failing",
   "incompatible-build",
   "link-failing",
   "peer-unreachable",

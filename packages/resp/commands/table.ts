@@ -8,6 +8,7 @@ import { arityError, MAX_QUOTED_BYTES, quote, toKeyword } from "./arguments.ts";
 import { CLIENT_COMMANDS } from "./client.ts";
 import { type Command, type CommandLookup, type CommandSpec, replyWith } from "./command.ts";
 import { COUNTER_COMMANDS } from "./counters.ts";
+import { DIAGNOSTIC_COMMANDS } from "./diagnostics.ts";
 import { EXPIRY_COMMANDS } from "./expiry.ts";
 import { GENERIC_COMMANDS } from "./generic.ts";
 import { RENAME_COMMAND } from "./rename.ts";
@@ -90,10 +91,12 @@ const CONTAINERS: CommandSpec[] = [
   },
   { name: "cluster", group: "cluster", summary: "The slot map.", arity: -2, access: "read" },
   { name: "config", group: "server", summary: "Server parameters.", arity: -2, access: "read" },
+  { name: "memory", group: "server", summary: "Memory use.", arity: -2, access: "read" },
+  { name: "slowlog", group: "server", summary: "Slow commands.", arity: -2, access: "read" },
   { name: "script", group: "scripting", summary: "Stored scripts.", arity: -2, access: "read" },
 ];
 
-const WITH_SUBCOMMANDS = ["client", "cluster", "config", "command", "script"];
+const WITH_SUBCOMMANDS = ["client", "cluster", "config", "command", "memory", "script", "slowlog"];
 
 const HELP_COMMANDS = WITH_SUBCOMMANDS.map((container): Command => ({
   ...INTROSPECTION,
@@ -126,6 +129,7 @@ export const SUPPORTED_COMMANDS: readonly CommandSpec[] = [
   ...SESSION_COMMANDS,
   ...scriptCommands(lookUp),
   ...CLIENT_COMMANDS,
+  ...DIAGNOSTIC_COMMANDS,
   ...CLUSTER_COMMANDS,
   ...INTROSPECTION_COMMANDS,
   ...HELP_COMMANDS,

@@ -39,6 +39,7 @@ const COMMAND_MODULES: CommandModule[] = [
   },
   { names: ["lock"], load: () => import("./commands/lock.ts") },
   { names: ["status"], load: () => import("./commands/status.ts") },
+  { names: ["top"], load: () => import("./commands/top.ts") },
   { names: ["ring", "explain"], load: () => import("./commands/placement.ts") },
   { names: ["members", "leave", "forget"], load: () => import("./commands/membership.ts") },
   { names: ["export", "import"], load: () => import("./commands/backup.ts") },

@@ -5,6 +5,7 @@ import type { ReachOptions, Replicator } from "@dnd/replication";
 import type { VersionedMap } from "@dnd/store";
 import type { Credentials } from "../access/credentials.ts";
 import type { Logger, NodeSettings } from "../options.ts";
+import type { Activity } from "./activity/activity.ts";
 import type { EventLog } from "./event_log.ts";
 import type { FailureLog } from "./failure_log.ts";
 import type { Founding } from "./membership/founding.ts";
@@ -30,6 +31,7 @@ export interface Core extends WorkContext {
   /** Tracks the members of the cluster and detects their failures. */
   readonly gossip: GossipNode;
   readonly failures: FailureLog;
+  readonly activity: Activity;
   readonly credentials: Credentials;
   readonly events: EventLog;
   readonly memberLog: MemberLog;
@@ -49,7 +51,9 @@ export interface Core extends WorkContext {
   /** See {@linkcode Founding.init}. */
   readonly init: Founding["init"];
   /** Gossips the state of this node's ports for clients. Omitted fields stay as they are. */
-  advertise(ports: Pick<NodeMetadata, "http" | "redisCluster" | "draining">): Promise<void>;
+  advertise(
+    ports: Pick<NodeMetadata, "http" | "webPort" | "redisCluster" | "draining">,
+  ): Promise<void>;
   /** Switches the peer port to the keys that `credentials` has reloaded. */
   applyKeys(): Promise<void>;
   /** Rejects if {@linkcode decommission} would be refused now. */

@@ -11,6 +11,7 @@ import { DndError, type OperationWith } from "@dnd/api";
 import { performance } from "@dnd/async";
 import Router from "@koa/router";
 import Koa from "koa";
+import { BACKLOG_WAIT_MS } from "../core/activity/activity.ts";
 import { REJECTIONS } from "../limits/admission.ts";
 import type { ApiContext } from "./api_context.ts";
 import { checkOrigin } from "./middleware/cors.ts";
@@ -29,6 +30,7 @@ import { deleteRoute, getRoute, putRoute } from "./routes/kv.ts";
 import { deletePrefixRoute, listRoute } from "./routes/list.ts";
 import { ringRoutes } from "./routes/ring.ts";
 import { dashboardRoutes, docsRoutes } from "./routes/static.ts";
+import { topRoute } from "./routes/top.ts";
 import { watchRoute } from "./routes/watch.ts";
 
 /** Creates a Koa app that serves the API and nothing else. */
@@ -104,6 +106,7 @@ async function handleRequest(
       // then not know that it may retry.
       checkOrigin(core.settings, ctx);
       core.failures.recordIfRefusal(REJECTIONS.overloaded);
+      core.activity.overload.recordBacklog(BACKLOG_WAIT_MS);
       metrics.operations.http.record(true);
       metrics.traffic.record({ requests: 1, errors: 1 });
       return;
@@ -136,6 +139,7 @@ function createRoutes(api: ApiContext): { keyRoutes: Route[]; otherRoutes: Route
     snapshotRoute(api),
     ...clusterRoutes(api),
     ...ringRoutes(api),
+    topRoute(api.core),
     ...healthRoutes(api),
     ...docsRoutes(),
     ...dashboardRoutes(),

@@ -1,6 +1,7 @@
 import { invalidArgument } from "@dnd/api";
 import type { RouterContext, RouterMiddleware } from "@koa/router";
 import type { Grants, Role } from "../access/grants.ts";
+import type { Trace } from "../core/activity/activity.ts";
 import type { RouteOperation } from "./operations.ts";
 
 /** Per-request data that the middleware stores in Koa's `ctx.state`. */
@@ -18,6 +19,8 @@ export interface RequestState {
   /** The path template of the route that handles the request, such as `/kv/{key}`. */
   routePath?: string;
   op?: RouteOperation;
+  /** Set once the request has been read and validated. */
+  trace?: Trace;
   /** The operations of a batch and, once they have results, those that the node has failed. */
   batch?: { requests: number; errors?: number };
   /** Whether the node has failed the request. The status of a stream or an import may hide that. */

@@ -76,6 +76,8 @@ export interface AdmissionRequest {
   timeoutMs: number;
   /** Whether the client has gone, in which case the request is dropped. */
   isAbandoned: () => boolean;
+  /** Called when the request is admitted, and again if it then leaves a queue of the coordinator. */
+  onStart?: (() => void) | undefined;
 }
 
 /** What an admitted request passes on to the coordinator. */
@@ -127,11 +129,12 @@ export class Admission {
    * @throws {DndError} `too-many-requests`, without having called `work`
    */
   async run<T>(work: (admitted: Admitted) => Promise<T>, request: AdmissionRequest): Promise<T> {
-    const { requestClass, weight = 1, hasBackpressure, timeoutMs, isAbandoned } = request;
+    const { requestClass, weight = 1, hasBackpressure, timeoutMs, isAbandoned, onStart } = request;
     const isForManyKeys = typeof requestClass === "string";
     const queuedAt = performance.now();
     const maxDelayMs = Math.min(timeoutMs, Math.max(MAX_DELAY_MS, timeoutMs / 2));
     const checkStart = () => {
+      onStart?.();
       if (isAbandoned() || performance.now() - queuedAt > maxDelayMs) {
         throw REJECTIONS["queue-timeout"];
       }
@@ -150,6 +153,7 @@ export class Admission {
         checkStart();
       }
 
+      onStart?.();
       this.#openTimeSlice();
       const result = work({ timeoutMs: timeoutMs - (performance.now() - queuedAt), checkStart });
       return isForManyKeys ? await result : result;

@@ -107,9 +107,28 @@ function registerStoreMetrics(registry: Registry, core: Core): void {
     },
   });
   registerGauge(registry, {
+    name: "dnd_overloaded",
+    help: "1 while requests keep arriving faster than this node can serve them, else 0",
+    read: () => Number(core.activity.overload.isOverloaded),
+  });
+  new Counter({
+    name: "dnd_backlog_seconds_total",
+    help: "Time in which a Redis client was slowed down, or requests were shed or waited for over 1 s",
+    registers: [registry],
+    collect() {
+      this.reset();
+      this.inc(core.activity.overload.backlogMs / 1000);
+    },
+  });
+  registerGauge(registry, {
     name: "dnd_store_disk_used_bytes",
     help: "Size of the store's files in bytes",
     read: createSampler(() => map.disk.diskUsage()),
+  });
+  registerGauge(registry, {
+    name: "dnd_store_disk_reserve_bytes",
+    help: "The part of dnd_store_disk_used_bytes that is set aside for a full disk",
+    read: createSampler(() => map.disk.reserveBytes()),
   });
   registerGauge(registry, {
     name: "dnd_store_disk_available_bytes",

@@ -1,7 +1,9 @@
 import { type CallOptions, DndError, isError } from "@dnd/api";
-import type { FailureLog } from "../core/failure_log.ts";
+import type { Trace } from "../core/activity/activity.ts";
+import type { Core } from "../core/core.ts";
 import type { OperationCounts } from "../metrics/operation_metrics.ts";
 import { isServerFailure } from "../metrics/traffic_history.ts";
+import { EMBEDDED_CALLER } from "../services/audit.ts";
 import { toDndError } from "../services/errors.ts";
 
 interface Call<T> extends Pick<CallOptions, "signal"> {
@@ -9,6 +11,10 @@ interface Call<T> extends Pick<CallOptions, "signal"> {
   count?: number;
   /** Counts the operations that have failed although the call has a result. */
   countFailures?: (result: T) => number;
+  /** Lets the call be listed if it is slow. */
+  trace?: Trace;
+  /** Returns the size of the values in the result, in bytes. */
+  sizeOf?: (result: T) => number;
 }
 
 /**
@@ -17,25 +23,36 @@ interface Call<T> extends Pick<CallOptions, "signal"> {
  */
 export class CallRecorder {
   readonly #counts: OperationCounts;
-  readonly #failures: FailureLog;
+  readonly #failures: Core["failures"];
+  readonly #activity: Core["activity"];
 
-  constructor(counts: OperationCounts, failures: FailureLog) {
+  constructor(counts: OperationCounts, { failures, activity }: Core) {
     this.#counts = counts;
     this.#failures = failures;
+    this.#activity = activity;
   }
 
   async record<T>(
     call: Promise<T>,
-    { signal, count = 1, countFailures }: Call<T> = {},
+    { signal, count = 1, countFailures, trace, sizeOf }: Call<T> = {},
   ): Promise<T> {
+    // An embedded call skips admission. It starts again if it waits in the coordinator.
+    trace?.start();
     try {
       const result = await call;
+      if (trace !== undefined) {
+        trace.sizeBytes += sizeOf?.(result) ?? 0;
+      }
       this.#counts.add(count, countFailures?.(result) ?? 0);
       return result;
     } catch (error) {
       this.#counts.add(count, 0);
       this.#recordError(error, signal, count);
       throw error;
+    } finally {
+      if (trace !== undefined) {
+        this.#activity.record(trace, { api: "embedded", client: EMBEDDED_CALLER }, trace.elapsedMs);
+      }
     }
   }
 

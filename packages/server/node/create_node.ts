@@ -1,4 +1,5 @@
 import { clearTimeout, setTimeout } from "@dnd/async";
+import { parseHostPort } from "@dnd/gossip";
 import { Credentials } from "../access/credentials.ts";
 import { reachableAddress } from "../addresses.ts";
 import type { Core } from "../core/core.ts";
@@ -110,7 +111,10 @@ async function serve(
   });
 
   const httpAddress = http.address ?? http.webAddress;
-  await core.advertise({ http: httpAddress && reachableAddress(httpAddress, core.gossip.address) });
+  await core.advertise({
+    http: httpAddress && reachableAddress(httpAddress, core.gossip.address),
+    webPort: http.webAddress === undefined ? undefined : parseHostPort(http.webAddress).port,
+  });
 
   const configurationCheck = setTimeout(() => {
     logIgnoredReplicationFactor(core);

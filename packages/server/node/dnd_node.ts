@@ -10,7 +10,8 @@ import {
 } from "@dnd/api";
 import { Semaphore } from "@dnd/async";
 import { acquireLock, type LockTarget, runUpdate } from "@dnd/locking";
-import type { Operation, ResultOf, WriteAck } from "@dnd/replication";
+import { type Operation, type ResultOf, valueBytesOf, type WriteAck } from "@dnd/replication";
+import { Trace } from "../core/activity/activity.ts";
 import type { Core } from "../core/core.ts";
 import { waitUntilReady } from "../core/readiness.ts";
 import type { HttpApi, KoaMiddleware } from "../http/http_api.ts";
@@ -36,6 +37,7 @@ import { toDecodedItem } from "../services/item.ts";
 import { deletePrefix, listPage, scanEntries } from "../services/list.ts";
 import { describeRing, updateRing } from "../services/ring.ts";
 import type { ChangeLog } from "../services/watch/change_log.ts";
+import { describeTop } from "../services/top.ts";
 import { watchEvents } from "../services/watch/watch.ts";
 import { CallRecorder } from "./call_recorder.ts";
 import {
@@ -117,7 +119,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     this.#core = core;
     this.#changes = changes;
     this.#metrics = metrics;
-    this.#calls = new CallRecorder(metrics.operations.embedded, core.failures);
+    this.#calls = new CallRecorder(metrics.operations.embedded, core);
     this.#http = http;
     this.#shutdown = shutdown;
     this.#gate = shutdown.gate;
@@ -223,12 +225,18 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     const deletion = this.#gate.run(() =>
       deletePrefix(this.#core, prefix, { ...options, caller: EMBEDDED_CALLER }),
     );
-    return this.#calls.record(deletion, options);
+    return this.#calls.record(deletion, {
+      signal: options?.signal,
+      trace: new Trace("deletePrefix"),
+    });
   }
 
   async list<T = unknown>(options: client.ListOptions = {}): Promise<client.Page<T>> {
     const listing = this.#gate.run(() => listPage(this.#core, this.#changes, options));
-    const { entries, ...page } = await this.#calls.record(listing, options);
+    const { entries, ...page } = await this.#calls.record(listing, {
+      signal: options.signal,
+      trace: new Trace("list"),
+    });
 
     const items = entries.map((entry) => toListedItem<T>(entry, options));
     return { ...page, items };
@@ -248,9 +256,12 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     operations: readonly client.BatchOperation[],
     options?: client.BatchOptions,
   ): Promise<client.BatchResult<T>[]> {
-    const running = this.#gate.run(() => this.#runBatch(operations, options));
+    const trace = new Trace("batch");
+    const running = this.#gate.run(() => this.#runBatch(operations, { ...options, trace }));
     const results = await this.#calls.record(running, {
       signal: options?.signal,
+      trace,
+      sizeOf: (all) => all.reduce((sum, { entry }) => sum + returnedBytesOf(entry), 0),
       count: operations.length,
       countFailures: (all) => all.filter(({ status }) => isServerFailure(status)).length,
     });
@@ -287,6 +298,10 @@ export class DndNode implements client.KeyValue, client.AdminApi {
 
   history(): Promise<client.History> {
     return Promise.resolve(describeHistory(this.#core, this.#metrics.traffic));
+  }
+
+  top(options?: client.CallOptions): Promise<client.Top> {
+    return this.#gate.run(() => withDeadline(() => describeTop(this.#core), options));
   }
 
   ring(): Promise<client.Ring> {
@@ -383,19 +398,35 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   }
 
   #execute<T extends Operation>(operation: T, options: client.BatchOptions): Promise<ResultOf<T>> {
-    return this.#calls.record(execute(this.#core, operation, options), options);
+    const { r, w, timeoutMs, signal } = options;
+    const trace = new Trace(operation.op);
+    trace.sizeBytes = valueBytesOf(operation);
+    // The key has not been validated yet.
+    if (typeof operation.key === "string") {
+      trace.key = operation.key;
+      this.#core.activity.countKey(operation.key, operation.op === "get");
+    }
+
+    const checkStart = trace.start;
+    const result = execute(this.#core, operation, { r, w, timeoutMs, signal, checkStart });
+    return this.#calls.record(result, { signal, trace, sizeOf: returnedBytesOf });
   }
 
   async #runBatch(
     operations: readonly client.BatchOperation[],
-    options?: client.BatchOptions,
+    options: client.BatchOptions & { trace: Trace },
   ): Promise<OperationResult[]> {
     // Waiting without need would let the caller's next call overtake this batch.
     if (!this.#core.replicator.membership.hasJoined) {
       await requireCluster(this.#core, options);
     }
 
-    return runBatch(this.#core, operations, toOperation, options);
+    const parse = (input: client.BatchOperation) => {
+      const operation = toOperation(input);
+      options.trace.sizeBytes += valueBytesOf(operation);
+      return operation;
+    };
+    return runBatch(this.#core, operations, parse, options);
   }
 
   async *#watch<T>(options: client.WatchOptions): AsyncGenerator<client.Change<T>, void> {
@@ -424,4 +455,9 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     const content = encodeValue(value, options.contentType);
     return this.#execute({ ...options, op: "put", key, ...content }, options);
   }
+}
+
+/** Returns the size of the value that a read has found. */
+function returnedBytesOf(result: unknown): number {
+  return (result as { value?: Uint8Array } | undefined)?.value?.length ?? 0;
 }

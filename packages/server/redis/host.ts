@@ -1,5 +1,13 @@
 import { DndError, hasCode, invalidArgument, parseDuration } from "@dnd/api";
-import type { CommandReport, FlushRecord, Host, Keyspace, Permissions, Refusal } from "@dnd/resp";
+import type {
+  CommandReport,
+  FlushRecord,
+  Host,
+  Keyspace,
+  Permissions,
+  Refusal,
+  SlowLog,
+} from "@dnd/resp";
 import { ALL_GRANTS, type Grants } from "../access/grants.ts";
 import type { Tokens } from "../access/tokens.ts";
 import { isServerFailure } from "../metrics/traffic_history.ts";
@@ -15,8 +23,7 @@ const COMMAND_NAME = /^[a-z][a-z._| -]{0,31}$/;
 
 /**
  * Unsupported commands that are not reported, because no application's data depends on them.
- * Clients send the first on every connection, and monitoring tools the others at every scrape. They
- * still get an error: an empty SLOWLOG would claim that no command has been slow.
+ * Clients send the first on every connection, and monitoring tools the others at every scrape.
  */
 const PROBES = new Set([
   "client|maint_notifications",
@@ -25,10 +32,11 @@ const PROBES = new Set([
   "commandlog",
   "lastsave",
   "latency",
-  "memory",
+  "memory|doctor",
+  "memory|malloc-stats",
+  "memory|stats",
   "module",
   "role",
-  "slowlog",
 ]);
 
 /** The last valid password that a connection has looked up. */
@@ -61,6 +69,11 @@ export class ConnectionHost implements Host {
     this.#caller = caller;
   }
 
+  get slowLog(): SlowLog {
+    const { activity } = this.#context.core;
+    return { entries: () => activity.slowOperations, reset: () => activity.clearSlowOperations() };
+  }
+
   get isLoading(): boolean {
     return !this.#context.core.replicator.membership.hasJoined;
   }
@@ -85,7 +98,8 @@ export class ConnectionHost implements Host {
     return grants;
   }
 
-  onCommand({ name, status, durationMs, failure, isQueued }: CommandReport): void {
+  onCommand(report: CommandReport): void {
+    const { name, status, durationMs, failure, isQueued } = report;
     const { metrics, operations, traffic, core } = this.#context;
     const isDefect = failure !== undefined && !(failure instanceof DndError);
     const hasFailed = failure instanceof DndError ? isServerFailure(failure.status) : isDefect;
@@ -100,6 +114,7 @@ export class ConnectionHost implements Host {
       return;
     }
 
+    this.#recordActivity(report);
     metrics.commandDuration.observe({ command: name, status }, durationMs / 1000);
     // The keyspace logs its own failures, but a command that gets CLUSTERDOWN never reaches it.
     if (isDefect || hasCode(failure, "unavailable")) {
@@ -115,6 +130,17 @@ export class ConnectionHost implements Host {
 
   onRefusal(refusal: Refusal): void {
     this.#context.core.failures.recordRefusal(refusal);
+  }
+
+  #recordActivity({ name, keys, durationMs, queuedMs, sizeBytes }: CommandReport): void {
+    const { activity } = this.#context.core;
+    for (const { key, kind } of keys) {
+      activity.countKey(key, kind === "read");
+    }
+    if (activity.isNotable(durationMs)) {
+      const outcome = { command: name.toUpperCase(), key: keys[0]?.key, sizeBytes, queuedMs };
+      activity.record(outcome, { api: "redis", client: this.#caller }, durationMs);
+    }
   }
 
   /** Some libraries swallow the error, so the operator has to learn of it from the node. */

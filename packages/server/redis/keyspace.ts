@@ -31,6 +31,7 @@ import type {
   Keyspace,
   KeyScan,
   KeySelection,
+  OnStart,
   ScanPage,
   ValueHeader,
 } from "@dnd/resp";
@@ -80,14 +81,14 @@ export class ReplicatedKeyspace implements Keyspace {
     return this.#context.core.map.clock.now();
   }
 
-  get(key: string, isNeeded?: () => boolean): Promise<StoredValue | undefined> {
+  get(key: string, isNeeded?: () => boolean, onStart?: OnStart): Promise<StoredValue | undefined> {
     const { core } = this.#context;
     const r = this.#level;
     const read = this.#admit(
       classOf("read", { r }),
       ({ timeoutMs, checkStart }) =>
         execute(core, { op: "get", key }, { r, timeoutMs, checkStart }),
-      isNeeded,
+      { isNeeded, onStart },
     );
     // A read returns no tombstones, so its entry has a value.
     return read as Promise<StoredValue | undefined>;
@@ -95,31 +96,32 @@ export class ReplicatedKeyspace implements Keyspace {
 
   getHeader(
     key: string,
-    { includeType }: { includeType: boolean },
+    { includeType, onStart }: { includeType: boolean; onStart?: OnStart },
   ): Promise<ValueHeader | undefined> {
     const { replicator } = this.#context.core;
     const r = this.#level;
-    return this.#admit(classOf("read", { r }), ({ timeoutMs, checkStart }) => {
+    const work = ({ timeoutMs, checkStart }: Admitted) => {
       const read = (signal: AbortSignal) =>
         replicator.coordinator.readHeader(key, { r, includeType, signal, checkStart });
       return withDeadline(read, { timeoutMs });
-    });
+    };
+    return this.#admit(classOf("read", { r }), work, { onStart });
   }
 
-  async put(key: string, stored: StoredValue, ttlMs?: number): Promise<void> {
+  async put(key: string, stored: StoredValue, ttlMs?: number, onStart?: OnStart): Promise<void> {
     const { value, contentType, expiresAt: absoluteExpiry } = stored;
-    await this.#execute({ op: "put", key, value, contentType, ttlMs, absoluteExpiry });
+    await this.#execute({ op: "put", key, value, contentType, ttlMs, absoluteExpiry }, onStart);
   }
 
-  async delete(key: string): Promise<boolean> {
-    return (await this.#execute({ op: "delete", key })).existed;
+  async delete(key: string, onStart?: OnStart): Promise<boolean> {
+    return (await this.#execute({ op: "delete", key }, onStart)).existed;
   }
 
   modify<T>(key: string, change: ChangeFunction<T>, hints?: ChangeHints): Promise<T> {
     // However much the commands carry, their result is one value.
     const inputBytes = Math.min(hints?.inputBytes ?? 0, this.maxValueBytes);
     const likelyEffect = hints?.likelyEffect;
-    return this.#execute({ op: "modify", key, change, likelyEffect, inputBytes });
+    return this.#execute({ op: "modify", key, change, likelyEffect, inputBytes }, hints?.onStart);
   }
 
   scan(request: KeyScan, clientSignal?: AbortSignal): Promise<ScanPage> {
@@ -273,12 +275,12 @@ export class ReplicatedKeyspace implements Keyspace {
       .catch(this.#report);
   }
 
-  #execute<T extends Operation>(operation: T): Promise<ResultOf<T>> {
+  #execute<T extends Operation>(operation: T, onStart: OnStart | undefined): Promise<ResultOf<T>> {
     const level = this.#level;
     const operationClass = { kind: kindOf(operation), level, bytes: valueBytesOf(operation) };
     const work = ({ timeoutMs, checkStart }: Admitted) =>
       execute(this.#context.core, operation, { r: level, w: level, timeoutMs, checkStart });
-    return this.#admit(operationClass, work);
+    return this.#admit(operationClass, work, { onStart });
   }
 
   /**
@@ -288,7 +290,7 @@ export class ReplicatedKeyspace implements Keyspace {
   #admit<T>(
     requestClass: RequestClass,
     work: (admitted: Admitted) => Promise<T>,
-    isNeeded?: () => boolean,
+    { isNeeded, onStart }: { isNeeded?: () => boolean; onStart?: OnStart } = {},
   ): Promise<T> {
     const { admission, core } = this.#context;
     const isAbandoned = () => core.isClosed() || isNeeded?.() === false;
@@ -298,6 +300,7 @@ export class ReplicatedKeyspace implements Keyspace {
         hasBackpressure: true,
         timeoutMs: DEFAULT_TIMEOUT_MS,
         isAbandoned,
+        onStart,
       })
       .catch((error: unknown) => (isNeeded?.() === false ? (undefined as T) : this.#report(error)));
   }

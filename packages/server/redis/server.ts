@@ -187,6 +187,7 @@ export class RedisServer {
       session,
       maxValueBytes: keyspace.maxValueBytes,
       budget,
+      onBacklog: (durationMs) => context.core.activity.overload.recordBacklog(durationMs),
       onDrop(reason) {
         metrics.disconnections.inc({ reason });
         if (reason === "memory") {

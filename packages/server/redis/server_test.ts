@@ -139,7 +139,7 @@ describe("The Redis port", function () {
     const client = connect();
 
     // Clients and monitoring tools send these all the time, and work without them.
-    for (const probe of ["CLIENT MAINT_NOTIFICATIONS ON", "LATENCY LATEST", "SLOWLOG LEN"]) {
+    for (const probe of ["CLIENT MAINT_NOTIFICATIONS ON", "LATENCY LATEST", "MEMORY STATS"]) {
       expect(await client.call(...probe.split(" "))).to.match(/^-ERR/);
     }
     for (const name of ["WATCH", "FUNCTION", "LPUSH", "XADD", "XADD", "forged\nline"]) {
@@ -156,7 +156,7 @@ describe("The Redis port", function () {
     );
     expect(warnings.filter((line) => String(line).includes("XADD failed"))).to.have.length(1);
     expect(warnings.join() + (await node.metrics())).not.to.match(
-      /forged|maint_notifications|"latency"|slowlog/i,
+      /forged|maint_notifications|"latency"|memory.stats/i,
     );
   });
 

@@ -17,6 +17,7 @@ import {
 import { Deadline, performance, Semaphore } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import { checkOperation, type Operation, valueBytesOf, type WriteAck } from "@dnd/replication";
+import type { Trace } from "../core/activity/activity.ts";
 import type { Core } from "../core/core.ts";
 import { type Admission, classOf, LARGE_REQUEST_BYTES, REJECTIONS } from "../limits/admission.ts";
 import { keyNotFoundError, toDndError, withTimeoutAdvice } from "./errors.ts";
@@ -68,7 +69,12 @@ export interface ClientLimits {
   onFailure?: (error: unknown) => void;
 }
 
-type Options = BatchOptions & { limits?: ClientLimits; priority?: "unpaced" };
+interface Options extends BatchOptions {
+  limits?: ClientLimits;
+  priority?: "unpaced";
+  /** Follows the operation that ends last. Long work has no trace, and its keys are not counted. */
+  trace?: Trace | undefined;
+}
 
 /** An operation and its position in the batch. */
 interface Step {
@@ -108,6 +114,9 @@ export async function runBatch<Input extends Pick<Operation, "op">>(
       const steps = stepsByKey.get(operation.key) ?? [];
       stepsByKey.set(operation.key, steps);
       steps.push({ operation, index });
+      if (options.trace !== undefined) {
+        core.activity.countKey(operation.key, operation.op === "get");
+      }
     } catch (error) {
       results[index] = toFailedResult(input, toDndError(error));
     }
@@ -125,7 +134,11 @@ export async function runBatch<Input extends Pick<Operation, "op">>(
     throw REJECTIONS.overloaded;
   }
 
-  await new Batch(core, options, results).run(keys);
+  const last = await new Batch(core, options, results).run(keys);
+  if (options.trace !== undefined && last !== undefined) {
+    options.trace.command = inputs.length > 1 ? `${last.op} (batch of ${inputs.length})` : last.op;
+    options.trace.key = last.key;
+  }
   options.signal?.throwIfAborted();
   return results;
 }
@@ -140,6 +153,7 @@ class Batch {
   readonly #readDeadline: Deadline;
   readonly #loading = new Semaphore(MAX_LOADING_BYTES);
   #responseBytes = 0;
+  #lastEnded: Operation | undefined;
 
   constructor(core: Core, options: Options, results: OperationResult[]) {
     const { timeoutMs = DEFAULT_TIMEOUT_MS, signal } = options;
@@ -151,7 +165,8 @@ class Batch {
     this.#endsAt = performance.now() + timeoutMs;
   }
 
-  async run(keys: Step[][]): Promise<void> {
+  /** Resolves to the operation that has ended last. */
+  async run(keys: Step[][]): Promise<Operation | undefined> {
     const running: Promise<void>[] = [];
     for (const steps of keys) {
       running.push(this.#runKey(steps));
@@ -164,6 +179,7 @@ class Batch {
       this.#deadline.release();
       this.#readDeadline.release();
     });
+    return this.#lastEnded;
   }
 
   async #runKey(steps: Step[]): Promise<void> {
@@ -186,6 +202,7 @@ class Batch {
         const failure = withTimeoutAdvice(toDndError(error));
         results = operations.map((operation) => toFailedResult(operation, failure));
       }
+      this.#lastEnded = operations[0];
       run.forEach(({ index }, position) => {
         this.#results[index] = results[position] as OperationResult;
       });
@@ -250,7 +267,8 @@ class Batch {
       replicator,
       settings: { maxValueBytes },
     } = this.#core;
-    const { r, w, limits, priority } = this.#options;
+    const { r, w, limits, priority, trace } = this.#options;
+    trace?.start();
     const isRead = kindOf(run[0] as Operation) === "read";
     const deadline = isRead ? this.#readDeadline : this.#deadline;
     const { signal } = deadline;
@@ -270,7 +288,11 @@ class Batch {
         maxValueBytes,
         signal,
         priority,
-        checkStart,
+        isBatched: true,
+        checkStart() {
+          trace?.start();
+          checkStart?.();
+        },
       }),
     );
     return outcomes.map((outcome, position) => {

@@ -66,7 +66,7 @@ function digestOf({ digests }: VersionedMap): string {
 
 function describeMember(core: Core, member: GossipMember): Member {
   const { keyCheck, map, memberLog, replicator } = core;
-  const { http, group } = readMetadata(member);
+  const { http, webPort, group } = readMetadata(member);
   const dueInMs = replicator.membership.replacementDueInMs(member.id);
 
   return {
@@ -74,6 +74,7 @@ function describeMember(core: Core, member: GossipMember): Member {
     name: member.name,
     address: member.address,
     httpAddress: http ?? null,
+    webAddress: webPort === undefined ? null : (http?.replace(/\d+$/, String(webPort)) ?? null),
     group: group ?? null,
     state: member.state,
     stateSince: memberLog.stateSince(member.id)?.toISOString() ?? null,

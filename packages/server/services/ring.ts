@@ -3,7 +3,7 @@
 import type { CredentialStatus, Ring, RingMember } from "@dnd/api";
 import type { GossipMember } from "@dnd/gossip";
 import { type Messages, PARTITION_COUNT } from "@dnd/protocol";
-import type { MemberStatus } from "@dnd/replication";
+import type { ClusterStatus, MemberStatus } from "@dnd/replication";
 import { z } from "zod";
 import type { Core } from "../core/core.ts";
 import { readMetadata } from "../core/membership/metadata.ts";
@@ -30,8 +30,9 @@ export async function updateRing(core: Core, update: unknown, caller: string): P
 }
 
 /** Describes the cluster's health, the assignment of partitions, and the state of each member. */
-export async function describeRing({ gossip, replicator }: Core): Promise<Ring> {
-  const { members: statuses, ...health } = await replicator.status.clusterStatus();
+export async function describeRing(core: Core): Promise<Ring> {
+  const { gossip, replicator } = core;
+  const { members: statuses, ...health } = await collectStatus(core);
   const members = gossip.members();
 
   // Preference lists refer to members by index, which keeps the response small.
@@ -59,6 +60,21 @@ export async function describeRing({ gossip, replicator }: Core): Promise<Ring> 
   };
 }
 
+/**
+ * Collects the status again if a member has joined or returned meanwhile. It was not asked, and
+ * would look as if it did not respond.
+ */
+async function collectStatus({ gossip, replicator }: Core): Promise<ClusterStatus> {
+  const liveIds = () =>
+    gossip
+      .members()
+      .filter(({ state }) => state === "alive")
+      .map(({ id }) => id);
+  const askedIds = new Set(liveIds());
+  const status = await replicator.status.clusterStatus();
+  return liveIds().every((id) => askedIds.has(id)) ? status : replicator.status.clusterStatus();
+}
+
 /** If the member did not respond, `status` is undefined and the fields it supplies are null. */
 function describeMember(
   member: GossipMember,
@@ -77,6 +93,7 @@ function describeMember(
     keys: status?.keyCount ?? null,
     tombstones: status?.tombstoneCount ?? null,
     diskUsedBytes: status?.diskUsedBytes ?? null,
+    diskReserveBytes: status?.diskReserveBytes ?? null,
     diskAvailableBytes: status?.diskAvailableBytes ?? null,
     readsPerSecond: status === undefined ? null : roundToTenths(status.readsPerSecond),
     writesPerSecond: status === undefined ? null : roundToTenths(status.writesPerSecond),
@@ -100,6 +117,6 @@ function describeCredentials(status: Messages["CredentialStatus"]): CredentialSt
   };
 }
 
-function roundToTenths(rate: number): number {
-  return Math.round(rate * 10) / 10;
+export function roundToTenths(value: number): number {
+  return Math.round(value * 10) / 10;
 }

@@ -306,6 +306,10 @@ export class LevelDatabase implements Database {
     return directorySize(location.directory.path).catch((error: unknown) => this.#fail(error));
   }
 
+  async reserveBytes(): Promise<number> {
+    return (await this.#diskSpace?.reserveFileBytes()) ?? 0;
+  }
+
   reclaimSpace(context: WorkContext): Promise<void> {
     void this.#measureData({ isLogEmpty: false });
     return this.#compactions.runIfDue(context);
@@ -320,7 +324,7 @@ export class LevelDatabase implements Database {
 
   /** Like {@linkcode Database.diskUsage}, but without the reserve file. */
   async dataBytes(): Promise<number> {
-    const reserveBytes = (await this.#diskSpace?.reserveFileBytes()) ?? 0;
+    const reserveBytes = await this.reserveBytes();
     return (await this.diskUsage()) - reserveBytes;
   }
 

@@ -49,7 +49,7 @@ describe("The dashboard in a browser", function () {
     const { define } = useNodeProcesses(this);
     const flags = [`--group=${LONG_GROUP}`];
     const first = define("shop-1", { flags });
-    const second = define("shop-2", { flags });
+    const second = define("shop-2", { flags: [...flags, "--slow-threshold=1ms"] });
     const third = define("shop-3", { flags: [...flags, `--zone=${LONG_ZONE}`] });
 
     before(() => startCluster([first, second, third]));
@@ -77,7 +77,7 @@ describe("The dashboard in a browser", function () {
       await row.getByText(`HTTP ${new URL(third.url).host}`).waitFor();
       await row.getByRole("cell", { name: LONG_ZONE }).waitFor();
       await row.getByRole("cell", { name: LONG_GROUP }).waitFor();
-      await row.getByRole("cell", { name: /B [\d.]+ .?B free$/ }).waitFor();
+      await row.getByRole("cell", { name: /B \+ [\d.]+ MB reserve [\d.]+ .?B free$/ }).waitFor();
       const titles = await page.locator(".members th").allTextContents();
       expect(titles.filter(Boolean)).to.have.length(await row.getByRole("cell").count());
     });
@@ -97,6 +97,13 @@ describe("The dashboard in a browser", function () {
       expect(await peakOf("Requests")).not.to.equal("Peak: 0");
       expect(await peakOf("Errors")).to.equal("Peak: 0");
       expect(await peakOf("Latency")).to.match(/\d m?s$/);
+    });
+
+    it("lists the busy keys and the slow operations of other members", async () => {
+      await second.client.put("large", "x".repeat(1_000_000), { w: "all" });
+
+      await page.locator(".busy-keys").getByRole("row", { name: "large 1" }).waitFor();
+      await page.getByRole("row", { name: / put large 127.* shop-2 1.00 MB / }).waitFor();
     });
 
     it("fits a screen of 390 pixels", async () => {
@@ -136,6 +143,15 @@ describe("The dashboard in a browser", function () {
       await third.start();
       await heading(HEALTHY_HEADING).waitFor();
       expect(await replacementDelayMs()).to.equal(null);
+    });
+
+    it("links to the other members once its own node is gone", async () => {
+      await first.kill();
+      await page.getByText("No connection to shop-1").waitFor();
+
+      await page.getByRole("link", { name: "shop-2" }).click();
+
+      await page.getByText("Connected to shop-2").waitFor();
     });
   });
 

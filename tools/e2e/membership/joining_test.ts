@@ -1,6 +1,7 @@
 import { rejects } from "node:assert/strict";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
+import { setImmediate } from "node:timers/promises";
 import { parseHostPort } from "@dnd/gossip";
 import { eventually, GENEROUS_TIMEOUT, runDnd, waitUntil, waitUntilSettled } from "@dnd/harness";
 import type { DndNode, NodeOptions } from "@dnd/server";
@@ -10,6 +11,35 @@ import { recordWarnings } from "../support/log_recorder.ts";
 import { generateKeys } from "../support/steps.ts";
 
 const UNREACHABLE_SEED = "127.0.0.1:1";
+const STATUS_TIMEOUT_MS = 1_000;
+
+describe("A normal join", function () {
+  const { start } = useEmbeddedNodes(this);
+
+  it("never shows the new member as one that does not respond", async () => {
+    const seed = await start("seed");
+    const silent: string[] = [];
+
+    for (const name of ["second", "third", "fourth"]) {
+      let isJoining = true;
+      const joined = start(name, { seeds: [seed.gossipAddress] })
+        .then((node) => node.ready(GENEROUS_TIMEOUT))
+        .finally(() => (isJoining = false));
+      while (isJoining) {
+        const startedAt = performance.now();
+        const { members } = await seed.ring();
+        // On an overloaded machine, a member can really miss the deadline of a status.
+        if (performance.now() - startedAt < STATUS_TIMEOUT_MS) {
+          silent.push(...members.filter(({ inSync }) => inSync === null).map(({ name }) => name));
+        }
+        await setImmediate();
+      }
+      await joined;
+    }
+
+    expect(silent).to.deep.equal([]);
+  });
+});
 
 describe("A node whose seeds do not respond", function () {
   const { start } = useEmbeddedNodes(this);

@@ -13,6 +13,7 @@ const MEMBER: RingMember = {
   inSync: 1024,
   keys: 80,
   diskUsedBytes: 0,
+  diskReserveBytes: 0,
   diskAvailableBytes: 0,
   tasks: [],
   readsPerSecond: 2.5,

@@ -15,6 +15,8 @@ export interface NodeMetadata {
   host?: string;
   /** The `host:port` of the HTTP API. */
   http?: string;
+  /** The HTTP port for browsers, on the same host. */
+  webPort?: number;
   /** The `host:port` of the Redis Cluster port, while clients should use it. */
   redisCluster?: string;
   /** True while that port is about to be withdrawn. */
@@ -33,8 +35,8 @@ export function fixedMetadata({ zone, group, weight, machine }: NodeSettings): N
 
 /** Reads the metadata of a member. It came over the network, so invalid fields are dropped. */
 export function readMetadata({ metadata }: GossipMember): NodeMetadata {
-  const { zone, group, weight, host, http, redisCluster, draining, availableBytes, leaving } =
-    metadata;
+  const { zone, group, weight, host, availableBytes, leaving } = metadata;
+  const { http, webPort, redisCluster, draining } = metadata;
 
   return {
     zone: typeof zone === "string" ? zone : undefined,
@@ -42,6 +44,7 @@ export function readMetadata({ metadata }: GossipMember): NodeMetadata {
     weight: typeof weight === "number" && weight > 0 ? weight : undefined,
     host: typeof host === "string" ? host : undefined,
     http: typeof http === "string" ? http : undefined,
+    webPort: Number.isInteger(webPort) ? (webPort as number) : undefined,
     redisCluster: isHostPort(redisCluster) ? redisCluster : undefined,
     draining: draining === true,
     availableBytes: typeof availableBytes === "number" ? availableBytes : undefined,

@@ -5,11 +5,13 @@
 // connected to gossip last.
 import { open } from "node:fs/promises";
 import { devNull } from "node:os";
+import { parseDuration } from "@dnd/api";
 import { Pacer, TaskList } from "@dnd/async";
 import { parseHostPort } from "@dnd/gossip";
 import type { Credentials } from "../../access/credentials.ts";
 import { defaultNodeName } from "../../addresses.ts";
 import type { Logger, NodeSettings } from "../../options.ts";
+import { Activity } from "../activity/activity.ts";
 import { type Core, OPERATION_DRAIN_TIMEOUT_MS } from "../core.ts";
 import { DataDirectory } from "../data_directory.ts";
 import { recordReplicationEvents } from "../event_log.ts";
@@ -43,13 +45,25 @@ export async function startCore(
     dataDir === undefined ? undefined : await DataDirectory.open(dataDir, { rejoin });
   const failures = new FailureLog(logger);
   const lifecycle = new Lifecycle(logger, failures);
+  const activity = new Activity(parseDuration(settings.slowThreshold) ?? Infinity, logger);
+  lifecycle.onClose(() => activity.close());
 
   try {
     const savedState = (await directory?.readNodeState(cluster)) ?? newNodeState(cluster);
     checkRuntimeSupportsPeers(settings.seeds, savedState.membership);
     const state = await moveToCluster(savedState, { settings, directory, credentials, logger });
     const work = { pacer: new Pacer(), tasks: new TaskList() };
-    const context = { settings, logger, failures, lifecycle, directory, credentials, work, state };
+    const context = {
+      settings,
+      logger,
+      failures,
+      activity,
+      lifecycle,
+      directory,
+      credentials,
+      work,
+      state,
+    };
 
     const replicationComponents = await startReplication(context);
     await assertUniqueNodeId(replicationComponents.rpcClient, state);
@@ -131,6 +145,7 @@ function createCore(
     replicator,
     gossip,
     failures,
+    activity: context.activity,
     credentials,
     events: components.events,
     memberLog: components.memberLog,

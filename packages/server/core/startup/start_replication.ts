@@ -48,7 +48,7 @@ export interface ReplicationComponents {
 
 /** Opens the store, and creates the replicator and its RPC transport. No port is bound yet. */
 export async function startReplication(context: StartupContext): Promise<ReplicationComponents> {
-  const { settings, logger, lifecycle, directory, credentials, state } = context;
+  const { settings, logger, activity, lifecycle, directory, credentials, state } = context;
   const { keyring } = credentials;
   const { cluster, dataDir, zone, group, weight } = settings;
   const { id, lastInMajorityAt } = state;
@@ -89,7 +89,13 @@ export async function startReplication(context: StartupContext): Promise<Replica
     quarantineLocation: (cutoff) => dataDir && quarantinePath(dataDir, cutoff),
     hasDeparted: (memberId) => membership.hasDeparted(memberId),
     replacement: replacementOptions(settings, membership),
-    otherIssues: () => [...keyCheck.issues, ...membership.issues, ...dataLossReport.issues()],
+    otherIssues: () => [
+      ...keyCheck.issues,
+      ...membership.issues,
+      ...dataLossReport.issues(),
+      ...activity.overload.issues,
+    ],
+    activity: () => activity.report(),
     credentials: () => credentials.status,
     async onInitialize({ total, lost }) {
       if (lost > 0) {

@@ -1,6 +1,7 @@
 import type { WorkContext } from "@dnd/async";
 import type { Credentials } from "../../access/credentials.ts";
 import type { Logger, NodeSettings } from "../../options.ts";
+import type { Activity } from "../activity/activity.ts";
 import type { FailureLog } from "../failure_log.ts";
 import type { DataDirectory } from "../data_directory.ts";
 import type { Lifecycle } from "./lifecycle.ts";
@@ -11,6 +12,7 @@ export interface StartupContext {
   settings: NodeSettings;
   logger: Logger;
   failures: FailureLog;
+  activity: Activity;
   /** Each step registers the cleanup of its components here. */
   lifecycle: Lifecycle;
   /** Undefined for an ephemeral node. */

@@ -23,6 +23,7 @@ import {
 } from "@dnd/api";
 import { performance } from "@dnd/async";
 import type { Operation } from "@dnd/replication";
+import { Trace } from "../../core/activity/activity.ts";
 import {
   type Admission,
   type Admitted,
@@ -36,7 +37,7 @@ import type { LimitMetrics } from "../../metrics/limit_metrics.ts";
 import { isKeyOperation, OTHER_OPERATIONS, type RouteOperation } from "../operations.ts";
 import { PROBLEM_CONTENT_TYPE, toProblem } from "../problem.ts";
 import type { RequestContext } from "../request_context.ts";
-import { parseHead, type Route } from "../route.ts";
+import { keyFromPath, parseHead, type Route } from "../route.ts";
 import { Connections } from "./connections.ts";
 import { readBody, readLines } from "./request_body.ts";
 
@@ -106,6 +107,10 @@ export class ResourceLimits {
     try {
       // The body is read before admission, so that a slow client cannot hold up a queue.
       const { body, bytes } = await readBody(route, ctx, lease, endsAt);
+      const trace = new Trace(op ?? "", isKeyOperation(op) ? keyFromPath(ctx) : undefined);
+      trace.sizeBytes = bytes.length;
+      ctx.state.trace = trace;
+
       const lines = () => readLines(ctx, lease);
       const tryReserve = (extraBytes: number) => lease.tryResize(lease.bytes + extraBytes);
       const handle = async (admitted: Admitted) => {
@@ -130,6 +135,7 @@ export class ResourceLimits {
       const timeoutMs = endsAt - performance.now();
       const requestClass = classOfRequest(op, ctx, query, bytes.length);
       if (requestClass === undefined) {
+        trace.start();
         await handle({ timeoutMs, checkStart: () => {} });
         return;
       }
@@ -137,6 +143,7 @@ export class ResourceLimits {
         requestClass,
         timeoutMs,
         isAbandoned: () => !ctx.response.writable,
+        onStart: trace.start,
       });
     } catch (error) {
       lease.release();

@@ -231,7 +231,7 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
               check: authorize,
               caller: callerOf(ctx.socket),
             })
-          : await runBatch(core, ops, parse, options);
+          : await runBatch(core, ops, parse, { ...options, trace: ctx.state.trace });
 
       // The status of a batch says nothing about its operations, so each is counted by itself.
       const errors = results.filter(({ status }) => isServerFailure(status)).length;

@@ -32,6 +32,7 @@ const memberSchema = z.strictObject({
   name: z.string(),
   address: z.string().describe("Gossip address, as host:port"),
   httpAddress: z.string().nullable().describe("Address of the member's HTTP API, if it has one"),
+  webAddress: z.string().nullable().describe("Address of its port for browsers, if it has one"),
   group: z.string().nullable().describe("Replica group, if configured"),
   state: z.enum(["alive", "suspect", "stopped", "dead"]).describe("State in the failure detector"),
   stateSince: z

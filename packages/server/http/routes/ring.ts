@@ -43,6 +43,10 @@ const ringMemberSchema = z.strictObject({
   keys: z.int().nullable().describe("Number of keys on the member, excluding tombstones"),
   tombstones: z.int().nullable().describe("Number of deleted or expired keys not yet purged"),
   diskUsedBytes: z.int().nullable().describe("Size of the member's store on disk"),
+  diskReserveBytes: z
+    .int()
+    .nullable()
+    .describe("The part of that size that is set aside for a full disk"),
   diskAvailableBytes: z.int().nullable().describe("Free disk space for new values"),
   readsPerSecond: z.number().nullable().describe("Recent rate of client reads"),
   writesPerSecond: z.number().nullable().describe("Recent rate of client writes"),

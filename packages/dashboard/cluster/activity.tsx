@@ -1,0 +1,83 @@
+import type { BusyKey, Client, SlowOperation } from "@dnd/client";
+import type { JSX } from "preact";
+import { TableHead } from "../shared/components.tsx";
+import { formatBytes, formatCount, formatDateTime, formatLatency } from "../shared/format.ts";
+import { usePolling } from "../shared/polling.ts";
+
+/** `top()` asks every member for its lists. */
+const INTERVAL_MS = 5000;
+const SHOWN_ROWS = 10;
+
+const SLOW_COLUMNS = [
+  ...["Time", "Command", "Key", "Client", "Member"].map((title) => ({ title })),
+  ...["Size", "Queued", "Duration"].map((title) => ({ title, class: "number" })),
+];
+
+/** Shows the busiest keys and the latest slow operations. It needs the role `admin`. */
+export function ActivityView({ client }: { client: Client }): JSX.Element | null {
+  const { value: top } = usePolling(() => client.top(), [client], INTERVAL_MS);
+  if (top === undefined) {
+    return null;
+  }
+
+  return (
+    <section class="activity">
+      <h2>Busiest keys of the last minute</h2>
+      {top.unreachable.length > 0 && <p class="warning">Without {top.unreachable.join(", ")}.</p>}
+      <div class="busy-keys">
+        <KeyTable title="Reads" keys={top.reads} />
+        <KeyTable title="Writes" keys={top.writes} />
+      </div>
+      <h2>Slow operations</h2>
+      <SlowTable operations={top.slowOperations} />
+    </section>
+  );
+}
+
+function KeyTable({ title, keys }: { title: string; keys: BusyKey[] }): JSX.Element {
+  if (keys.length === 0) {
+    return <p class="muted">No {title.toLowerCase()}.</p>;
+  }
+
+  return (
+    <table>
+      <TableHead columns={[{ title: "Key" }, { title, class: "number" }]} />
+      <tbody>
+        {keys.slice(0, SHOWN_ROWS).map(({ key, count }) => (
+          <tr key={key}>
+            <td class="key">{key}</td>
+            <td class="number">{formatCount(count)}</td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  );
+}
+
+function SlowTable({ operations }: { operations: SlowOperation[] }): JSX.Element {
+  if (operations.length === 0) {
+    return <p class="muted">None.</p>;
+  }
+
+  return (
+    <div class="slow-operations" tabIndex={0} role="group" aria-label="Slow operations">
+      <table>
+        <TableHead columns={SLOW_COLUMNS} />
+        <tbody>
+          {operations.map((operation, index) => (
+            <tr key={index}>
+              <td>{formatDateTime(Date.parse(operation.time))}</td>
+              <td>{operation.command}</td>
+              <td class="key">{operation.key}</td>
+              <td>{operation.client}</td>
+              <td>{operation.node}</td>
+              <td class="number">{formatBytes(operation.sizeBytes)}</td>
+              <td class="number">{formatLatency(operation.queuedMs)}</td>
+              <td class="number">{formatLatency(operation.durationMs)}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}

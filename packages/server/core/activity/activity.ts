@@ -1,0 +1,167 @@
+// What the clients of a node are doing: its busiest keys and its slow operations. The HTTP API, the
+// Redis ports and the embedded API all report here.
+import { MAX_KEY_BYTES } from "@dnd/api";
+import { clearTimeout, performance, setTimeout } from "@dnd/async";
+import type { Messages } from "@dnd/protocol";
+import type { Logger } from "../../options.ts";
+import { BusyKeys } from "./busy_keys.ts";
+import { OverloadDetector } from "./overload.ts";
+
+export const MAX_SLOW_OPERATIONS = 128;
+
+/** An operation that waits for this long shows a backlog. So does one that is refused as excess. */
+export const BACKLOG_WAIT_MS = 1_000;
+
+/** A summary covers at least the first of these times, and follows the last one after the second. */
+const MIN_SUMMARY_MS = 5_000;
+const SUMMARY_INTERVAL_MS = 60_000;
+
+/** A slow operation. Its `id` counts up from 0. */
+export type SlowEntry = Messages["SlowOperation"] & { id: number };
+
+/** The progress of one request. Its times are those of the monotonic clock. */
+export class Trace {
+  command: string;
+  key: string | undefined;
+  sizeBytes = 0;
+  readonly #queuedAt = performance.now();
+  #startedAt: number | undefined;
+
+  constructor(command: string, key?: string) {
+    this.command = command;
+    this.key = key;
+  }
+
+  /** The time from the creation of the trace to its last start. All of it, if it never started. */
+  get queuedMs(): number {
+    return (this.#startedAt ?? performance.now()) - this.#queuedAt;
+  }
+
+  get elapsedMs(): number {
+    return performance.now() - this.#queuedAt;
+  }
+
+  /** Call this whenever the request leaves a queue. */
+  readonly start = (): void => {
+    this.#startedAt = performance.now();
+  };
+}
+
+/** An operation that has ended. */
+type Outcome = Pick<Trace, "command" | "key" | "sizeBytes" | "queuedMs">;
+
+/** Who has sent an operation. */
+export interface Origin {
+  api: "http" | "redis" | "embedded";
+  client: string;
+}
+
+export class Activity {
+  readonly overload: OverloadDetector;
+  readonly slowThresholdMs: number;
+  readonly #logger: Logger;
+  readonly #reads = new BusyKeys();
+  readonly #writes = new BusyKeys();
+  #slowOperations: SlowEntry[] = [];
+  #nextId = 0;
+  /** The slow operations that the log has yet to mention. */
+  #unlogged: { count: number; slowest: SlowEntry; timer: NodeJS.Timeout } | undefined;
+  #loggedAt = -Infinity;
+
+  constructor(slowThresholdMs: number, logger: Logger) {
+    this.slowThresholdMs = slowThresholdMs;
+    this.#logger = logger;
+    this.overload = new OverloadDetector(logger);
+  }
+
+  /** Newest first. */
+  get slowOperations(): readonly SlowEntry[] {
+    return this.#slowOperations;
+  }
+
+  /** Answers the `GetActivity` RPC. */
+  report(): Messages["GetActivityResponse"] {
+    const [reads = [], writes = []] = [this.#reads, this.#writes].map((keys) =>
+      keys.list().map(({ key, count }) => ({ key: toValidKey(key), count })),
+    );
+    return { reads, writes, slowOperations: this.#slowOperations };
+  }
+
+  countKey(key: string, isRead: boolean): void {
+    if (key.length <= MAX_KEY_BYTES) {
+      (isRead ? this.#reads : this.#writes).record(key);
+    }
+  }
+
+  /** Whether {@linkcode record} would keep an operation. Most need not even be described. */
+  isNotable(durationMs: number): boolean {
+    return durationMs >= Math.min(this.slowThresholdMs, BACKLOG_WAIT_MS);
+  }
+
+  record({ command, key, sizeBytes, queuedMs }: Outcome, origin: Origin, durationMs: number): void {
+    if (queuedMs >= BACKLOG_WAIT_MS) {
+      this.overload.recordBacklog(queuedMs);
+    }
+    if (durationMs < this.slowThresholdMs) {
+      return;
+    }
+
+    const entry: SlowEntry = {
+      id: this.#nextId++,
+      timeMs: Date.now(),
+      ...origin,
+      command,
+      key: key && toValidKey(key),
+      sizeBytes,
+      durationMs,
+      queuedMs: Math.min(queuedMs, durationMs),
+    };
+    this.#slowOperations.unshift(entry);
+    this.#slowOperations.splice(MAX_SLOW_OPERATIONS);
+    this.#addToSummary(entry);
+  }
+
+  clearSlowOperations(): void {
+    this.#slowOperations = [];
+  }
+
+  close(): void {
+    clearTimeout(this.#unlogged?.timer);
+  }
+
+  #addToSummary(entry: SlowEntry): void {
+    if (this.#unlogged === undefined) {
+      const dueInMs = this.#loggedAt + SUMMARY_INTERVAL_MS - performance.now();
+      const timer = setTimeout(() => this.#logSummary(), Math.max(dueInMs, MIN_SUMMARY_MS));
+      this.#unlogged = { count: 0, slowest: entry, timer: timer.unref() };
+    }
+    this.#unlogged.count++;
+    if (entry.durationMs > this.#unlogged.slowest.durationMs) {
+      this.#unlogged.slowest = entry;
+    }
+  }
+
+  #logSummary(): void {
+    if (this.#unlogged === undefined) {
+      return;
+    }
+    const { count, slowest } = this.#unlogged;
+    this.#unlogged = undefined;
+    this.#loggedAt = performance.now();
+
+    // The logger redacts a key that is in quotes.
+    const { command, key, client, durationMs, queuedMs } = slowest;
+    const subject = key === undefined ? command : `${command} ${JSON.stringify(key)}`;
+    this.#logger.info(
+      { count },
+      `slow operations: ${count} took over ${this.slowThresholdMs} ms. The slowest, ${subject} ` +
+        `from ${client}, took ${durationMs.toFixed()} ms, and was queued for ` +
+        `${queuedMs.toFixed()} ms. Run \`dnd top\` to list them`,
+    );
+  }
+}
+
+/** The key of a failed operation may be too long, or have lone surrogates. */
+function toValidKey(key: string): string {
+  return Buffer.from(key.slice(0, MAX_KEY_BYTES)).toString();
+}

@@ -1,0 +1,89 @@
+import { setTimerSource } from "@dnd/async";
+import { type Clock, install } from "@sinonjs/fake-timers";
+import { expect } from "chai";
+import { withRedactedKeys } from "../redaction.ts";
+import { Activity } from "./activity.ts";
+
+describe("Activity", () => {
+  let clock: Clock;
+  let lines: string[];
+  let activity: Activity;
+
+  beforeEach(() => {
+    clock = install({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+    setTimerSource(globalThis);
+    lines = [];
+    const log = (_fields: object, message = "") => void lines.push(message);
+    const logger = { trace() {}, debug() {}, info: log, warn: log, error: log };
+    activity = new Activity(100, withRedactedKeys(logger));
+  });
+
+  afterEach(() => {
+    clock.uninstall();
+    setTimerSource();
+  });
+
+  function record(key: string, durationMs: number, queuedMs = 0): void {
+    const outcome = { command: "get", key, sizeBytes: 1, queuedMs };
+    activity.record(outcome, { api: "http", client: "10.0.0.1:1" }, durationMs);
+  }
+
+  /** Reports a backlog for a part of every 100 ms. */
+  function backlogFor(durationMs: number, { share = 1, connections = 1 } = {}): void {
+    for (let elapsedMs = 0; elapsedMs < durationMs; elapsedMs += 100) {
+      clock.tick(100);
+      for (let count = 0; count < connections; count++) {
+        activity.overload.recordBacklog(100 * share);
+      }
+    }
+  }
+
+  it("keeps the last 128 slow operations, newest first", () => {
+    for (let index = 0; index < 200; index++) {
+      record(`slow${index}`, 100);
+      record("quick", 99);
+    }
+
+    const keys = activity.slowOperations.map(({ key }) => key);
+    expect([keys.length, keys[0], keys.at(-1)]).to.deep.equal([128, "slow199", "slow72"]);
+  });
+
+  it("logs one summary a minute, without a whole key", () => {
+    for (let second = 0; second < 60; second++) {
+      record(`session:SecretId${second}`, 100 + second);
+      clock.tick(1_000);
+    }
+    clock.tick(600_000);
+
+    expect(lines).to.have.length(2);
+    expect(lines[1]).to.match(
+      /^slow operations: 55 .* get <session:#\w+> from 10.0.0.1:1, took 159/,
+    );
+    expect(lines.join()).to.not.include("Secret");
+  });
+
+  it("reports a lasting backlog once, and until soon after its end", () => {
+    backlogFor(30_000);
+    expect(activity.overload.issues[0]).to.include({ code: "overloaded" });
+    expect(lines).to.have.length(1);
+
+    clock.tick(11_000);
+    expect(activity.overload.issues).to.deep.equal([]);
+  });
+
+  it("takes neither a burst nor frequent short backlogs for overload", () => {
+    backlogFor(2_000, { connections: 50 });
+    backlogFor(60_000, { share: 0.4, connections: 50 });
+
+    expect(activity.overload.backlogMs).to.be.closeTo(26_000, 1);
+    expect(lines).to.deep.equal([]);
+  });
+
+  it("counts a long wait as a backlog, but not a long operation", () => {
+    record("slow", 5_000, 10);
+    expect(activity.overload.isOverloaded).to.equal(false);
+
+    record("queued", 5_000, 4_990);
+    expect(activity.overload.isOverloaded).to.equal(true);
+  });
+});

@@ -1,0 +1,48 @@
+import type { SlowOperation, Top } from "@dnd/api";
+import type { Messages } from "@dnd/protocol";
+import { MAX_SLOW_OPERATIONS } from "../core/activity/activity.ts";
+import { sumByKey } from "../core/activity/busy_keys.ts";
+import type { Core } from "../core/core.ts";
+import { roundToTenths } from "./ring.ts";
+
+const MAX_BUSY_KEYS = 20;
+
+/** Merges the activity of this node with that of the peers that answer. */
+export async function describeTop({ activity, gossip, replicator }: Core): Promise<Top> {
+  const members = await Promise.all(
+    gossip.members().map(async ({ id, name, self }) => ({
+      name,
+      report: self ? activity.report() : await replicator.status.activityOf(id),
+    })),
+  );
+
+  const busiest = (kind: "reads" | "writes") =>
+    sumByKey(members.flatMap(({ report }) => report?.[kind] ?? [])).slice(0, MAX_BUSY_KEYS);
+  const slowOperations = members
+    .flatMap(({ name, report }) => report?.slowOperations.map((each) => describe(each, name)) ?? [])
+    .sort((a, b) => Date.parse(b.time) - Date.parse(a.time))
+    .slice(0, MAX_SLOW_OPERATIONS);
+
+  return {
+    reads: busiest("reads"),
+    writes: busiest("writes"),
+    slowOperations,
+    unreachable: members.filter(({ report }) => report === undefined).map(({ name }) => name),
+  };
+}
+
+function describe(operation: Messages["SlowOperation"], node: string): SlowOperation {
+  const { timeMs, api, command, key = null, sizeBytes, client, durationMs, queuedMs } = operation;
+  return {
+    // A peer's time may be beyond the range of a date.
+    time: new Date(timeMs).toJSON() ?? new Date(0).toJSON(),
+    node,
+    api,
+    command,
+    key,
+    sizeBytes,
+    client,
+    durationMs: roundToTenths(durationMs),
+    queuedMs: roundToTenths(queuedMs),
+  };
+}

@@ -1,0 +1,176 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { createClient } from "@dnd/client";
+import { expect } from "chai";
+import { eventually, GENEROUS_TIMEOUT, TEST_TIMEOUT_MS } from "../_test_utils.ts";
+import { runDnd, useTemporaryDirectory } from "../cli/_test_utils.ts";
+import { encode, useRedisNodes } from "../redis/_test_utils.ts";
+
+/** Every write takes longer than this. */
+const EVERYTHING_IS_SLOW = { slowThreshold: "1ms", serverPort: 0 };
+const LARGE_VALUE = "secret".repeat(100_000);
+
+describe("The busiest keys and the slow operations", function () {
+  this.timeout(TEST_TIMEOUT_MS);
+  const start = useRedisNodes();
+  const directory = useTemporaryDirectory();
+
+  it("cover every interface, with reads and writes apart", async () => {
+    const { node, connect } = await start(EVERYTHING_IS_SLOW);
+    await using client = createClient({ urls: [`http://${node.httpAddress}`] });
+    const redis = connect();
+
+    await node.put("embedded", LARGE_VALUE);
+    await client.put("http", LARGE_VALUE);
+    await client.batch([{ op: "put", key: "batch", value: LARGE_VALUE }]);
+    await redis.call("SET", "redis", LARGE_VALUE);
+    await Promise.all([
+      node.get("redis/0/a"),
+      client.get("redis/0/a"),
+      redis.call("MGET", "a", "b"),
+    ]);
+    const { reads, writes, slowOperations } = await client.top();
+
+    expect(reads.map(Object.values)).to.deep.equal([
+      ["redis/0/a", 3],
+      ["redis/0/b", 1],
+    ]);
+    expect(writes.map(({ key }) => key)).to.have.members([
+      "embedded",
+      "http",
+      "batch",
+      "redis/0/redis",
+    ]);
+    const large = slowOperations.filter(({ sizeBytes }) => sizeBytes >= LARGE_VALUE.length);
+    expect(
+      large.map(
+        ({ api, command, key, client }) => `${api} ${command} ${key} ${client.split(":")[0]}`,
+      ),
+    ).to.have.members([
+      "embedded put embedded this process",
+      "http put http 127.0.0.1",
+      "http put batch 127.0.0.1",
+      "redis SET redis/0/redis 127.0.0.1",
+    ]);
+  });
+
+  it("show how long an update has waited for the others of its key", async () => {
+    const { node, connect } = await start(EVERYTHING_IS_SLOW);
+    const [first, second] = [connect(), connect()];
+    await Promise.all([first.call("PING"), second.call("PING")]);
+
+    const script = "for i = 1, 500000 do end return redis.call('incr', KEYS[1])";
+    await eventually(async () => {
+      first.socket.write(encode("EVAL", script, "1", "hot").repeat(20));
+      await second.call("INCR", "hot");
+      for (let count = 0; count < 20; count++) {
+        await first.read();
+      }
+
+      const { slowOperations } = await node.top();
+      expect(slowOperations.some(({ durationMs, queuedMs }) => queuedMs > durationMs / 2)).to.equal(
+        true,
+      );
+      expect(slowOperations.some(({ durationMs, queuedMs }) => queuedMs < durationMs / 2)).to.equal(
+        true,
+      );
+    });
+  });
+
+  it("are merged from all members, and those that do not answer are named", async () => {
+    const startMember = async (name: string, seeds: string[] = []) => {
+      const dataDir = join(directory(), name);
+      const { node } = await start({ ...EVERYTHING_IS_SLOW, name, seeds, dataDir });
+      await node.ready(GENEROUS_TIMEOUT);
+      return node;
+    };
+    const first = await startMember("db1");
+    const second = await startMember("db2", [first.gossipAddress]);
+    const third = await startMember("db3", [first.gossipAddress]);
+    for (const node of [first, second, second]) {
+      await node.put("line\nbreak", LARGE_VALUE, { w: "all", ...GENEROUS_TIMEOUT });
+    }
+    await third.close();
+
+    const { stdout, stderr } = await runDnd("top", "--url", `${first.httpAddress}`);
+
+    expect(stdout).to.match(/^3 +line\\u000abreak$/m);
+    expect(stdout).to.match(/ db2 +this process +\d+ +\d+ +600000 +put +line/);
+    expect(stderr).to.include("left out: db3");
+  });
+
+  it("appear in SLOWLOG without values, until it is reset", async () => {
+    const { connect } = await start(EVERYTHING_IS_SLOW);
+    const redis = connect();
+    await redis.call("SET", "key", LARGE_VALUE);
+
+    redis.socket.write(
+      encode("SLOWLOG", "GET", "-1") + encode("SLOWLOG", "RESET") + encode("QUIT"),
+    );
+
+    const replies = (await redis.readAll()).join(" ");
+    expect(replies).to.match(/^\*1 \*6 :0 :\d{10} :\d+ \*2 SET key 127.0.0.1:\d+  \+OK \+OK$/);
+  });
+
+  it("need an admin token without a prefix", async () => {
+    const tokenFile = join(directory(), "tokens");
+    const [admin = "", writer = "", tenant = ""] = [..."awt"].map((letter) => letter.repeat(32));
+    writeFileSync(tokenFile, `admin ${admin}\nwrite ${writer}\nwrite ${tenant} redis/0/\n`, {
+      mode: 0o600,
+    });
+    const { node, connect } = await start({ serverPort: 0, tokenFile });
+
+    const ask = async (token: string) => {
+      const headers = { authorization: `Bearer ${token}` };
+      const { status } = await fetch(`http://${node.httpAddress}/top`, { headers });
+      const redis = connect();
+      await redis.call("AUTH", token);
+      return `${status} ${(await redis.call("SLOWLOG", "LEN"))?.split(/[ \d]/)[0]}`;
+    };
+
+    expect(await Promise.all([admin, writer, tenant].map(ask))).to.deep.equal([
+      "200 :",
+      "403 -NOPERM",
+      "403 -NOPERM",
+    ]);
+  });
+
+  it("come with MEMORY USAGE for the size of a key", async () => {
+    const redis = (await start()).connect();
+    await redis.call("SET", "key", LARGE_VALUE);
+
+    const reply = await redis.call("MEMORY", "USAGE", "key", "SAMPLES", "0");
+
+    expect(Number(reply?.slice(1))).to.be.within(LARGE_VALUE.length, LARGE_VALUE.length + 200);
+    expect(await redis.call("MEMORY", "USAGE", "absent")).to.equal("$-1");
+  });
+});
+
+describe("A Redis connection that sends more than the node can serve", function () {
+  this.timeout(TEST_TIMEOUT_MS);
+  const start = useRedisNodes();
+
+  it("is reported by the status and the metrics, although nothing is refused @slow", async () => {
+    const { node, connect, metric } = await start();
+    const client = connect();
+    const { socket } = client;
+    void client.readAll();
+    const commands = Array.from({ length: 1000 }, (_, index) => encode("INCR", `key${index}`));
+    const fill = () => {
+      while (socket.write(commands.join(""))) {
+        // The socket's buffer ends this loop.
+      }
+    };
+    socket.on("drain", fill);
+    fill();
+
+    await eventually(async () => {
+      expect((await node.cluster()).issues.map(({ code }) => code)).to.include("overloaded");
+    });
+    expect(await metric("dnd_backlog_seconds_total")).to.be.above(2);
+    expect(await metric("dnd_redis_rejections_total")).to.equal(0);
+
+    socket.off("drain", fill).resetAndDestroy();
+    await eventually(async () => expect(await metric("dnd_overloaded")).to.equal(0));
+  });
+});
