@@ -2,8 +2,9 @@
 //
 // `dns.lookup` cannot be cancelled, and occupies a thread of a small pool that the whole process
 // shares. A caller that gives up and tries again would fill that pool, and never get a result. So a
-// name has at most one lookup in flight, and its result is kept. That result stands in when the next
-// lookup is slow or gets no answer, as in RFC 8767 ("Serving Stale Data to Improve DNS Resiliency").
+// name has at most one lookup in flight, and its result is kept. That result stands in when the
+// next lookup is slow or gets no answer, as in RFC 8767 ("Serving Stale Data to Improve DNS
+// Resiliency").
 import type { LookupAddress } from "node:dns";
 import type { LookupFunction } from "node:net";
 import { clearTimeout, performance, setTimeout } from "./timers.ts";

@@ -97,7 +97,7 @@ function SummaryBanner({
   );
 }
 
-/** Links to the other members. Browsers refuse the default API port, so the web port comes first. */
+/** Links to the other members. It prefers the web port, because browsers refuse port 6000. */
 function OtherDashboards({ members }: { members: readonly Member[] }): JSX.Element | null {
   const links = members.flatMap(({ id, name, self, webAddress, httpAddress }) => {
     const address = webAddress ?? httpAddress;

@@ -76,7 +76,7 @@ export interface AdmissionRequest {
   timeoutMs: number;
   /** Whether the client has gone, in which case the request is dropped. */
   isAbandoned: () => boolean;
-  /** Called when the request is admitted, and again if it then leaves a queue of the coordinator. */
+  /** Called when the request is admitted, and again when it leaves a queue of the coordinator. */
   onStart?: (() => void) | undefined;
 }
 

@@ -12,7 +12,7 @@ export const MAX_SLOW_OPERATIONS = 128;
 /** An operation that waits for this long shows a backlog. So does one that is refused as excess. */
 export const BACKLOG_WAIT_MS = 1_000;
 
-/** A summary covers at least the first of these times, and follows the last one after the second. */
+/** The first slow operation waits this long for others, so that the summary shows their rate. */
 const MIN_SUMMARY_MS = 5_000;
 const SUMMARY_INTERVAL_MS = 60_000;
 

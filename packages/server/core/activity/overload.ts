@@ -1,4 +1,4 @@
-// Notices a node that cannot keep up, which need not refuse anything: the commands of a Redis client
+// Notices a node that cannot keep up, which need not refuse anything: a Redis client's commands
 // just wait in its socket. Each kind of waiting is reported here as a *backlog*.
 //
 // Bursts are normal, so a leaky bucket smooths them. It fills for as long as there is a backlog,
