@@ -42,12 +42,12 @@ describe("A VersionedMap that is only ever open for a moment", () => {
     expect(dataBytes).to.be.below(12 * MB);
   });
 
-  it("keeps tombstones of over a week until it is closed, and younger ones for longer", async () => {
+  it("purges a tombstone only after four weeks, and only as it closes", async () => {
     const directory = createDirectory();
-    let ageMs = 9 * DAY_MS;
+    let ageMs = 30 * DAY_MS;
     const past = await VersionedMap.open(directory, { now: () => Date.now() - ageMs });
     await past.delete("old");
-    ageMs = 6 * DAY_MS;
+    ageMs = 27 * DAY_MS;
     await past.delete("recent");
     await past.close();
 
@@ -157,6 +157,35 @@ describe("A VersionedMap in an application with a bug", () => {
     expect(failures.map((error) => (error as Error).cause)).to.deep.equal(thrown);
     expect(failures.every((error) => error instanceof Error)).to.equal(true);
     expect([map.get("a"), map.get("b")]).to.deep.equal([undefined, 2]);
+  });
+
+  it("fails only a purge that has invalid keys", async () => {
+    await using map = await VersionedMap.open();
+
+    const [first, second] = await Promise.all([
+      failureOf(map.purge(["a"] as never)),
+      failureOf(map.purge([{ key: 7, version: "" }] as never)),
+      map.set("b", 2),
+    ]);
+
+    expect([first, second].map((error) => (error as { code: string }).code)).to.deep.equal([
+      "invalid-argument",
+      "invalid-argument",
+    ]);
+  });
+
+  it("returns an intact entry although an async listener changes it and rejects", async () => {
+    await using map = await VersionedMap.open();
+    const listener = async ([entry = {}]: object[]) => {
+      Object.assign(entry, { value: undefined });
+      throw new Error("a bug");
+    };
+    map.on("change", listener as (entries: object[]) => void);
+
+    const [warning, entry] = await Promise.all([nextWarning(), map.set("a", 1)]);
+
+    expect(warning.detail).to.include("a bug");
+    expect(entry.value).to.have.length(1);
   });
 
   it("is not affected by an entry that is changed while it is being merged", async () => {

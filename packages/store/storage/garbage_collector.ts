@@ -25,6 +25,9 @@ import type { Decision, Mutation } from "./write_group.ts";
  */
 const PURGE_DELAY_MS = HOUR_MS;
 
+/** A map that is never open for that long purges a tombstone this much later instead. */
+const OVERDUE_MS = 3 * TOMBSTONE_GRACE_MS;
+
 /**
  * After a run without new commits, the collector checks whether any key is due within this time. If
  * none is, it skips its runs until then, so that an idle store does not read the disk.
@@ -61,7 +64,7 @@ export class GarbageCollector {
   /** Whether there has been a commit since `expire` last began a scan. */
   #hasCommitted = true;
   #mustRestart = false;
-  #purgeDelayMs = PURGE_DELAY_MS;
+  #purgesOverdue = false;
 
   constructor(options: GarbageCollectorOptions) {
     this.#options = options;
@@ -79,9 +82,9 @@ export class GarbageCollector {
     this.#purgedHorizon = 0;
   }
 
-  /** Lets the next purge remove every tombstone whose grace period has ended. */
-  skipPurgeDelay(): void {
-    this.#purgeDelayMs = 0;
+  /** Lets the next purge remove the tombstones that are long overdue, despite `PURGE_DELAY_MS`. */
+  allowPurgeOfOverdue(): void {
+    this.#purgesOverdue = true;
     this.#purgedHour = 0;
   }
 
@@ -303,8 +306,9 @@ export class GarbageCollector {
     // Trust the elapsed time only if a peer confirms this node's clock, or there are no peers. An
     // isolated node with a fast clock could otherwise purge the only copy of a tombstone.
     const { settledAt = Infinity, isUnsupported } = this.#options.clock;
-    const hadTimeToReplicate = !isUnsupported && confirmedTime - settledAt >= this.#purgeDelayMs;
-    const wasDelivered = isBehindHorizon(current, purgeHorizon) || hadTimeToReplicate;
+    const hadTimeToReplicate = !isUnsupported && confirmedTime - settledAt >= PURGE_DELAY_MS;
+    const isOverdue = this.#purgesOverdue && isDueForGc(current, confirmedTime - OVERDUE_MS);
+    const wasDelivered = isBehindHorizon(current, purgeHorizon) || hadTimeToReplicate || isOverdue;
     const mayPurge = isDueForGc(current, confirmedTime, purgeHorizon) && wasDelivered;
     this.#awaitsClockSupport ||= isUnsupported && !wasDelivered;
     return { action: mayPurge ? "purge" : "skip" };

@@ -136,7 +136,12 @@ export class StorageEngine {
         this.#scrubber.recordChanges(changes);
         this.onWritten?.(changes);
       },
-      onChange: (entries) => events.emit("change", entries),
+      // The callers of the writes get the same entries, and may pass them on to other replicas.
+      onChange: (entries) =>
+        events.emit(
+          "change",
+          entries.map((entry) => ({ ...entry })),
+        ),
       onCommit: (commit) => {
         this.#garbageCollector.recordCommit();
         events.emit("commit", commit);
@@ -338,11 +343,11 @@ export class StorageEngine {
 
   /**
    * A map purges tombstones only after an hour of uptime, so that the application can first pass
-   * them on to other replicas. One that is never open for so long purges them as it closes.
+   * them on to other replicas. One that is never open for so long purges the oldest as it closes.
    */
   async #finishMaintenance(): Promise<void> {
     await this.#firstPass;
-    this.#garbageCollector.skipPurgeDelay();
+    this.#garbageCollector.allowPurgeOfOverdue();
     await this.#collectGarbage("purge");
   }
 
