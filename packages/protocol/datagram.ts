@@ -58,8 +58,8 @@ export class DatagramError extends Error {
 
 /**
  * Encodes a gossip packet as the payload of a UDP datagram.
+ * It checks the fields as {@linkcode encode} does, unless the option `unchecked` is set.
  *
- * @param options.unchecked whether to skip the check of the types of the fields. Default: false.
  * @throws {TypeError} as {@linkcode encode}
  * @example
  * ```ts

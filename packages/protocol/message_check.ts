@@ -1,6 +1,7 @@
 // The generated encoders convert whatever they are given. They read a string in a `bytes` field as
 // base64, and write "false" as true. Their `verify` methods accept such a string too, and a
 // negative number in an unsigned field, so this module checks messages against the schema instead.
+import { isWellFormed } from "@dnd/api";
 import { FIELD_TYPES } from "./generated/fields.ts";
 
 interface Rule {
@@ -8,13 +9,16 @@ interface Rule {
   accepts(value: unknown): boolean;
 }
 
-/** Matches the largest 64-bit integer as `decode` returns it, which is rounded up. */
-const MAX_UINT64 = 2 ** 64;
+/** The largest number below 2^64. */
+const MAX_UINT64 = 2 ** 64 - 2 ** 11;
 const MAX_SHOWN_LENGTH = 40;
 
 const SCALAR_RULES: Record<string, Rule> = {
   bool: { expected: "a boolean", accepts: (value) => typeof value === "boolean" },
-  string: { expected: "a string", accepts: (value) => typeof value === "string" },
+  string: {
+    expected: "a string without lone surrogates",
+    accepts: (value) => typeof value === "string" && isWellFormed(value),
+  },
   double: { expected: "a number", accepts: (value) => typeof value === "number" },
   bytes: {
     expected: "a Uint8Array (convert text with a TextEncoder)",
@@ -23,7 +27,7 @@ const SCALAR_RULES: Record<string, Rule> = {
   enum: numberRule(-(2 ** 31), 2 ** 31 - 1),
   fixed32: numberRule(0, 2 ** 32 - 1),
   uint32: numberRule(0, 2 ** 32 - 1),
-  uint64: { ...numberRule(0, MAX_UINT64), expected: "a number from 0 to 2^64" },
+  uint64: { ...numberRule(0, MAX_UINT64), expected: "a number from 0 to below 2^64" },
 };
 
 /** @throws {TypeError} if no message has this name, or a field has the wrong type */
@@ -59,11 +63,25 @@ function checkValue(value: unknown, type: string, path: string): void {
 }
 
 function checkFields(message: Record<string, unknown>, type: string, path: string): void {
-  for (const [field, fieldType] of Object.entries(FIELD_TYPES[type] ?? {})) {
+  const fieldTypes = FIELD_TYPES[type] ?? {};
+  // A misspelled `value` would otherwise turn an entry into a tombstone.
+  const unknown = Object.keys(message).find(
+    (name) => !Object.hasOwn(fieldTypes, name) && message[name] !== undefined,
+  );
+  if (unknown !== undefined) {
+    const fields = Object.keys(fieldTypes).join(", ") || "none";
+    throw new TypeError(`Cannot encode ${path}.${unknown}: the fields of ${type} are ${fields}`);
+  }
+
+  for (const [field, fieldType] of Object.entries(fieldTypes)) {
     const value = message[field];
-    if (value !== undefined && value !== null) {
-      checkValue(value, fieldType, `${path}.${field}`);
+    if (value === undefined || value === null) {
+      continue;
     }
+    if (!Object.hasOwn(message, field)) {
+      throw new TypeError(`Cannot encode ${path}.${field}: it is inherited. Pass a plain object`);
+    }
+    checkValue(value, fieldType, `${path}.${field}`);
   }
 }
 

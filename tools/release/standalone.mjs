@@ -32,7 +32,7 @@ function withInstallation(markdown, source) {
       .replace(/^npm install .*/gm, (line) => line.replaceAll("~/dnd/packages/", "@dnd/"));
   }
   return markdown
-    .replace(BUILT_CLONE, "from its tarball and those that were packed with it, here in `vendor`")
+    .replace(BUILT_CLONE, "from its tarball and those packed with it, such as in a folder `vendor`")
     .replace(/^(npm install .*?)~\/dnd\/packages\/.*/gm, "$1./vendor/dnd-*.tgz");
 }
 
