@@ -23,8 +23,9 @@
 {{ .Values.existingSecret | default (include "dnd.fullname" .) }}
 {{- end }}
 
+{{/* `tls` is absent after `helm upgrade --reuse-values` from a chart that did not have it. */}}
 {{- define "dnd.scheme" -}}
-{{ if .Values.tls.secretName }}https{{ else }}http{{ end }}
+{{ if (.Values.tls).secretName }}https{{ else }}http{{ end }}
 {{- end }}
 
 {{/* The name of the Service for applications, as a certificate has it. */}}
@@ -41,8 +42,8 @@
 {{- define "dnd.caVolume" -}}
 - name: tls
   secret:
-    secretName: {{ quote .Values.tls.secretName }}
-    items: [{ key: {{ quote .Values.tls.caKey }}, path: ca.crt }]
+    secretName: {{ quote (.Values.tls).secretName }}
+    items: [{ key: {{ quote ((.Values.tls).caKey | default "ca.crt") }}, path: ca.crt }]
 {{- end }}
 
 {{- define "dnd.image" -}}

@@ -91,7 +91,7 @@ spec:
               workingDir: /backups
               env:
                 - { name: DND_URL, value: "{{ include "dnd.scheme" $ }}://{{ include "dnd.serviceHost" $ }}:6080" }
-                {{- if $.Values.tls.secretName }}
+                {{- if ($.Values.tls).secretName }}
                 - { name: DND_TLS_CA, value: /tls/ca.crt }
                 {{- end }}
                 - name: DND_TOKEN
@@ -108,13 +108,13 @@ spec:
               securityContext: {{- toYaml $.Values.securityContext | nindent 16 }}
               volumeMounts:
                 - { name: backups, mountPath: /backups, readOnly: {{ not $isBackup }} }
-                {{- if $.Values.tls.secretName }}
+                {{- if ($.Values.tls).secretName }}
                 - { name: tls, mountPath: /tls, readOnly: true }
                 {{- end }}
           volumes:
             - name: backups
               persistentVolumeClaim: { claimName: {{ quote $claim }} }
-            {{- if $.Values.tls.secretName }}
+            {{- if ($.Values.tls).secretName }}
             {{- include "dnd.caVolume" $ | nindent 12 }}
             {{- end }}
 {{- end }}

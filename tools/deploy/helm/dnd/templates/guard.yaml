@@ -47,7 +47,7 @@ spec:
                   name: {{ include "dnd.secretName" . | quote }}
                   key: read-token
                   optional: true
-      {{- if .Values.tls.secretName }}
+      {{- if (.Values.tls).secretName }}
             - { name: TLS_SERVER_NAME, value: {{ include "dnd.serviceHost" . | quote }} }
             - { name: NODE_EXTRA_CA_CERTS, value: /tls/ca.crt }
           volumeMounts:

@@ -24,7 +24,7 @@ template:
               secretKeyRef:
                 name: {{ include "dnd.secretName" . | quote }}
                 key: admin-token
-    {{- if .Values.tls.secretName }}
+    {{- if (.Values.tls).secretName }}
           - { name: DND_TLS_CA, value: /tls/ca.crt }
         volumeMounts:
           - { name: tls, mountPath: /tls, readOnly: true }

@@ -21,12 +21,12 @@ spec:
       interval: {{ quote .Values.serviceMonitor.interval }}
       authorization:
         credentials: { name: {{ include "dnd.secretName" . | quote }}, key: read-token }
-      {{- with .Values.tls.secretName }}
+      {{- with (.Values.tls).secretName }}
       scheme: https
       tlsConfig:
         # Prometheus connects to the address of each pod.
         serverName: {{ include "dnd.serviceHost" $ | quote }}
         ca:
-          secret: { name: {{ quote . }}, key: {{ quote $.Values.tls.caKey }} }
+          secret: { name: {{ quote . }}, key: {{ quote (($.Values.tls).caKey | default "ca.crt") }} }
       {{- end }}
 {{- end }}

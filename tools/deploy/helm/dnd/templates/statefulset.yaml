@@ -44,7 +44,7 @@ spec:
       {{- end }}
     spec:
       {{- include "dnd.podSpec" . | nindent 6 }}
-      {{- if .Values.tls.secretName }}
+      {{- if (.Values.tls).secretName }}
       # Lets commands in a pod reach their own node under a name that its certificate has.
       hostAliases:
         - { ip: 127.0.0.1, hostnames: [{{ include "dnd.serviceHost" . | quote }}] }
@@ -70,7 +70,7 @@ spec:
       containers:
         - name: dnd
           {{- include "dnd.image" . | nindent 10 }}
-          {{- if or $assignsGroups .Values.tls.secretName }}
+          {{- if or $assignsGroups (.Values.tls).secretName }}
           command:
             - sh
             - -c
@@ -107,7 +107,7 @@ spec:
             - { name: DND_DATA_DIR, value: /data }
             - { name: DND_KEY_FILE, value: /secrets/keys }
             - { name: DND_TOKEN_FILE, value: /secrets/tokens }
-            {{- if .Values.tls.secretName }}
+            {{- if (.Values.tls).secretName }}
             - { name: DND_TLS_CERT, value: /tls/tls.crt }
             - { name: DND_TLS_KEY, value: /tls/tls.key }
             {{- end }}
@@ -123,9 +123,9 @@ spec:
             - { name: DND_REDIS_CONSISTENCY, value: {{ .Values.redis.consistency }} }
             {{- end }}
             # For commands such as `kubectl exec <pod> -- dnd status`.
-            {{- if .Values.tls.secretName }}
+            {{- if (.Values.tls).secretName }}
             - { name: DND_URL, value: "https://{{ include "dnd.serviceHost" . }}:6080" }
-            - { name: NODE_EXTRA_CA_CERTS, value: "/tls/{{ .Values.tls.caKey }}" }
+            - { name: NODE_EXTRA_CA_CERTS, value: "/tls/{{ (.Values.tls).caKey | default "ca.crt" }}" }
             {{- end }}
             - name: DND_TOKEN
               valueFrom:
@@ -177,7 +177,7 @@ spec:
             - { name: data, mountPath: /data }
             - { name: secrets, mountPath: /secrets, readOnly: true }
             - { name: tmp, mountPath: /tmp }
-            {{- if .Values.tls.secretName }}
+            {{- if (.Values.tls).secretName }}
             - { name: tls, mountPath: /tls, readOnly: true }
             {{- end }}
       volumes:
@@ -186,7 +186,7 @@ spec:
             secretName: {{ include "dnd.secretName" . | quote }}
             defaultMode: 288 # 0440
         - { name: tmp, emptyDir: {} }
-        {{- with .Values.tls.secretName }}
+        {{- with (.Values.tls).secretName }}
         - name: tls
           secret: { secretName: {{ quote . }}, defaultMode: 288 }
         {{- end }}
