@@ -170,8 +170,9 @@ async function exit(code: number): Promise<never> {
     // `process.exit` would wait for the thread that is blocked in writing the log.
     process.kill(process.pid, "SIGKILL");
   }
-  if (code === ExitCode.success && hasLookupInFlight()) {
-    await exitDespiteLookup();
+  // Exit code 2 tells a process manager not to restart the node, and so is worth the wait.
+  if (code !== ExitCode.usage && hasLookupInFlight()) {
+    await exitDespiteLookup(code === ExitCode.success ? "SIGTERM" : "SIGKILL");
   }
   process.exit(code);
 }
@@ -182,12 +183,12 @@ function hasLookupInFlight(): boolean {
 
 /**
  * `process.exit` waits for DNS lookups, which cannot be cancelled. If one does not end soon, this
- * ends the process by SIGTERM, which process managers also count as a clean stop.
+ * ends the process by a signal. Process managers count SIGTERM as a clean stop.
  */
-async function exitDespiteLookup(): Promise<void> {
+async function exitDespiteLookup(signal: NodeJS.Signals): Promise<void> {
   await sleep(LOOKUP_GRACE_MS);
   if (hasLookupInFlight()) {
-    process.removeAllListeners("SIGTERM").kill(process.pid, "SIGTERM");
+    process.removeAllListeners(signal).kill(process.pid, signal);
   }
 }
 
