@@ -17,7 +17,8 @@
 // answers with a reset. So after a FIN, the first byte of a slow reply is sent ahead as a *probe*.
 // The reset that it provokes stops only reads: the writes of the whole pipeline still run.
 import type { Duplex } from "node:stream";
-import { clearTimeout, performance, setImmediate, setTimeout } from "@dnd/async";
+import { clearTimeout, setImmediate, setTimeout } from "@dnd/async";
+import { BacklogTimer } from "./backlog.ts";
 import { PipelineDetector } from "./cluster/pipeline_detector.ts";
 import type { Reserve } from "./host.ts";
 import { type Parsed, RequestParser } from "./parser.ts";
@@ -98,7 +99,7 @@ export interface ConnectionOptions {
   budget: { lease(): MemoryLease };
   /** Called when the connection is closed because of its client. */
   onDrop: (reason: "http" | "memory") => void;
-  /** Receives each stretch of time in which input had to wait because the window was full. */
+  /** Called repeatedly while the connection is behind its client, with how long it has been. */
   onBacklog?: (durationMs: number) => void;
 }
 
@@ -119,6 +120,7 @@ export class Connection {
   readonly #socket: Duplex;
   readonly #session: Session;
   readonly #parser: RequestParser;
+  readonly #backlog = new BacklogTimer();
   readonly #pipelines = new PipelineDetector();
   readonly #onDrop: ConnectionOptions["onDrop"];
   readonly #onBacklog: ConnectionOptions["onBacklog"];
@@ -134,8 +136,6 @@ export class Connection {
   #input: "open" | "ended" | "stopped" = "open";
   #readAheadTimer: NodeJS.Timeout | undefined;
   #probeTimer: NodeJS.Timeout | undefined;
-  /** Set while input is waiting for the server: when that was last reported. */
-  #backlogSince: number | undefined;
   #hasProbed = false;
   #isScheduled = false;
   #startedCount = 0;
@@ -239,7 +239,7 @@ export class Connection {
    */
   #yieldAfter(chunk: Buffer): void {
     if (chunk.length >= TURN_BYTES && this.#readAheadTimer === undefined) {
-      this.#socket.pause();
+      this.#pause();
       this.#schedule();
     }
   }
@@ -266,21 +266,11 @@ export class Connection {
 
     this.#regulateReading(needsInput || this.#input === "stopped" || this.#shouldLookForFin());
     this.#chargeBuffers(needsInput);
-    this.#measureBacklog(needsInput);
     if (this.#input === "stopped" && this.#pending.length === 0) {
       this.#end();
     } else if (this.#pending[0]?.replyType !== undefined && this.#socket.writable) {
       this.#probeTimer ??= setTimeout(() => this.#probe(), PROBE_INTERVAL_MS).unref();
     }
-  }
-
-  #measureBacklog(needsInput: boolean): void {
-    // A client that does not read its replies is waiting for itself, and not for the server.
-    const hasBacklog = !needsInput && this.isWorking && this.#socket.writableLength === 0;
-    if (this.#backlogSince !== undefined) {
-      this.#onBacklog?.(performance.now() - this.#backlogSince);
-    }
-    this.#backlogSince = hasBacklog ? performance.now() : undefined;
   }
 
   /** Unread input would hide a FIN during a long read, so up to a window of it is buffered. */
@@ -472,12 +462,24 @@ export class Connection {
 
     if (needsInput) {
       socket.resume();
+      this.#backlog.recordResume();
     } else if (this.#readAheadTimer === undefined) {
-      socket.pause();
+      this.#pause();
       if (isWaitingForClient && this.#session.isAuthenticated) {
-        this.#readAheadTimer = setTimeout(() => socket.resume(), READ_AHEAD_DELAY_MS);
+        this.#readAheadTimer = setTimeout(() => this.#readAhead(), READ_AHEAD_DELAY_MS);
       }
     }
+  }
+
+  #pause(): void {
+    this.#socket.pause();
+    this.#backlog.recordPause();
+    this.#onBacklog?.(this.#backlog.durationMs);
+  }
+
+  #readAhead(): void {
+    this.#socket.resume();
+    this.#backlog.reset();
   }
 
   #cancelReadAhead(): void {

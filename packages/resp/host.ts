@@ -133,7 +133,7 @@ export interface CommandReport {
   name: string;
   status: CommandStatus;
   durationMs: number;
-  /** The part of the duration until its last operation left a queue of the store. */
+  /** The part of the duration until its first key left the last queue of the store. */
   queuedMs: number;
   /** The size of the request and the reply. */
   sizeBytes: number;

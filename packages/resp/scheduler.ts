@@ -56,8 +56,8 @@ export interface Transaction {
   reserve: Reserve;
   /** Set by the scheduler. The reply is then an error, so the remaining reads are skipped. */
   isOutOfMemory?: boolean;
-  /** Set by the scheduler: when one of its operations last left a queue of the store. */
-  startedAt?: number;
+  /** Set by the scheduler: the key that started first, and when it last left a queue. */
+  start?: { key: string; at: number };
 }
 
 interface Submitted {
@@ -334,8 +334,13 @@ async function runWrites(
 
 function startOf(steps: readonly Submitted[]): OnStart {
   return () => {
-    const now = performance.now();
-    steps.forEach(({ transaction }) => (transaction.startedAt = now));
+    const at = performance.now();
+    for (const { step, transaction } of steps) {
+      // The further keys of a transaction wait mostly for its own work, which is not queueing.
+      if (transaction.start === undefined || transaction.start.key === step.key) {
+        transaction.start = { key: step.key, at };
+      }
+    }
   };
 }
 

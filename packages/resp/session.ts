@@ -197,7 +197,7 @@ export class Session {
       name: unsupported ?? lookup.spec?.name ?? "unknown",
       status: unsupported === undefined ? statusOf(reply) : "unsupported",
       durationMs: endedAt - arrivedAt,
-      queuedMs: (wasRefused ? endedAt : (context.startedAt ?? arrivedAt)) - arrivedAt,
+      queuedMs: (wasRefused ? endedAt : (context.start?.at ?? arrivedAt)) - arrivedAt,
       sizeBytes: totalLength(request) + totalLength(encoded),
       keys: Array.isArray(work) ? work.flatMap(usedKeysOf) : usedKeysOf(work),
       failure: cause ?? (reply instanceof ReplyError ? reply.cause : undefined),

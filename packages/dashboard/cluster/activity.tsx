@@ -23,7 +23,12 @@ export function ActivityView({ client }: { client: Client }): JSX.Element | null
   return (
     <section class="activity">
       <h2>Busiest keys of the last minute</h2>
-      {top.unreachable.length > 0 && <p class="warning">Without {top.unreachable.join(", ")}.</p>}
+      {top.unreachable.length > 0 && (
+        <p class="warning">
+          These members are down, too slow or of an older release, and are left out:{" "}
+          {top.unreachable.join(", ")}
+        </p>
+      )}
       <div class="busy-keys">
         <KeyTable title="Reads" keys={top.reads} />
         <KeyTable title="Writes" keys={top.writes} />

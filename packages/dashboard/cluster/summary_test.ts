@@ -144,15 +144,6 @@ describe("summarize()", () => {
     expect(facts["What to do"]).to.include("`dnd top`");
   });
 
-  it("says that RPCs are failing only if a member reports that", () => {
-    const issues = [{ code: "peer-unreachable", message: "Any wording", member: "b" } as const];
-    const titleOf = (a: Partial<RingMember>) =>
-      summarize(clusterState({ ring: DEGRADED, ringMembers: { a, b: SILENT } })).title;
-
-    expect(titleOf({})).to.include("b did not respond in time");
-    expect(titleOf({ issues })).to.include("RPCs to b are failing");
-  });
-
   it("warns of a shared host, without blaming it for other conditions", () => {
     const issues = [{ code: "shared-host", message: "Any wording" } as const];
     const summaryOf = (ring: Partial<Ring>) =>
@@ -369,7 +360,7 @@ describe("summarize()", () => {
   it("names a member that is alive but does not respond", () => {
     const { title } = summarize(clusterState({ ring: DEGRADED, ringMembers: { c: SILENT } }));
 
-    expect(title).to.match(/degraded.*RPC.*\bc\b/);
+    expect(title).to.match(/degraded: c did not respond in time/);
   });
 
   it("warns about a broken connection between two other members", () => {

@@ -11,7 +11,6 @@ import { DndError, type OperationWith } from "@dnd/api";
 import { performance } from "@dnd/async";
 import Router from "@koa/router";
 import Koa from "koa";
-import { BACKLOG_WAIT_MS } from "../core/activity/activity.ts";
 import { REJECTIONS } from "../limits/admission.ts";
 import type { ApiContext } from "./api_context.ts";
 import { checkOrigin } from "./middleware/cors.ts";
@@ -106,7 +105,7 @@ async function handleRequest(
       // then not know that it may retry.
       checkOrigin(core.settings, ctx);
       core.failures.recordIfRefusal(REJECTIONS.overloaded);
-      core.activity.overload.recordBacklog(BACKLOG_WAIT_MS);
+      core.activity.overload.recordBacklog();
       metrics.operations.http.record(true);
       metrics.traffic.record({ requests: 1, errors: 1 });
       return;

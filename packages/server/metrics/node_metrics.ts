@@ -113,7 +113,7 @@ function registerStoreMetrics(registry: Registry, core: Core): void {
   });
   new Counter({
     name: "dnd_backlog_seconds_total",
-    help: "Time in which a Redis client was slowed down, or requests were shed or waited for over 1 s",
+    help: "Time in which requests were shed, or had waited for over 1 s in a queue or a Redis socket",
     registers: [registry],
     collect() {
       this.reset();

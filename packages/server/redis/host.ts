@@ -1,4 +1,5 @@
 import { DndError, hasCode, invalidArgument, parseDuration } from "@dnd/api";
+import { performance } from "@dnd/async";
 import type {
   CommandReport,
   FlushRecord,
@@ -10,6 +11,7 @@ import type {
 } from "@dnd/resp";
 import { ALL_GRANTS, type Grants } from "../access/grants.ts";
 import type { Tokens } from "../access/tokens.ts";
+import { BACKLOG_WAIT_MS } from "../core/activity/activity.ts";
 import { isServerFailure } from "../metrics/traffic_history.ts";
 import { startBulkDelete } from "../services/audit.ts";
 import { VERSION } from "../version.ts";
@@ -39,6 +41,8 @@ const PROBES = new Set([
   "role",
 ]);
 
+const BACKLOG_LIST_INTERVAL_MS = 5_000;
+
 /** The last valid password that a connection has looked up. */
 interface Login {
   password: string;
@@ -58,6 +62,7 @@ export class ConnectionHost implements Host {
   readonly #context: RedisContext;
   readonly #caller: string;
   #login: Login | undefined;
+  #backlogListedAt = -Infinity;
 
   constructor(context: RedisContext, keyspace: Keyspace, caller: string) {
     this.keyspace = keyspace;
@@ -121,6 +126,21 @@ export class ConnectionHost implements Host {
       core.failures.report("Redis command", failure, { command: name });
     } else if (failure instanceof DndError) {
       core.failures.recordIfRefusal(failure);
+    }
+  }
+
+  /** The commands of a backlog are quick once they are read, so it is listed in their place. */
+  recordBacklog(durationMs: number): void {
+    if (durationMs < BACKLOG_WAIT_MS) {
+      return;
+    }
+
+    const { activity } = this.#context.core;
+    activity.overload.recordBacklog();
+    if (performance.now() - this.#backlogListedAt >= BACKLOG_LIST_INTERVAL_MS) {
+      this.#backlogListedAt = performance.now();
+      const outcome = { command: "(backlog)", key: undefined, sizeBytes: 0, queuedMs: durationMs };
+      activity.record(outcome, { api: "redis", client: this.#caller }, durationMs);
     }
   }
 

@@ -182,12 +182,13 @@ export class RedisServer {
     // Allow half-open connections only after the TLS handshake. As an option of the server, it
     // would keep the socket of a client open that has disconnected during the handshake.
     socket.allowHalfOpen = true;
-    const session = new Session(new ConnectionHost(context, keyspace, callerOf(socket)));
+    const host = new ConnectionHost(context, keyspace, callerOf(socket));
+    const session = new Session(host);
     const connection = new Connection(socket, {
       session,
       maxValueBytes: keyspace.maxValueBytes,
       budget,
-      onBacklog: (durationMs) => context.core.activity.overload.recordBacklog(durationMs),
+      onBacklog: (durationMs) => host.recordBacklog(durationMs),
       onDrop(reason) {
         metrics.disconnections.inc({ reason });
         if (reason === "memory") {

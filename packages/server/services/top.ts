@@ -1,4 +1,4 @@
-import type { SlowOperation, Top } from "@dnd/api";
+import type { BusyKey, SlowOperation, Top } from "@dnd/api";
 import type { Messages } from "@dnd/protocol";
 import { MAX_SLOW_OPERATIONS } from "../core/activity/activity.ts";
 import { sumByKey } from "../core/activity/busy_keys.ts";
@@ -6,6 +6,9 @@ import type { Core } from "../core/core.ts";
 import { roundToTenths } from "./ring.ts";
 
 const MAX_BUSY_KEYS = 20;
+
+/** A key that is used far less often than the busiest is a random sample, and only distracts. */
+const MIN_SHARE_OF_BUSIEST = 0.01;
 
 /** Merges the activity of this node with that of the peers that answer. */
 export async function describeTop({ activity, gossip, replicator }: Core): Promise<Top> {
@@ -17,7 +20,7 @@ export async function describeTop({ activity, gossip, replicator }: Core): Promi
   );
 
   const busiest = (kind: "reads" | "writes") =>
-    sumByKey(members.flatMap(({ report }) => report?.[kind] ?? [])).slice(0, MAX_BUSY_KEYS);
+    selectBusiest(members.flatMap(({ report }) => report?.[kind] ?? []));
   const slowOperations = members
     .flatMap(({ name, report }) => report?.slowOperations.map((each) => describe(each, name)) ?? [])
     .sort((a, b) => Date.parse(b.time) - Date.parse(a.time))
@@ -29,6 +32,12 @@ export async function describeTop({ activity, gossip, replicator }: Core): Promi
     slowOperations,
     unreachable: members.filter(({ report }) => report === undefined).map(({ name }) => name),
   };
+}
+
+function selectBusiest(counts: BusyKey[]): BusyKey[] {
+  const keys = sumByKey(counts).slice(0, MAX_BUSY_KEYS);
+  const minCount = MIN_SHARE_OF_BUSIEST * (keys[0]?.count ?? 0);
+  return keys.filter(({ count }) => count >= minCount);
 }
 
 function describe(operation: Messages["SlowOperation"], node: string): SlowOperation {

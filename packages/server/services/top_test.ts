@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createClient } from "@dnd/client";
 import { expect } from "chai";
-import { eventually, GENEROUS_TIMEOUT, TEST_TIMEOUT_MS } from "../_test_utils.ts";
+import { eventually, generateKeys, GENEROUS_TIMEOUT, TEST_TIMEOUT_MS } from "../_test_utils.ts";
 import { runDnd, useTemporaryDirectory } from "../cli/_test_utils.ts";
 import { encode, useRedisNodes } from "../redis/_test_utils.ts";
 
@@ -150,27 +150,48 @@ describe("A Redis connection that sends more than the node can serve", function 
   this.timeout(TEST_TIMEOUT_MS);
   const start = useRedisNodes();
 
-  it("is reported by the status and the metrics, although nothing is refused @slow", async () => {
-    const { node, connect, metric } = await start();
-    const client = connect();
-    const { socket } = client;
-    void client.readAll();
-    const commands = Array.from({ length: 1000 }, (_, index) => encode("INCR", `key${index}`));
-    const fill = () => {
-      while (socket.write(commands.join(""))) {
-        // The socket's buffer ends this loop.
-      }
-    };
-    socket.on("drain", fill);
-    fill();
+  for (const valueBytes of [10, 500_000]) {
+    it(`is reported although nothing is refused, with values of ${valueBytes} bytes @slow`, async () => {
+      const { node, connect, metric } = await start();
+      const client = connect();
+      const { socket } = client;
+      void client.readAll();
+      const commands = generateKeys(Math.min(5_000_000 / valueBytes, 10_000)).map((key) =>
+        encode("SET", key, "x".repeat(valueBytes)),
+      );
+      const chunk = Buffer.from(commands.join(""));
+      const fill = () => socket.write(chunk, (error) => error || setImmediate(fill));
+      fill();
 
-    await eventually(async () => {
-      expect((await node.cluster()).issues.map(({ code }) => code)).to.include("overloaded");
+      await eventually(async () => {
+        expect((await node.cluster()).issues.map(({ code }) => code)).to.include("overloaded");
+      });
+      expect(await metric("dnd_backlog_seconds_total")).to.be.above(2);
+      expect(await metric("dnd_redis_rejections_total")).to.equal(0);
+      await eventually(async () => {
+        const backlog = (await node.top()).slowOperations.find(
+          ({ command }) => command === "(backlog)",
+        );
+        expect(backlog?.client).to.equal(`127.0.0.1:${socket.localPort}`);
+      });
+
+      socket.resetAndDestroy();
+      await eventually(async () => expect(await metric("dnd_overloaded")).to.equal(0));
     });
-    expect(await metric("dnd_backlog_seconds_total")).to.be.above(2);
-    expect(await metric("dnd_redis_rejections_total")).to.equal(0);
+  }
 
-    socket.off("drain", fill).resetAndDestroy();
-    await eventually(async () => expect(await metric("dnd_overloaded")).to.equal(0));
+  it("is not confused with one that waits for each of its long pipelines @slow", async () => {
+    const { connect, metric } = await start();
+    const client = connect();
+    const keys = generateKeys(300);
+
+    for (const endsAt = performance.now() + 3_000; performance.now() < endsAt;) {
+      client.socket.write(keys.map((key) => encode("GET", key)).join(""));
+      for (let count = 0; count < keys.length; count++) {
+        await client.read();
+      }
+    }
+
+    expect(await metric("dnd_backlog_seconds_total")).to.equal(0);
   });
 });

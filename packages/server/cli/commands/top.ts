@@ -33,7 +33,7 @@ async function showTop({ reads, writes, slowOperations, unreachable }: Top): Pro
   );
   if (unreachable.length > 0) {
     printWarning({
-      warning: `These members did not answer, and are left out: ${unreachable.join(", ")}`,
+      warning: `These members are down, too slow or of an older release, and are left out: ${unreachable.join(", ")}`,
     });
   }
 }

@@ -9,11 +9,12 @@ import { OverloadDetector } from "./overload.ts";
 
 export const MAX_SLOW_OPERATIONS = 128;
 
-/** An operation that waits for this long shows a backlog. So does one that is refused as excess. */
+/** A request that waits for this long, in a queue or in a socket, shows a backlog. */
 export const BACKLOG_WAIT_MS = 1_000;
 
 /** The first slow operation waits this long for others, so that the summary shows their rate. */
 const MIN_SUMMARY_MS = 5_000;
+
 const SUMMARY_INTERVAL_MS = 60_000;
 
 /** A slow operation. Its `id` counts up from 0. */
@@ -100,7 +101,7 @@ export class Activity {
 
   record({ command, key, sizeBytes, queuedMs }: Outcome, origin: Origin, durationMs: number): void {
     if (queuedMs >= BACKLOG_WAIT_MS) {
-      this.overload.recordBacklog(queuedMs);
+      this.overload.recordBacklog();
     }
     if (durationMs < this.slowThresholdMs) {
       return;

@@ -28,13 +28,10 @@ describe("Activity", () => {
     activity.record(outcome, { api: "http", client: "10.0.0.1:1" }, durationMs);
   }
 
-  /** Reports a backlog for a part of every 100 ms. */
-  function backlogFor(durationMs: number, { share = 1, connections = 1 } = {}): void {
-    for (let elapsedMs = 0; elapsedMs < durationMs; elapsedMs += 100) {
-      clock.tick(100);
-      for (let count = 0; count < connections; count++) {
-        activity.overload.recordBacklog(100 * share);
-      }
+  function backlogFor(durationMs: number): void {
+    for (let elapsedMs = 0; elapsedMs < durationMs; elapsedMs += 10) {
+      clock.tick(10);
+      activity.overload.recordBacklog();
     }
   }
 
@@ -71,19 +68,28 @@ describe("Activity", () => {
     expect(activity.overload.issues).to.deep.equal([]);
   });
 
-  it("takes neither a burst nor frequent short backlogs for overload", () => {
-    backlogFor(2_000, { connections: 50 });
-    backlogFor(60_000, { share: 0.4, connections: 50 });
+  it("takes no occasional burst for overload", () => {
+    for (let burst = 0; burst < 10; burst++) {
+      backlogFor(2_000);
+      clock.tick(10_000);
+    }
 
-    expect(activity.overload.backlogMs).to.be.closeTo(26_000, 1);
     expect(lines).to.deep.equal([]);
   });
 
-  it("counts a long wait as a backlog, but not a long operation", () => {
-    record("slow", 5_000, 10);
+  it("counts long waits as a backlog only while operations keep ending", () => {
+    const recordEvery = (intervalMs: number, queuedMs: number) => {
+      for (let count = 0; count < 50; count++) {
+        clock.tick(intervalMs);
+        record("key", 5_000, queuedMs);
+      }
+    };
+
+    recordEvery(100, 10);
+    recordEvery(5_000, 4_990);
     expect(activity.overload.isOverloaded).to.equal(false);
 
-    record("queued", 5_000, 4_990);
+    recordEvery(100, 4_990);
     expect(activity.overload.isOverloaded).to.equal(true);
   });
 });

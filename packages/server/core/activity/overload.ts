@@ -1,13 +1,19 @@
 // Notices a node that cannot keep up, which need not refuse anything: a Redis client's commands
-// just wait in its socket. Each kind of waiting is reported here as a *backlog*.
+// just wait in its socket. Each kind of long wait is reported here as a sign of a *backlog*.
 //
-// Bursts are normal, so a leaky bucket smooths them. It fills for as long as there is a backlog,
+// Bursts are normal, so a leaky bucket smooths them. It fills for as long as the signs keep coming,
 // and always drains at half that rate.
 import type { Issue } from "@dnd/api";
 import { performance } from "@dnd/async";
 import type { Logger } from "../../options.ts";
 
 const DRAIN_RATE = 0.5;
+
+/**
+ * A sign stands for at most this time. An overloaded node keeps ending operations, and so gives
+ * many signs. One whose operations are stuck for another reason, such as hung peers, gives few.
+ */
+const MAX_SIGN_MS = 500;
 
 /** An uninterrupted backlog reaches this level after 3 s. */
 const OVERLOADED_LEVEL_MS = 1_500;
@@ -43,11 +49,10 @@ export class OverloadDetector {
     return this.isOverloaded ? [{ code: "overloaded", message: MESSAGE }] : [];
   }
 
-  /** Records a backlog that has lasted until now. Overlapping ones count once. */
-  recordBacklog(durationMs: number): void {
+  recordBacklog(): void {
     const now = performance.now();
     const elapsedMs = now - this.#updatedAt;
-    const addedMs = Math.min(durationMs, elapsedMs);
+    const addedMs = Math.min(MAX_SIGN_MS, elapsedMs);
     const levelBeforeMs = Math.max(this.#levelMs - DRAIN_RATE * (elapsedMs - addedMs), 0);
     this.#levelMs = Math.min(levelBeforeMs + (1 - DRAIN_RATE) * addedMs, MAX_LEVEL_MS);
     this.#updatedAt = now;
