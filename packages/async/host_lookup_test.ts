@@ -15,7 +15,10 @@ describe("lookUpHost", () => {
   let lookups: Callback[];
 
   beforeEach(() => {
-    clock = install({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+    clock = install({
+      toFake: ["setTimeout", "clearTimeout", "performance"],
+      shouldClearNativeTimers: true,
+    });
     setTimerSource(globalThis);
     name = `host-${++nameCount}.test`;
     lookups = [];

@@ -17,8 +17,7 @@
 // answers with a reset. So after a FIN, the first byte of a slow reply is sent ahead as a *probe*.
 // The reset that it provokes stops only reads: the writes of the whole pipeline still run.
 import type { Duplex } from "node:stream";
-import { clearTimeout, setImmediate, setTimeout } from "@dnd/async";
-import { BacklogTimer } from "./backlog.ts";
+import { clearTimeout, performance, setImmediate, setTimeout } from "@dnd/async";
 import { PipelineDetector } from "./cluster/pipeline_detector.ts";
 import type { Reserve } from "./host.ts";
 import { type Parsed, RequestParser } from "./parser.ts";
@@ -120,7 +119,6 @@ export class Connection {
   readonly #socket: Duplex;
   readonly #session: Session;
   readonly #parser: RequestParser;
-  readonly #backlog = new BacklogTimer();
   readonly #pipelines = new PipelineDetector();
   readonly #onDrop: ConnectionOptions["onDrop"];
   readonly #onBacklog: ConnectionOptions["onBacklog"];
@@ -136,6 +134,8 @@ export class Connection {
   #input: "open" | "ended" | "stopped" = "open";
   #readAheadTimer: NodeJS.Timeout | undefined;
   #probeTimer: NodeJS.Timeout | undefined;
+  /** Since when input has been waiting for the server without interruption. */
+  #behindSince: number | undefined;
   #hasProbed = false;
   #isScheduled = false;
   #startedCount = 0;
@@ -239,7 +239,7 @@ export class Connection {
    */
   #yieldAfter(chunk: Buffer): void {
     if (chunk.length >= TURN_BYTES && this.#readAheadTimer === undefined) {
-      this.#pause();
+      this.#socket.pause();
       this.#schedule();
     }
   }
@@ -254,11 +254,26 @@ export class Connection {
 
   readonly #runScheduled = (): void => {
     this.#isScheduled = false;
+    const isClientReading = this.#socket.writableLength === 0;
     this.#writeReplies();
-    this.#advance();
+    const needsInput = this.#advance();
+
+    // Input that waits in the kernel cannot be seen. But the socket has just been polled, and
+    // Node.js stops reading it only once its own buffer is full.
+    const { readableLength, readableHighWaterMark } = this.#socket;
+    const hasWaitingInput = !needsInput || readableLength >= readableHighWaterMark;
+    this.#measureBacklog(hasWaitingInput && isClientReading);
   };
 
-  #advance(): void {
+  #measureBacklog(isBehind: boolean): void {
+    this.#behindSince = isBehind ? (this.#behindSince ?? performance.now()) : undefined;
+    if (this.#behindSince !== undefined) {
+      this.#onBacklog?.(performance.now() - this.#behindSince);
+    }
+  }
+
+  /** Returns whether the connection has run out of input. */
+  #advance(): boolean {
     const needsInput = this.#startCommands();
     if (needsInput && this.#input === "ended") {
       this.#stop();
@@ -271,6 +286,7 @@ export class Connection {
     } else if (this.#pending[0]?.replyType !== undefined && this.#socket.writable) {
       this.#probeTimer ??= setTimeout(() => this.#probe(), PROBE_INTERVAL_MS).unref();
     }
+    return needsInput;
   }
 
   /** Unread input would hide a FIN during a long read, so up to a window of it is buffered. */
@@ -462,24 +478,12 @@ export class Connection {
 
     if (needsInput) {
       socket.resume();
-      this.#backlog.recordResume();
     } else if (this.#readAheadTimer === undefined) {
-      this.#pause();
+      socket.pause();
       if (isWaitingForClient && this.#session.isAuthenticated) {
-        this.#readAheadTimer = setTimeout(() => this.#readAhead(), READ_AHEAD_DELAY_MS);
+        this.#readAheadTimer = setTimeout(() => socket.resume(), READ_AHEAD_DELAY_MS);
       }
     }
-  }
-
-  #pause(): void {
-    this.#socket.pause();
-    this.#backlog.recordPause();
-    this.#onBacklog?.(this.#backlog.durationMs);
-  }
-
-  #readAhead(): void {
-    this.#socket.resume();
-    this.#backlog.reset();
   }
 
   #cancelReadAhead(): void {

@@ -109,7 +109,10 @@ describe("A VersionedMap in an application with a bug", () => {
   it("warns of an idle iterator, which still works afterwards", async () => {
     await using map = await VersionedMap.open();
     await Promise.all([map.set("a", 1), map.set("b", 2)]);
-    const clock = install({ toFake: ["setTimeout", "clearTimeout"] });
+    const clock = install({
+      toFake: ["setTimeout", "clearTimeout"],
+      shouldClearNativeTimers: true,
+    });
     const realTimers = setTimerSource(globalThis);
     const entries = map.entries();
 

@@ -113,7 +113,7 @@ function registerStoreMetrics(registry: Registry, core: Core): void {
   });
   new Counter({
     name: "dnd_backlog_seconds_total",
-    help: "Time in which requests were shed, or had waited for over 1 s in a queue or a Redis socket",
+    help: "Time in which requests were shed or queued for over 1 s, or a Redis client stayed ahead of this node",
     registers: [registry],
     collect() {
       this.reset();

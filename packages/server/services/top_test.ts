@@ -180,6 +180,20 @@ describe("A Redis connection that sends more than the node can serve", function 
     });
   }
 
+  it("is not confused with one that keeps a limited number in flight @slow", async () => {
+    const { connect, metric } = await start();
+    const client = connect();
+    const send = (index: number) => client.socket.write(encode("SET", `key${index}`, "value"));
+
+    generateKeys(200).forEach((_, index) => send(index));
+    for (let index = 0, endsAt = performance.now() + 3_000; performance.now() < endsAt; index++) {
+      await client.read();
+      send(index % 1000);
+    }
+
+    expect(await metric("dnd_backlog_seconds_total")).to.equal(0);
+  });
+
   it("is not confused with one that waits for each of its long pipelines @slow", async () => {
     const { connect, metric } = await start();
     const client = connect();

@@ -82,7 +82,7 @@ export class GarbageCollector {
     this.#purgedHorizon = 0;
   }
 
-  /** Lets the next purge remove the tombstones that are long overdue, despite `PURGE_DELAY_MS`. */
+  /** Makes later purges remove only long overdue tombstones, but without `PURGE_DELAY_MS`. */
   allowPurgeOfOverdue(): void {
     this.#purgesOverdue = true;
     this.#purgedHour = 0;
@@ -148,7 +148,8 @@ export class GarbageCollector {
       await writer.flush();
       const finishedHour = Math.max(hour, finishedHorizon + TOMBSTONE_GRACE_MS);
       const behindHorizon = await this.#findFullHours(finishedHour, horizon + TOMBSTONE_GRACE_MS);
-      await this.#purgeRanges([gcRange(0, hour), ...behindHorizon]);
+      const lastHour = this.#purgesOverdue ? hour - OVERDUE_MS : hour;
+      await this.#purgeRanges([gcRange(0, lastHour), ...behindHorizon]);
     } catch (error) {
       this.#purgedHour = 0;
       this.#purgedHorizon = 0;

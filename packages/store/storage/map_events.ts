@@ -14,7 +14,10 @@ export interface CommitEvent {
 
 /** The events of a `VersionedMap`. A listener that throws causes only a process warning. */
 export interface MapEvents {
-  /** Entries were set, deleted, merged or expired. Emitted once the change is durable. */
+  /**
+   * Entries were set, deleted, merged or expired. Emitted once the change is durable. Do not modify
+   * the bytes of their values, which the writer and other listeners share.
+   */
   change: [entries: Entry[]];
   /** A group of writes became durable. Not emitted for a group that changed nothing. */
   commit: [commit: CommitEvent];

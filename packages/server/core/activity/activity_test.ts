@@ -10,7 +10,10 @@ describe("Activity", () => {
   let activity: Activity;
 
   beforeEach(() => {
-    clock = install({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+    clock = install({
+      toFake: ["setTimeout", "clearTimeout", "performance"],
+      shouldClearNativeTimers: true,
+    });
     setTimerSource(globalThis);
     lines = [];
     const log = (_fields: object, message = "") => void lines.push(message);
@@ -77,7 +80,7 @@ describe("Activity", () => {
     expect(lines).to.deep.equal([]);
   });
 
-  it("counts long waits as a backlog only while operations keep ending", () => {
+  it("counts many long waits as a backlog, but not a few, nor long operations", () => {
     const recordEvery = (intervalMs: number, queuedMs: number) => {
       for (let count = 0; count < 50; count++) {
         clock.tick(intervalMs);

@@ -9,10 +9,7 @@ import type { Logger } from "../../options.ts";
 
 const DRAIN_RATE = 0.5;
 
-/**
- * A sign stands for at most this time. An overloaded node keeps ending operations, and so gives
- * many signs. One whose operations are stuck for another reason, such as hung peers, gives few.
- */
+/** A sign stands for at most this time, so that a few long waits do not count as overload. */
 const MAX_SIGN_MS = 500;
 
 /** An uninterrupted backlog reaches this level after 3 s. */
@@ -25,7 +22,7 @@ const LOG_INTERVAL_MS = 60_000;
 
 const MESSAGE =
   "Requests arrive faster than this node can serve them. Find their source with `dnd top`, " +
-  "and then send less, or give the node more CPU";
+  "and then send less. If no member or disk has failed, more CPU helps too";
 
 /** Measures for how much of the time requests have been piling up. */
 export class OverloadDetector {
