@@ -183,7 +183,8 @@ describe("A VersionedMap in an application with a bug", () => {
       Object.assign(entry, { value: undefined });
       throw new Error("a bug");
     };
-    map.on("change", listener as (entries: object[]) => void);
+    // eslint-disable-next-line @typescript-eslint/no-misused-promises -- this is the mistake
+    map.on("change", listener);
 
     const [warning, entry] = await Promise.all([nextWarning(), map.set("a", 1)]);
 
