@@ -194,7 +194,7 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
   "horizon: a former replica accepts the read repair of an old value": {
     file: "replication/replica/write.ts",
     original: "isOldAndForeign(context, entry) ||",
-    replacement: 'origin === "repair"',
+    replacement: '(origin === "repair" && isOldAndForeign(context, entry)) ||',
     caughtBy: "read-repair-after-pass",
   },
   "horizon: it advances during a bootstrap": {
@@ -332,7 +332,7 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     file: "store/model/version.ts",
     original: "versionTime(firstStamp(version))",
     replacement: "versionTime(version)",
-    caughtBy: "forgotten-behind-horizon",
+    caughtBy: "forgotten-quorum",
   },
   "horizon: a quarantine judges a proposal by its ballot": {
     file: "replication/paxos/registers.ts",

@@ -64,7 +64,7 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
   },
   {
     id: "forgotten-behind-horizon",
-    title: "quarantines a forgotten member's old values and their updates, but merges new writes",
+    title: "quarantines a forgotten member's old values, but merges new writes",
     size: 3,
     async run(cluster, [absent, node]) {
       await put(node, { key: KEY, w: "all" });
