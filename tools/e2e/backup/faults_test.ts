@@ -5,6 +5,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
 import { type AddressInfo, connect, createServer } from "node:net";
 import { join } from "node:path";
 import process from "node:process";
+import { setTimeout } from "node:timers/promises";
 import {
   DND_BIN,
   eventually,
@@ -128,6 +129,11 @@ describe("A table that rots on a running node", function () {
     await rotten.stop();
     await rotten.start();
     await waitUntilSettled(nodes);
+    // The cache loads the keys and then the values. It must not find the damage before the save.
+    await eventually(async () => {
+      expect((await scrapeMetrics(rotten.client))["dnd_cache_complete_ratio"]).to.equal(1);
+    });
+    await setTimeout(1_000);
 
     const store = storePath(rotten.dataDir);
     const [table = ""] = readdirSync(store)
