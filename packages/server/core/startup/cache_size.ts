@@ -26,3 +26,21 @@ export function resolveCacheBytes({ cacheBytes, cacheSize }: NodeSettings): numb
   checkCacheBytes(bytes, `cache size ${cacheSize}`);
   return bytes;
 }
+
+/** Returns a warning if a full cache would leave a busy node too little of its memory. */
+export function cacheSizeWarning(
+  cacheBytes: number,
+  memoryBytes: number = processMemoryBytes(),
+): string | undefined {
+  const maxSafeBytes = Math.max(memoryBytes - BASE_MEMORY_BYTES, DEFAULT_CACHE_BYTES);
+  if (cacheBytes <= maxSafeBytes) {
+    return undefined;
+  }
+
+  const toMib = (bytes: number) => `${Math.floor(bytes / MIB)} MiB`;
+  return (
+    `a cache of ${toMib(cacheBytes)} may get this node killed for lack of memory: the process ` +
+    `may use ${toMib(memoryBytes)}, and can need ${toMib(BASE_MEMORY_BYTES)} besides its cache. ` +
+    `Lower the cache size to ${toMib(maxSafeBytes)} or less, or give the node more memory`
+  );
+}

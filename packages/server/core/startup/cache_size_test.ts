@@ -2,7 +2,7 @@ import { rejects } from "node:assert/strict";
 import { expect } from "chai";
 import { waitUntil } from "../../_test_utils.ts";
 import { createNode } from "../../node/create_node.ts";
-import { dedicatedCacheBytes } from "./cache_size.ts";
+import { cacheSizeWarning, dedicatedCacheBytes } from "./cache_size.ts";
 
 const MIB = 2 ** 20;
 
@@ -11,6 +11,15 @@ describe("The size of a node's cache", () => {
     const sizes = [256, 600, 1024, 2560, 24_576].map((mib) => dedicatedCacheBytes(mib * MIB) / MIB);
 
     expect(sizes).to.deep.equal([32, 44, 256, 1024, 1024]);
+  });
+
+  it("causes a warning if it leaves less than 512 MiB, which the default never does", () => {
+    expect(cacheSizeWarning(1000 * MIB, 1024 * MIB)).to.match(/1000 MiB.*1024 MiB.*to 512 MiB/);
+    expect(cacheSizeWarning(512 * MIB, 1024 * MIB)).to.equal(undefined);
+
+    for (const memoryBytes of [128, 512, 600, 1024, 4096].map((mib) => mib * MIB)) {
+      expect(cacheSizeWarning(dedicatedCacheBytes(memoryBytes), memoryBytes)).to.equal(undefined);
+    }
   });
 
   for (const [options, sizeMib] of [

@@ -15,7 +15,7 @@ import { DataLossReport } from "../data_loss_report.ts";
 import { EventLog } from "../event_log.ts";
 import { KeyCheck } from "../membership/key_check.ts";
 import { NodeMembership } from "../membership/membership.ts";
-import { resolveCacheBytes } from "./cache_size.ts";
+import { cacheSizeWarning, resolveCacheBytes } from "./cache_size.ts";
 import type { StartupContext } from "./startup_context.ts";
 
 const RESYNC_NOTICE =
@@ -241,6 +241,10 @@ async function openStore(context: StartupContext): Promise<VersionedMap> {
   });
   lifecycle.onClose(() => map.close());
   logger.info({ cacheBytes }, `caching up to ${Math.round(cacheBytes / 2 ** 20)} MiB of records`);
+  const cacheWarning = cacheSizeWarning(cacheBytes);
+  if (cacheWarning !== undefined) {
+    logger.warn({ cacheBytes }, cacheWarning);
+  }
   if (map.dataLoss?.lacksCommits === true) {
     logger.warn({}, "the store lacks writes that it had not flushed: its logs are in map/lost");
   }

@@ -1,6 +1,5 @@
-import { totalmem } from "node:os";
-import process from "node:process";
 import { invalidArgument } from "@dnd/api";
+import { processMemoryBytes } from "./process_memory.ts";
 
 const MIB = 1024 * 1024;
 
@@ -11,12 +10,6 @@ const MIN_CACHE_BYTES = MIB;
 
 /** An item's address has 32 bits, and counts in units of 8 bytes. */
 const MAX_CACHE_BYTES = 32 * 1024 * MIB;
-
-/** Returns the memory that this process may use: that of its cgroup, or else of the machine. */
-export function processMemoryBytes(): number {
-  // Without a limit, the result is 0, undefined or huge, depending on the runtime and its version.
-  return Math.min(process.constrainedMemory?.() || Infinity, totalmem());
-}
 
 /**
  * Checks the size of a cache.
