@@ -186,7 +186,7 @@ export interface Recovery {
   readonly health: Health;
   /** The latest loss that an open has detected. It stays after the database has recovered. */
   readonly dataLoss: DataLoss | undefined;
-  record(event: "row-vanished" | "scrubbed" | "reset-requested"): void;
+  record(event: "row-vanished" | "rows-hidden" | "scrubbed" | "reset-requested"): void;
 }
 
 /** Returns the smallest string that sorts after `name`, for resuming a scan. */

@@ -15,7 +15,7 @@ export interface MapOptions extends Partial<WorkContext> {
   sync?: boolean;
   /**
    * The most memory for cached records, in bytes, from 1 MiB to 32 GiB. It is taken as needed.
-   * To hold all data, allow 1.6 times its size, plus 130 bytes a key. Default: 32 MiB.
+   * To hold all data, allow 1.6 times its size, plus 160 bytes a key. Default: 32 MiB.
    */
   cacheBytes?: number;
   /** Replaces `cacheBytes` with a size that is not checked, and may be 0. For tests. */

@@ -35,6 +35,8 @@ export interface Health {
 type StateEvent =
   | "corruption-found"
   | "row-vanished"
+  /** Scans of the index still miss rows after a scrub has repaired every key that it could. */
+  | "rows-hidden"
   /** The database was opened without some of its data. */
   | "salvaged"
   /** A scrub that began after the last loss has checked every file and every row. */
@@ -51,6 +53,7 @@ const TRANSITIONS: Record<HealthState, Partial<Record<StateEvent, HealthState>>>
   healthy: {
     "corruption-found": "needs-repair",
     "row-vanished": "inconsistent",
+    "rows-hidden": "inconsistent",
     salvaged: "repaired",
     "reset-requested": "needs-reset",
   },
@@ -58,6 +61,7 @@ const TRANSITIONS: Record<HealthState, Partial<Record<StateEvent, HealthState>>>
   repaired: {
     scrubbed: "healthy",
     "corruption-found": "unrecoverable",
+    "rows-hidden": "unrecoverable",
     "reset-requested": "needs-reset",
   },
   inconsistent: {

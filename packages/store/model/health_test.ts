@@ -18,6 +18,8 @@ const CASES: [events: HealthEvent[], state: HealthState, isRecoveryDue: boolean]
   [[...REPAIR, "scrubbed"], "healthy", false],
   [[...REPAIR, "scrubbed", "corruption-found"], "needs-repair", true],
   [[...REPAIR, "corruption-found", "scrubbed"], "unrecoverable", false],
+  [["rows-hidden", "scrubbed"], "inconsistent", false],
+  [[...REPAIR, "rows-hidden", "scrubbed"], "unrecoverable", false],
   [["row-vanished", "scrubbed"], "inconsistent", false],
   [["row-vanished", "corruption-found"], "needs-repair", true],
   [["reset-requested", ...REPAIR], "needs-reset", true],

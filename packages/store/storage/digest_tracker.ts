@@ -24,6 +24,8 @@ export interface DigestTrackerOptions {
   betweenCommits: (run: () => Promise<void>) => Promise<void>;
   /** Checks every key, and resolves when the inconsistent ones have been repaired. */
   scrubAll: () => Promise<void>;
+  /** Checks rebuilt digests, because their scan can have missed rows. Damage advances the epoch. */
+  verify: (digests: Digests) => Promise<void>;
   /** Receives the exact number of records when the digests become available. */
   onRebuilt: (counts: RecordCounts) => void;
   onError: (error: Error) => void;
@@ -136,7 +138,7 @@ export class DigestTracker {
   }
 
   async #rebuild(): Promise<void> {
-    const { betweenCommits, scrubAll } = this.#options;
+    const { betweenCommits, scrubAll, verify } = this.#options;
     const startedAt = performance.now();
 
     try {
@@ -154,8 +156,12 @@ export class DigestTracker {
         // Start the scan between commits. Otherwise both the scan and the running commit could add
         // the same entry, and the two XORs would cancel out.
         await betweenCommits(() => this.#scanIfNeeded());
-        if (epoch === this.#epoch && this.#tracked !== undefined) {
-          this.#complete(this.#tracked);
+        const digests = this.#tracked;
+        if (epoch === this.#epoch && digests !== undefined) {
+          await verify(digests);
+          if (epoch === this.#epoch) {
+            this.#complete(digests);
+          }
         }
       }
     } catch (error) {

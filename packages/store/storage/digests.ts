@@ -14,6 +14,7 @@ import {
   BUCKETS_PER_PARTITION,
   type Entry,
   type EntryHeader,
+  type KeyVersion,
   PARTITION_COUNT,
 } from "@dnd/protocol";
 import { kindOf, type RecordCounts } from "../model/header.ts";
@@ -23,6 +24,11 @@ const COUNT_WORDS = 3;
 
 /** Digests that cover every key of a map. Commits update them for as long as its epoch lasts. */
 export type CompleteDigests = Pick<Digests, "partitions" | "bucketsOf">;
+
+/** Returns what one version of a key contributes to a digest. */
+export function hashOfVersion({ key, version }: KeyVersion): bigint {
+  return BigInt(`0x${hash("sha1", version + key).slice(0, HASH_HEX_DIGITS)}`);
+}
 
 /** The partition and bucket digests of a set of entries. */
 export class Digests {
@@ -41,6 +47,11 @@ export class Digests {
     const buckets = valuesOnly === true ? this.#valueBuckets : this.#buckets;
     const firstBucket = partition * BUCKETS_PER_PARTITION;
     return buckets.slice(firstBucket, firstBucket + BUCKETS_PER_PARTITION);
+  }
+
+  /** Returns the digest of one bucket. Buckets are numbered across all partitions. */
+  ofBucket(bucket: number): bigint {
+    return this.#buckets[bucket] ?? 0n;
   }
 
   /** Returns the buckets in which two sets differ. See {@linkcode bucketsOf} for the option. */
@@ -93,9 +104,8 @@ export class Digests {
   }
 
   #toggle(entry: Entry | EntryHeader): void {
-    const { key, version } = entry;
-    const entryHash = BigInt(`0x${hash("sha1", version + key).slice(0, HASH_HEX_DIGITS)}`);
-    const bucket = bucketOf(key);
+    const entryHash = hashOfVersion(entry);
+    const bucket = bucketOf(entry.key);
     const partition = Math.floor(bucket / BUCKETS_PER_PARTITION);
 
     this.partitions[partition] = (this.partitions[partition] ?? 0n) ^ entryHash;

@@ -5,11 +5,17 @@
 // - A bulk copy writes keys that are new. A Bloom filter proves that without reading.
 // - A purge or a transfer of tombstones goes bucket by bucket. The rows of its keys are adjacent,
 //   so one scan finds them, or shows that there are none.
+//
+// Damage can hide rows from a scan. Both shortcuts therefore take a key for absent only if the rows
+// that were scanned add up to the digests (see index_scanner.ts).
 import { crc32 } from "node:zlib";
 import type { Pacer } from "@dnd/async";
-import { bucketOf, BUCKETS_PER_PARTITION, partitionOf } from "@dnd/protocol";
-import { type Database, type Row, sortsBefore, successorOf } from "../database.ts";
-import { indexRange, indexRow, keyOfRow } from "./row_layout.ts";
+import { bucketOf, type EntryHeader, partitionOf } from "@dnd/protocol";
+import type { Database, Row } from "../database.ts";
+import type { DigestTracker } from "./digest_tracker.ts";
+import { hashOfVersion } from "./digests.ts";
+import type { IndexScanner } from "./index_scanner.ts";
+import { decodeRow, indexRange, indexRow } from "./row_layout.ts";
 
 /** With one hash function, this gives the Bloom filter a false positive rate of about 6%. */
 const FILTER_BYTES_PER_KEY = 2;
@@ -33,6 +39,7 @@ export interface BulkLoad {
 class KeyFilter {
   /** The partitions whose existing keys have been added. Only their keys can be ruled out. */
   readonly partitions = new Set<number>();
+  addedCount = 0;
   readonly #bytes: Uint8Array;
 
   constructor(expectedKeys: number) {
@@ -43,6 +50,7 @@ class KeyFilter {
   add(key: string): void {
     const { index, mask } = this.#locate(key);
     this.#bytes[index] = (this.#bytes[index] ?? 0) | mask;
+    this.addedCount++;
   }
 
   rulesOut(key: string): boolean {
@@ -56,12 +64,19 @@ class KeyFilter {
   }
 }
 
+interface IndexLookupOptions {
+  scanner: IndexScanner;
+  digestTracker: DigestTracker;
+}
+
 export class IndexLookup {
   readonly #database: Database;
+  readonly #options: IndexLookupOptions;
   #filter: KeyFilter | undefined;
 
-  constructor(database: Database) {
+  constructor(database: Database, options: IndexLookupOptions) {
     this.#database = database;
+    this.#options = options;
   }
 
   /** Returns index rows by key. A key without one is absent, or maps to undefined. */
@@ -91,46 +106,51 @@ export class IndexLookup {
     const filter = new KeyFilter(load.keyCount);
     this.#filter = filter;
 
-    const slices = this.#addExistingKeys(filter, load.partitions, signal);
-    let slice: IteratorResult<void>;
-    do {
-      slice = await pacer.run(() => slices.next(), { signal });
-    } while (slice.done !== true);
+    const pages = this.#addExistingKeys(filter, load.partitions, signal);
+    let isDone = false;
+    const addSlice = async () => {
+      const end = filter.addedCount + LOADED_KEYS_PER_SLICE;
+      while (!isDone && filter.addedCount < end) {
+        isDone = (await pages.next()).done === true;
+      }
+    };
+
+    try {
+      while (!isDone) {
+        await pacer.run(addSlice, { signal });
+      }
+    } finally {
+      await pages.return(undefined);
+    }
   }
 
   dropFilter(): void {
     this.#filter = undefined;
   }
 
-  /** Adds the stored keys of the partitions to the filter, and yields after each slice of keys. */
+  /** Adds the stored keys of the partitions to the filter, and yields after each page of keys. */
   async *#addExistingKeys(
     filter: KeyFilter,
     partitions: readonly number[],
     signal: AbortSignal,
   ): AsyncGenerator<void> {
-    let keyCount = 0;
+    const addPage = (headers: EntryHeader[]) => {
+      headers.forEach(({ key }) => filter.add(key));
+      return !signal.aborted;
+    };
+
     for (const partition of partitions) {
       signal.throwIfAborted();
-      const from = partition * BUCKETS_PER_PARTITION;
-      const range = indexRange(from, from + BUCKETS_PER_PARTITION);
-
-      for await (const rows of this.#database.scan({ ...range, values: false })) {
-        for (const [name] of rows) {
-          filter.add(keyOfRow(name));
-          if (++keyCount % LOADED_KEYS_PER_SLICE === 0) {
-            yield;
-          }
-        }
+      if (yield* this.#options.scanner.scan({ from: partition, to: partition + 1 }, addPage)) {
+        filter.partitions.add(partition);
       }
-      filter.partitions.add(partition);
     }
   }
 
+  /** Scans the buckets of adjacent keys, and adds each key whose row or absence that has shown. */
   async #scanInto(contents: Map<string, Buffer | undefined>, keys: string[]): Promise<void> {
-    const names = keys.map(indexRow);
-    const first = names.reduce((a, b) => (sortsBefore(a, b) ? a : b));
-    const last = names.reduce((a, b) => (sortsBefore(a, b) ? b : a));
-    const range = { gte: first, lt: successorOf(last) };
+    const buckets = keys.map(bucketOf);
+    const range = indexRange(buckets[0] as number, (buckets.at(-1) as number) + 1);
     const limit = MAX_SCANNED_ROWS_PER_KEY * keys.length;
 
     const scanned: Row[] = [];
@@ -139,14 +159,32 @@ export class IndexLookup {
     }
 
     const found = new Map(scanned);
-    const isComplete = scanned.length < limit;
-    for (const [position, key] of keys.entries()) {
-      const content = found.get(names[position] as string);
-      if (content !== undefined || isComplete) {
+    let scannedDigests: Map<number, bigint> | undefined;
+    const hasWholeBucket = (bucket: number) => {
+      scannedDigests ??= bucketDigestsOf(scanned);
+      const expected = this.#options.digestTracker.digests?.ofBucket(bucket);
+      return (scannedDigests.get(bucket) ?? 0n) === expected;
+    };
+
+    for (const key of keys) {
+      const content = found.get(indexRow(key));
+      if (content !== undefined || hasWholeBucket(bucketOf(key))) {
         contents.set(key, content);
       }
     }
   }
+}
+
+/** Returns the digest of the intact index rows in each bucket that has any. */
+function bucketDigestsOf(rows: Row[]): Map<number, bigint> {
+  const digests = new Map<number, bigint>();
+  for (const { kind, record } of rows.map(decodeRow)) {
+    if (kind === "index") {
+      const bucket = bucketOf(record.key);
+      digests.set(bucket, (digests.get(bucket) ?? 0n) ^ hashOfVersion(record));
+    }
+  }
+  return digests;
 }
 
 /** Splits keys into runs in which each key is in the previous key's bucket, or the next bucket. */

@@ -112,6 +112,29 @@ describe("IndexLookup", () => {
     expect(await mergeOld(keys.filter((_, index) => index % 6 === 0))).to.deep.equal([]);
   });
 
+  describe("with scans that end early without an error", () => {
+    beforeEach(() => {
+      const iterator = level.iterator.bind(level);
+      level.iterator = (range) => iterator({ ...range, limit: 1 });
+    });
+
+    it("keeps the tombstones of a bucket", async () => {
+      const keys = keysInOneBucket(10);
+      await deleteAll(keys);
+
+      expect(await mergeOld(keys)).to.deep.equal([]);
+    });
+
+    it("keeps the tombstones from before a bulk load", async () => {
+      const keys = keysInOneBucket(5);
+      await deleteAll(keys);
+
+      await withFilter(async () => {
+        expect(await mergeOld(keys)).to.deep.equal([]);
+      });
+    });
+  });
+
   it("purges the keys of a bucket without point reads", async () => {
     const entries = await mergeOld(keysInOneBucket(10));
     pointReadCount = 0;

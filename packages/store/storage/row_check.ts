@@ -6,6 +6,7 @@
 // from the index rows and from the value rows, and compares both with those that the commits have
 // maintained. Unlike the scrub, it reads one moment, so a later write cannot hide damage from it.
 import type { Pacer } from "@dnd/async";
+import { BUCKETS_PER_PARTITION } from "@dnd/protocol";
 import type { Database, Row } from "../database.ts";
 import { closedError } from "../store_error.ts";
 import { Digests } from "./digests.ts";
@@ -22,6 +23,12 @@ export interface RowDamage {
   indexBuckets: Set<number>;
   /** The buckets whose intact value rows do not add up to the digests. */
   valueBuckets: Set<number>;
+}
+
+/** Returns the partitions whose intact rows do not add up to the digests. */
+export function mismatchedPartitions({ indexBuckets, valueBuckets }: RowDamage): Set<number> {
+  const buckets = [...indexBuckets, ...valueBuckets];
+  return new Set(buckets.map((bucket) => Math.floor(bucket / BUCKETS_PER_PARTITION)));
 }
 
 /** Checks the rows that a database has when the check is created. It must be finished or closed. */

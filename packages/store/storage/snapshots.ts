@@ -5,7 +5,6 @@
 // slowly fill the disk. The store therefore revokes a stream instead of trusting its reader.
 import { DndError, invalidArgument } from "@dnd/api";
 import { type Pacer, performance } from "@dnd/async";
-import { BUCKETS_PER_PARTITION } from "@dnd/protocol";
 import type {
   CommitPause,
   Database,
@@ -19,7 +18,7 @@ import type { DigestTracker } from "./digest_tracker.ts";
 import type { Digests } from "./digests.ts";
 import type { GroupCommit } from "./group_commit.ts";
 import type { RecordReader } from "./record_reader.ts";
-import { RowCheck } from "./row_check.ts";
+import { mismatchedPartitions, RowCheck } from "./row_check.ts";
 
 const MAX_STREAMS = 3;
 const MAX_SILENCE_MS = 60_000;
@@ -201,12 +200,11 @@ export class Snapshots {
       return;
     }
 
-    const { corruptedRows, indexBuckets, valueBuckets } = damage;
+    const { corruptedRows } = damage;
     if (corruptedRows.length > 0) {
       await Promise.all(corruptedRows.map(({ name, record }) => reader.repairRow(name, record)));
     } else {
-      const buckets = [...indexBuckets, ...valueBuckets];
-      onLoss(new Set(buckets.map((bucket) => Math.floor(bucket / BUCKETS_PER_PARTITION))));
+      onLoss(mismatchedPartitions(damage));
     }
     throw new DndError(
       "storage-failed",

@@ -4,6 +4,7 @@
 //     GroupCommit          the write path, which also updates the KeyCounter and the DigestTracker
 //     RecordCache          the records in memory, shared by both paths
 //     CacheLoader          fills that cache in the background
+//     IndexScanner         scans that prove which keys are absent, for that cache and for commits
 //     GarbageCollector     expiry and tombstone purging
 //     Scrubber             the background search for corruption
 //     Snapshots            copies of the files, for backups and new replicas
@@ -24,18 +25,21 @@ import {
 import { partitionOf } from "@dnd/protocol";
 import type { Database, StagedFiles } from "../database.ts";
 import type { Clock } from "../model/clock.ts";
-import { hasSoundFiles, mayHaveLostRows, needsRecovery } from "../model/health.ts";
+import { hasSoundFiles, isUnrecoverable, mayHaveLostRows, needsRecovery } from "../model/health.ts";
 import { closedError } from "../store_error.ts";
 import { CacheLoader } from "./cache/cache_loader.ts";
 import { RecordCache } from "./cache/record_cache.ts";
 import { DigestTracker } from "./digest_tracker.ts";
+import type { Digests } from "./digests.ts";
 import { GarbageCollector } from "./garbage_collector.ts";
 import { GroupCommit } from "./group_commit.ts";
 import { IndexLookup } from "./index_lookup.ts";
+import { IndexScanner } from "./index_scanner.ts";
 import { KeyCounter } from "./key_counter.ts";
 import { repairKey } from "./key_repair.ts";
 import type { BackgroundTask, MapEvents } from "./map_events.ts";
 import { RecordReader } from "./record_reader.ts";
+import { mismatchedPartitions, RowCheck } from "./row_check.ts";
 import type { KeyChange } from "./row_layout.ts";
 import { Scrubber } from "./scrubber.ts";
 import { Snapshots } from "./snapshots.ts";
@@ -64,9 +68,9 @@ export class StorageEngine {
   readonly digestTracker: DigestTracker;
   readonly snapshots: Snapshots;
   readonly cache: RecordCache;
+  readonly cacheLoader: CacheLoader;
   /** Receives each commit's changes. A change that bypasses this advances the digests' epoch. */
   onWritten: ((changes: KeyChange[]) => void) | undefined;
-  readonly #cacheLoader: CacheLoader;
   readonly #index: IndexLookup;
   readonly #garbageCollector: GarbageCollector;
   readonly #scrubber: Scrubber;
@@ -79,6 +83,7 @@ export class StorageEngine {
   /** Set only for a map that may be short-lived. */
   #firstPass: Promise<void> | undefined;
   #isSwapping = false;
+  #hasIndexMismatched = false;
   #closed: Promise<void> | undefined;
 
   constructor(
@@ -89,12 +94,13 @@ export class StorageEngine {
   ) {
     const repair = (key: string, evidence?: object) =>
       repairKey(key, { database, writer: this.writer, ...evidence });
-    const cache = new RecordCache(cacheBytes, {
-      isIndexReliable: () =>
-        !this.#isSwapping &&
-        !this.digestTracker.needsScrub &&
-        hasSoundFiles(database.recovery.health),
-    });
+    const isIndexReliable = () =>
+      !this.#isSwapping &&
+      !this.digestTracker.needsScrub &&
+      hasSoundFiles(database.recovery.health);
+    const betweenCommits = (run: () => Promise<void>) => this.writer.betweenCommits(run);
+    const recordCount = () => this.keyCounter.recordCount;
+    const cache = new RecordCache(cacheBytes, { isIndexReliable, recordCount });
 
     this.cache = cache;
     this.#events = events;
@@ -102,7 +108,6 @@ export class StorageEngine {
     this.database = database;
     database.onError = (error) => events.emit("storageError", error);
     this.reader = new RecordReader(database, { cache, pacer: work.pacer, repairKey: repair });
-    this.#index = new IndexLookup(database);
     this.keyCounter = new KeyCounter(database);
 
     this.digestTracker = new DigestTracker({
@@ -113,13 +118,23 @@ export class StorageEngine {
         return this.reader.scanIndex(onSkip);
       },
       startTask: () => work.tasks.start("digest-rebuild", this.keyCounter.recordCount),
-      betweenCommits: (run) => this.writer.betweenCommits(run),
+      betweenCommits,
       scrubAll: () => this.#scrubber.scrubAll(),
+      verify: (digests) => this.#verifyRebuiltDigests(digests),
       onError: (error) => this.#reportFailure("recovery", error),
       onRebuilt: (counts) => {
         this.keyCounter.counts = counts;
       },
     });
+
+    const scanner = new IndexScanner(database, {
+      reader: this.reader,
+      digestTracker: this.digestTracker,
+      isIndexReliable,
+      betweenCommits,
+      onMismatch: (partitions) => this.#reportIndexMismatch(partitions),
+    });
+    this.#index = new IndexLookup(database, { scanner, digestTracker: this.digestTracker });
 
     this.writer = new GroupCommit(database, {
       pacer: work.pacer,
@@ -133,6 +148,7 @@ export class StorageEngine {
         return this.keyCounter.load();
       },
       onWritten: (changes) => {
+        scanner.recordChanges(changes);
         this.#scrubber.recordChanges(changes);
         this.onWritten?.(changes);
       },
@@ -166,14 +182,12 @@ export class StorageEngine {
       database,
       reader: this.reader,
       digestTracker: this.digestTracker,
-      onLoss: (partitions) => {
-        this.#discardDerivedState({ cause: "loss" });
-        partitions.forEach((partition) => events.emit("corruption", partition));
-      },
+      onLoss: (partitions) => this.#reportLoss(partitions),
     });
-    this.#cacheLoader = new CacheLoader(cache, {
+    this.cacheLoader = new CacheLoader(cache, {
       ...shared,
       database,
+      scanner,
       reader: this.reader,
       keyCounter: this.keyCounter,
       digestTracker: this.digestTracker,
@@ -236,7 +250,7 @@ export class StorageEngine {
         this.#startJob("purge", () => this.#collectGarbage("purge"));
       });
       this.#startJob("cache-load", () =>
-        this.#runTask("cache-load", () => this.#cacheLoader.runIfDue()),
+        this.#runTask("cache-load", () => this.cacheLoader.runIfDue()),
       );
       this.#startJob("scrub", () => this.#scrubInBackground());
       this.#startJob("compaction", () => this.#runTask("compaction", () => this.#reclaimSpace()));
@@ -299,6 +313,45 @@ export class StorageEngine {
     if (change.cause !== "reopen") {
       this.#scrubber.restart();
       this.#garbageCollector.restart();
+    }
+  }
+
+  /** Reports partitions that have lost unknown rows, and starts a scrub to find their keys. */
+  #reportLoss(partitions: ReadonlySet<number>): void {
+    this.#discardDerivedState({ cause: "loss" });
+    partitions.forEach((partition) => this.#events.emit("corruption", partition));
+  }
+
+  /**
+   * Handles a scan of the index that has missed rows. The first time, a scrub may restore them. If
+   * it happens again, a misplaced row must be hiding them, which no repair of a key can cure.
+   */
+  #reportIndexMismatch(partitions: ReadonlySet<number>): void {
+    if (this.#hasIndexMismatched) {
+      this.database.recovery.record("rows-hidden");
+    }
+    this.#hasIndexMismatched = true;
+    this.#reportLoss(partitions);
+  }
+
+  /**
+   * Reports damage if a rebuild has found fewer values in the index than the commits have counted.
+   * An earlier loss can leave that count too high, so the value rows have the last word.
+   */
+  async #verifyRebuiltDigests(digests: Digests): Promise<void> {
+    const { database, digestTracker } = this;
+    const hasAllValues = digests.counts.values >= this.keyCounter.counts.values;
+    if (hasAllValues || isUnrecoverable(database.recovery.health)) {
+      return;
+    }
+
+    const { epoch } = digestTracker;
+    const damage = await this.writer.betweenCommits(() =>
+      new RowCheck(database, digests.serialize(), this.#work.pacer).finish(),
+    );
+    const partitions = damage && mismatchedPartitions(damage);
+    if (partitions !== undefined && partitions.size > 0 && epoch === digestTracker.epoch) {
+      this.#reportIndexMismatch(partitions);
     }
   }
 

@@ -1,6 +1,7 @@
 import type { Mutant } from "./mutant.ts";
 
 const CACHE = "store/storage/cache/record_cache.ts";
+const SCANNER = "store/storage/index_scanner.ts";
 
 /** Bugs by which the cache would change an answer. */
 export const CACHE_MUTANTS: Record<string, Mutant> = {
@@ -39,9 +40,23 @@ export const CACHE_MUTANTS: Record<string, Mutant> = {
   },
   "cache: a failed scan makes its partition complete": {
     file: "store/storage/cache/cache_loader.ts",
-    original: "isComplete ? partition : undefined",
-    replacement: "partition",
+    original: "isComplete ? partitions : []",
+    replacement: "partitions",
     caughtBy: "cache-failed-scan",
+  },
+
+  // A scan from which damage hides rows
+  "cache: a scan is not compared with the digests": {
+    file: SCANNER,
+    original: "return await this.#verify(scanned, epoch);",
+    replacement: "return true;",
+    caughtBy: "cache-hidden-row",
+  },
+  "cache: a scan takes a commit for damage": {
+    file: SCANNER,
+    original: "changes.forEach((change) => scanned.recordChange(change));",
+    replacement: "",
+    caughtBy: "cache-purge-after-scan",
   },
 
   // A value and its header

@@ -82,8 +82,8 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
   },
   "the filter of a bulk load misses the existing keys": {
     file: "store/storage/index_lookup.ts",
-    original: "filter.add(keyOfRow(name))",
-    replacement: "name",
+    original: "headers.forEach(({ key }) => filter.add(key));",
+    replacement: "",
     caughtBy: "copy-receiver-crashes",
   },
   "a transfer of tombstones pulls by key": {
@@ -112,7 +112,7 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
   },
   "a transfer of tombstones looks up each new key": {
     file: "store/storage/index_lookup.ts",
-    original: "scanned.length < limit",
+    original: "hasWholeBucket(bucketOf(key))",
     replacement: "false",
     caughtBy: "tombstones-on-leave",
   },

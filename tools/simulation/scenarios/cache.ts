@@ -55,6 +55,7 @@ export const CACHE_SCENARIOS: readonly Scenario[] = [
       const entry = await node.map.set(KEY, 1);
       await restart(node);
       node.disk.scanLatencyMs = 3 * SECOND_MS;
+      const { epoch } = node.map;
 
       // The load begins a second after the start.
       node.disk.extraLatencyMs = order === "before" ? SECOND_MS : 0;
@@ -65,6 +66,7 @@ export const CACHE_SCENARIOS: readonly Scenario[] = [
       await untilComplete(node);
 
       invariant((await versionOf(node)) === undefined, "The purged key is back");
+      invariant(node.map.epoch === epoch, "The purge was taken for damage");
       node.disk.scanLatencyMs = 0;
     },
   })),
@@ -82,6 +84,22 @@ export const CACHE_SCENARIOS: readonly Scenario[] = [
       invariant((await versionOf(node)) !== undefined, "The key is called absent");
       node.disk.shouldFailRead = () => false;
       await untilComplete(node);
+    },
+  },
+  {
+    id: "cache-hidden-row",
+    title: "reports a row that the scan of its partition has missed",
+    ...AMPLE,
+    async run(_, [node]) {
+      await node.map.delete(KEY);
+      await restart(node);
+      let damagedPartition: number | undefined;
+      node.map.on("corruption", (partition) => (damagedPartition = partition));
+
+      node.disk.replaceRows(node.disk.rows.filter(([name]) => !name.startsWith("i/")));
+      await untilComplete(node);
+
+      invariant(damagedPartition === partitionOf(KEY), "The missing row went unnoticed");
     },
   },
   {

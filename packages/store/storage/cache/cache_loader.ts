@@ -1,15 +1,15 @@
-// Fills the cache in the background: the index one partition at a time, and then the values while
-// there is free room. It does nothing unless all headers should fit, because evictions would soon
-// make every partition incomplete again. Reads alone fill such a cache.
+// Fills the cache in the background: the index one partition at a time, and then, on a node, the
+// values while there is free room. It does nothing unless all headers should fit, because evictions
+// would soon make every partition incomplete again. Reads alone fill such a cache.
 import { performance, sleepInBackground, type WorkContext } from "@dnd/async";
-import { BUCKETS_PER_PARTITION, type EntryHeader, PARTITION_COUNT } from "@dnd/protocol";
+import { PARTITION_COUNT } from "@dnd/protocol";
 import type { Database } from "../../database.ts";
 import { hasSoundFiles } from "../../model/health.ts";
 import type { DigestTracker } from "../digest_tracker.ts";
+import type { IndexScanner, PartitionRange } from "../index_scanner.ts";
 import type { KeyCounter } from "../key_counter.ts";
 import type { RecordReader } from "../record_reader.ts";
-import { decodeRow, indexRange } from "../row_layout.ts";
-import type { RecordCache, Scan } from "./record_cache.ts";
+import type { RecordCache } from "./record_cache.ts";
 
 const MIN_BACKOFF_MS = 1_000;
 const MAX_BACKOFF_MS = 5 * 60_000;
@@ -17,13 +17,23 @@ const MAX_BACKOFF_MS = 5 * 60_000;
 /** The load of the values ends once it has read this multiple of the cache's size. */
 const MAX_SCANNED_FACTOR = 2;
 
+/** A store with fewer records is loaded so quickly that postponing it would gain nothing. */
+const MIN_POSTPONED_RECORDS = 20_000;
+
 const ALL_PARTITIONS = [...Array(PARTITION_COUNT).keys()];
 
 /** Each step reads one page. */
 type Steps = AsyncGenerator<void>;
 
+/** Options for `VersionedMap.preloadValues`. */
+export interface PreloadOptions {
+  /** While this returns true, a large map loads neither its keys nor its values. Default: never. */
+  postponeWhile?: () => boolean;
+}
+
 interface CacheLoaderOptions extends Pick<WorkContext, "pacer"> {
   database: Database;
+  scanner: IndexScanner;
   reader: RecordReader;
   keyCounter: KeyCounter;
   digestTracker: DigestTracker;
@@ -35,6 +45,8 @@ interface CacheLoaderOptions extends Pick<WorkContext, "pacer"> {
 export class CacheLoader {
   readonly #cache: RecordCache;
   readonly #options: CacheLoaderOptions;
+  /** Undefined unless the values are to be loaded too. */
+  #preload: PreloadOptions | undefined;
   /** The generation of the cache whose values have been loaded. */
   #loadedGeneration: number | undefined;
   #backoffMs = MIN_BACKOFF_MS;
@@ -43,6 +55,11 @@ export class CacheLoader {
   constructor(cache: RecordCache, options: CacheLoaderOptions) {
     this.#cache = cache;
     this.#options = options;
+  }
+
+  /** See `VersionedMap.preloadValues`. */
+  preloadValues(options: PreloadOptions): void {
+    this.#preload = options;
   }
 
   /** Loads what is missing, unless an attempt has recently fallen short. Calls must not overlap. */
@@ -66,74 +83,68 @@ export class CacheLoader {
     }
   }
 
-  /** Waits for any recovery, which would clear the cache, and which loading would delay. */
+  /** Returns false during a recovery, which loading would delay, and which clears the cache. */
   #canLoad(): boolean {
     const { database, digestTracker, keyCounter } = this.#options;
+    const isPostponed =
+      keyCounter.recordCount >= MIN_POSTPONED_RECORDS && this.#preload?.postponeWhile?.() === true;
     return (
+      !isPostponed &&
       digestTracker.digests !== undefined &&
       hasSoundFiles(database.recovery.health) &&
-      this.#cache.hasRoomForHeaders(keyCounter.recordCount)
+      this.#cache.hasRoomForHeaders
     );
+  }
+
+  #lacksValues(): boolean {
+    return this.#preload !== undefined && this.#loadedGeneration !== this.#cache.generation;
   }
 
   #isLoaded(): boolean {
-    const cache = this.#cache;
-    return (
-      this.#loadedGeneration === cache.generation &&
-      ALL_PARTITIONS.every((partition) => cache.isComplete(partition))
-    );
+    const isComplete = (partition: number) => this.#cache.isComplete(partition);
+    return !this.#lacksValues() && ALL_PARTITIONS.every(isComplete);
   }
 
   async *#load(): Steps {
-    const cache = this.#cache;
-    const { generation } = cache;
-    for (const partition of ALL_PARTITIONS.filter((each) => !cache.isComplete(each))) {
-      if (this.#options.digestTracker.digests?.partitions[partition] === 0n) {
-        cache.completeEmptyPartition(partition);
-      } else {
-        yield* this.#loadPartition(partition);
-      }
+    const { generation } = this.#cache;
+    for (const range of this.#incompleteRanges()) {
+      yield* this.#loadHeaders(range);
     }
 
-    if (this.#loadedGeneration !== generation) {
+    if (this.#lacksValues()) {
       yield* this.#loadValues();
       this.#loadedGeneration = generation;
     }
   }
 
-  async *#loadPartition(partition: number): Steps {
-    const scan = this.#cache.beginScan(partition);
-    let isComplete = false;
-    try {
-      isComplete = yield* this.#scanIndex(scan, partition);
-    } finally {
-      this.#cache.endScan(isComplete ? partition : undefined);
+  /** Joins a partition with the empty ones before it, so that a small store needs few scans. */
+  #incompleteRanges(): PartitionRange[] {
+    const digests = this.#options.digestTracker.digests?.partitions;
+    const ranges: PartitionRange[] = [];
+    for (const partition of ALL_PARTITIONS.filter((each) => !this.#cache.isComplete(each))) {
+      const last = ranges.at(-1);
+      if (last?.to === partition && digests?.[partition - 1] === 0n) {
+        last.to++;
+      } else {
+        ranges.push({ from: partition, to: partition + 1 });
+      }
     }
-    await Promise.all(scan.damagedKeys.map(this.#options.repairKey));
+    return ranges;
   }
 
-  /** Returns whether the cache has received every header of the partition. */
-  async *#scanIndex(scan: Scan, partition: number): AsyncGenerator<void, boolean> {
-    const { database, reader } = this.#options;
-    const firstBucket = partition * BUCKETS_PER_PARTITION;
-    const range = indexRange(firstBucket, firstBucket + BUCKETS_PER_PARTITION);
-
-    for await (const rows of database.scan({ ...range, extent: "short" })) {
-      const headers: EntryHeader[] = [];
-      for (const row of rows.map(decodeRow)) {
-        if (row.kind === "corrupted") {
-          await reader.repairRow(row.name, row.record);
-          return false;
-        }
-        headers.push(row.record as EntryHeader);
-      }
-
-      if (!this.#cache.addScannedHeaders(scan, partition, headers)) {
-        return false;
-      }
-      yield;
+  async *#loadHeaders(range: PartitionRange): Steps {
+    const cache = this.#cache;
+    const partitions = ALL_PARTITIONS.slice(range.from, range.to);
+    const scan = cache.beginScan(partitions);
+    let isComplete = false;
+    try {
+      isComplete = yield* this.#options.scanner.scan(range, (headers) =>
+        cache.addScannedHeaders(scan, range.to - 1, headers),
+      );
+    } finally {
+      cache.endScan(isComplete ? partitions : []);
     }
-    return true;
+    await Promise.all(scan.damagedKeys.map(this.#options.repairKey));
   }
 
   async *#loadValues(): Steps {

@@ -1,10 +1,14 @@
 import { spawnSync } from "node:child_process";
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
 import process from "node:process";
 import { setImmediate } from "node:timers/promises";
 import { setTimerSource } from "@dnd/async";
 import { type Entry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
+import { ClassicLevel } from "classic-level";
 import {
+  editFile,
   expectExactDigests,
   openRawLevel,
   transferSnapshot,
@@ -23,7 +27,7 @@ import type { Database } from "../../database.ts";
 import type { Level } from "../../leveldb/level.ts";
 import type { MapOptions } from "../../map_options.ts";
 import { VersionedMap } from "../../versioned_map.ts";
-import { indexRow, valueRow } from "../row_layout.ts";
+import { indexRow, rowWritesFor, valueRow } from "../row_layout.ts";
 
 describe("A map with a cache", () => {
   /** Runs the periodic jobs of the map that was opened last, and ends any backoff. */
@@ -70,6 +74,7 @@ describe("A map with a cache", () => {
     const directory = createDirectory();
     await fill(directory, numberedKeys(300));
     await using map = await open(directory);
+    map.preloadValues();
 
     await untilComplete(map);
     await waitUntil(() => map.reader.peek("key99", "entry") !== undefined);
@@ -77,6 +82,103 @@ describe("A map with a cache", () => {
 
     expect([map.get("key0"), map.get("absent"), map.get("new")]).to.eql(["key0", undefined, 1]);
     expect(map.cache.misses).to.equal(0);
+  });
+
+  it("loads no values unless it is asked to", async () => {
+    const directory = createDirectory();
+    await fill(directory, numberedKeys(300));
+    await using map = await open(directory);
+
+    await untilComplete(map);
+    await map.collectGarbage();
+
+    expect(numberedKeys(300).filter((key) => map.reader.peek(key, "entry"))).to.deep.equal([]);
+  });
+
+  it("postpones the load of a large store for as long as it is told to", async () => {
+    const directory = createDirectory();
+    await fill(directory, numberedKeys(20_000));
+    await using map = await open(directory);
+    let isBusy = true;
+    let checkCount = 0;
+    map.preloadValues({ postponeWhile: () => (checkCount++, isBusy) });
+
+    await tickUntil(() => checkCount > 5);
+    expect(map.cache.bytes).to.equal(0);
+
+    isBusy = false;
+    await tickUntil(() => map.cache.bytes > 0);
+  });
+
+  describe("whose index has a damaged name", () => {
+    const keys = numberedKeys(300_000).filter((key) => partitionOf(key) < 2);
+
+    /** Returns a closed store with one uncompressed table, and a function that damages it. */
+    async function createStore(): Promise<[string, (offset: number, mask: number) => void]> {
+      const directory = createDirectory();
+      await fill(directory, keys);
+      const level = new ClassicLevel(directory, { compression: false });
+      await level.compactRange("", "~");
+      await level.close();
+
+      const table = readdirSync(directory).find((name) => name.endsWith(".ldb")) ?? "";
+      const flipBit = (offset: number, mask: number) =>
+        editFile(join(directory, table), (bytes) => {
+          // A table has only some names in full. Take one from the middle of the first partition.
+          const starts = keys.map((key) => bytes.indexOf(indexRow(key))).filter((at) => at > 0);
+          const position = (starts.sort((a, b) => a - b)[starts.length >> 2] ?? NaN) + offset;
+          bytes.writeUInt8(bytes.readUInt8(position) ^ mask, position);
+        });
+      return [directory, flipBit];
+    }
+
+    for (const [title, offset, mask] of [
+      ["sorts after the index", 0, 0x02],
+      ["sorts before the index", 0, 0x08],
+      ["sorts into a later partition", 3, 0x01],
+    ] as const) {
+      it(`calls no key absent, and reports damage, if that name ${title}`, async () => {
+        const [directory, flipBit] = await createStore();
+        await using map = await open(directory);
+        await map.collectGarbage();
+        const corruptedPartitions = watchCorruption(map);
+        flipBit(offset, mask);
+
+        const isCalledAbsent = (key: string) => map.reader.peekVersion(key) === "";
+        await tickUntil(() => corruptedPartitions.size > 0 || keys.some(isCalledAbsent));
+        expect(keys.filter(isCalledAbsent)).to.deep.equal([]);
+
+        await tickUntil(() => map.isUnrecoverable || completeCount(map) === PARTITION_COUNT);
+        expect(keys.filter((key) => map.get(key) !== key)).to.deep.equal([]);
+      });
+
+      it(`trusts no digests that were rebuilt while that name ${title}`, async () => {
+        const [directory, flipBit] = await createStore();
+        const level = openRawLevel(directory);
+        flipBit(offset, mask);
+
+        // A database that the caller supplies has no check of its files, and no saved digests.
+        await using map = await VersionedMap.open(level);
+        const corruptedPartitions = watchCorruption(map);
+        await map.digestsReady.catch(() => undefined);
+
+        expect(corruptedPartitions.size).to.be.above(0);
+      });
+    }
+  });
+
+  it("takes no partition for empty without a scan", async () => {
+    const level = openRawLevel(createDirectory());
+    await using map = await open(level);
+    await map.collectGarbage();
+    const after = { key: "k", version: (await map.set("other", 1)).version };
+    for (const row of rowWritesFor({ key: "k", before: undefined, after })) {
+      await (row.type === "put" ? level.put(row.name, Buffer.from(row.content)) : undefined);
+    }
+
+    await untilComplete(map);
+
+    expect(map.reader.peekVersion("k")).to.equal(after.version);
   });
 
   it("loads nothing that would not fit, and becomes complete after a mass delete", async () => {
@@ -121,6 +223,7 @@ describe("A map with a cache", () => {
       const level = openRawLevel(createDirectory());
       await fill(level, ["k"]);
       await using map = await open(level);
+      map.preloadValues();
       await map.collectGarbage();
       const corruptedPartitions = watchCorruption(map);
       await level.put(row, Buffer.from("corrupted"));
@@ -164,6 +267,8 @@ describe("A map with a cache", () => {
       withRandom(async (random) => {
         await using other = await VersionedMap.open();
         await using map = await open(createDirectory(), { testCacheBytes, sync: false });
+        map.preloadValues();
+        const corruptedPartitions = watchCorruption(map);
         const database = map.disk as Database;
         const neighbors = numberedKeys(20_000).filter((key) => partitionOf(key) === 0);
         const keys = [...neighbors, "🔑", "é".repeat(500), "k".repeat(2048)];
@@ -259,6 +364,7 @@ describe("A map with a cache", () => {
         await map.digestsReady;
         await expectExactDigests(map);
         expect(map.cache.bytes).to.be.at.most(testCacheBytes);
+        expect([...corruptedPartitions]).to.deep.equal([]);
       }));
   }
 });

@@ -20,8 +20,10 @@ const MAX_SWEEPS = 16;
 /** A segment is skipped unless a sweep could free this fraction of it. */
 const MIN_GAIN = 1 / 8;
 
-/** The fractions of the log from which on values are admitted selectively, and then evicted. */
+/** From this fraction of the log on, the cache admits items selectively. */
 const FULL = 0.8;
+
+/** From this fraction on, every sweep evicts items. */
 const OVERFULL = 0.85;
 
 /** The location of an item. It changes only in a sweep, and is never 0. */
@@ -44,7 +46,10 @@ interface Segment extends Usage {
   end: number;
 }
 
-export interface SweepListener {
+/** What a sweep asks of the log's owner, and reports to it. */
+export interface SweepHooks {
+  /** Whether an unused item loses only its value, and keeps a header from the index. */
+  sparesHeaders(): boolean;
   /** Called once the item is at its new address. */
   onMove(from: Address, to: Address): void;
   /** Called while the item can still be read. */
@@ -56,18 +61,18 @@ export class ItemLog {
   /** The number of items with a header from the index. */
   headerCount = 0;
   readonly #segmentBytes: number;
-  readonly #listener: SweepListener;
+  readonly #hooks: SweepHooks;
   readonly #total: Usage = { liveBytes: 0, headerBytes: 0 };
   readonly #segments: Segment[] = [];
   #head: Segment | undefined;
   /** The index of the next segment to sweep. */
   #hand = 0;
 
-  constructor(maxBytes: number, listener: SweepListener) {
+  constructor(maxBytes: number, hooks: SweepHooks) {
     const units = Math.floor(maxBytes / MIN_SEGMENT_COUNT / ALIGNMENT_BYTES);
     this.#segmentBytes = Math.min(Math.max(units, 1) * ALIGNMENT_BYTES, MAX_SEGMENT_BYTES);
     this.capacityBytes = maxBytes - (maxBytes % this.#segmentBytes);
-    this.#listener = listener;
+    this.#hooks = hooks;
   }
 
   get allocatedBytes(): number {
@@ -81,11 +86,6 @@ export class ItemLog {
   /** Whether more values would soon displace others. */
   get isFull(): boolean {
     return this.#total.liveBytes >= FULL * this.capacityBytes;
-  }
-
-  /** Whether more headers would displace others. */
-  get isFullOfHeaders(): boolean {
-    return this.#total.headerBytes >= FULL * this.capacityBytes;
   }
 
   bufferOf(address: Address): Buffer {
@@ -124,7 +124,7 @@ export class ItemLog {
     return undefined;
   }
 
-  /** Counts an item that has been written. */
+  /** Adds the size of a written item to the live bytes of its segment. */
   add(address: Address): void {
     this.#count(this.#segmentOf(address), this.startOf(address), 1);
   }
@@ -202,7 +202,7 @@ export class ItemLog {
   }
 
   #allowedPressures(): Pressure[] {
-    const underLoad = this.isFullOfHeaders ? "headers" : "values";
+    const underLoad = this.#hooks.sparesHeaders() ? "values" : "headers";
     if (this.#total.liveBytes >= OVERFULL * this.capacityBytes) {
       return [underLoad];
     }
@@ -225,7 +225,7 @@ export class ItemLog {
       const bytes = itemBytesOf(buffer, start);
       if (end < start) {
         buffer.copyWithin(end, start, start + bytes);
-        this.#listener.onMove(addressOf(segment, start), addressOf(segment, end));
+        this.#hooks.onMove(addressOf(segment, start), addressOf(segment, end));
       }
       end += bytes;
     }
@@ -247,7 +247,7 @@ export class ItemLog {
     const keptBytes = pressure === "values" ? headerBytesOf(buffer, start) : 0;
     this.#count(segment, start, -1);
     if (keptBytes === 0) {
-      this.#listener.onEvict(addressOf(segment, start));
+      this.#hooks.onEvict(addressOf(segment, start));
       return false;
     }
 

@@ -45,6 +45,8 @@ const encoded = { key: "", bytes: new Uint8Array(3 * MAX_KEY_LENGTH), length: 0,
 export interface ItemMapOptions {
   /** Called when a header from the index is evicted, or finds no room. */
   onHeaderLost: (partition: number) => void;
+  /** Whether an eviction removes only the value of an item that has such a header. */
+  sparesHeaders: () => boolean;
   /** For tests: clears bits of every hash, so that keys collide. */
   hashMask?: number;
 }
@@ -57,11 +59,12 @@ export class ItemMap {
   readonly #hashMask: number;
   #tableBytes = 0;
 
-  constructor(maxBytes: number, { onHeaderLost, hashMask = -1 }: ItemMapOptions) {
+  constructor(maxBytes: number, { onHeaderLost, sparesHeaders, hashMask = -1 }: ItemMapOptions) {
     this.#maxTableBytes = Math.floor(TABLE_SHARE * maxBytes);
     this.#onHeaderLost = onHeaderLost;
     this.#hashMask = hashMask;
     this.#log = new ItemLog(maxBytes - this.#maxTableBytes, {
+      sparesHeaders,
       onMove: (from, to) => this.#tables[this.#partitionAt(to)]?.replace(from, to),
       onEvict: (address) => {
         this.#reportLoss(address);
@@ -74,9 +77,7 @@ export class ItemMap {
     return this.#log.allocatedBytes + this.#tableBytes;
   }
 
-  get usage(): Readonly<
-    Pick<ItemLog, "capacityBytes" | "headerBytes" | "headerCount" | "isFull" | "isFullOfHeaders">
-  > {
+  get usage(): Readonly<Pick<ItemLog, "capacityBytes" | "headerBytes" | "headerCount" | "isFull">> {
     return this.#log;
   }
 

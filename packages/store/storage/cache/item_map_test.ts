@@ -35,7 +35,8 @@ describe("ItemMap", () => {
         const model = new Map<string, { item: Item; content: Content | undefined }>();
         const lostPartitions = new Set<number>();
         const onHeaderLost = (partition: number) => void lostPartitions.add(partition);
-        const map = new ItemMap(maxBytes, { onHeaderLost, hashMask });
+        const sparesHeaders = () => random.below(2) === 0;
+        const map = new ItemMap(maxBytes, { onHeaderLost, sparesHeaders, hashMask });
 
         function change(key: string, step: number): void {
           if (random.below(5) === 0) {
@@ -86,7 +87,10 @@ describe("ItemMap", () => {
   }
 
   it("takes little memory for a few keys whose size keeps changing", () => {
-    const map = new ItemMap(2 ** 30, { onHeaderLost: () => expect.fail() });
+    const map = new ItemMap(2 ** 30, {
+      onHeaderLost: () => expect.fail(),
+      sparesHeaders: () => true,
+    });
     expect(map.allocatedBytes).to.equal(0);
 
     for (let step = 0; step < 20_000; step++) {

@@ -10,7 +10,8 @@
 //
 // Once the cache is full, a value or a key's absence is admitted only if it is read twice in a
 // short time, and a commit updates only the values that are cached. An import, a pass over all keys
-// or a flood of reads for unknown keys then displaces no popular value.
+// or a flood of reads for unknown keys then displaces no popular value. Headers take precedence
+// over values only while all of them fit. Otherwise whatever is not in use is evicted.
 import { InFlightMap } from "@dnd/async";
 import {
   type Entry,
@@ -44,8 +45,11 @@ const DOORKEEPER_SHARE = 1 / 1024;
 /** The average size of a header starts from these typical ones, so one long key cannot skew it. */
 const PRIOR_HEADERS = { count: 1_000, bytes: 80_000 };
 
-/** Below the share at which headers are evicted, so that loading and eviction do not alternate. */
-const LOADABLE_SHARE = 0.75;
+/**
+ * The cache begins to keep all headers when they need less than the first share of it, and stops at
+ * the second. With one threshold, loading and eviction would alternate.
+ */
+const HEADER_SHARE = { keepBelow: 0.7, evictFrom: 0.75 };
 
 const ABSENT: Item = { header: undefined, isIndexed: true };
 
@@ -83,6 +87,8 @@ interface PendingChange {
 interface RecordCacheOptions {
   /** False while a key without a known index row may still have a value on disk. */
   isIndexReliable: () => boolean;
+  /** Returns the number of headers in the store. */
+  recordCount: () => number;
 }
 
 export class RecordCache implements CacheStats {
@@ -94,6 +100,7 @@ export class RecordCache implements CacheStats {
   readonly #items: ItemMap;
   readonly #doorkeeper: Doorkeeper;
   readonly #isIndexReliable: () => boolean;
+  readonly #recordCount: () => number;
   readonly #partitions = new Array<"incomplete" | "loading" | "complete">(PARTITION_COUNT);
   /** A token for each row being read. A write removes it, so that a stale result is not cached. */
   readonly #readTokens = {
@@ -103,14 +110,17 @@ export class RecordCache implements CacheStats {
   /** The changes of the running write. */
   #pending = new Map<string, PendingChange>();
   #scan: Scan | undefined;
+  #hadRoomForHeaders = false;
 
-  constructor(maxBytes: number, { isIndexReliable }: RecordCacheOptions) {
+  constructor(maxBytes: number, { isIndexReliable, recordCount }: RecordCacheOptions) {
     const onHeaderLost = (partition: number) => this.#markIncomplete(partition);
+    const sparesHeaders = () => this.hasRoomForHeaders;
     const doorkeeperBytes = Math.ceil(DOORKEEPER_SHARE * maxBytes);
     this.maxBytes = maxBytes;
     this.#doorkeeper = new Doorkeeper(doorkeeperBytes);
-    this.#items = new ItemMap(maxBytes - doorkeeperBytes, { onHeaderLost });
+    this.#items = new ItemMap(maxBytes - doorkeeperBytes, { onHeaderLost, sparesHeaders });
     this.#isIndexReliable = isIndexReliable;
+    this.#recordCount = recordCount;
     this.#partitions.fill("incomplete");
   }
 
@@ -122,11 +132,14 @@ export class RecordCache implements CacheStats {
     return !this.#items.usage.isFull;
   }
 
-  /** Estimates whether the headers of a store would all fit. */
-  hasRoomForHeaders(recordCount: number): boolean {
+  /** Estimates whether the headers of the store all fit. If so, only values are evicted. */
+  get hasRoomForHeaders(): boolean {
     const { capacityBytes, headerBytes, headerCount } = this.#items.usage;
     const averageBytes = (headerBytes + PRIOR_HEADERS.bytes) / (headerCount + PRIOR_HEADERS.count);
-    return recordCount * averageBytes < LOADABLE_SHARE * capacityBytes;
+    const neededBytes = Math.max(this.#recordCount() * averageBytes, headerBytes);
+    const share = this.#hadRoomForHeaders ? HEADER_SHARE.evictFrom : HEADER_SHARE.keepBelow;
+    this.#hadRoomForHeaders = neededBytes < share * capacityBytes;
+    return this.#hadRoomForHeaders;
   }
 
   isComplete(partition: number): boolean {
@@ -220,10 +233,10 @@ export class RecordCache implements CacheStats {
   /**
    * Call this before reading any row of a scan. Scans run one at a time.
    *
-   * @param partition the partition whose index it reads, if it does
+   * @param partitions those whose index it reads
    */
-  beginScan(partition?: number): Scan {
-    if (partition !== undefined) {
+  beginScan(partitions: readonly number[] = []): Scan {
+    for (const partition of partitions) {
       this.#partitions[partition] = "loading";
     }
     this.#scan = { changedKeys: new Set(this.#pending.keys()), damagedKeys: [] };
@@ -233,7 +246,7 @@ export class RecordCache implements CacheStats {
   /** Adds a page of a partition's index. Returns false if the partition cannot become complete. */
   addScannedHeaders(scan: Scan, partition: number, headers: readonly EntryHeader[]): boolean {
     for (const header of headers) {
-      if (this.#partitions[partition] !== "loading" || this.#items.usage.isFullOfHeaders) {
+      if (this.#partitions[partition] !== "loading" || !this.hasRoomForHeaders) {
         return false;
       }
       if (!scan.changedKeys.has(header.key) && !this.#addHeader(header.key, header)) {
@@ -254,17 +267,14 @@ export class RecordCache implements CacheStats {
     }
   }
 
-  /** @param loadedPartition the partition whose whole index the scan has added, if it has */
-  endScan(loadedPartition?: number): void {
-    if (loadedPartition !== undefined && this.#partitions[loadedPartition] === "loading") {
-      this.#partitions[loadedPartition] = "complete";
+  /** @param loadedPartitions those for which the scan is proven to have met every header */
+  endScan(loadedPartitions: readonly number[] = []): void {
+    for (const partition of loadedPartitions) {
+      if (this.#partitions[partition] === "loading") {
+        this.#partitions[partition] = "complete";
+      }
     }
     this.#scan = undefined;
-  }
-
-  /** Takes the place of a scan for a partition that is known to have no record. */
-  completeEmptyPartition(partition: number): void {
-    this.#partitions[partition] = "complete";
   }
 
   /** Makes the next read of a key go to the disk. */
@@ -330,8 +340,8 @@ export class RecordCache implements CacheStats {
 
   /** An internal key is always admitted, because Paxos reads a register right after writing it. */
   #admitsHeader(key: string): boolean {
-    const { isFullOfHeaders } = this.#items.usage;
-    return !isFullOfHeaders || isInternalKey(key) || this.#items.find(key) !== undefined;
+    const hasRoom = this.hasRoomForValues || this.hasRoomForHeaders;
+    return hasRoom || isInternalKey(key) || this.#items.find(key) !== undefined;
   }
 
   #admitsRead(key: string): boolean {

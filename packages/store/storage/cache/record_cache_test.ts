@@ -17,10 +17,15 @@ function failAllocation(): never {
 describe("RecordCache", () => {
   let cache: RecordCache;
   let isIndexReliable: boolean;
+  let storedKeys: Set<string>;
 
   beforeEach(() => {
     isIndexReliable = true;
-    cache = new RecordCache(MIB, { isIndexReliable: () => isIndexReliable });
+    storedKeys = new Set();
+    cache = new RecordCache(MIB, {
+      isIndexReliable: () => isIndexReliable,
+      recordCount: () => storedKeys.size,
+    });
   });
 
   afterEach(() => mock.reset());
@@ -31,13 +36,14 @@ describe("RecordCache", () => {
   function write(key: string, after?: Entry): void {
     beginWrite(key, after);
     cache.endWrite("succeeded");
+    storedKeys.add(key);
   }
 
   function load(entries: Entry[], whileScanning = () => {}): void {
-    const scan = cache.beginScan(PARTITION);
+    const scan = cache.beginScan([PARTITION]);
     whileScanning();
     cache.addScannedHeaders(scan, PARTITION, entries.map(headerOf));
-    cache.endScan(PARTITION);
+    cache.endScan([PARTITION]);
   }
 
   /** Reads as the record reader does, from a disk that has this entry. */
@@ -117,7 +123,7 @@ describe("RecordCache", () => {
 
   it("reports a scanned index row that does not list a cached value", () => {
     read(NEW);
-    const scan = cache.beginScan(PARTITION);
+    const scan = cache.beginScan([PARTITION]);
 
     cache.addScannedHeaders(scan, PARTITION, [headerOf(tombstoneOf(OLD))]);
 
@@ -282,6 +288,23 @@ describe("RecordCache", () => {
 
       expect(cachedCount(popular)).to.equal(popular.length);
     });
+
+    for (const readsHeaders of [false, true]) {
+      it(`serves popular values after more ${readsHeaders ? "checked " : ""}deletes than fit`, () => {
+        const thirdOfCache = entriesOf("popular/", 330);
+        [...thirdOfCache, ...thirdOfCache].forEach(read);
+
+        for (const [index, entry] of entriesOf("deleted/", 30_000, 0).entries()) {
+          if (readsHeaders) {
+            cache.trackRead(entry.key, "header")({ record: headerOf(entry) });
+          }
+          write(entry.key, tombstoneOf(entry));
+          read(thirdOfCache[index % thirdOfCache.length] as Entry);
+        }
+
+        expect(cachedCount(thirdOfCache)).to.be.above(0.95 * thirdOfCache.length);
+      });
+    }
 
     it("admits the values that have become popular since", () => {
       entriesOf("other/", 4_000).forEach((entry) => write(entry.key, entry));
