@@ -86,6 +86,7 @@ export function describeMemberState({ state, stalled, keyMismatch }: Member): st
  * - `dns-failing`: the node has no address for a member, because no name server answers.
  * - `link-failing`: a member responds, but writes or sessions keep failing.
  * - `peer-slow`: a member keeps taking over three times as long to respond as the others.
+ * - `slow-disk`: the node's commits take so long that it could not stand in for another member.
  * - `overloaded`: requests have kept arriving faster than the node can serve them.
  * - `peer-unknown`: the node is waiting for a member that it has not discovered yet.
  * - `sync-failed`: the last attempt to synchronize with a peer failed.
@@ -123,6 +124,7 @@ export const ISSUE_CODES = [
   "replacement-blocked",
   "clock-skew",
   "shared-host",
+  "slow-disk",
   "sync-failed",
   "too-few-members",
   "transfer-stalled",
@@ -149,7 +151,7 @@ export interface Readiness {
 }
 
 /**
- * The health of a cluster. Only replicas that are reachable and in sync count:
+ * The health of a cluster. Only reachable, in-sync replicas with a working disk count:
  *
  * - `healthy`: every partition has all its replicas.
  * - `degraded`: some partitions have too few replicas.
@@ -173,6 +175,7 @@ export interface Ring {
   /**
    * How many more members can fail, in the worst case, before some partition has no quorum. It is
    * also 0 if one has none already. A healthy cluster with fewer than three replicas reports 0.
+   * A member with a slow disk does not count.
    */
   failureTolerance: number;
   /** The replication factor. */

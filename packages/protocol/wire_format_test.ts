@@ -378,10 +378,11 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
           isWritable: true,
           unreachableIds: ["b"],
           hintedIds: ["c"],
+          isDiskSlow: true,
         },
       ],
     },
-    hex: "10051a02018022110a016110021a02018020012a0162320163",
+    hex: "10051a02018022130a016110021a02018020012a01623201633801",
   },
   {
     name: "PlacementSnapshot",

@@ -86,6 +86,13 @@ export async function localIssues({ map, placement, rpc }: NodeContext): Promise
     issues.push({ code: "sync-failed", message });
   }
 
+  if (map.writer.isSlow) {
+    const message =
+      "The disk takes over a second for most commits, so this member cannot stand in for " +
+      "another. Check the disk's latency and its I/O limit";
+    issues.push({ code: "slow-disk", message });
+  }
+
   if (map.writer.isStalled) {
     issues.push({ code: "disk-stalled", message: "The disk is not responding" });
   } else if (await map.disk.isFull()) {

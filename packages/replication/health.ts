@@ -29,9 +29,11 @@ export function memoizeHealth(
   let latest: { inputs: unknown[]; health: ClusterHealth } | undefined;
 
   return (reachable) => {
-    const members = [...reachable].map(([id, { inSync, isWritable, unreachableIds }]) => {
-      return [id, inSync.toBytes(), isWritable, unreachableIds];
-    });
+    const members = [...reachable].map(
+      ([id, { inSync, isWritable, isDiskSlow, unreachableIds }]) => {
+        return [id, inSync.toBytes(), isWritable, isDiskSlow, unreachableIds];
+      },
+    );
     const inputs = [placement.routingTable.digest, placement.preferenceList(0).length, members];
     if (latest === undefined || !isDeepStrictEqual(inputs, latest.inputs)) {
       latest = { inputs, health: assessHealth(placement, reachable) };
@@ -52,11 +54,11 @@ export function assessHealth(
 
   for (const partition of ALL_PARTITIONS) {
     const replicas = membersById.filter(([, { inSync }]) => inSync.has(partition));
-    // Do not count a replica that cannot write, or that another replica cannot reach. It still
-    // reports itself as in sync, but is missing new writes.
+    // Do not count a replica that cannot write in time, or that another replica cannot reach. It
+    // still reports itself as in sync, but is missing new writes.
     const cutOffIds = replicas.flatMap(([, { unreachableIds }]) => unreachableIds);
     const writable = replicas.filter(
-      ([id, { isWritable }]) => isWritable && !cutOffIds.includes(id),
+      ([id, { isWritable, isDiskSlow }]) => isWritable && !isDiskSlow && !cutOffIds.includes(id),
     );
     if (writable.length < placement.preferenceList(partition).length) {
       underReplicatedPartitions++;
@@ -76,17 +78,22 @@ export function assessHealth(
   const spares = ALL_PARTITIONS.map((partition) => spareReplicas(placement, partition, reachable));
   const partitionsWithoutQuorum = spares.filter((count) => count < 0).length;
 
+  // A member with a slow disk still completes a quorum, but cannot carry the load of a failed one.
+  // Leave it out of the failure tolerance only, so that it makes no other member unready.
+  const dependable = membersById.filter(([, { isDiskSlow }]) => !isDiskSlow);
+  const fewestSparesWithout = (ids: readonly string[]) => {
+    const view = new Map(dependable.filter(([id]) => !ids.includes(id)));
+    return Math.min(
+      ...ALL_PARTITIONS.map((partition) => spareReplicas(placement, partition, view)),
+    );
+  };
+
   // Also count the spare replicas as seen by each member that cannot reach some of the others. Any
   // member may coordinate a request, so the worst view determines the failure tolerance.
   const sparesOfOthers = members
     .filter(({ unreachableIds }) => unreachableIds.some((id) => reachable.has(id)))
-    .map(({ unreachableIds }) => {
-      const view = new Map([...reachable].filter(([id]) => !unreachableIds.includes(id)));
-      return Math.min(
-        ...ALL_PARTITIONS.map((partition) => spareReplicas(placement, partition, view)),
-      );
-    });
-  const fewestSpares = Math.min(...spares, ...sparesOfOthers);
+    .map(({ unreachableIds }) => fewestSparesWithout(unreachableIds));
+  const fewestSpares = Math.min(fewestSparesWithout([]), ...sparesOfOthers);
 
   return {
     health,

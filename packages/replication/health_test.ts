@@ -197,6 +197,15 @@ describe("failureTolerance", () => {
     }
   });
 
+  it("does not count a member with a slow disk, which still completes quorums", async () => {
+    await using cluster = await StaticCluster.create(3);
+    const healthWithSlowDisk = () => healthSeenBy(cluster.node(0), ["slow-disk"]);
+
+    expect(await healthWithSlowDisk()).to.include({ health: "degraded", failureTolerance: 0 });
+    cluster.stop(cluster.node(1));
+    expect(await healthWithSlowDisk()).to.include({ partitionsWithoutQuorum: 0 });
+  });
+
   it("counts what each member can reach", async () => {
     for (const [members, replicas, expected] of [
       [3, 3, 0],
@@ -206,7 +215,10 @@ describe("failureTolerance", () => {
       await using cluster = await StaticCluster.create(members, replicas);
       const reports = cluster.nodes.map(({ id, placement }) => {
         const unreachableIds = id === "node1" ? ["node2"] : [];
-        return [id, { inSync: placement.states.inSync, isWritable: true, unreachableIds }] as const;
+        return [
+          id,
+          { inSync: placement.states.inSync, isWritable: true, isDiskSlow: false, unreachableIds },
+        ] as const;
       });
 
       const health = assessHealth(cluster.node(0).placement, new Map(reports));
@@ -222,7 +234,15 @@ describe("failureTolerance", () => {
       savePlacement: async () => {},
     });
     const reachable = new Map([
-      ["alone", { inSync: placement.states.inSync, isWritable: true, unreachableIds: [] }],
+      [
+        "alone",
+        {
+          inSync: placement.states.inSync,
+          isWritable: true,
+          isDiskSlow: false,
+          unreachableIds: [],
+        },
+      ],
     ]);
 
     expect(assessHealth(placement, reachable)).to.include({
@@ -258,12 +278,13 @@ describe("memoizeHealth", () => {
     const assess = memoizeHealth(placement);
     const reports = (change = {}) => {
       const inSync = PartitionSet.of(ALL_PARTITIONS);
-      const report = { inSync, isWritable: true, unreachableIds: [], ...change };
+      const report = { inSync, isWritable: true, isDiskSlow: false, unreachableIds: [], ...change };
       return new Map(cluster.nodes.map(({ id }) => [id, report]));
     };
     const changes = [
       { inSync: PartitionSet.of([7]) },
       { isWritable: false },
+      { isDiskSlow: true },
       { unreachableIds: [placement.self.id] },
     ];
 

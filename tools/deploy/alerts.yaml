@@ -178,6 +178,17 @@ groups:
             their source with `dnd top`, and then send less, or add CPU or nodes.
           runbook_url: http://dnd:6080/docs/monitoring.md#dndoverloaded
 
+      - alert: DndSlowDisk
+        expr: dnd_slow_disk{job="dnd"} == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is too slow"
+          description: >-
+            Most commits take over a second, so this member cannot stand in for another. Stop no
+            other member, and check the latency of the disk.
+          runbook_url: http://dnd:6080/docs/monitoring.md#dndslowdisk
+
       - alert: DndSlowCommits
         expr: |
           histogram_quantile(0.99,

@@ -177,6 +177,8 @@ tests:
   - name: A failing disk
     interval: 1m
     input_series:
+      - series: dnd_slow_disk{job="dnd", instance="a"}
+        values: 0x39 1x5
       - series: dnd_store_commit_duration_seconds_bucket{job="dnd", instance="a", le="0.5"}
         values: 0+90x45
       - series: dnd_store_commit_duration_seconds_bucket{job="dnd", instance="a", le="2.5"}
@@ -193,6 +195,7 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 45m
         exp_samples:
+          - { labels: '{alertname="DndSlowDisk"}', value: 1 }
           - { labels: '{alertname="DndSlowCommits"}', value: 1 }
           - { labels: '{alertname="DndOverloaded"}', value: 1 }
           - { labels: '{alertname="DndDataCorruption"}', value: 1 }

@@ -54,7 +54,9 @@ export function describeRequests(ring: Ring): string {
   };
 
   if (partitionsWithoutQuorum === 0 && unavailablePartitions === 0) {
-    return "Plain and quorum requests work.";
+    return reportersOf(ring, "slow-disk").length > 0
+      ? "Writes that need a member with a slow disk take seconds, and can time out."
+      : "Plain and quorum requests work.";
   }
 
   const hasDiskFault = reportersOf(ring, "disk-full", "disk-stalled").length > 0;

@@ -73,6 +73,7 @@ export function summarize(state: ClusterState): Summary {
     checkFullDisks(state) ??
     checkJoin(state) ??
     checkStalledMembers(state) ??
+    checkSlowDisks(state) ??
     checkOverload(state) ??
     checkFailingLinks(state) ??
     checkUnreachablePeers(state) ??
@@ -277,6 +278,21 @@ function checkStalledMembers({ cluster }: ClusterState): Condition | undefined {
     headline: `${stalledMember.name} is stalled`,
     effect: "Its main thread is blocked by other work or by disk I/O.",
     remedy: "Send requests to other nodes, and check that machine.",
+  };
+}
+
+/** Comes before overload, because requests pile up behind a slow disk. */
+function checkSlowDisks({ ring }: ClusterState): Condition | undefined {
+  const slowMembers = reportersOf(ring, "slow-disk");
+  if (slowMembers.length === 0) {
+    return undefined;
+  }
+
+  return {
+    severity: "warning",
+    headline: `the disk is slow on ${formatNames(slowMembers)}`,
+    effect: "A member with a slow disk cannot stand in for one that fails.",
+    remedy: "Stop no other member. Check the disk's latency and its I/O limit, or replace it.",
   };
 }
 

@@ -390,6 +390,15 @@ describe("summarize()", () => {
     expect(summary.title).to.match(/disk.*\bb\b/);
   });
 
+  it("names a member with a slow disk, and does not claim that all requests work", () => {
+    const ringMembers = { b: { issues: [{ code: "slow-disk", message: "Any wording" } as const] } };
+
+    const { title, facts } = summarize(clusterState({ ring: DEGRADED, ringMembers }));
+
+    expect(title).to.match(/degraded: the disk is slow on b/);
+    expect(facts.Requests).to.match(/can time out/);
+  });
+
   it("treats rebalancing that makes progress as normal", () => {
     const state = clusterState({
       ring: { pendingPartitions: 2 },

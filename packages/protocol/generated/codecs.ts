@@ -13510,6 +13510,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             MemberReport.prototype.isWritable = false;
             MemberReport.prototype.unreachableIds = $util.emptyArray;
             MemberReport.prototype.hintedIds = $util.emptyArray;
+            MemberReport.prototype.isDiskSlow = false;
 
             MemberReport.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -13532,6 +13533,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (message.hintedIds != null && message.hintedIds.length)
                     for (let i = 0; i < message.hintedIds.length; ++i)
                         writer.uint32(50).string(message.hintedIds[i]);
+                if (message.isDiskSlow != null && $Object.hasOwnProperty.call(message, "isDiskSlow") && message.isDiskSlow !== false)
+                    writer.uint32(56).bool(message.isDiskSlow);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -13617,6 +13620,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.hintedIds.push(reader.stringVerify());
                             continue;
                         }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.isDiskSlow = value;
+                            else
+                                delete message.isDiskSlow;
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -13680,6 +13692,9 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let i = 0; i < object.hintedIds.length; ++i)
                         message.hintedIds[i] = $String(object.hintedIds[i]);
                 }
+                if (object.isDiskSlow != null)
+                    if (object.isDiskSlow)
+                        message.isDiskSlow = $Boolean(object.isDiskSlow);
                 return message;
             };
 
@@ -13710,6 +13725,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             object.inSyncPartitions = $util.newBuffer(object.inSyncPartitions);
                     }
                     object.isWritable = false;
+                    object.isDiskSlow = false;
                 }
                 if (message.memberId != null && $Object.hasOwnProperty.call(message, "memberId"))
                     object.memberId = message.memberId;
@@ -13734,6 +13750,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let j = 0; j < message.hintedIds.length; ++j)
                         object.hintedIds[j] = message.hintedIds[j];
                 }
+                if (message.isDiskSlow != null && $Object.hasOwnProperty.call(message, "isDiskSlow"))
+                    object.isDiskSlow = message.isDiskSlow;
                 return object;
             };
 

@@ -73,7 +73,7 @@ export const FIELD_TYPES: Record<string, Record<string, string>> = {
   EchoResponse: { padding: "bytes" },
   HeartbeatRequest: { reportsDigest: "uint64", partitions: "bytes" },
   HeartbeatResponse: { status: "ReplicaStatus", timeMs: "uint64", digest: "bytes", reports: "MemberReport[]" },
-  MemberReport: { memberId: "string", ageMs: "uint64", inSyncPartitions: "bytes", isWritable: "bool", unreachableIds: "string[]", hintedIds: "string[]" },
+  MemberReport: { memberId: "string", ageMs: "uint64", inSyncPartitions: "bytes", isWritable: "bool", unreachableIds: "string[]", hintedIds: "string[]", isDiskSlow: "bool" },
   Issue: { code: "string", message: "string", member: "string" },
   JoinRequest: {  },
   JoinResponse: { clusterId: "string", table: "RoutingTable" },

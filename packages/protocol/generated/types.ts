@@ -4338,6 +4338,9 @@ export declare namespace dnd {
 
             /** The members for which it has hints, in ascending order. At most 32. */
             hintedIds: string[];
+
+            /** True if the member's commits take so long that it could not stand in for another member. */
+            isDiskSlow: boolean;
         }
 
         namespace MemberReport {
@@ -4362,6 +4365,9 @@ export declare namespace dnd {
 
                 /** The members for which it has hints, in ascending order. At most 32. */
                 hintedIds?: string[];
+
+                /** True if the member's commits take so long that it could not stand in for another member. */
+                isDiskSlow?: boolean;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -99,7 +99,12 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
       if (report !== undefined) {
         reachable.set(id, { ...report, inSync: PartitionSet.fromBytes(report.inSyncPartitions) });
       } else if (includesNewPeers && this.#contacts.get(id)?.isNew === true) {
-        reachable.set(id, { inSync: PartitionSet.of([]), isWritable: true, unreachableIds: [] });
+        reachable.set(id, {
+          inSync: PartitionSet.of([]),
+          isWritable: true,
+          isDiskSlow: false,
+          unreachableIds: [],
+        });
       }
     }
     return reachable;
@@ -226,6 +231,7 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
     this.#reports.setOwn({
       inSyncPartitions: placement.states.inSync.toBytes(),
       isWritable: !this.#isDiskFull && !map.writer.isStalled,
+      isDiskSlow: map.writer.isSlow,
       unreachableIds: placement.peers
         .filter((peer) => this.#isUnreachable(peer) || this.links.failureOf(peer) !== undefined)
         .map(({ id }) => id),

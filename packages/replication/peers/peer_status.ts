@@ -20,6 +20,8 @@ export interface MemberReplicas {
   inSync: PartitionSet;
   /** False if the member's disk is full or stalled, so that it cannot acknowledge writes. */
   isWritable: boolean;
+  /** True if the member acknowledges writes, but too slowly to stand in for another member. */
+  isDiskSlow: boolean;
   /** The peers that the member cannot reach, or to which it cannot replicate. */
   unreachableIds: readonly string[];
 }
@@ -86,6 +88,7 @@ export function toMemberReplicas({ inSyncPartitions, issues }: StatusResponse): 
   return {
     inSync: PartitionSet.fromBytes(inSyncPartitions),
     isWritable: !issues.some(({ code }) => code === "disk-full" || code === "disk-stalled"),
+    isDiskSlow: issues.some(({ code }) => code === "slow-disk"),
     unreachableIds: unreachableMembers(issues as Issue[]),
   };
 }

@@ -134,5 +134,7 @@ function isWithinLimits({ unreachableIds, hintedIds }: MemberReport, ageMs: numb
 function toLine(report: MemberReport): string {
   const { memberId, inSyncPartitions, isWritable, unreachableIds, hintedIds } = report;
   const bitmap = Buffer.from(inSyncPartitions).toString("hex");
-  return [memberId, bitmap, isWritable, unreachableIds.join(), hintedIds.join()].join(" ");
+  const line = [memberId, bitmap, isWritable, unreachableIds.join(), hintedIds.join()].join(" ");
+  // Mention the disk only if it is slow, so that the digest matches that of releases without it.
+  return report.isDiskSlow ? `${line} slow` : line;
 }

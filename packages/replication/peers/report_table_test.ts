@@ -11,6 +11,7 @@ function reportOf(memberId: string, fields: Partial<Report> = {}): Report {
     ageMs: 0,
     inSyncPartitions: PartitionSet.of([7]).toBytes(),
     isWritable: true,
+    isDiskSlow: false,
     unreachableIds: [],
     hintedIds: [],
     ...fields,

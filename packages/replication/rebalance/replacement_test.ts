@@ -13,6 +13,7 @@ describe("ReplacementMonitor", () => {
     const report = {
       inSync: PartitionSet.of(ALL_PARTITIONS),
       isWritable: true,
+      isDiskSlow: false,
       unreachableIds: [],
     };
     const heartbeats = {

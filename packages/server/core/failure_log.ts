@@ -21,6 +21,7 @@ const TASKS = [
   "publish-disk-space",
   "record-events",
   "record-presence",
+  "probe-disk",
   "check-file-descriptors",
 ] as const;
 

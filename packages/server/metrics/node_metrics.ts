@@ -121,6 +121,11 @@ function registerStoreMetrics(registry: Registry, core: Core): void {
     },
   });
   registerGauge(registry, {
+    name: "dnd_slow_disk",
+    help: "1 while this node's commits take so long that it could not stand in for another member, else 0",
+    read: () => Number(map.writer.isSlow),
+  });
+  registerGauge(registry, {
     name: "dnd_store_disk_used_bytes",
     help: "Size of the store's files in bytes",
     read: createSampler(() => map.disk.diskUsage()),

@@ -70,7 +70,7 @@ export class GarbageCollector {
     this.#options = options;
   }
 
-  /** Must be called after every commit, which may have added a key that is due at once. */
+  /** Must be called after every commit that changes a key, which may be due at once. */
   recordCommit(): void {
     this.#hasCommitted = true;
   }

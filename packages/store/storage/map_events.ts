@@ -8,7 +8,7 @@ export type BackgroundTask =
 export interface CommitEvent {
   /** The time from the start of the commit until it was durable, without the wait in the queue. */
   durationMs: number;
-  /** The number of keys that the commit changed. 0 if it only saved `repairedAt`. */
+  /** The number of keys that the commit changed. 0 for a probe, or if it saved `repairedAt`. */
   mutationCount: number;
 }
 

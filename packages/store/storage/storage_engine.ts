@@ -159,7 +159,9 @@ export class StorageEngine {
           entries.map((entry) => ({ ...entry })),
         ),
       onCommit: (commit) => {
-        this.#garbageCollector.recordCommit();
+        if (commit.mutationCount > 0) {
+          this.#garbageCollector.recordCommit();
+        }
         events.emit("commit", commit);
       },
       onCorruption: (key) => {

@@ -1,4 +1,11 @@
-import { type ClusterInfo, DndError, type Readiness, type Ring, type RingMember } from "@dnd/api";
+import {
+  type ClusterInfo,
+  DndError,
+  type IssueCode,
+  type Readiness,
+  type Ring,
+  type RingMember,
+} from "@dnd/api";
 import type { Client } from "@dnd/client";
 import { describeTask, summarize } from "@dnd/dashboard";
 import type { Command } from "commander";
@@ -59,18 +66,24 @@ async function checkReady(url: string, flags: ClientFlags): Promise<void> {
 async function checkCluster(client: Client): Promise<void> {
   const ring = await client.ring();
   if (ring.health !== "healthy" || ring.failureTolerance < 1) {
-    const message =
+    const message = [
       `It is not safe to stop a member: the cluster is ${describeHealth(ring)}, ` +
-      `and its failure tolerance is ${describeTolerance(ring)}`;
+        `and its failure tolerance is ${describeTolerance(ring)}`,
+      ...describeIssuesWithCode(ring, "slow-disk"),
+    ].join(". ");
     throw new CommandError({ code: "check-failed", message }, ExitCode.failure);
   }
 
   // A shared host must not fail the check, because the remedy is to restart members one at a time.
-  const reporters = ring.members.map(({ name, issues }) => ({
+  describeIssuesWithCode(ring, "shared-host").forEach((warning) => printWarning({ warning }));
+}
+
+function describeIssuesWithCode({ members }: Ring, wanted: IssueCode): string[] {
+  const reporters = members.map(({ name, issues }) => ({
     name,
-    issues: issues.filter(({ code }) => code === "shared-host"),
+    issues: issues.filter(({ code }) => code === wanted),
   }));
-  describeIssues(reporters).forEach((warning) => printWarning({ warning }));
+  return describeIssues(reporters);
 }
 
 async function showStatus(client: Client, flags: ClientFlags): Promise<void> {

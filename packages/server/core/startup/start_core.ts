@@ -27,6 +27,7 @@ import { type GossipComponents, startGossip } from "./start_gossip.ts";
 import { type ReplicationComponents, startReplication } from "./start_replication.ts";
 import type { StartupContext } from "./startup_context.ts";
 
+const DISK_PROBE_INTERVAL_MS = 1_000;
 const FILE_DESCRIPTOR_CHECK_INTERVAL_MS = 5_000;
 
 /**
@@ -72,6 +73,12 @@ export async function startCore(
     const core = createCore(context, { ...replicationComponents, ...gossipComponents });
     logReadiness(core, lifecycle);
     recordReplicationEvents(core, lifecycle);
+    if (!core.settings.ephemeral) {
+      lifecycle.repeat(() => core.map.writer.probe(), {
+        name: "probe-disk",
+        intervalMs: DISK_PROBE_INTERVAL_MS,
+      });
+    }
     lifecycle.repeat(() => checkFileDescriptors(failures), {
       name: "check-file-descriptors",
       intervalMs: FILE_DESCRIPTOR_CHECK_INTERVAL_MS,

@@ -1,0 +1,76 @@
+// Notices a disk that still completes its writes, but too slowly to be relied on. An atomic update
+// needs several commits in a row, so at a second each, a busy replica misses its deadlines.
+//
+// The verdict rests on the last few writes, so that one slow flush is not enough. A busy node must
+// not be mistaken for a slow disk either: large writes get more time, and time in which the event
+// loop was blocked does not count.
+//
+// An idle store has no writes to judge, so it needs *probes*: commits that change no key.
+import { clearInterval, performance, setInterval } from "@dnd/async";
+
+const SLOW_WRITE_MS = 1_000;
+
+/** A write that takes longer only because of its size, at 10 MB/s, says nothing about the disk. */
+const BYTES_PER_MS = 10_000;
+
+/** The disk is slow while most of this many recent writes were. */
+const WINDOW_SIZE = 5;
+
+/** A write is timed in ticks. A tick that comes late counts for at most two. */
+const TICK_MS = 100;
+
+/** How long after the last write a probe is due. */
+const PROBE_DELAY_MS = {
+  healthy: 15_000,
+  /** The next few writes may change the verdict. */
+  undecided: 500,
+  /** A probe of a slow disk delays the writes that arrive meanwhile. */
+  slow: 5_000,
+};
+
+export class SlowDiskDetector {
+  /** Whether each recent write was slow, oldest first. */
+  readonly #window = new Array<boolean>(WINDOW_SIZE).fill(false);
+  #lastWriteAt = performance.now();
+
+  get isSlow(): boolean {
+    return this.#window.filter(Boolean).length > WINDOW_SIZE / 2;
+  }
+
+  get isProbeDue(): boolean {
+    return performance.now() - this.#lastWriteAt >= this.#probeDelayMs;
+  }
+
+  get #probeDelayMs(): number {
+    if (!this.#window.includes(true)) {
+      return PROBE_DELAY_MS.healthy;
+    }
+    const isConfirmed = this.isSlow && this.#window.at(-1) === true;
+    return isConfirmed ? PROBE_DELAY_MS.slow : PROBE_DELAY_MS.undecided;
+  }
+
+  /** Starts to time a write. Returns a function to call when the write has ended. */
+  startWrite(bytes: number): () => void {
+    let waitedMs = 0;
+    let tickedAt = performance.now();
+    const tick = () => {
+      const now = performance.now();
+      waitedMs += Math.min(now - tickedAt, 2 * TICK_MS);
+      tickedAt = now;
+    };
+    const timer = setInterval(tick, TICK_MS).unref();
+
+    return () => {
+      clearInterval(timer);
+      tick();
+      this.#lastWriteAt = tickedAt;
+
+      const isSlow = waitedMs >= SLOW_WRITE_MS;
+      const isExplainedBySize = isSlow && waitedMs < SLOW_WRITE_MS + bytes / BYTES_PER_MS;
+      if (!isExplainedBySize) {
+        this.#window.shift();
+        this.#window.push(isSlow);
+      }
+    };
+  }
+}
