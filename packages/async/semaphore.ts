@@ -47,6 +47,11 @@ export class Semaphore {
     return this.#firstWaiter === undefined && this.#hasRoomFor(1);
   }
 
+  /** The total weight of the running tasks. */
+  get usedWeight(): number {
+    return this.#used;
+  }
+
   get waitingCount(): number {
     return this.#waitingCount;
   }
@@ -114,6 +119,11 @@ export class Semaphore {
     });
   }
 
+  /** Takes a part of the capacity at once, even if that exceeds it. The caller must release it. */
+  overdraw(weight: number): void {
+    this.#used += weight;
+  }
+
   release(weight = 1): void {
     this.#used -= weight;
     this.#startWaiters();
@@ -128,7 +138,7 @@ export class Semaphore {
     try {
       return await wait;
     } finally {
-      this.#used += weight;
+      this.overdraw(weight);
     }
   }
 

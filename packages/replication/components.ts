@@ -38,7 +38,6 @@ export interface NodeComponents extends NodeContext {
   readonly changeFeed: ChangeFeed;
   readonly snapshots: SnapshotSource;
   readonly updates: UpdateQueue;
-  readonly reports: ReportTable;
   readonly hintDelivery: HintDelivery;
   readonly heartbeats: Heartbeats;
 }
@@ -63,23 +62,24 @@ export function createComponents(
   const publish = (entries: readonly Entry[]) => changeFeed.publish(entries);
   const forward = (entry: Entry) => rpc.replicateAsync(entry);
   const replica = { map, pacer, tasks, placement, publish, forward };
+  const reports = new ReportTable(placement.self.id);
   const context = {
     ...replica,
     localReplica: new LocalReplica(replica),
     inbound: new InboundValues(map),
     limits: new ConcurrencyLimits(),
     rpc,
+    reports,
     hints,
     events,
     quarantine,
   };
 
   const updates = new UpdateQueue(context);
-  const reports = new ReportTable(placement.self.id);
   const hintDelivery = new HintDelivery(context, reports);
   const heartbeats = new Heartbeats(context, reports, hintDelivery);
   const snapshots = new SnapshotSource(context);
-  return { ...context, changeFeed, snapshots, updates, reports, hintDelivery, heartbeats };
+  return { ...context, changeFeed, snapshots, updates, hintDelivery, heartbeats };
 }
 
 /** Adds the components that work in the background, and starts them. */

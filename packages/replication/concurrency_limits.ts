@@ -1,22 +1,22 @@
 // Decides when an operation on a key starts, so that the running ones fit into memory.
 //
-// Each operation takes a share of one *bulkhead*: a budget of bytes with its own queue. Operations
-// are separated by what can make them slow, so that a hung replica or a large value holds up only
-// those that need it:
+// Each operation takes a share of one bulkhead (bulkhead.ts). Operations are separated by what can
+// make them slow, so that a hung disk, a hung replica or a large value holds up only those that
+// need it:
 //
-//     reads and unconditional writes    by the replicas that they wait for, and by size
-//     rounds of atomic updates          by size, because every round waits for a majority
+//     reads                       by the replicas that they wait for
+//     unconditional writes        by the replicas that they wait for, and by size
+//     rounds of atomic updates    by size, because every round waits for a majority
 //
 // A round takes one share for all its updates. Those that wait for their key hold none, so a hot
 // key delays no other key.
 //
-// Nothing is refused here. A front end whose clients can retry asks `isOverloaded` first.
-import { type ConsistencyLevel, DndError, type OperationKind } from "@dnd/api";
-import { Semaphore } from "@dnd/async";
+// Only the caller refuses an operation. A front end whose clients can retry asks `isOverloaded`
+// first. It cannot foresee every queue, such as that of a small patch of a large document, so
+// `checkStart` gives it another chance before an operation joins one that is overloaded.
+import type { ConsistencyLevel, OperationKind } from "@dnd/api";
+import { Bulkhead, BULKHEAD_BYTES, type Claim, type Share } from "./bulkhead.ts";
 import { MEDIUM_VALUE_BYTES, SMALL_VALUE_BYTES } from "./size_classes.ts";
-
-const KIB = 1024;
-const BULKHEAD_BYTES = 8 * KIB * KIB;
 
 /**
  * The share of a small request, and of a read, whose size is unknown until it has loaded its value.
@@ -35,14 +35,6 @@ const MAX_BATCH_BYTES = BULKHEAD_BYTES / 8;
 
 /** This many rounds may run without a share, so that a light load need not look up any size. */
 const MAX_UNMEASURED_ROUNDS = 4;
-
-/** A bulkhead is overloaded only once more than this is waiting for it. */
-const BURST_BYTES = 8 * BULKHEAD_BYTES;
-
-/** Shared, because a long queue times out at once, and a stack trace for each would be slow. */
-const TIMED_OUT = new DndError("timeout", "Timed out waiting for other operations to end", {
-  outcome: "not-applied",
-});
 
 /** What is known of an operation before it starts. */
 export interface OperationClass {
@@ -65,26 +57,36 @@ export interface RoundSize {
   measureValue(): Promise<number>;
 }
 
+/**
+ * Throws to drop an operation that has not started. It is called when the operation leaves a queue,
+ * and with `overloaded` before it joins an overloaded one that `isOverloaded` cannot foresee.
+ */
+export type StartCheck = (queue?: "overloaded") => void;
+
 /** An operation's way to give up while it waits. */
 export interface StartOptions {
   signal: AbortSignal;
-  checkStart?: (() => void) | undefined;
+  checkStart?: StartCheck | undefined;
 }
 
-function bulkheadsByLevel(): Record<"one" | "quorum" | "all", Semaphore> {
-  return { one: createBulkhead(), quorum: createBulkhead(), all: createBulkhead() };
+interface RunOptions extends StartOptions, Pick<Claim, "isBlocked"> {
+  /** Whether the cache has the answer. Such a read ends at once, so it never joins a queue. */
+  isCached?: (() => boolean) | undefined;
 }
 
-function createBulkhead(): Semaphore {
-  return new Semaphore(BULKHEAD_BYTES);
+function bulkheadsByLevel(): Record<"one" | "quorum" | "all", Bulkhead> {
+  return { one: new Bulkhead(), quorum: new Bulkhead(), all: new Bulkhead() };
 }
 
 /** The bulkheads of one coordinator. */
 export class ConcurrencyLimits {
-  readonly #small = bulkheadsByLevel();
-  readonly #large = bulkheadsByLevel();
-  readonly #rounds = { small: createBulkhead(), medium: createBulkhead(), large: createBulkhead() };
-  readonly #all = [this.#small, this.#large, this.#rounds].flatMap((each) => Object.values(each));
+  readonly #reads = bulkheadsByLevel();
+  readonly #smallWrites = bulkheadsByLevel();
+  readonly #largeWrites = bulkheadsByLevel();
+  readonly #rounds = { small: new Bulkhead(), medium: new Bulkhead(), large: new Bulkhead() };
+  readonly #all = [this.#reads, this.#smallWrites, this.#largeWrites, this.#rounds].flatMap(
+    (each) => Object.values(each),
+  );
   #unmeasuredRounds = 0;
 
   /** How many operations and rounds are waiting for a share. */
@@ -94,7 +96,7 @@ export class ConcurrencyLimits {
 
   /** Whether an operation would join a queue that is both long and slow. */
   isOverloaded(operation: OperationClass): boolean {
-    return this.#bulkheadOf(operation).isOverloaded(BURST_BYTES);
+    return this.#bulkheadOf(operation).isOverloaded;
   }
 
   /**
@@ -102,23 +104,48 @@ export class ConcurrencyLimits {
    *
    * @throws {DndError} `timeout` if the signal aborts first; the error of `checkStart`
    */
-  run<T>(operation: OperationClass, work: () => Promise<T>, options: StartOptions): Promise<T> {
+  async run<T>(operation: OperationClass, work: () => Promise<T>, options: RunOptions): Promise<T> {
+    const { signal, checkStart, isBlocked, isCached } = options;
+    const bulkhead = this.#bulkheadOf(operation);
     const isCheap = operation.kind === "write" && operation.isBatched === true;
-    const share = Math.max(operation.bytes, isCheap ? MIN_BYTES : REQUEST_BYTES);
-    return runIn(this.#bulkheadOf(operation), share, work, options);
+    const share: Share = {
+      bytes: Math.max(operation.bytes, isCheap ? MIN_BYTES : REQUEST_BYTES),
+      claim: { signal, isBlocked, onOverload: () => checkStart?.("overloaded") },
+    };
+
+    const hasToWait = !bulkhead.tryAcquire(share);
+    if (hasToWait) {
+      if (isCached?.() === true) {
+        return await work();
+      }
+      await bulkhead.acquire(share).catch((error: unknown) => {
+        // Prefer the caller's refusal, which tells its client to retry instead of waiting longer.
+        checkStart?.();
+        throw error;
+      });
+    }
+
+    try {
+      if (hasToWait) {
+        checkStart?.();
+      }
+      return await work();
+    } finally {
+      bulkhead.release(share);
+    }
   }
 
   /** Shrinks the share of a running read while it waits for a replica to send a large value. */
   whileFetching<T>(level: ConsistencyLevel, fetch: Promise<T>): Promise<T> {
-    return this.#small[awaitedReplicas(level)].lend(REQUEST_BYTES - MIN_BYTES, fetch);
+    return this.#reads[awaitedReplicas(level)].lend(REQUEST_BYTES - MIN_BYTES, fetch);
   }
 
   /**
    * Runs a round once it has a share for its input and the current value.
    *
-   * @throws {DndError} `timeout` if the signal aborts first
+   * @throws {DndError} `timeout` if the signal aborts first; the error of `onOverload`
    */
-  async runRound<T>(size: RoundSize, round: () => Promise<T>, signal: AbortSignal): Promise<T> {
+  async runRound<T>(size: RoundSize, round: () => Promise<T>, claim: Claim): Promise<T> {
     if (this.#unmeasuredRounds < MAX_UNMEASURED_ROUNDS) {
       this.#unmeasuredRounds++;
       return round().finally(() => this.#unmeasuredRounds--);
@@ -126,7 +153,8 @@ export class ConcurrencyLimits {
 
     // Look the size up within the share of a small round, which most rounds then simply keep.
     const { small } = this.#rounds;
-    await acquire(small, REQUEST_BYTES, signal);
+    const smallShare = { bytes: REQUEST_BYTES, claim };
+    await small.acquire(smallShare);
     const valueBytes = await size.measureValue();
 
     const largestBytes = Math.max(valueBytes, ...size.inputBytes);
@@ -134,25 +162,37 @@ export class ConcurrencyLimits {
       (sum, bytes) => sum + bytes,
       valueBytes * Math.max(1, size.documentCount),
     );
-    const share =
+    const bytes =
       ROUND_BYTES_PER_VALUE_BYTE * Math.max(largestBytes, Math.min(totalBytes, MAX_BATCH_BYTES));
     const bulkhead = this.#roundsOf(largestBytes);
-    if (bulkhead === small && share <= REQUEST_BYTES) {
-      return round().finally(() => small.release(REQUEST_BYTES));
+    if (bulkhead === small && bytes <= REQUEST_BYTES) {
+      return round().finally(() => small.release(smallShare));
     }
 
-    small.release(REQUEST_BYTES);
-    return runIn(bulkhead, Math.max(share, REQUEST_BYTES), round, { signal });
-  }
-
-  #bulkheadOf({ kind, level = "one", bytes }: OperationClass): Semaphore {
-    if (kind === "update") {
-      return this.#roundsOf(bytes);
+    small.release(smallShare);
+    const isUnforeseen = bulkhead !== this.#roundsOf(Math.max(...size.inputBytes));
+    if (isUnforeseen && bulkhead.isOverloaded) {
+      claim.onOverload?.();
     }
-    return (bytes > MEDIUM_VALUE_BYTES ? this.#large : this.#small)[awaitedReplicas(level)];
+
+    const share = { bytes: Math.max(bytes, REQUEST_BYTES), claim };
+    await bulkhead.acquire(share);
+    return round().finally(() => bulkhead.release(share));
   }
 
-  #roundsOf(bytes: number): Semaphore {
+  #bulkheadOf({ kind, level = "one", bytes }: OperationClass): Bulkhead {
+    const replicas = awaitedReplicas(level);
+    switch (kind) {
+      case "read":
+        return this.#reads[replicas];
+      case "write":
+        return (bytes > MEDIUM_VALUE_BYTES ? this.#largeWrites : this.#smallWrites)[replicas];
+      case "update":
+        return this.#roundsOf(bytes);
+    }
+  }
+
+  #roundsOf(bytes: number): Bulkhead {
     if (bytes <= SMALL_VALUE_BYTES) {
       return this.#rounds.small;
     }
@@ -166,35 +206,4 @@ function awaitedReplicas(level: ConsistencyLevel): "one" | "quorum" | "all" {
     return "one";
   }
   return level === "quorum" ? "quorum" : "all";
-}
-
-async function runIn<T>(
-  bulkhead: Semaphore,
-  share: number,
-  work: () => Promise<T>,
-  { signal, checkStart }: StartOptions,
-): Promise<T> {
-  const hasToWait = !bulkhead.tryAcquire(share);
-  if (hasToWait) {
-    await acquire(bulkhead, share, signal).catch((timeout: unknown) => {
-      // Prefer the caller's refusal, which tells its client to retry instead of waiting longer.
-      checkStart?.();
-      throw timeout;
-    });
-  }
-
-  try {
-    if (hasToWait) {
-      checkStart?.();
-    }
-    return await work();
-  } finally {
-    bulkhead.release(share);
-  }
-}
-
-function acquire(bulkhead: Semaphore, weight: number, signal: AbortSignal): Promise<void> {
-  return bulkhead.acquire({ weight, signal }).catch(() => {
-    throw TIMED_OUT;
-  });
 }

@@ -16,22 +16,32 @@ function round({ valueBytes = 0, inputBytes = [0], documentCount = 0 } = {}): Ro
 
 describe("ConcurrencyLimits", () => {
   let limits: ConcurrencyLimits;
+  let testEnd: AbortController;
+  const isBlocked = () => false;
   const hang = () => new Promise<void>(() => {});
 
-  beforeEach(() => (limits = new ConcurrencyLimits()));
+  beforeEach(() => {
+    limits = new ConcurrencyLimits();
+    testEnd = new AbortController();
+  });
+
+  afterEach(() => testEnd.abort());
 
   /** Submits operations or rounds that never end, and returns how many of them have started. */
   async function countStarted(count: number, demand: OperationClass | RoundSize, work = hang) {
-    const { signal } = new AbortController();
+    const { signal } = testEnd;
     let startedCount = 0;
     const start = () => {
       startedCount++;
       return work();
     };
     for (let index = 0; index < count; index++) {
-      void ("kind" in demand
-        ? limits.run(demand, start, { signal })
-        : limits.runRound(demand, start, signal));
+      const ended =
+        "kind" in demand
+          ? limits.run(demand, start, { signal, isBlocked })
+          : limits.runRound(demand, start, { signal, isBlocked });
+      // Those that are still waiting time out when the test ends.
+      ended.catch(() => undefined);
     }
     await sleep(1);
     return startedCount;
@@ -41,6 +51,35 @@ describe("ConcurrencyLimits", () => {
     for (const level of ["all", "quorum", "one"] as const) {
       expect(await countStarted(200, read(level))).to.equal(128);
     }
+  });
+
+  it("starts reads while writes of the same level are stuck", async () => {
+    await countStarted(200, write(100));
+
+    expect(await countStarted(200, read("one"))).to.equal(128);
+  });
+
+  it("answers a cached read while other reads are stuck", async () => {
+    await countStarted(200, read("one"));
+
+    const options = { ...patiently(), isBlocked, isCached: () => true };
+
+    expect(await limits.run(read("one"), async () => "Jack", options)).to.equal("Jack");
+  });
+
+  it("lets the caller shed small patches of large documents, but not other updates", async () => {
+    const refusal = new DndError("too-many-requests", "Overloaded");
+    const onOverload = () => {
+      throw refusal;
+    };
+    const claim = { ...patiently(), isBlocked, onOverload };
+    await countStarted(100, round({ valueBytes: MIB }));
+    await sleep(200);
+
+    const patch = limits.runRound(round({ valueBytes: MIB }), hang, claim);
+
+    expect(await failureOf(patch)).to.equal(refusal);
+    expect(await limits.runRound(round(), async () => "done", claim)).to.equal("done");
   });
 
   it("starts few large writes at once, and small ones beside them", async () => {
@@ -100,7 +139,7 @@ describe("ConcurrencyLimits", () => {
     await countStarted(1, write(8 * MIB));
     const controller = new AbortController();
 
-    const waiting = limits.run(write(MIB), hang, controller);
+    const waiting = limits.run(write(MIB), hang, { signal: controller.signal, isBlocked });
     controller.abort();
 
     expect(await failureOf(waiting)).to.include({ code: "timeout", outcome: "not-applied" });
@@ -114,7 +153,7 @@ describe("ConcurrencyLimits", () => {
     };
     void countStarted(1, write(8 * MIB), () => sleep(10));
 
-    const dropped = limits.run(write(MIB), hang, { ...patiently(), checkStart });
+    const dropped = limits.run(write(MIB), hang, { ...patiently(), checkStart, isBlocked });
 
     expect(await failureOf(dropped)).to.equal(refusal);
     expect(await countStarted(8, write(MIB))).to.equal(8);

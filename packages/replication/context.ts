@@ -3,6 +3,7 @@ import type { ReplicationEmitter } from "./events.ts";
 import type { HintStore } from "./hints/hint_store.ts";
 import type { PeerTable } from "./peers/peer_table.ts";
 import type { RemoteReplica } from "./peers/remote_replica.ts";
+import type { ReportTable } from "./peers/report_table.ts";
 import type { InboundValues } from "./replica/inbound_values.ts";
 import type { LocalReplica } from "./replica/local_replica.ts";
 import type { Quarantine } from "./replica/quarantine.ts";
@@ -14,6 +15,7 @@ export interface NodeContext extends ReplicaContext {
   readonly quarantine: Quarantine;
   readonly inbound: InboundValues;
   readonly rpc: PeerTable;
+  readonly reports: ReportTable;
   readonly hints: HintStore;
   readonly events: ReplicationEmitter;
   readonly limits: ConcurrencyLimits;

@@ -58,7 +58,7 @@ export type { ChangeFunction, StoredValue } from "@dnd/api";
 export type { ListedEntry } from "@dnd/protocol";
 export type { BackupSync } from "./anti_entropy/backup_sync.ts";
 export type { ChangeFeed } from "./change_feed.ts";
-export type { OperationClass } from "./concurrency_limits.ts";
+export type { OperationClass, StartCheck } from "./concurrency_limits.ts";
 export type { CountRequest } from "./coordinator/count.ts";
 export { needsQuorum } from "./coordinator/quorum.ts";
 export type { CoordinatorReadOptions, HeaderReadOptions } from "./coordinator/read.ts";

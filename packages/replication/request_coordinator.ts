@@ -15,6 +15,7 @@ import { update } from "./atomic/update.ts";
 import type { UpdateQueue } from "./atomic/update_queue.ts";
 import type { OperationClass } from "./concurrency_limits.ts";
 import type { NodeContext } from "./context.ts";
+import { isBlocked } from "./coordinator/blocked.ts";
 import { paceWrites } from "./coordinator/bulk_writes.ts";
 import { count, type CountRequest } from "./coordinator/count.ts";
 import { list } from "./coordinator/list.ts";
@@ -32,6 +33,7 @@ import { listQuorum } from "./coordinator/quorum_list.ts";
 import {
   type CoordinatorReadOptions,
   type HeaderReadOptions,
+  isCached,
   read,
   readHeader,
 } from "./coordinator/read.ts";
@@ -55,7 +57,7 @@ type CoordinatorContext = NodeContext & { readonly updates: UpdateQueue };
 
 interface CoordinateOptions extends Pick<ExecuteOptions, "signal" | "checkStart"> {
   /** Absent for a request for many keys, and for an update, whose round takes the share. */
-  operationClass?: OperationClass;
+  operationClass?: OperationClass & { key: string };
   /** The partition that the request writes to. Absent for a read. */
   writesTo?: number;
 }
@@ -123,7 +125,7 @@ export class RequestCoordinator {
     const kind = kindOf(first);
     checkLevel(r);
     checkLevel(w);
-    const operationClass = { kind, level: kind === "read" ? r : w, bytes: 0, isBatched };
+    const operationClass = { key, kind, level: kind === "read" ? r : w, bytes: 0, isBatched };
     for (const operation of run) {
       checkOperation(operation, maxValueBytes);
       if (operation.key !== key || kindOf(operation) !== kind) {
@@ -174,7 +176,7 @@ export class RequestCoordinator {
     const context = this.#begin();
     return this.#coordinate((signal) => readHeader(context, key, { ...options, signal }), {
       signal: options.signal,
-      operationClass: { kind: "read", level: options.r, bytes: 0 },
+      operationClass: { key, kind: "read", level: options.r, bytes: 0 },
       checkStart: options.checkStart,
     });
   }
@@ -299,7 +301,16 @@ export class RequestCoordinator {
     const run = (signal: AbortSignal) => {
       const guarded = () => quarantine.guard(() => request(signal), { isReadOnly });
       const start = () => this.#startupGate.run(guarded, { signal, writesTo });
-      return operationClass ? limits.run(operationClass, start, { signal, checkStart }) : start();
+      if (operationClass === undefined) {
+        return start();
+      }
+      return limits.run(operationClass, start, {
+        signal,
+        checkStart,
+        isBlocked: (stage) => isBlocked(this.#context, operationClass, stage),
+        isCached: () =>
+          isReadOnly && isCached(this.#context, operationClass.key, operationClass.level),
+      });
     };
 
     // Limit the requests here, because the limits and the startup gate would queue any number.

@@ -16,8 +16,10 @@ import {
   onAbort,
 } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
+import type { Claim } from "../bulkhead.ts";
 import type { RoundSize, StartOptions } from "../concurrency_limits.ts";
 import type { NodeContext } from "../context.ts";
+import { isBlocked } from "../coordinator/blocked.ts";
 import { queryOne } from "../coordinator/read.ts";
 import { valueSizeOf } from "../replica/replica.ts";
 import type { UpdateRequest } from "./change.ts";
@@ -153,12 +155,24 @@ export class UpdateQueue {
           () => 0,
         ),
     };
-    return this.#context.limits.runRound(size, () => this.#start(key, commands, signal), signal);
+    const claim: Claim = {
+      signal,
+      isBlocked: (stage) =>
+        isBlocked(this.#context, { key, kind: "update", level: "quorum" }, stage),
+      onOverload() {
+        // The commands share one place in the queue, so give it up only if none of them wants it.
+        const refusals = commands.map((command) => refusalOf(command, "overloaded"));
+        if (!refusals.includes(undefined)) {
+          throw refusals[0] as Error;
+        }
+      },
+    };
+    return this.#context.limits.runRound(size, () => this.#start(key, commands, signal), claim);
   }
 
   /** Decides the commands that their callers still want, now that their wait has ended. */
   async #start(key: string, commands: QueuedCommand[], signal: AbortSignal): Promise<BatchResults> {
-    const refusals = commands.map(refusalOf);
+    const refusals = commands.map((command) => refusalOf(command));
     const wanted = commands.filter((_, position) => refusals[position] === undefined);
     if (wanted.length === 0) {
       return refusals as Error[];
@@ -192,10 +206,13 @@ export class UpdateQueue {
 }
 
 /** A refusal promises that the update had no effect, so a proposed one cannot be refused. */
-function refusalOf({ checkStart, wasProposed }: QueuedCommand): Error | undefined {
+function refusalOf(
+  { checkStart, wasProposed }: QueuedCommand,
+  queue?: "overloaded",
+): Error | undefined {
   try {
     if (!wasProposed) {
-      checkStart?.();
+      checkStart?.(queue);
     }
     return undefined;
   } catch (error) {

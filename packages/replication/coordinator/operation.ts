@@ -17,6 +17,7 @@ import {
 import type { Priority } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import { checkContent, checkKey, checkTtl } from "@dnd/store/replica";
+import type { StartCheck } from "../concurrency_limits.ts";
 
 /** `ifMatch` and `ifNoneMatch` may list several versions, separated by commas. */
 interface WriteFields extends Preconditions {
@@ -88,10 +89,11 @@ export interface ExecuteOptions {
   /** Ends the wait for replicas, but does not undo a write. Default: a timeout of 10 s. */
   signal?: AbortSignal;
   /**
-   * Called when an operation that may have waited for others is about to start. If it throws a
-   * `DndError`, the operation fails with that error, and has no effect.
+   * Called when an operation that may have waited for others is about to start, or to join an
+   * overloaded queue. If it throws a `DndError`, the operation fails with that error, and has no
+   * effect.
    */
-  checkStart?: (() => void) | undefined;
+  checkStart?: StartCheck | undefined;
 }
 
 /** An acknowledged write. */

@@ -7,7 +7,7 @@
 // queue, which bounds the memory of their pages.
 import { type BatchOptions, DndError, type OperationKind } from "@dnd/api";
 import { performance, Semaphore, setImmediate, withTimeout } from "@dnd/async";
-import type { OperationClass, RequestCoordinator } from "@dnd/replication";
+import type { OperationClass, RequestCoordinator, StartCheck } from "@dnd/replication";
 
 /** How many requests of each queue may run at once, and how many may wait before it sheds load. */
 const QUEUES = {
@@ -84,8 +84,11 @@ export interface AdmissionRequest {
 export interface Admitted {
   /** What is left of the timeout. */
   timeoutMs: number;
-  /** Throws `too-many-requests` once the request has waited too long, or its client has gone. */
-  checkStart: () => void;
+  /**
+   * Throws `too-many-requests` once the request has waited too long, its client has gone, or it is
+   * about to join an overloaded queue.
+   */
+  checkStart: StartCheck;
 }
 
 type Coordinator = Pick<RequestCoordinator, "isOverloaded" | "queuedCount">;
@@ -133,7 +136,10 @@ export class Admission {
     const isForManyKeys = typeof requestClass === "string";
     const queuedAt = performance.now();
     const maxDelayMs = Math.min(timeoutMs, Math.max(MAX_DELAY_MS, timeoutMs / 2));
-    const checkStart = () => {
+    const checkStart: StartCheck = (nextQueue) => {
+      if (nextQueue === "overloaded" && hasBackpressure !== true) {
+        throw REJECTIONS.overloaded;
+      }
       onStart?.();
       if (isAbandoned() || performance.now() - queuedAt > maxDelayMs) {
         throw REJECTIONS["queue-timeout"];

@@ -73,6 +73,14 @@ describe("Admission", () => {
     expect(await submit(finishAtOnce, { requestClass: classOf("write", {}) })).to.equal("done");
   });
 
+  it("sheds an operation that meets an overloaded queue later, unless it has backpressure", async () => {
+    const { submit } = createAdmission();
+    const work = async ({ checkStart }: Admitted) => checkStart("overloaded");
+
+    expect(await submit(work, READ)).to.equal("overloaded");
+    expect(await submit(work, { ...READ, hasBackpressure: true })).to.equal("done");
+  });
+
   it("lets the coordinator drop an operation whose client has gone meanwhile", async () => {
     const { submit } = createAdmission();
     let hasGone = false;

@@ -16,7 +16,13 @@ import {
 } from "@dnd/api";
 import { Deadline, performance, Semaphore } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
-import { checkOperation, type Operation, valueBytesOf, type WriteAck } from "@dnd/replication";
+import {
+  checkOperation,
+  type Operation,
+  type StartCheck,
+  valueBytesOf,
+  type WriteAck,
+} from "@dnd/replication";
 import type { Trace } from "../core/activity/activity.ts";
 import type { Core } from "../core/core.ts";
 import { type Admission, classOf, LARGE_REQUEST_BYTES, REJECTIONS } from "../limits/admission.ts";
@@ -262,7 +268,7 @@ class Batch {
     });
   }
 
-  async #execute(run: Operation[], checkStart?: () => void): Promise<OperationResult[]> {
+  async #execute(run: Operation[], checkStart?: StartCheck): Promise<OperationResult[]> {
     const {
       replicator,
       settings: { maxValueBytes },
@@ -289,9 +295,9 @@ class Batch {
         signal,
         priority,
         isBatched: true,
-        checkStart() {
+        checkStart(queue) {
           trace?.start();
-          checkStart?.();
+          checkStart?.(queue);
         },
       }),
     );

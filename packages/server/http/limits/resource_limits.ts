@@ -22,7 +22,7 @@ import {
   OPERATIONS,
 } from "@dnd/api";
 import { performance } from "@dnd/async";
-import type { Operation } from "@dnd/replication";
+import type { Operation, StartCheck } from "@dnd/replication";
 import { Trace } from "../../core/activity/activity.ts";
 import {
   type Admission,
@@ -75,13 +75,15 @@ export class ResourceLimits {
     }
     const op = findRoute()?.op;
     const levels = peekLevels(ctx.querystring);
-    // Before a batch is parsed, the best guess is that its operations are small unconditional
-    // writes.
-    const requestClass =
+    const isOverloaded = (requestClass: RequestClass | undefined) =>
+      requestClass !== undefined && this.admission.isOverloaded(requestClass);
+    // A batch that has not been parsed may have only reads or only writes. Refuse it here only if
+    // both would be refused, or writes that wait for a slow disk would lock out batches of reads.
+    const isRefused =
       op === "batch"
-        ? classOf("write", { w: levels.w ?? levels.r })
-        : classOfRequest(op, ctx, levels, ctx.request.length ?? 0);
-    if (requestClass === undefined || !this.admission.isOverloaded(requestClass)) {
+        ? isOverloaded(classOf("read", levels)) && isOverloaded(classOf("write", levels))
+        : isOverloaded(classOfRequest(op, ctx, levels, ctx.request.length ?? 0));
+    if (!isRefused) {
       return false;
     }
 
@@ -115,8 +117,8 @@ export class ResourceLimits {
       const tryReserve = (extraBytes: number) => lease.tryResize(lease.bytes + extraBytes);
       const handle = async (admitted: Admitted) => {
         const { timeoutMs } = admitted;
-        const checkStart = () => {
-          admitted.checkStart();
+        const checkStart: StartCheck = (queue) => {
+          admitted.checkStart(queue);
           this.#checkRoomForResponse(op);
         };
         this.#checkRoomForResponse(op);

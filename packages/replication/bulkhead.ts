@@ -1,0 +1,140 @@
+// A *bulkhead* is a budget of bytes with its own queue, from which each operation takes a share.
+//
+// An operation is *blocked* while it waits for a failed disk or peer. It still occupies memory, so
+// it keeps a share, but of a second budget with a second queue. A few keys without working replicas
+// would otherwise use up the first budget, and hold up all other keys.
+//
+// A failure is noticed only after operations have begun to wait for it. While there is a queue, the
+// bulkhead therefore also checks the running operations, and moves the shares of the blocked ones.
+import { DndError } from "@dnd/api";
+import { clearInterval, InFlightMap, Semaphore, setInterval } from "@dnd/async";
+
+export const BULKHEAD_BYTES: number = 8 * 1024 * 1024;
+
+/** A queue is overloaded only once more than this is waiting in it. */
+const BURST_BYTES = 8 * BULKHEAD_BYTES;
+
+/** Moved shares may overdraw the second budget up to this: enough for a further failure. */
+const MAX_BLOCKED_BYTES = 2 * BULKHEAD_BYTES;
+
+const CHECK_INTERVAL_MS = 100;
+
+/** Shared, because a long queue times out at once, and a stack trace for each would be slow. */
+const TIMED_OUT = new DndError("timeout", "Timed out waiting for other operations to end", {
+  outcome: "not-applied",
+});
+
+/** What a bulkhead needs to know of an operation. */
+export interface Claim {
+  /** Ends the wait for a share. */
+  signal: AbortSignal;
+  /** Whether the operation would wait, or is waiting, for a failed disk or peer. */
+  isBlocked: (stage: "waiting" | "running") => boolean;
+  /**
+   * Called before the operation joins an overloaded queue that its caller could not have checked in
+   * advance. It throws to refuse the operation.
+   */
+  onOverload?: (() => void) | undefined;
+}
+
+export interface Share {
+  readonly bytes: number;
+  readonly claim: Claim;
+}
+
+export class Bulkhead {
+  readonly #main = new Semaphore(BULKHEAD_BYTES);
+  readonly #blocked = new Semaphore(BULKHEAD_BYTES);
+  /** The budget to which each running operation is charged. */
+  readonly #running = new InFlightMap<Share, Semaphore>();
+  #checkTimer: NodeJS.Timeout | undefined;
+
+  get waitingCount(): number {
+    return this.#main.waitingCount + this.#blocked.waitingCount;
+  }
+
+  /** Whether the queue of the operations that are not blocked is both long and slow. */
+  get isOverloaded(): boolean {
+    return this.#main.isOverloaded(BURST_BYTES);
+  }
+
+  /** Takes a share if that needs no wait. The caller must then release it. */
+  tryAcquire(share: Share): boolean {
+    const budget = this.#budgetFor(share);
+    const isAcquired = budget.tryAcquire(share.bytes);
+    if (isAcquired) {
+      this.#running.set(share, budget);
+    }
+    return isAcquired;
+  }
+
+  /**
+   * Waits for a share, which the caller must then release.
+   *
+   * @throws {DndError} `timeout` if the signal aborts first; the error of `onOverload`
+   */
+  async acquire(share: Share): Promise<void> {
+    if (this.tryAcquire(share)) {
+      return;
+    }
+
+    let budget = this.#budgetFor(share);
+    await this.#waitFor(budget, share);
+
+    // Change queues if the operation has become blocked while it was waiting.
+    if (budget === this.#main && share.claim.isBlocked("waiting")) {
+      budget.release(share.bytes);
+      budget = this.#blocked;
+      await this.#waitFor(budget, share);
+    }
+    this.#running.set(share, budget);
+  }
+
+  release(share: Share): void {
+    this.#running.get(share)?.release(share.bytes);
+    this.#running.delete(share);
+  }
+
+  /**
+   * Lets other operations use a part of a share, while its owner waits. The part always goes to the
+   * first budget, which is too generous until the wait ends if the owner is blocked.
+   */
+  lend<T>(bytes: number, wait: Promise<T>): Promise<T> {
+    return this.#main.lend(bytes, wait);
+  }
+
+  /** Asks the operation only while others are blocked, so that a healthy node need not. */
+  #budgetFor({ claim }: Share): Semaphore {
+    return !this.#blocked.isIdle && claim.isBlocked("waiting") ? this.#blocked : this.#main;
+  }
+
+  async #waitFor(budget: Semaphore, { bytes, claim }: Share): Promise<void> {
+    if (budget === this.#main) {
+      this.#checkTimer ??= setInterval(() => this.#moveBlockedShares(), CHECK_INTERVAL_MS).unref();
+    } else if (budget.isOverloaded(BURST_BYTES)) {
+      claim.onOverload?.();
+    }
+
+    try {
+      await budget.acquire({ weight: bytes, signal: claim.signal });
+    } catch {
+      throw TIMED_OUT;
+    } finally {
+      if (this.#main.waitingCount === 0) {
+        clearInterval(this.#checkTimer);
+        this.#checkTimer = undefined;
+      }
+    }
+  }
+
+  #moveBlockedShares(): void {
+    for (const [share, budget] of this.#running) {
+      const mayMove = budget === this.#main && this.#blocked.usedWeight < MAX_BLOCKED_BYTES;
+      if (mayMove && share.claim.isBlocked("running")) {
+        this.#running.set(share, this.#blocked);
+        this.#blocked.overdraw(share.bytes);
+        this.#main.release(share.bytes);
+      }
+    }
+  }
+}

@@ -1,0 +1,78 @@
+import { sleep, withTimeout } from "@dnd/async";
+import { partitionOf } from "@dnd/protocol";
+import { expect } from "chai";
+import { LiveCluster, type LiveNode, patiently, textEntry, textOf } from "./_test_utils.ts";
+import { Bulkhead, BULKHEAD_BYTES } from "./bulkhead.ts";
+import type { ExecuteOptions, Operation } from "./coordinator/operation.ts";
+
+const KEYS = Array.from({ length: 2_000 }, (_, index) => `user/${index}`);
+
+const putOf = (key: string) => ({ op: "put", ...textEntry(key, "Jack") }) as const;
+
+/** Starts more operations than a bulkhead has room for, and ignores how they end. */
+function flood(node: LiveNode, operations: Operation[], options: ExecuteOptions = {}): void {
+  expect(operations).to.have.length.above(300);
+  for (const operation of operations) {
+    node.replicator.coordinator.execute(operation, options).catch(() => undefined);
+  }
+}
+
+/** Runs a function while the commits of a node are blocked. */
+function whileDiskHangs({ map }: LiveNode, run: () => Promise<void>): Promise<void> {
+  return (map.writer as unknown as Pausable).whilePaused(run);
+}
+
+interface Pausable {
+  whilePaused(run: () => Promise<void>): Promise<void>;
+}
+
+describe("Bulkhead", () => {
+  it("limits the blocked operations too, and lets the others pass them", async () => {
+    const bulkhead = new Bulkhead();
+    const shareOf = (isBlocked: boolean) => ({
+      bytes: BULKHEAD_BYTES / 4,
+      claim: { signal: new AbortController().signal, isBlocked: () => isBlocked },
+    });
+    let startedCount = 0;
+    for (let index = 0; index < 100; index++) {
+      void bulkhead.acquire(shareOf(true)).then(() => startedCount++);
+    }
+
+    await withTimeout(bulkhead.acquire(shareOf(false)), { timeoutMs: 60_000 });
+
+    expect(startedCount).to.equal(4);
+  });
+});
+
+describe("Operations that wait for a failed part", () => {
+  it("leave room for reads and writes through a node whose disk hangs", async () => {
+    await using cluster = new LiveCluster();
+    const [node] = (await cluster.addBalanced(3)) as [LiveNode];
+    const { coordinator } = node.replicator;
+    await coordinator.execute(putOf("cached"), { w: "all" });
+
+    await whileDiskHangs(node, async () => {
+      flood(node, KEYS.slice(0, 400).map(putOf));
+      await sleep(10);
+
+      expect(textOf(await coordinator.execute({ op: "get", key: "cached" }))).to.equal("Jack");
+      expect(await coordinator.execute(putOf("rerouted"))).to.include({ acked: 1 });
+    });
+  });
+
+  it("leave room for the keys that do not need a peer whose disk hangs", async () => {
+    await using cluster = new LiveCluster();
+    const [node, stalled] = (await cluster.addBalanced(5)) as [LiveNode, LiveNode];
+    const affected = new Set(stalled.replicator.status.inSyncPartitions);
+    const isAffected = (key: string) => affected.has(partitionOf(key));
+
+    await whileDiskHangs(stalled, async () => {
+      flood(node, KEYS.filter(isAffected).map(putOf), { w: "all", ...patiently() });
+      const other = putOf(KEYS.find((key) => !isAffected(key)) as string);
+
+      expect(await node.replicator.coordinator.execute(other, { w: "all" })).to.include({
+        acked: 3,
+      });
+    });
+  });
+});

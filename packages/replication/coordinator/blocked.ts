@@ -1,0 +1,57 @@
+// Predicts whether an operation has to wait for a failed disk or peer. The answer only chooses the
+// queue and the budget of the operation (bulkhead.ts), so it may rely on reports that are outdated.
+import type { ConsistencyLevel, OperationKind } from "@dnd/api";
+import { partitionOf } from "@dnd/protocol";
+import type { Claim } from "../bulkhead.ts";
+import { type NodeContext, replicaOf } from "../context.ts";
+import { majorityOf, needsQuorum } from "./quorum.ts";
+
+interface KeyOperation {
+  key: string;
+  kind: OperationKind;
+  level: ConsistencyLevel | undefined;
+}
+
+/** Whether fewer of a key's replicas work than an operation waits for. */
+export function isBlocked(
+  context: NodeContext,
+  { key, kind, level = "one" }: KeyOperation,
+  stage: Parameters<Claim["isBlocked"]>[0],
+): boolean {
+  const { map, placement } = context;
+  const replicaIds = placement.routingTable.replicasOf(partitionOf(key));
+
+  // A write at `w=one` waits for the local replica, however many others work. It avoids only a
+  // disk that was already stalled when the write started.
+  if (kind === "write" && !needsQuorum(level) && replicaIds.includes(placement.self.id)) {
+    if (map.writer.isStalled ? stage === "running" : map.writer.isSlow) {
+      return true;
+    }
+  }
+
+  const workingIds = replicaIds.filter(
+    (id) =>
+      replicaOf(context, id)?.isResponsive === true &&
+      (kind === "read" || hasWorkingDisk(context, id)),
+  );
+  return workingIds.length < awaitedCount(level, replicaIds.length);
+}
+
+/** A peer whose disk has failed still responds to heartbeats, and to reads from its cache. */
+function hasWorkingDisk({ reports }: NodeContext, memberId: string): boolean {
+  const report = reports.get(memberId);
+  return report === undefined || (report.isWritable && !report.isDiskSlow);
+}
+
+function awaitedCount(level: ConsistencyLevel, replicaCount: number): number {
+  switch (level) {
+    case "one":
+      return 1;
+    case "quorum":
+      return majorityOf(replicaCount);
+    case "all":
+      return replicaCount;
+    default:
+      return Number(level);
+  }
+}
