@@ -42,7 +42,7 @@ type TimerTask =
   | { readonly name: "protocol-period" }
   | { readonly name: "ack-timeout"; readonly sequence: number }
   | { readonly name: "confirm-suspicion"; readonly memberId: string }
-  | { readonly name: "check-suspicion"; readonly memberId: string }
+  | { readonly name: "check-suspicion"; readonly memberId: string; readonly incarnation: number }
   | { readonly name: "gossip" }
   | { readonly name: "reconnect" }
   | { readonly name: "retry-leave" };

@@ -197,7 +197,7 @@ export class Swim {
       case "confirm-suspicion":
         return this.#failureDetector.confirmSuspicion(timer.memberId);
       case "check-suspicion":
-        return this.#suspicions.check(timer.memberId);
+        return this.#suspicions.check(timer);
       case "gossip":
         return this.#context.disseminator.gossip();
       case "reconnect":

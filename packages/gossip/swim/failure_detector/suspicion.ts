@@ -6,9 +6,13 @@
  *
  * In the paper, every node that hears of a suspicion starts a timeout. In dnd only the nodes whose
  * own probe has failed do, so a death is always declared on first-hand evidence.
+ *
+ * A timeout belongs to one incarnation. A member with a later one has refuted the suspicion, even if
+ * it is suspect again by the time this node hears of that.
  */
-import { MemberState } from "@dnd/protocol";
+import { MemberState, type MemberUpdate } from "@dnd/protocol";
 import type { SwimContext } from "../context.ts";
+import { supersedes } from "../membership/incarnation.ts";
 import type { MemberRecord } from "../membership/member_record.ts";
 import { isUp } from "../membership/member_update.ts";
 import { suspicionTimeoutMs } from "./suspicion_timeout.ts";
@@ -16,19 +20,24 @@ import { suspicionTimeoutMs } from "./suspicion_timeout.ts";
 /** How often per probe interval a suspect is pinged and its timeout is recomputed. */
 const CHECKS_PER_PROBE_INTERVAL = 4;
 
+interface Suspicion {
+  /** The update with which this node has gossiped the suspicion. */
+  readonly update: MemberUpdate;
+  startUptimeMs: number;
+}
+
 /** The suspicions that this node has raised or confirmed with a failed probe of its own. */
 export class Suspicions {
   readonly #context: SwimContext;
 
-  /** The uptime at which each suspicion started, by member id. */
-  readonly #startTimes = new Map<string, number>();
+  readonly #byMemberId = new Map<string, Suspicion>();
 
   constructor(context: SwimContext) {
     this.#context = context;
   }
 
   has(memberId: string): boolean {
-    return this.#startTimes.has(memberId);
+    return this.#find(memberId) !== undefined;
   }
 
   /** Gossips that a member is suspect, and starts its timeout. */
@@ -38,44 +47,40 @@ export class Suspicions {
       return;
     }
 
-    this.#startTimes.set(update.id, environment.uptimeMs());
-    membership.apply({
+    const suspected = {
       ...update,
       state: MemberState.suspect,
       suspectedBy: [table.self.update.id],
-    });
+    };
+    this.#byMemberId.set(update.id, { update: suspected, startUptimeMs: environment.uptimeMs() });
+    membership.apply(suspected);
     environment.notify({ type: "member-suspected", memberId: update.id });
-    this.check(update.id);
+    this.check({ memberId: update.id, incarnation: update.incarnation });
   }
 
   /** Cancels this node's timeout. The member remains suspect until it refutes the suspicion. */
   clear(memberId: string): void {
-    this.#startTimes.delete(memberId);
+    this.#byMemberId.delete(memberId);
   }
 
   /** Restarts all timeouts from now. */
   restartTimeouts(): void {
     const nowMs = this.#context.environment.uptimeMs();
-    for (const memberId of this.#startTimes.keys()) {
-      this.#startTimes.set(memberId, nowMs);
+    for (const suspicion of this.#byMemberId.values()) {
+      suspicion.startUptimeMs = nowMs;
     }
   }
 
   /** Declares a suspect dead if its timeout has expired, and otherwise pings it again. */
-  check(memberId: string): void {
+  check({ memberId, incarnation }: { memberId: string; incarnation: number }): void {
     const { environment, timing, table, membership, pinger } = this.#context;
-    const startMs = this.#startTimes.get(memberId);
-    if (startMs === undefined) {
-      return;
-    }
-
+    const suspicion = this.#find(memberId);
     const member = table.get(memberId);
-    if (member?.update.state !== MemberState.suspect) {
-      this.clear(memberId);
+    if (member === undefined || suspicion?.update.incarnation !== incarnation) {
       return;
     }
 
-    const remainingMs = startMs + this.#timeoutMs(member) - environment.uptimeMs();
+    const remainingMs = suspicion.startUptimeMs + this.#timeoutMs(member) - environment.uptimeMs();
     if (remainingMs < 1) {
       this.clear(memberId);
       membership.apply({ ...member.update, state: MemberState.dead });
@@ -86,7 +91,23 @@ export class Suspicions {
     pinger.handshakeWith(member);
 
     const delayMs = Math.min(remainingMs, timing.probeIntervalMs / CHECKS_PER_PROBE_INTERVAL);
-    environment.schedule(delayMs, { name: "check-suspicion", memberId });
+    environment.schedule(delayMs, { name: "check-suspicion", memberId, incarnation });
+  }
+
+  /** Returns a member's suspicion, or discards it if a later update has superseded it. */
+  #find(memberId: string): Suspicion | undefined {
+    const suspicion = this.#byMemberId.get(memberId);
+    const current = this.#context.table.get(memberId)?.update;
+    if (
+      suspicion !== undefined &&
+      current !== undefined &&
+      !supersedes(current, suspicion.update)
+    ) {
+      return suspicion;
+    }
+
+    this.clear(memberId);
+    return undefined;
   }
 
   #timeoutMs(suspect: MemberRecord): number {

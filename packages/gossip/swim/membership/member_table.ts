@@ -1,6 +1,7 @@
-import type { MemberUpdate } from "@dnd/protocol";
+import { MemberState, type MemberUpdate } from "@dnd/protocol";
 import type { Environment } from "../environment.ts";
 import { RoundRobin } from "../failure_detector/round_robin.ts";
+import { supersedes } from "./incarnation.ts";
 import type { MemberRecord } from "./member_record.ts";
 import { checksumOf, hasDeparted, isDown, isUp } from "./member_update.ts";
 
@@ -112,7 +113,10 @@ export class MemberTable {
       this.#removeTombstone(existing);
     }
 
-    if (member.update.state !== update.state) {
+    // A suspicion of a later incarnation is a new one: the member has been alive in between.
+    const isSuspectedAgain =
+      update.state === MemberState.suspect && supersedes(update, member.update);
+    if (member.update.state !== update.state || isSuspectedAgain) {
       member.stateChangedAtMs = nowMs;
     }
     member.update = update;

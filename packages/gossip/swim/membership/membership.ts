@@ -186,7 +186,7 @@ export class Membership {
     }
 
     environment.notify({ type: "member-changed", member });
-    if (update.state === MemberState.suspect && previous?.state !== MemberState.suspect) {
+    if (update.state === MemberState.suspect) {
       const jitterMs = environment.random.below(timing.minProbeTimeoutMs);
       environment.schedule(jitterMs, { name: "confirm-suspicion", memberId: update.id });
     }
