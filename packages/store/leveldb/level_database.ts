@@ -243,7 +243,11 @@ export class LevelDatabase implements Database {
     if (this.#location.type === "caller-supplied") {
       return;
     }
-    await this.#flushWriteBuffer().catch((error: unknown) => {
+    await this.#flushWriteBuffer().catch(async (error: unknown) => {
+      // A swap or a rotation has closed the database, which is no failure. Its open flushes the log.
+      if (this.#reopening !== undefined) {
+        return this.#reopening;
+      }
       this.recovery.record("write-failed");
       this.#fail(error);
     });
@@ -434,15 +438,15 @@ export class LevelDatabase implements Database {
       return;
     }
     // Reopening would end an open scan, and could fail for good on a nearly full disk.
-    const canReopen = () => this.#openScans.size === 0 && hasSoundFiles(this.recovery.health);
-    if (!canReopen() || !(await snapshots.hasRoom())) {
+    const canReopen = () =>
+      this.#openScans.size === 0 &&
+      this.#reopening === undefined &&
+      hasSoundFiles(this.recovery.health);
+    if (!(await snapshots.hasRoom()) || !canReopen()) {
       return;
     }
 
     schedule?.recordAttempt();
-    // Keep the stand-in's log short, because it has to be copied and replayed.
-    await this.flushLog();
-
     const standIn = new StandIn();
     this.#standIn = standIn;
     const reopen = async () => {
@@ -453,6 +457,8 @@ export class LevelDatabase implements Database {
       }
     };
     try {
+      // Keep the stand-in's log short, because it has to be copied and replayed.
+      await this.flushLog();
       await snapshots.lend(whilePaused, async (directory) => {
         await standIn.open(directory);
         try {
@@ -464,6 +470,12 @@ export class LevelDatabase implements Database {
         }
       });
     } catch (cause) {
+      // A swap or a recovery may change the files under any step. Ignore the resulting error: they
+      // reopen the database, and so replace the manifest too.
+      if (this.#standIn !== standIn) {
+        return;
+      }
+
       const reason = hasCode(cause, "invalid-argument")
         ? "the file system has no hard links. Restart now and then instead"
         : (cause as Error).message;

@@ -85,8 +85,13 @@ export class StandIn {
 
   getSync(rowName: string): Buffer | undefined {
     assertInvariant(this.#level !== undefined, "a stand-in is opened before it is read");
-    const isOverlaid = this.#laterRows.has(rowName);
-    return isOverlaid ? this.#laterRows.get(rowName) : getRowSync(this.#level, rowName);
+    if (!this.#laterRows.has(rowName)) {
+      return getRowSync(this.#level, rowName);
+    }
+
+    // Return a copy. A caller that modifies its value would otherwise corrupt the next read.
+    const content = this.#laterRows.get(rowName);
+    return content && Buffer.from(content);
   }
 
   async close(): Promise<void> {

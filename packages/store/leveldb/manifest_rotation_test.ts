@@ -17,6 +17,7 @@ import type { Database } from "../database.ts";
 import type { GroupCommit } from "../storage/group_commit.ts";
 import { VersionedMap } from "../versioned_map.ts";
 import { DiskLevel } from "./disk_level.ts";
+import { StandIn } from "./manifest_rotation.ts";
 import { MIB } from "./sizes.ts";
 
 const manifestOf = (directory: string) => readFileSync(join(directory, "CURRENT"), "utf8").trim();
@@ -140,6 +141,77 @@ describeWithBothReadPaths("The rotation of the manifest", () => {
     await incoming.install(() => {}).finally(() => incoming.close());
     expect([map.get("user/1"), map.get("copied")]).to.deep.equal(["Jack", 1]);
   });
+
+  it("returns values that the caller may modify", async () => {
+    const value = "x".repeat(20_000);
+    const open = mock.method(
+      StandIn.prototype,
+      "open",
+      async function (this: StandIn, path: string) {
+        open.mock.restore();
+        await this.open(path);
+        await map.set("late", value);
+      },
+    );
+    let secondRead: unknown;
+    const close = mock.method(DiskLevel.prototype, "close", async function (this: DiskLevel) {
+      close.mock.restore();
+      await this.close();
+      map.entry("late")?.value.fill(0);
+      secondRead = map.get("late");
+    });
+
+    expect(await tryRotation()).to.equal(true);
+    expect(secondRead).to.equal(value);
+  });
+
+  for (const step of ["first flush", "stand-in", "second flush"]) {
+    it(`gives way without an error to a swap during its ${step}`, async () => {
+      const errors: unknown[] = [];
+      map.on("storageError", (error) => errors.push(error));
+      await using other = await openWithoutMaintenance();
+      await other.set("copied", 1);
+      const incoming = await transferSnapshot(other, map);
+      await incoming.prepare(ALL_PARTITIONS, () => {});
+
+      let installed: Promise<unknown> | undefined;
+      const startSwap = () =>
+        new Promise<void>((onClosed) => {
+          const close = DiskLevel.prototype.close; // eslint-disable-line @typescript-eslint/unbound-method
+          const spy = mock.method(DiskLevel.prototype, "close", async function (this: DiskLevel) {
+            await close.call(this);
+            if (this.location === directory) {
+              spy.mock.restore();
+              onClosed();
+            }
+          });
+          installed = incoming.install(() => {}).finally(() => incoming.close());
+        });
+
+      const database = map.disk as Database;
+      const flushLog = database.flushLog.bind(database);
+      let flushCount = 0;
+      database.flushLog = async () => {
+        flushCount++;
+        if (step === ["first flush", "second flush"][flushCount - 1]) {
+          await startSwap();
+        }
+        await flushLog();
+      };
+      if (step === "stand-in") {
+        const open = mock.method(StandIn.prototype, "open", async () => {
+          open.mock.restore();
+          await startSwap();
+          throw new Error("The snapshot has files from before and after the swap");
+        });
+      }
+
+      await tryRotation().finally(() => installed);
+
+      expect(errors).to.deep.equal([]);
+      expect([map.get("user/1"), map.get("copied")]).to.deep.equal(["Jack", 1]);
+    });
+  }
 
   it("is skipped on a nearly full disk", async () => {
     map.disk.availableBytes = async () => MIB;
