@@ -70,6 +70,10 @@ export function checkEntry(entry: Entry): void {
   const { key, version, expiresAt, receivedAt } = entry;
   if (typeof key === "string" && isInternalKey(key)) {
     checkContent({ ...entry, key: ownerOf(key) }, MAX_INTERNAL_VALUE_BYTES);
+    if (!isWellFormed(key)) {
+      const message = `Invalid key ${JSON.stringify(key)}: expected well-formed text`;
+      throw new DndError("invalid-key", message);
+    }
   } else {
     checkContent(entry);
   }

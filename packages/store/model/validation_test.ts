@@ -44,6 +44,50 @@ describe("Validation", () => {
       expect(map.get("user1")).to.equal("Jack");
     });
 
+    it("does not purge a key with the same UTF-8 encoding", async () => {
+      const { version } = await map.set(REPLACEMENT_CHARACTER, 1);
+
+      await map.purge([{ key: LONE_SURROGATE, version }]);
+
+      expect([map.get(REPLACEMENT_CHARACTER), map.size]).to.deep.equal([1, 1]);
+    });
+
+    it("does not take the rows of a key with the same UTF-8 encoding for damage", async () => {
+      await using uncached = await VersionedMap.open(undefined, { testCacheBytes: 0 });
+      const reports: unknown[] = [];
+
+      for (const each of [map, uncached]) {
+        each.on("corruption", (report) => reports.push(report));
+        await each.set(REPLACEMENT_CHARACTER, 1);
+
+        for (const form of ["entry", "header"] as const) {
+          expect(await each.reader.readAll([LONE_SURROGATE], form)).to.deep.equal([undefined]);
+        }
+        expect(each.reader.peekVersion(LONE_SURROGATE) ?? "").to.equal("");
+        expect(each.get(REPLACEMENT_CHARACTER)).to.equal(1);
+      }
+      expect(reports).to.deep.equal([]);
+    });
+
+    it("rejects a lone surrogate in the bounds of a scan", async () => {
+      const scans: (() => AsyncGenerator<unknown>)[] = [
+        () => map.entries({ prefix: LONE_SURROGATE }),
+        () => map.entries({ after: LONE_SURROGATE }),
+        () => map.reader.scanValues(LONE_SURROGATE),
+        () => map.reader.scanHeaderPages(0, 1, LONE_SURROGATE),
+      ];
+
+      for (const scan of scans) {
+        await rejects(async () => scan().next(), { code: "invalid-argument" });
+      }
+    });
+
+    it("rejects a lone surrogate as the kind of an internal key", async () => {
+      const key = `\uffffinternal/${LONE_SURROGATE}user1`;
+
+      await rejects(map.merge([{ ...validEntry, key }]), { code: "invalid-key" });
+    });
+
     it("does not read the value of a key with the same UTF-8 encoding", async () => {
       await map.set(REPLACEMENT_CHARACTER, 1);
 
