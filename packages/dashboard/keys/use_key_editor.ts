@@ -93,10 +93,29 @@ export function useKeyEditor(client: Client, key: string): KeyEditorState {
     await load();
   }
 
+  /**
+   * Replaces the value, and has the node keep the expiry time. A TTL computed here would depend on
+   * the browser's clock, and would undo a renewal by another client.
+   */
   function put(value: string | Uint8Array, contentType: string | undefined): Promise<void> {
-    return writeIfUnchanged((precondition) => {
-      // A put replaces the TTL, so the remaining time has to be passed again.
-      return client.put(key, value, { ...precondition, contentType, ttlMs: remainingTtlMs(item) });
+    return writeIfUnchanged(({ ifMatch }) => {
+      const hasNoExpiry = ifMatch !== undefined && item?.expiresAt === undefined;
+      if (hasNoExpiry) {
+        return client.put(key, value, { ifMatch, contentType });
+      }
+
+      // Unlike `put`, `update` keeps the expiry time. It takes no precondition, but it calls this
+      // function again if the key changes before the write, so a check in here is as good as one.
+      const replace = async () => {
+        if (
+          ifMatch !== undefined &&
+          ifMatch !== (await client.entry(key, { raw: true }))?.version
+        ) {
+          throw new DndError("precondition-failed", CONFLICT_MESSAGE);
+        }
+        return value;
+      };
+      return client.update(key, replace, { raw: true, contentType });
     });
   }
 
@@ -139,7 +158,7 @@ export function useKeyEditor(client: Client, key: string): KeyEditorState {
 
     replaceWithFile(file) {
       // A browser reports an unknown file type as an empty string.
-      const contentType = file.type === "" ? undefined : file.type;
+      const contentType = file.type === "" ? "application/octet-stream" : file.type;
       run(async () => put(new Uint8Array(await file.arrayBuffer()), contentType));
     },
 
@@ -173,8 +192,4 @@ function toEditableText(item: RawItem | undefined): string {
   }
 
   return "";
-}
-
-function remainingTtlMs(item: RawItem | undefined): number | undefined {
-  return item?.expiresAt === undefined ? undefined : Math.max(1, item.expiresAt - Date.now());
 }

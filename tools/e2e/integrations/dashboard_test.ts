@@ -8,6 +8,7 @@ import { temporaryPath, useNodeProcesses } from "../support/fixtures.ts";
 
 const LONG_ZONE = "z".repeat(60);
 const LONG_GROUP = "g".repeat(64);
+const HOUR_MS = 3_600_000;
 const HEALTHY_HEADING = /healthy\.$/;
 
 describe("The dashboard in a browser", function () {
@@ -174,8 +175,8 @@ describe("The dashboard in a browser", function () {
       return response.text();
     }
 
-    async function openExistingKey(): Promise<void> {
-      await node.put(key, { id: 1 });
+    async function openExistingKey(options: { ttlMs?: number } = {}): Promise<void> {
+      await node.put(key, { id: 1 }, options);
       await page.goto(`${url}/#keys?key=${key}`);
       await eventually(async () => expect(await valueField().inputValue()).to.include("id"));
     }
@@ -212,6 +213,35 @@ describe("The dashboard in a browser", function () {
 
       await button("Delete").waitFor();
       expect(await storedText()).to.equal('{"id":2}');
+    });
+
+    it("keeps the expiry time, even if the browser's clock is fast", async () => {
+      await page.clock.setFixedTime(Date.now() + 2 * HOUR_MS);
+      await openExistingKey({ ttlMs: HOUR_MS });
+      const before = await node.entry(key);
+      await valueField().fill('{"id": 2}');
+
+      await button("Save").click();
+
+      await eventually(async () => expect(await node.get(key)).not.to.deep.equal({ id: 1 }));
+      expect(await node.entry(key)).to.deep.include({
+        value: { id: 2 },
+        expiresAt: before?.expiresAt,
+      });
+    });
+
+    it("keeps the expiry time that another client has set since the key was loaded", async () => {
+      await openExistingKey({ ttlMs: HOUR_MS });
+      await valueField().fill('{"id": 2}');
+      await node.touch(key, { ttlMs: 2 * HOUR_MS });
+      const renewed = await node.entry(key);
+      await page.getByText("Another client has modified this key").waitFor();
+
+      await button("Save").click();
+      await button("Overwrite").click();
+
+      await eventually(async () => expect(await storedText()).to.equal('{"id":2}'));
+      expect((await node.entry(key))?.expiresAt).to.equal(renewed?.expiresAt);
     });
 
     it("deletes a key after confirmation", async () => {
