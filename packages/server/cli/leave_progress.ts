@@ -6,7 +6,7 @@ import type { RingMember, TaskProgress } from "@dnd/api";
 import type { Client } from "@dnd/client";
 import { describeTask } from "@dnd/dashboard";
 import { describeIssues } from "./health.ts";
-import { escapeControls } from "./output.ts";
+import { escapeControls } from "./escape.ts";
 import { CLEAR_LINE } from "./progress.ts";
 
 const TERMINAL_INTERVAL_MS = 1_000;
@@ -102,7 +102,8 @@ export async function showLeaveProgress(
 
     const step = progress.update(members);
     if (step !== undefined) {
-      stderr.write(`${clearLine}Leaving: ${describeTask(step)}${stderr.isTTY ? "" : "\n"}`);
+      const line = escapeControls(`Leaving: ${describeTask(step)}`);
+      stderr.write(`${clearLine}${line}${stderr.isTTY ? "" : "\n"}`);
     }
   }
 }

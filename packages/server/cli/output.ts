@@ -2,6 +2,7 @@ import { once } from "node:events";
 import process from "node:process";
 import { styleText } from "node:util";
 import wrapAnsi from "wrap-ansi";
+import { escapeControls, toEscapedJson } from "./escape.ts";
 import { ExitCode } from "./exit_code.ts";
 import { COLUMN_GAP, formatTable } from "./table.ts";
 
@@ -24,7 +25,7 @@ const HEALTH_COLORS = [
 let isHandlingErrors = false;
 
 /**
- * Writes to standard output, and waits if the reader is slow.
+ * Writes to standard output without escaping anything, and waits if the reader is slow.
  *
  * If the reader closes the pipe, as `head` does, the process exits successfully. With
  * `failOnClosedPipe` it fails instead, for output that is useless unless it is complete.
@@ -49,9 +50,14 @@ export async function print(
   }
 }
 
+/** Prints a text as one line. */
+export async function printLine(text: string): Promise<void> {
+  await print(`${escapeControls(text)}\n`);
+}
+
 /** Prints a value as one line of JSON. */
 export async function printJson(value: unknown): Promise<void> {
-  await print(`${JSON.stringify(value)}\n`);
+  await print(`${toEscapedJson(value)}\n`);
 }
 
 /** Prints rows as left-aligned columns under a header. Each row stays on one line. */
@@ -86,14 +92,6 @@ export async function printParagraph(text: string): Promise<void> {
   await print(`${wrapAnsi(escapeControls(text), LINE_WIDTH)}\n`);
 }
 
-/** Escapes control characters, so that stored data cannot move the cursor or forge a line. */
-export function escapeControls(text: string): string {
-  return text.replace(/\p{Control}/gu, (character) => {
-    const hex = character.charCodeAt(0).toString(16);
-    return `\\u${hex.padStart(4, "0")}`;
-  });
-}
-
 /** Formats a number with its noun: `1 key`, `2 keys`. */
 export function formatCount(count: number, singular: string, plural = `${singular}s`): string {
   return `${count} ${count === 1 ? singular : plural}`;
@@ -113,6 +111,11 @@ function style(format: Parameters<typeof styleText>[0], text: string): string {
 /** Prints the warning of a result, if it has one, to standard error. */
 export function printWarning({ warning }: { warning?: string | undefined }): void {
   if (warning !== undefined) {
-    process.stderr.write(`dnd: Warning: ${escapeControls(warning)}\n`);
+    printNotice(`dnd: Warning: ${warning}`);
   }
+}
+
+/** Prints one line to standard error. */
+export function printNotice(text: string): void {
+  process.stderr.write(`${escapeControls(text)}\n`);
 }

@@ -3,6 +3,7 @@ import { getSystemErrorMap } from "node:util";
 import { Command, CommanderError } from "commander";
 import { VERSION } from "../version.ts";
 import type { ClientFlags } from "./client_options.ts";
+import { escapeControls, toEscapedJson } from "./escape.ts";
 import { ExitCode, exitCodeOf } from "./exit_code.ts";
 import { print } from "./output.ts";
 import { markOwnArguments } from "./own_arguments.ts";
@@ -91,7 +92,7 @@ export async function run(args: readonly string[], options: RunOptions = {}): Pr
       ? commandLine.slice(0, commandLine.indexOf("--"))
       : commandLine;
     const isJson = ownArgs.includes("--json");
-    const line = isJson ? JSON.stringify({ ...error, message }) : `dnd: ${message}`;
+    const line = isJson ? toEscapedJson({ ...error, message }) : `dnd: ${escapeControls(message)}`;
     writeError(`${line}\n`);
     return exitCodeOf(error);
   }

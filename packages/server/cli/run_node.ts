@@ -1,11 +1,12 @@
 // Runs a node as the whole process: logging, signal handling, the ready line and the exit code.
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { DestinationStream } from "pino";
 import { reachableAddress } from "../addresses.ts";
 import type { DndNode } from "../node/dnd_node.ts";
 import type { Logger, NodeSettings } from "../options.ts";
+import { escapeLines } from "./escape.ts";
 import { ExitCode } from "./exit_code.ts";
+import { createLogFormat } from "./log_format.ts";
 import { LogOutput } from "./log_output.ts";
 
 /** SIGQUIT is included because its default action dumps core, with the secrets in it. */
@@ -159,7 +160,7 @@ async function exitWithError(error: Error & { code?: string }): Promise<never> {
       ? ". Choose another port with --port, --server-port, --web-port, --redis-port or " +
         "--redis-cluster-port"
       : "";
-  logOutput.write(`dnd: ${error.message}${remedy}\n`);
+  logOutput.write(`dnd: ${escapeLines(error.message)}${remedy}\n`);
   return exit(ExitCode.usage);
 }
 
@@ -196,19 +197,10 @@ async function exitDespiteLookup(signal: NodeJS.Signals): Promise<void> {
 async function createLogger(level: NodeSettings["logLevel"]): Promise<Logger> {
   const { pino } = await import("pino");
   const options = { level, base: null, timestamp: pino.stdTimeFunctions.isoTime };
-  const logger: Logger = pino(options, await createLogStream());
+  const format = await createLogFormat(process.stderr.isTTY);
+  const logger: Logger = pino(options, { write: (line) => logOutput.write(format(line)) });
   logOutput.onRecovery = (droppedLines) => {
     logger.warn({ droppedLines }, "dropped log lines, because standard error did not accept them");
   };
   return logger;
-}
-
-async function createLogStream(): Promise<DestinationStream> {
-  if (!process.stderr.isTTY) {
-    return logOutput;
-  }
-
-  const { prettyFactory } = await import("pino-pretty");
-  const format = prettyFactory({ translateTime: "SYS:HH:MM:ss.l" });
-  return { write: (line) => logOutput.write(format(line)) };
 }

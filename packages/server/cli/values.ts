@@ -1,7 +1,8 @@
 // Conversions between stored values and what the command line reads and prints.
 import { isUtf8 } from "node:buffer";
 import { decodeValue, hasInexactNumber, isJsonType } from "@dnd/api";
-import { escapeControls, formatCount } from "./output.ts";
+import { escapeControls } from "./escape.ts";
+import { formatCount } from "./output.ts";
 
 /** A value in `--json` output. With `encoding`, `value` is a string that holds the stored bytes. */
 export interface JsonValueFields {

@@ -18,9 +18,10 @@ import {
   consistencyOption,
   createClientFromFlags,
 } from "../client_options.ts";
+import { toEscapedJson } from "../escape.ts";
 import { ExitCode } from "../exit_code.ts";
 import { checkEntries, readEntryLines } from "../import_input.ts";
-import { formatCount, print, printJson, printWarning } from "../output.ts";
+import { formatCount, print, printJson, printNotice, printWarning } from "../output.ts";
 import { Progress } from "../progress.ts";
 
 /** `--json` reports up to 1,000 failed lines; the text output stops after this many. */
@@ -68,7 +69,9 @@ async function exportEntries(
     if (prefix === undefined) {
       progress.total = await estimateKeyCount(client).catch(ignoreRefusal);
     }
-    for await (const chunk of serializeExport(entriesWithProgress())) {
+    for await (const chunk of serializeExport(entriesWithProgress(), {
+      stringify: toEscapedJson,
+    })) {
       await write(chunk);
     }
   }).finally(() => progress.clear());
@@ -134,7 +137,7 @@ async function importEntries(
   }
 
   for (const { line, detail } of failed.slice(0, MAX_PRINTED_FAILURES)) {
-    process.stderr.write(`line ${line}: ${detail}\n`);
+    printNotice(`line ${line}: ${detail}`);
   }
   const failures = failedCount > 0 ? `; ${formatCount(failedCount, "line")} failed` : "";
   const expired = skipped > 0 ? `; skipped ${skipped} that had expired` : "";

@@ -1,9 +1,8 @@
-import process from "node:process";
 import { DndError, hasCode, type InitResult } from "@dnd/api";
 import { sleep } from "@dnd/async";
 import { type Command, InvalidArgumentError } from "commander";
 import { addClientCommand, type ClientFlags, createClientFromFlags } from "../client_options.ts";
-import { escapeControls, print, printJson } from "../output.ts";
+import { printJson, printLine, printNotice } from "../output.ts";
 
 /** Allows for nodes that were started together with this command. */
 const INIT_TIMEOUT_MS = 30_000;
@@ -29,14 +28,14 @@ export function register(program: Command): void {
 
 async function init(flags: InitFlags): Promise<void> {
   const result = await initOnceStarted(flags);
-  const clusterId = escapeControls(result.clusterId);
+  const { clusterId } = result;
 
   if (flags.json) {
     await printJson(result);
   } else if (result.founded) {
-    await print(`Founded cluster ${clusterId}\n`);
+    await printLine(`Founded cluster ${clusterId}`);
   } else {
-    await print(`Cluster ${clusterId} already exists. Nothing was changed\n`);
+    await printLine(`Cluster ${clusterId} already exists. Nothing was changed`);
   }
 }
 
@@ -53,7 +52,7 @@ async function initOnceStarted(flags: InitFlags): Promise<InitResult> {
         throw error;
       }
       if (attempt === 1 && !flags.json) {
-        process.stderr.write(`dnd: ${escapeControls(error.message)}. Still trying\n`);
+        printNotice(`dnd: ${error.message}. Still trying`);
       }
     }
     await sleep(RETRY_INTERVAL_MS);

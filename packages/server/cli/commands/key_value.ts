@@ -3,8 +3,6 @@ import process from "node:process";
 import { buffer } from "node:stream/consumers";
 import {
   type ConsistencyLevel,
-  isJsonType,
-  isTextType,
   type Item,
   readEtag,
   textToBytes,
@@ -20,7 +18,8 @@ import {
   parseDurationFlag,
 } from "../client_options.ts";
 import { ExitCode } from "../exit_code.ts";
-import { escapeControls, formatCount, print, printJson } from "../output.ts";
+import { escapeControls, escapeJson, escapeLines } from "../escape.ts";
+import { formatCount, print, printJson, printNotice } from "../output.ts";
 import { Progress } from "../progress.ts";
 import { detectContentType, previewValue, storedValueToJson, valueToJson } from "../values.ts";
 
@@ -152,11 +151,13 @@ async function get(key: string, flags: KeyFlags): Promise<void> {
     return;
   }
 
-  // A pipe receives the exact bytes. On a terminal, text ends with a newline before the prompt.
-  await print(value);
-  if (process.stdout.isTTY && (isJsonType(contentType) || isTextType(contentType))) {
-    await print("\n");
+  // A pipe receives the exact bytes. A terminal would obey the control characters among them.
+  if (!process.stdout.isTTY) {
+    await print(value);
+    return;
   }
+  const text = Buffer.from(value).toString();
+  await print(`${escapeLines(text)}\n`);
 }
 
 async function put(
@@ -222,7 +223,7 @@ async function patch(
   if (flags.json) {
     await printJson({ ...result, ...storedValueToJson(result.value, "application/json") });
   } else {
-    await print(`${Buffer.from(result.value).toString()}\n`);
+    await print(`${escapeJson(Buffer.from(result.value).toString())}\n`);
   }
 }
 
@@ -329,7 +330,7 @@ async function watch(prefix: string | undefined, flags: ClientFlags): Promise<vo
     if (flags.json) {
       await printJson(change.type === "put" ? { ...change, ...valueToJson(change.value) } : change);
     } else if (change.type === "reset") {
-      process.stderr.write(`dnd: Some changes may have been missed: ${change.reason}\n`);
+      printNotice(`dnd: Some changes may have been missed: ${change.reason}`);
     } else {
       const value = change.type === "put" ? `  ${previewValue(change.value)}` : "";
       await print(`${change.type.padEnd(6)}  ${escapeControls(change.key)}${value}\n`);

@@ -19,7 +19,7 @@ import {
   consistencyOption,
   toClientOptions,
 } from "../client_options.ts";
-import { formatCount, print, printJson, printTable, printWarning } from "../output.ts";
+import { formatCount, print, printJson, printLine, printTable, printWarning } from "../output.ts";
 import { Progress } from "../progress.ts";
 
 /** A node responds only once it has caught up, for which a large one may have to scan its index. */
@@ -201,9 +201,11 @@ async function restore(
     return;
   }
   describeLosses(result).forEach((warning) => printWarning({ warning }));
-  await print(
-    `Restored ${formatCount(result.keys, "key")} from ${result.time}, as the new cluster ${result.clusterId}\n` +
-      `Start its first node as this user, with --data-dir ${dataDir} --cluster ${result.cluster}, and the others with empty directories\n`,
+  await printLine(
+    `Restored ${formatCount(result.keys, "key")} from ${result.time}, as the new cluster ${result.clusterId}`,
+  );
+  await printLine(
+    `Start its first node as this user, with --data-dir ${dataDir} --cluster ${result.cluster}, and the others with empty directories`,
   );
 }
 
