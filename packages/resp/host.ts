@@ -132,6 +132,10 @@ export interface CommandReport {
   /** The lowercase name of the command. For an unsupported one, it may be the client's input. */
   name: string;
   status: CommandStatus;
+  /** The name of the connection, from CLIENT SETNAME or HELLO. */
+  clientName?: string | undefined;
+  /** For EVAL and its variants: returns the SHA-1 of the script, which it may have to compute. */
+  scriptSha?: (() => string | undefined) | undefined;
   durationMs: number;
   /** The part of the duration until its first key left the last queue of the store. */
   queuedMs: number;
@@ -188,10 +192,18 @@ export interface SlowLogEntry {
   key?: string | undefined;
   /** The address of the client. */
   client: string;
+  /** The name of a Redis connection. */
+  clientName?: string | undefined;
+  /** The SHA-1 of the script that the command has run. */
+  scriptSha?: string | undefined;
 }
 
 /** The server's record of slow operations. */
 export interface SlowLog {
+  /** How many entries it keeps. */
+  readonly maxLength: number;
+  /** Operations that take this long are recorded. `Infinity` if none are. */
+  readonly thresholdMs: number;
   /** Newest first. */
   entries(): readonly SlowLogEntry[];
   reset(): void;

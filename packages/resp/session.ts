@@ -151,6 +151,7 @@ export class Session {
     let unsupported = lookup.spec === undefined && this.isAuthenticated ? lookup.name : undefined;
     const wasIdle = this.#runningCount++ === 0;
     const number = ++this.#startedCount;
+    const { name: clientName } = this.#client;
     let { protocol } = this.#client;
     let reply: Reply;
     let cause: unknown;
@@ -196,6 +197,8 @@ export class Session {
     this.#host.onCommand({
       name: unsupported ?? lookup.spec?.name ?? "unknown",
       status: unsupported === undefined ? statusOf(reply) : "unsupported",
+      clientName,
+      scriptSha: scriptShaOf(lookup),
       durationMs: endedAt - arrivedAt,
       queuedMs: (wasRefused ? endedAt : (context.start?.at ?? arrivedAt)) - arrivedAt,
       sizeBytes: totalLength(request) + totalLength(encoded),
@@ -412,6 +415,11 @@ function totalLength(chunks: readonly Uint8Array[]): number {
 
 function usedKeysOf(plan: Plan): CommandReport["keys"] {
   return plan.type === "keys" ? plan.steps : keysOf(plan).map((key) => ({ key, kind: "modify" }));
+}
+
+function scriptShaOf({ spec, args }: CommandLookup): CommandReport["scriptSha"] {
+  const shaOf = spec !== undefined && "plan" in spec ? spec.scriptShaOf : undefined;
+  return shaOf && (() => shaOf(args));
 }
 
 function statusOf(reply: Reply): CommandStatus {

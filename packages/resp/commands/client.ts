@@ -169,6 +169,7 @@ function getConfig(patterns: readonly Buffer[], { host }: ClientState): Reply {
     throw arityError("config|get");
   }
 
+  const slowMs = host.slowLog?.thresholdMs ?? Infinity;
   const parameters = {
     appendonly: host.isPersistent === true ? "yes" : "no",
     "cluster-enabled": modeOf(host) === "cluster" ? "yes" : "no",
@@ -178,6 +179,8 @@ function getConfig(patterns: readonly Buffer[], { host }: ClientState): Reply {
     "notify-keyspace-events": "",
     "proto-max-bulk-len": String(host.keyspace.maxValueBytes),
     save: "",
+    "slowlog-log-slower-than": String(slowMs === Infinity ? -1 : Math.round(slowMs * 1000)),
+    "slowlog-max-len": String(host.slowLog?.maxLength ?? 0),
     timeout: "0",
   };
   const globs = patterns.map((pattern) => compileGlob(toKeyword(pattern), MAX_PARAMETER_BYTES));

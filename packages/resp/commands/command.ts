@@ -143,6 +143,8 @@ export type Args = readonly [Buffer, Buffer, Buffer, ...Buffer[]];
 export interface Command extends CommandSpec {
   /** Set if `plan` can take far more time or memory than the size of its request suggests. */
   isCostly?: boolean;
+  /** For a command that runs a script: its SHA-1, or undefined if the arguments name none. */
+  scriptShaOf?: (args: readonly Buffer[]) => string | undefined;
   /**
    * @param renewalSlackMs is absent in transactions and scripts, whose renewals are exact
    * @throws {ReplyError} if an argument is invalid

@@ -23,18 +23,20 @@ function slowLogOf({ host, password }: ClientState): SlowLog | undefined {
 }
 
 /** The six fields of https://redis.io/docs/latest/commands/slowlog-get/, without any value. */
-function toReply({ id, timeMs, durationMs, api, command, key, client }: SlowLogEntry): Reply {
+function toReply(entry: SlowLogEntry): Reply {
+  const { id, timeMs, durationMs, api, command, key, client, clientName = "", scriptSha } = entry;
   const isRedis = api === "redis";
   const name = isRedis ? key && unescapeKey(key.replace(DATABASE_PREFIX, "")) : undefined;
   const keys = key === undefined ? [] : [name ?? Buffer.from(key)];
-  const args = [...(isRedis ? command.split("|") : [command]), ...keys];
+  const script = scriptSha === undefined ? [] : [scriptSha];
+  const args = [...(isRedis ? command.split("|") : [command]), ...script, ...keys];
   return [
     id,
     Math.floor(timeMs / 1000),
     Math.round(durationMs * 1000),
     args,
     client,
-    isRedis ? "" : api,
+    isRedis ? clientName : api,
   ];
 }
 

@@ -40,6 +40,12 @@ function bySha(argument: Buffer, { scripts }: ClientState): EvalRequest["findScr
   return () => scripts.peek(sha) ?? scripts.find(sha);
 }
 
+/** Returns undefined for anything but a SHA-1, because a mistaken argument could be a secret. */
+function parseSha(argument: Buffer): string | undefined {
+  const text = argument.length === SHA_LENGTH ? toKeyword(argument) : "";
+  return /^[\da-f]+$/.test(text) ? text : undefined;
+}
+
 function toKeyCount(argument: Buffer, available: number): number {
   const count = Number(toInteger(argument));
   if (count > available) {
@@ -92,6 +98,7 @@ export function scriptCommands(lookUp: LookUp): Command[] {
     name,
     summary,
     arity: -3,
+    scriptShaOf: ([script]) => script && (find === bySource ? sha1Hex(script) : parseSha(script)),
     plan: (args, client) =>
       planEval(args, client, { find, isReadOnly: name.endsWith("_ro"), lookUp }),
   });

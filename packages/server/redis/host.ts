@@ -11,7 +11,7 @@ import type {
 } from "@dnd/resp";
 import { ALL_GRANTS, type Grants } from "../access/grants.ts";
 import type { Tokens } from "../access/tokens.ts";
-import { BACKLOG_WAIT_MS } from "../core/activity/activity.ts";
+import { BACKLOG_WAIT_MS, MAX_SLOW_OPERATIONS, type Origin } from "../core/activity/activity.ts";
 import { isServerFailure } from "../metrics/traffic_history.ts";
 import { startBulkDelete } from "../services/audit.ts";
 import { VERSION } from "../version.ts";
@@ -62,6 +62,8 @@ export class ConnectionHost implements Host {
   readonly #context: RedisContext;
   readonly #caller: string;
   #login: Login | undefined;
+  /** The name that the connection had at its latest command. */
+  #clientName: string | undefined;
   #backlogListedAt = -Infinity;
 
   constructor(context: RedisContext, keyspace: Keyspace, caller: string) {
@@ -76,7 +78,12 @@ export class ConnectionHost implements Host {
 
   get slowLog(): SlowLog {
     const { activity } = this.#context.core;
-    return { entries: () => activity.slowOperations, reset: () => activity.clearSlowOperations() };
+    return {
+      maxLength: MAX_SLOW_OPERATIONS,
+      thresholdMs: activity.slowThresholdMs,
+      entries: () => activity.slowOperations,
+      reset: () => activity.clearSlowOperations(),
+    };
   }
 
   get isLoading(): boolean {
@@ -140,7 +147,7 @@ export class ConnectionHost implements Host {
     if (performance.now() - this.#backlogListedAt >= BACKLOG_LIST_INTERVAL_MS) {
       this.#backlogListedAt = performance.now();
       const outcome = { command: "(backlog)", key: undefined, sizeBytes: 0, queuedMs: durationMs };
-      activity.record(outcome, { api: "redis", client: this.#caller }, durationMs);
+      activity.record(outcome, this.#origin, durationMs);
     }
   }
 
@@ -152,14 +159,26 @@ export class ConnectionHost implements Host {
     this.#context.core.failures.recordRefusal(refusal);
   }
 
-  #recordActivity({ name, keys, durationMs, queuedMs, sizeBytes }: CommandReport): void {
+  get #origin(): Origin {
+    return { api: "redis", client: this.#caller, clientName: this.#clientName };
+  }
+
+  #recordActivity(report: CommandReport): void {
+    const { name, keys, durationMs, queuedMs, sizeBytes } = report;
     const { activity } = this.#context.core;
+    this.#clientName = report.clientName;
     for (const { key, kind } of keys) {
       activity.countKey(key, kind === "read");
     }
     if (activity.isNotable(durationMs)) {
-      const outcome = { command: name.toUpperCase(), key: keys[0]?.key, sizeBytes, queuedMs };
-      activity.record(outcome, { api: "redis", client: this.#caller }, durationMs);
+      const outcome = {
+        command: name.toUpperCase(),
+        key: keys[0]?.key,
+        scriptSha: report.scriptSha?.(),
+        sizeBytes,
+        queuedMs,
+      };
+      activity.record(outcome, this.#origin, durationMs);
     }
   }
 

@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createClient } from "@dnd/client";
@@ -111,6 +112,37 @@ describe("The busiest keys and the slow operations", function () {
     const replies = (await redis.readAll()).join(" ");
     expect(replies).to.match(/^\*1 \*6 :0 :\d{10} :\d+ \*2 SET key 127.0.0.1:\d+  \+OK \+OK$/);
   });
+
+  it("appear in SLOWLOG with the name of the client and the hash of the script", async () => {
+    const { connect } = await start(EVERYTHING_IS_SLOW);
+    const redis = connect();
+    const script = "for i = 1, 500000 do end return 1";
+    const sha = createHash("sha1").update(script).digest("hex");
+    await redis.call("CLIENT", "SETNAME", "billing");
+    await redis.call("EVAL", script, "1", "key", "secret");
+    await redis.call("EVALSHA", sha.toUpperCase(), "0");
+
+    redis.socket.write(encode("SLOWLOG", "GET") + encode("QUIT"));
+
+    const replies = (await redis.readAll()).join(" ");
+    expect(replies).to.match(new RegExp(`\\*3 EVAL ${sha} key [\\d.:]+ billing `));
+    expect(replies).to.match(new RegExp(`\\*2 EVALSHA ${sha} [\\d.:]+ billing `));
+  });
+
+  for (const [slowThreshold, microseconds] of [
+    ["250ms", 250_000],
+    ["off", -1],
+  ] as const) {
+    it(`have their settings in CONFIG GET, with a threshold of ${slowThreshold}`, async () => {
+      const redis = (await start({ slowThreshold })).connect();
+
+      redis.socket.write(encode("CONFIG", "GET", "slowlog-*") + encode("QUIT"));
+
+      expect((await redis.readAll()).join(" ")).to.equal(
+        `*4 slowlog-log-slower-than ${microseconds} slowlog-max-len 128 +OK`,
+      );
+    });
+  }
 
   it("need an admin token without a prefix", async () => {
     const tokenFile = join(directory(), "tokens");

@@ -17,8 +17,14 @@ const MIN_SUMMARY_MS = 5_000;
 
 const SUMMARY_INTERVAL_MS = 60_000;
 
+/** What only SLOWLOG shows of an operation. It is not sent to other nodes. */
+interface RedisDetails {
+  clientName?: string | undefined;
+  scriptSha?: string | undefined;
+}
+
 /** A slow operation. Its `id` counts up from 0. */
-export type SlowEntry = Messages["SlowOperation"] & { id: number };
+export type SlowEntry = Messages["SlowOperation"] & RedisDetails & { id: number };
 
 /** The progress of one request. Its times are those of the monotonic clock. */
 export class Trace {
@@ -49,10 +55,11 @@ export class Trace {
 }
 
 /** An operation that has ended. */
-type Outcome = Pick<Trace, "command" | "key" | "sizeBytes" | "queuedMs">;
+type Outcome = Pick<Trace, "command" | "key" | "sizeBytes" | "queuedMs"> &
+  Pick<RedisDetails, "scriptSha">;
 
 /** Who has sent an operation. */
-export interface Origin {
+export interface Origin extends Pick<RedisDetails, "clientName"> {
   api: "http" | "redis" | "embedded";
   client: string;
 }
@@ -99,7 +106,8 @@ export class Activity {
     return durationMs >= Math.min(this.slowThresholdMs, BACKLOG_WAIT_MS);
   }
 
-  record({ command, key, sizeBytes, queuedMs }: Outcome, origin: Origin, durationMs: number): void {
+  record(outcome: Outcome, origin: Origin, durationMs: number): void {
+    const { command, key, scriptSha, sizeBytes, queuedMs } = outcome;
     if (queuedMs >= BACKLOG_WAIT_MS) {
       this.overload.recordBacklog();
     }
@@ -113,6 +121,7 @@ export class Activity {
       ...origin,
       command,
       key: key && toValidKey(key),
+      scriptSha,
       sizeBytes,
       durationMs,
       queuedMs: Math.min(queuedMs, durationMs),
