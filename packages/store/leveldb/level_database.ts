@@ -244,7 +244,7 @@ export class LevelDatabase implements Database {
       return;
     }
     await this.#flushWriteBuffer().catch(async (error: unknown) => {
-      // A swap or a rotation has closed the database, which is no failure. Its open flushes the log.
+      // A swap or a rotation has closed the database, and reopening it flushes the log.
       if (this.#reopening !== undefined) {
         return this.#reopening;
       }

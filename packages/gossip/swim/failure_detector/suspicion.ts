@@ -7,8 +7,8 @@
  * In the paper, every node that hears of a suspicion starts a timeout. In dnd only the nodes whose
  * own probe has failed do, so a death is always declared on first-hand evidence.
  *
- * A timeout belongs to one incarnation. A member with a later one has refuted the suspicion, even if
- * it is suspect again by the time this node hears of that.
+ * A timeout belongs to one incarnation. A member with a later one has refuted the suspicion, even
+ * if it is suspect again by the time this node hears of that.
  */
 import { MemberState, type MemberUpdate } from "@dnd/protocol";
 import type { SwimContext } from "../context.ts";
