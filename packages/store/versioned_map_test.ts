@@ -43,8 +43,11 @@ describe("VersionedMap", () => {
     });
 
     it("are unaffected when the caller modifies or detaches a buffer", async () => {
-      const detach = (bytes: Uint8Array | undefined) =>
+      const detach = (bytes: Uint8Array | undefined) => {
         structuredClone(bytes, { transfer: [bytes?.buffer as ArrayBuffer] });
+        // Node.js 20 copies a buffer that it cannot transfer, where later versions throw.
+        expect(bytes?.length, "the length after a transfer").to.equal(0);
+      };
       const value = new Uint8Array([1, 2, 3]);
 
       const pendingWrite = map.set("user1", value);
@@ -52,6 +55,7 @@ describe("VersionedMap", () => {
       const entry = await pendingWrite;
       detach(entry.value);
       detach(map.get("user1"));
+      detach(map.entry("user1")?.value);
 
       expect(map.get("user1")).to.deep.equal(new Uint8Array([1, 2, 3]));
     });
