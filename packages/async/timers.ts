@@ -31,8 +31,9 @@ export function setTimerSource(next: TimerSource = findRealTimers()): TimerSourc
 
 export const performance: TimerSource["performance"] = { now: () => source.performance.now() };
 
-export function setTimeout(callback: (value: undefined) => void, delayMs?: number): Timer {
-  return source.setTimeout(callback as () => void, delayMs);
+/** Treats a negative delay, as until a past deadline, as 0. Node.js 24 would print a warning. */
+export function setTimeout(callback: (value: undefined) => void, delayMs = 0): Timer {
+  return source.setTimeout(callback as () => void, Math.max(delayMs, 0));
 }
 
 export function clearTimeout(timer: Timer | undefined): void {
