@@ -1,17 +1,29 @@
 import { randomBytes } from "node:crypto";
-import { cpSync, readdirSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { mock } from "node:test";
 import type { Entry } from "@dnd/protocol";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
 import { createDirectory, digestsOf, numberedKeys, waitUntil } from "./_test_utils.ts";
+import { PRIVATE_DIRECTORY_MODE } from "./directory/durable_files.ts";
 import { WITNESS_FILE } from "./directory/witness_file.ts";
 import type { IncomingSnapshot } from "./incoming_snapshot.ts";
 import { MIN_RESERVE_BYTES } from "./leveldb/disk_space.ts";
 import { PointReader } from "./leveldb/point_reader.ts";
 import type { LiveEntry } from "./model/entry.ts";
 import { VersionedMap } from "./versioned_map.ts";
+
+const MAX_READ_ATTEMPTS = 1_000;
 
 /** A closed store with 100 keys, ready to be corrupted. */
 export interface PopulatedStore {
@@ -38,10 +50,45 @@ export async function createPopulatedStore(): Promise<PopulatedStore> {
   return { directory, entries, tableFile: join(directory, firstTable) };
 }
 
+/**
+ * Repeats `read` until no file in the directory has changed meanwhile, so that it sees one moment,
+ * as a crash would. LevelDB compacts on its own thread, even during a synchronous call. A single
+ * attempt could fail on a deleted table, or pair a manifest with the tables of another moment.
+ */
+export function readAtOneMoment<T>(directory: string, read: () => T): T {
+  for (let attempt = 0; attempt < MAX_READ_ATTEMPTS; attempt++) {
+    const before = describeFiles(directory);
+    try {
+      const result = read();
+      if (describeFiles(directory) === before) {
+        return result;
+      }
+    } catch (error) {
+      if (describeFiles(directory) === before) {
+        throw error;
+      }
+    }
+  }
+  throw new Error(`The files in ${directory} keep changing. Stop the writes before reading them`);
+}
+
+/** Returns a text that changes when a file in the directory is added, written or deleted. */
+function describeFiles(directory: string): string {
+  const describeFile = (name: string) => {
+    const stats = statSync(join(directory, name), { throwIfNoEntry: false });
+    return `${name} ${stats?.ino} ${stats?.size} ${stats?.mtimeMs}`;
+  };
+  return readdirSync(directory).map(describeFile).join("\n");
+}
+
 /** Copies a store, with a sparse reserve file. For an open store, this simulates a crash. */
 export function copyStore(directory: string): string {
   const copy = createDirectory();
-  cpSync(directory, copy, { recursive: true, filter: (file) => !file.endsWith("reserve") });
+  readAtOneMoment(directory, () => {
+    rmSync(copy, { recursive: true });
+    mkdirSync(copy, PRIVATE_DIRECTORY_MODE);
+    cpSync(directory, copy, { recursive: true, filter: (file) => !file.endsWith("reserve") });
+  });
   writeFileSync(join(copy, "reserve"), "");
   truncateSync(join(copy, "reserve"), MIN_RESERVE_BYTES);
   return copy;

@@ -5,7 +5,6 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import {
   appendFileSync,
-  cpSync,
   existsSync,
   readdirSync,
   rmSync,
@@ -18,7 +17,7 @@ import { join } from "node:path";
 import { DndError } from "@dnd/api";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
-import { describeWithBothReadPaths } from "../_test_damage.ts";
+import { copyStore, describeWithBothReadPaths } from "../_test_damage.ts";
 import { collectKeys, createDirectory, numberedKeys, waitUntil } from "../_test_utils.ts";
 import { VersionedMap } from "../versioned_map.ts";
 import { DiskSpace, MIN_RESERVE_BYTES } from "./disk_space.ts";
@@ -415,9 +414,7 @@ describeWithBothReadPaths("A map on a full disk @slow", () => {
     rmSync(foreignFile);
     await map.set("key100", "new");
 
-    // A copy of an open directory is what a crash would leave behind.
-    const crashedDirectory = createDirectory();
-    cpSync(mapDirectory, crashedDirectory, { recursive: true });
+    const crashedDirectory = copyStore(mapDirectory);
     await using recovered = await VersionedMap.open(crashedDirectory);
 
     expect(await collectKeys(recovered.entries())).to.have.members(keys.slice(0, 101));

@@ -1,12 +1,13 @@
 import { rejects } from "node:assert/strict";
 import { createHook } from "node:async_hooks";
 import { spawnSync } from "node:child_process";
-import { cpSync, readdirSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { readdirSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { mock } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { expect } from "chai";
+import { copyStore } from "../_test_damage.ts";
 import { createDirectory, MODULE_URL } from "../_test_utils.ts";
 import { VersionedMap } from "../versioned_map.ts";
 import { DiskSpace } from "./disk_space.ts";
@@ -170,13 +171,13 @@ for (const [action, cleanUp] of Object.entries(CLEANUP_JOBS)) {
 
     for (const sync of [true, false]) {
       it(`reports that, and loses nothing in a crash after the next write (sync: ${sync})`, async () => {
-        const [directory, crashImage] = [createDirectory(), createDirectory()];
+        const directory = createDirectory();
         await using map = await openAndCleanUp(directory, sync);
         const errors: Error[] = [];
         map.on("storageError", (error) => errors.push(error));
 
         await map.set("after", 2);
-        cpSync(directory, crashImage, { recursive: true });
+        const crashImage = copyStore(directory);
 
         await using restarted = await VersionedMap.open(crashImage);
         expect([restarted.get("before"), restarted.get("after")]).to.deep.equal([1, 2]);
@@ -201,7 +202,7 @@ for (const [action, cleanUp] of Object.entries(CLEANUP_JOBS)) {
     });
 
     it("saves its commits without another write, so that a later crash loses nothing", async () => {
-      const [directory, crashImage] = [createDirectory(), createDirectory()];
+      const directory = createDirectory();
       await using map = await VersionedMap.open(directory);
       await map.set("before", 1);
       const errors: Error[] = [];
@@ -217,7 +218,7 @@ for (const [action, cleanUp] of Object.entries(CLEANUP_JOBS)) {
       }
       expect(errors).to.have.lengthOf(1);
       await map.writer.flush();
-      cpSync(directory, crashImage, { recursive: true });
+      const crashImage = copyStore(directory);
 
       await using restarted = await VersionedMap.open(crashImage);
       expect([restarted.get("before"), restarted.get("after")]).to.deep.equal([1, 2]);

@@ -5,7 +5,7 @@ import { syncBuiltinESMExports } from "node:module";
 import { dirname, join } from "node:path";
 import { mock } from "node:test";
 import { expect } from "chai";
-import { expectExactDigests, transferSnapshot } from "../_test_damage.ts";
+import { expectExactDigests, readAtOneMoment, transferSnapshot } from "../_test_damage.ts";
 import { ALL_PARTITIONS, createDirectory, openWithoutMaintenance } from "../_test_utils.ts";
 import { VersionedMap } from "../versioned_map.ts";
 
@@ -38,12 +38,11 @@ function stopIntercepting(): void {
 
 function readImage(directory: string, folder: string): Image {
   const path = join(directory, folder);
-  const files = existsSync(path) ? readdirSync(path, { withFileTypes: true }) : [];
-  return new Map(
-    files
+  const readFiles = () =>
+    readdirSync(path, { withFileTypes: true })
       .filter((file) => file.isFile() && !["reserve", "LOCK"].includes(file.name))
-      .map(({ name }) => [join(folder, name), readFileSync(join(path, name))]),
-  );
+      .map(({ name }) => [join(folder, name), readFileSync(join(path, name))] as const);
+  return new Map(readAtOneMoment(path, readFiles));
 }
 
 function writeImage(image: Image): string {

@@ -1,7 +1,8 @@
-import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
+import { copyStore } from "../_test_damage.ts";
 import {
   createDirectory,
   indexedKeys,
@@ -56,9 +57,7 @@ describe("The digests and size of a reopened map", () => {
     await using map = await VersionedMap.open(directory);
     await map.delete("key0");
 
-    // A copy of an open directory is what a crash would leave behind.
-    const crashedDirectory = createDirectory();
-    cpSync(directory, crashedDirectory, { recursive: true });
+    const crashedDirectory = copyStore(directory);
 
     const interrupted = await VersionedMap.open(crashedDirectory);
     expect(interrupted.size).to.equal(KEY_COUNT - 1);

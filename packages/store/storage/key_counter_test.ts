@@ -1,7 +1,7 @@
-import { cpSync } from "node:fs";
 import { internalKey } from "@dnd/protocol";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
+import { copyStore } from "../_test_damage.ts";
 import { createDirectory, numberedKeys } from "../_test_utils.ts";
 import { counterRowWrite } from "../database.ts";
 import { VersionedMap } from "../versioned_map.ts";
@@ -66,10 +66,10 @@ describe("The counts of tombstones and records", () => {
   }
 
   it("follow writes, and are known at once after a crash or a shutdown", async () => {
-    const [directory, crashed] = [createDirectory(), createDirectory()];
+    const directory = createDirectory();
     const map = await openPopulated(directory);
     expect(countsOf(map)).to.deep.equal(EXPECTED);
-    cpSync(directory, crashed, { recursive: true });
+    const crashed = copyStore(directory);
     await map.close();
 
     for (const location of [directory, crashed]) {
