@@ -4,19 +4,26 @@ import { BUCKET_COUNT } from "@dnd/protocol";
 import { hasValue, versionTime } from "@dnd/store/replica";
 import { SimulatedCluster } from "../cluster/cluster.ts";
 import { assertBecomesHealthy } from "../cluster/health.ts";
-import { passHours, skipHours } from "../cluster/hours.ts";
+import { skipHours } from "../cluster/hours.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import type { CopyMethod } from "../cluster/snapshots.ts";
 import { invariant } from "../invariant_violation.ts";
 import { pick, randomInt } from "../prng.ts";
 import { randomClockOffsetMs } from "../random/nemesis.ts";
 import { assertNoQuarantine } from "../scenarios/assertions.ts";
-import { HOUR_MS, inVirtualTime, MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
+import { HOUR_MS, inVirtualTime, MINUTE_MS, SECOND_MS, sleep, waitUntil } from "../virtual_time.ts";
 import { Clients } from "./clients.ts";
 import { Outages } from "./outages.ts";
 
 const EPISODES = 3;
 const FAULTS_PER_EPISODE = 6;
+
+/**
+ * How long a healthy hour may run. Its work usually takes seconds, but a repair that finds nothing
+ * to transfer delays the next one by a minute. The limit must end well before the next full hour,
+ * or a horizon that lags by an hour would pass.
+ */
+const HOURLY_WORK_TIMEOUT_MS = 5 * MINUTE_MS;
 
 /** A summary of a successful run. */
 export interface ChurnSummary {
@@ -76,10 +83,10 @@ export function churnRun(seed: number, copyMethod: CopyMethod = "keys"): Promise
       await assertBecomesHealthy(cluster.nodes, { timeoutMs: 5 * MINUTE_MS });
       const healthyAt = Date.now();
       for (let hour = 0; hour < 3; hour++) {
-        await Promise.all([passHours(1), clients.sendRequests()]);
+        await Promise.all([passHealthyHour(cluster), clients.sendRequests()]);
       }
 
-      await Promise.all(cluster.nodes.map((node) => assertNoTombstoneBefore(healthyAt, node)));
+      await Promise.all(cluster.nodes.map((node) => assertPurgesTombstonesBefore(healthyAt, node)));
       assertNoQuarantine(cluster.nodes.filter((node) => !outages.victims.has(node)));
       await clients.verify();
     }
@@ -106,7 +113,7 @@ async function restoreStaggered(cluster: SimulatedCluster): Promise<void> {
   const late = new Set([pick(cluster.nodes), pick(cluster.nodes)]);
   await sleep(10 * SECOND_MS);
   const restoreEarly = cluster.nodes.filter((node) => !late.has(node)).map((node) => node.backUp());
-  await passHours(1);
+  await passHealthyHour(cluster);
   const restoreLate = [...late].map((node) => node.backUp());
   cluster.nodes.forEach((node) => node.crash());
 
@@ -117,14 +124,45 @@ async function restoreStaggered(cluster: SimulatedCluster): Promise<void> {
   await assertBecomesHealthy(cluster.nodes, { timeoutMs: 5 * MINUTE_MS });
 }
 
-async function assertNoTombstoneBefore(time: number, { id, map }: SimulatedNode): Promise<void> {
+/**
+ * Skips to the next hour, and lets the nodes run until its repair passes have advanced the purge
+ * horizon. How long that takes depends on the seed, so a fixed time would cut some passes short.
+ */
+async function passHealthyHour({ nodes }: SimulatedCluster): Promise<void> {
+  await skipHours(1);
+  const previousHour = (Math.floor(Date.now() / HOUR_MS) - 1) * HOUR_MS;
+  const findLagging = () => nodes.find(({ map }) => map.purgeHorizon < previousHour);
+
+  await waitUntil(() => findLagging() === undefined, {
+    timeoutMs: HOURLY_WORK_TIMEOUT_MS,
+    intervalMs: SECOND_MS,
+  });
+  const lagging = findLagging();
+  invariant(lagging === undefined, `The purge horizon of ${lagging?.id} lags in a healthy hour`);
+}
+
+/** Waits for the garbage collection that follows an advance of the horizon. */
+async function assertPurgesTombstonesBefore(time: number, node: SimulatedNode): Promise<void> {
+  const deadline = Date.now() + HOURLY_WORK_TIMEOUT_MS;
+
+  for (let key = await findTombstone(node, time); key; key = await findTombstone(node, time)) {
+    invariant(
+      Date.now() < deadline,
+      `${node.id} keeps the tombstone of "${key}" after three healthy hours`,
+    );
+    await sleep(SECOND_MS);
+  }
+}
+
+/** Returns the key of a tombstone that is no later than `upTo`, if the node has one. */
+async function findTombstone({ map }: SimulatedNode, upTo: number): Promise<string | undefined> {
   for await (const page of map.reader.scanHeaderPages(0, BUCKET_COUNT)) {
     for (const header of page) {
       const deletedAt = header.receivedAt ?? header.expiresAt ?? versionTime(header.version);
-      invariant(
-        hasValue(header) || deletedAt > time,
-        `${id} keeps the tombstone of "${header.key}" after three healthy hours`,
-      );
+      if (!hasValue(header) && deletedAt <= upTo) {
+        return header.key;
+      }
     }
   }
+  return undefined;
 }

@@ -3,7 +3,6 @@ import { describeSimulation } from "../_test_utils.ts";
 import { churnRun } from "./churn_run.ts";
 
 describeSimulation("churnRun", () => {
-  // In seed 12, a repair pass depends on a full repair right after a sweep.
   for (const seed of [1, 2, 12]) {
     it(`finds no violation in days of outages with seed ${seed}`, async () => {
       const { hours } = await churnRun(seed);
@@ -13,12 +12,14 @@ describeSimulation("churnRun", () => {
   }
 
   it("finds no violation when replaced disks are filled with files", async () => {
-    const { installedSnapshots } = await churnRun(4, "files");
+    // Whether a run copies files depends on its timing, so add seeds until one has done that.
+    let installedSnapshots = 0;
+    for (let seed = 4; seed < 10 && installedSnapshots === 0; seed++) {
+      ({ installedSnapshots } = await churnRun(seed, "files"));
+    }
 
     expect(installedSnapshots).to.be.greaterThan(0);
   });
 
-  // Under load, the repair passes of two nodes take longer than the 8 s for which a simulated hour
-  // runs. The purge horizon then lags, and the tombstones go 2 s after the check for them.
-  it.skip("purges tombstones in time with seed 3 and files", () => churnRun(3, "files"));
+  it("purges tombstones in time with seed 3 and files", () => churnRun(3, "files"));
 });

@@ -48,7 +48,7 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
     file: "replication/anti_entropy/peer_state.ts",
     original: "!valuesOnly && history.yieldingSince !== undefined",
     replacement: "false",
-    caughtBy: "churn 1",
+    caughtBy: "repair-after-sweep",
   },
   "a page that is arriving is hedged": {
     file: "replication/coordinator/list.ts",

@@ -148,6 +148,20 @@ export const PACING_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    id: "repair-after-sweep",
+    title: "repairs tombstones as soon as a sweep ends, without the backoff of a fruitless repair",
+    size: 2,
+    async run(_cluster, [sweeping, other]) {
+      const sweep = sweeping.tasks.start("sweep", 0);
+      await sweeping.map.delete(KEY);
+      await sleep(10 * SECOND_MS);
+      invariant(!other.disk.has(KEY), "The tombstone has arrived during the sweep");
+
+      sweep.end();
+      await awaitThat("the tombstone arrives", () => other.disk.has(KEY));
+    },
+  },
+  {
     id: "alternating-sweeps",
     title: "delivers a tombstone although a replica and its peer keep taking turns to sweep",
     size: 2,
