@@ -98,7 +98,7 @@ export function startComponents(
   const clockSync = new ClockSync(map.clock, context);
   const maintenance = new MaintenanceLoop(context, options);
   // Load the cache only after the catch-up, which reads the same disk and delays readiness.
-  map.preloadValues({ postponeWhile: () => !maintenance.hasCaughtUp });
+  map.preload({ postponeWhile: () => !maintenance.hasCaughtUp });
   heartbeats.on("response", (result) => clockSync.recordHeartbeat(result));
   heartbeats.start();
   const startupGate = new StartupGate(placement, {

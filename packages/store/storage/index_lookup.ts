@@ -147,7 +147,7 @@ export class IndexLookup {
     }
   }
 
-  /** Scans the buckets of adjacent keys, and adds each key whose row or absence that has shown. */
+  /** Scans the buckets of adjacent keys, and adds their rows, or undefined if proven absent. */
   async #scanInto(contents: Map<string, Buffer | undefined>, keys: string[]): Promise<void> {
     const buckets = keys.map(bucketOf);
     const range = indexRange(buckets[0] as number, (buckets.at(-1) as number) + 1);

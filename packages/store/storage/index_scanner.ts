@@ -24,7 +24,7 @@ interface IndexScannerOptions {
   /** False while the rows may differ from the digests for a known reason, such as a recovery. */
   isIndexReliable: () => boolean;
   /** Calls a function at the next moment when no commit is running. */
-  betweenCommits: (run: () => Promise<void>) => Promise<void>;
+  betweenCommits: <T>(run: () => Promise<T>) => Promise<T>;
   /** Receives the partitions whose rows do not add up to their digests. */
   onMismatch: (partitions: ReadonlySet<number>) => void;
 }
@@ -47,7 +47,7 @@ export class IndexScanner {
   }
 
   /**
-   * Reads one page in each step, and returns whether the pages have had every header of the range.
+   * Reads one page in each step, and returns whether the scan has found every header in the range.
    * Damage is reported and repaired, and makes the result false.
    *
    * @param onPage receives the headers of a page, and returns false to end the scan
@@ -102,7 +102,7 @@ export class IndexScanner {
     let mismatches = findMismatches();
     if (mismatches !== undefined && mismatches.size > 0) {
       // Compare again after the running commit, whose rows reach the disk before the digests.
-      await betweenCommits(async () => void (mismatches = findMismatches()));
+      mismatches = await betweenCommits(async () => findMismatches());
     }
     if (mismatches !== undefined && mismatches.size > 0) {
       onMismatch(mismatches);

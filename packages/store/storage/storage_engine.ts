@@ -76,6 +76,8 @@ export class StorageEngine {
   readonly #scrubber: Scrubber;
   readonly #events: EventEmitter<MapEvents>;
   readonly #work: WorkContext;
+  /** The partitions in whose index a scan has missed rows, since the database was opened. */
+  readonly #mismatchedPartitions = new Set<number>();
   readonly #closing = new AbortController();
   readonly #runningJobs = new Map<Job, Promise<void>>();
   readonly #lastCollection = { expire: Promise.resolve(), purge: Promise.resolve() };
@@ -83,7 +85,6 @@ export class StorageEngine {
   /** Set only for a map that may be short-lived. */
   #firstPass: Promise<void> | undefined;
   #isSwapping = false;
-  #hasIndexMismatched = false;
   #closed: Promise<void> | undefined;
 
   constructor(
@@ -98,7 +99,7 @@ export class StorageEngine {
       !this.#isSwapping &&
       !this.digestTracker.needsScrub &&
       hasSoundFiles(database.recovery.health);
-    const betweenCommits = (run: () => Promise<void>) => this.writer.betweenCommits(run);
+    const betweenCommits = <T>(run: () => Promise<T>) => this.writer.betweenCommits(run);
     const recordCount = () => this.keyCounter.recordCount;
     const cache = new RecordCache(cacheBytes, { isIndexReliable, recordCount });
 
@@ -107,7 +108,12 @@ export class StorageEngine {
     this.#work = work;
     this.database = database;
     database.onError = (error) => events.emit("storageError", error);
-    this.reader = new RecordReader(database, { cache, pacer: work.pacer, repairKey: repair });
+    this.reader = new RecordReader(database, {
+      cache,
+      pacer: work.pacer,
+      isIndexReliable,
+      repairKey: repair,
+    });
     this.keyCounter = new KeyCounter(database);
 
     this.digestTracker = new DigestTracker({
@@ -143,6 +149,7 @@ export class StorageEngine {
       digestTracker: this.digestTracker,
       clock,
       index: this.#index,
+      isIndexReliable,
       onReopened: () => {
         this.#discardDerivedState({ cause: "reopen" });
         return this.keyCounter.load();
@@ -307,6 +314,9 @@ export class StorageEngine {
   #discardDerivedState(change: RowChange): void {
     this.cache.clear();
     this.#index.dropFilter();
+    if (change.cause !== "loss") {
+      this.#mismatchedPartitions.clear();
+    }
     if (change.cause === "swap" && change.digestCache !== undefined) {
       this.digestTracker.replace(change.digestCache);
     } else {
@@ -326,13 +336,13 @@ export class StorageEngine {
 
   /**
    * Handles a scan of the index that has missed rows. The first time, a scrub may restore them. If
-   * it happens again, a misplaced row must be hiding them, which no repair of a key can cure.
+   * a partition fails again, a misplaced row must be hiding them, which no scrub can cure.
    */
   #reportIndexMismatch(partitions: ReadonlySet<number>): void {
-    if (this.#hasIndexMismatched) {
+    if ([...partitions].some((partition) => this.#mismatchedPartitions.has(partition))) {
       this.database.recovery.record("rows-hidden");
     }
-    this.#hasIndexMismatched = true;
+    partitions.forEach((partition) => this.#mismatchedPartitions.add(partition));
     this.#reportLoss(partitions);
   }
 

@@ -27,6 +27,8 @@ export interface Mutation {
   valueBytes?: number;
   /** Whether `decide` must see what is on disk, even if the key is cached. */
   bypassesCache?: boolean;
+  /** Whether a caller relies on the key's absence, which its value row must then confirm. */
+  isConditional?: boolean;
   decide: (current: EntryHeader | undefined) => Decision;
 }
 

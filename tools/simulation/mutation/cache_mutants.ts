@@ -40,8 +40,8 @@ export const CACHE_MUTANTS: Record<string, Mutant> = {
   },
   "cache: a failed scan makes its partition complete": {
     file: "store/storage/cache/cache_loader.ts",
-    original: "isComplete ? partitions : []",
-    replacement: "partitions",
+    original: "cache.endScan({ isComplete });",
+    replacement: "cache.endScan({ isComplete: true });",
     caughtBy: "cache-failed-scan",
   },
 

@@ -25,7 +25,7 @@ const ALL_PARTITIONS = [...Array(PARTITION_COUNT).keys()];
 /** Each step reads one page. */
 type Steps = AsyncGenerator<void>;
 
-/** Options for `VersionedMap.preloadValues`. */
+/** Options for `VersionedMap.preload`. */
 export interface PreloadOptions {
   /** While this returns true, a large map loads neither its keys nor its values. Default: never. */
   postponeWhile?: () => boolean;
@@ -57,8 +57,8 @@ export class CacheLoader {
     this.#options = options;
   }
 
-  /** See `VersionedMap.preloadValues`. */
-  preloadValues(options: PreloadOptions): void {
+  /** See `VersionedMap.preload`. */
+  preload(options: PreloadOptions): void {
     this.#preload = options;
   }
 
@@ -92,7 +92,7 @@ export class CacheLoader {
       !isPostponed &&
       digestTracker.digests !== undefined &&
       hasSoundFiles(database.recovery.health) &&
-      this.#cache.hasRoomForHeaders
+      this.#cache.keepsAllHeaders()
     );
   }
 
@@ -134,15 +134,14 @@ export class CacheLoader {
 
   async *#loadHeaders(range: PartitionRange): Steps {
     const cache = this.#cache;
-    const partitions = ALL_PARTITIONS.slice(range.from, range.to);
-    const scan = cache.beginScan(partitions);
+    const scan = cache.beginScan(ALL_PARTITIONS.slice(range.from, range.to));
     let isComplete = false;
     try {
       isComplete = yield* this.#options.scanner.scan(range, (headers) =>
-        cache.addScannedHeaders(scan, range.to - 1, headers),
+        cache.addScannedHeaders(scan, headers),
       );
     } finally {
-      cache.endScan(isComplete ? partitions : []);
+      cache.endScan({ isComplete });
     }
     await Promise.all(scan.damagedKeys.map(this.#options.repairKey));
   }
@@ -164,7 +163,7 @@ export class CacheLoader {
         cache.addScannedValues(scan, page.value);
         scannedBytes += page.value.reduce((sum, { value }) => sum + (value?.length ?? 0), 0);
       } finally {
-        cache.endScan();
+        cache.endScan({ isComplete: false });
       }
 
       await Promise.all(scan.damagedKeys.map(this.#options.repairKey));

@@ -42,11 +42,14 @@ describe("A map with a cache", () => {
       clearInterval,
       setImmediate: globalThis.setImmediate,
       performance: { now: () => performance.now() + skippedMs },
-      setInterval(callback) {
-        tick = () => {
-          skippedMs += 1_000;
-          callback();
-        };
+      setInterval(callback, intervalMs) {
+        // A commit has a shorter interval, with which it times the disk.
+        if (intervalMs === 1_000) {
+          tick = () => {
+            skippedMs += 1_000;
+            callback();
+          };
+        }
         return setTimeout(() => {});
       },
     });
@@ -74,7 +77,7 @@ describe("A map with a cache", () => {
     const directory = createDirectory();
     await fill(directory, numberedKeys(300));
     await using map = await open(directory);
-    map.preloadValues();
+    map.preload();
 
     await untilComplete(map);
     await waitUntil(() => map.reader.peek("key99", "entry") !== undefined);
@@ -101,7 +104,7 @@ describe("A map with a cache", () => {
     await using map = await open(directory);
     let isBusy = true;
     let checkCount = 0;
-    map.preloadValues({ postponeWhile: () => (checkCount++, isBusy) });
+    map.preload({ postponeWhile: () => (checkCount++, isBusy) });
 
     await tickUntil(() => checkCount > 5);
     expect(map.cache.bytes).to.equal(0);
@@ -150,6 +153,19 @@ describe("A map with a cache", () => {
 
         await tickUntil(() => map.isUnrecoverable || completeCount(map) === PARTITION_COUNT);
         expect(keys.filter((key) => map.get(key) !== key)).to.deep.equal([]);
+      });
+
+      it(`lets no condition take a key for absent if that name ${title}`, async () => {
+        const [directory, flipBit] = await createStore();
+        await using map = await open(directory, { testCacheBytes: 0, sync: false });
+        await map.collectGarbage();
+        flipBit(offset, mask);
+
+        const results = await Promise.allSettled(
+          keys.map((key) => map.set(key, "new", { if: (version) => version === undefined })),
+        );
+
+        expect(results.filter(({ status }) => status === "fulfilled")).to.have.length(0);
       });
 
       it(`trusts no digests that were rebuilt while that name ${title}`, async () => {
@@ -223,7 +239,7 @@ describe("A map with a cache", () => {
       const level = openRawLevel(createDirectory());
       await fill(level, ["k"]);
       await using map = await open(level);
-      map.preloadValues();
+      map.preload();
       await map.collectGarbage();
       const corruptedPartitions = watchCorruption(map);
       await level.put(row, Buffer.from("corrupted"));
@@ -267,7 +283,7 @@ describe("A map with a cache", () => {
       withRandom(async (random) => {
         await using other = await VersionedMap.open();
         await using map = await open(createDirectory(), { testCacheBytes, sync: false });
-        map.preloadValues();
+        map.preload();
         const corruptedPartitions = watchCorruption(map);
         const database = map.disk as Database;
         const neighbors = numberedKeys(20_000).filter((key) => partitionOf(key) === 0);

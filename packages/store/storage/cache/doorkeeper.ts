@@ -10,8 +10,8 @@ const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
 /**
  * Remembers the keys that were read recently, in a fixed space. It lets a full cache admit only
  * what is read twice within a short time, like the doorkeeper of TinyLFU (Einziger, Friedman and
- * Manes, 2017). A new key displaces a pseudorandom one in its window of slots. With a fixed slot, two
- * keys that are read in turns would keep each other out forever.
+ * Manes, 2017). A new key displaces a pseudorandom one in its window of slots. With a fixed slot,
+ * two keys that are read in turns would keep each other out forever.
  */
 export class Doorkeeper {
   readonly #slotCount: number;

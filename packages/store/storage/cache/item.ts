@@ -40,6 +40,7 @@ export const FLAG = {
   hasExpiresAt: 0x080,
   hasReceivedAt: 0x100,
   shortTombstone: 0x200,
+  lacksValueRow: 0x400,
 } as const;
 
 /** The part of an entry that its header lacks. */
@@ -51,6 +52,8 @@ export interface Item {
   header: EntryHeader | undefined;
   /** Whether the header is from the index or a commit. Otherwise it only describes a value row. */
   isIndexed: boolean;
+  /** For a key without a header: whether a read has shown that it has no value row either. */
+  lacksValueRow?: boolean;
 }
 
 /** Returns the size of an item whose key has been encoded into `keyBytes` bytes. */
@@ -66,6 +69,7 @@ export function writeItem(buffer: Buffer, start: number, item: Item, content?: C
   const flagIf = (condition: boolean | undefined, flag: number) => (condition === true ? flag : 0);
   const flags =
     flagIf(item.isIndexed, FLAG.indexed) |
+    flagIf(item.lacksValueRow, FLAG.lacksValueRow) |
     flagIf(header !== undefined, FLAG.hasHeader) |
     flagIf(content !== undefined, FLAG.hasContent) |
     flagIf(content?.contentType !== undefined, FLAG.hasContentType) |
@@ -109,7 +113,7 @@ export function readItem(buffer: Buffer, start: number, key: string): Item {
         receivedAt: has(FLAG.hasReceivedAt) ? readTime(FIELD.receivedAt) : undefined,
       }
     : undefined;
-  return { header, isIndexed: has(FLAG.indexed) };
+  return { header, isIndexed: has(FLAG.indexed), lacksValueRow: has(FLAG.lacksValueRow) };
 }
 
 /** Returns a copy, which stays valid when the item moves, and which the caller may modify. */

@@ -53,7 +53,7 @@ describe("ItemMap", () => {
             shortTombstone: random.below(2) === 0,
             receivedAt: random.pick([undefined, step]),
           };
-          const item = { header, isIndexed: true };
+          const item = { header, isIndexed: true, lacksValueRow: false };
           const content = { value, contentType: random.pick([undefined, "", "text/é"]) };
           map.set(key, item, content);
           model.set(key, { item, content });

@@ -51,7 +51,7 @@ const PRIOR_HEADERS = { count: 1_000, bytes: 80_000 };
  */
 const HEADER_SHARE = { keepBelow: 0.7, evictFrom: 0.75 };
 
-const ABSENT: Item = { header: undefined, isIndexed: true };
+const ABSENT: Item = { header: undefined, isIndexed: true, lacksValueRow: true };
 
 /** What the cache knows about a row. `record` is undefined if the row does not exist. */
 export interface CacheHit<T> {
@@ -72,6 +72,8 @@ export interface CacheStats {
 
 /** A scan whose rows may be older than the commits that have run since it began. */
 export interface Scan {
+  /** The partitions whose index it reads. */
+  readonly partitions: readonly number[];
   /** Kept outside the items, or an eviction would let an old row in. */
   readonly changedKeys: Set<string>;
   /** The keys whose index row and value row disagree. The caller repairs them. */
@@ -110,11 +112,11 @@ export class RecordCache implements CacheStats {
   /** The changes of the running write. */
   #pending = new Map<string, PendingChange>();
   #scan: Scan | undefined;
-  #hadRoomForHeaders = false;
+  #keepsAllHeaders = false;
 
   constructor(maxBytes: number, { isIndexReliable, recordCount }: RecordCacheOptions) {
     const onHeaderLost = (partition: number) => this.#markIncomplete(partition);
-    const sparesHeaders = () => this.hasRoomForHeaders;
+    const sparesHeaders = () => this.keepsAllHeaders();
     const doorkeeperBytes = Math.ceil(DOORKEEPER_SHARE * maxBytes);
     this.maxBytes = maxBytes;
     this.#doorkeeper = new Doorkeeper(doorkeeperBytes);
@@ -132,14 +134,14 @@ export class RecordCache implements CacheStats {
     return !this.#items.usage.isFull;
   }
 
-  /** Estimates whether the headers of the store all fit. If so, only values are evicted. */
-  get hasRoomForHeaders(): boolean {
+  /** Decides anew whether all headers of the store fit. If so, only values are evicted. */
+  keepsAllHeaders(): boolean {
     const { capacityBytes, headerBytes, headerCount } = this.#items.usage;
     const averageBytes = (headerBytes + PRIOR_HEADERS.bytes) / (headerCount + PRIOR_HEADERS.count);
     const neededBytes = Math.max(this.#recordCount() * averageBytes, headerBytes);
-    const share = this.#hadRoomForHeaders ? HEADER_SHARE.evictFrom : HEADER_SHARE.keepBelow;
-    this.#hadRoomForHeaders = neededBytes < share * capacityBytes;
-    return this.#hadRoomForHeaders;
+    const share = this.#keepsAllHeaders ? HEADER_SHARE.evictFrom : HEADER_SHARE.keepBelow;
+    this.#keepsAllHeaders = neededBytes < share * capacityBytes;
+    return this.#keepsAllHeaders;
   }
 
   isComplete(partition: number): boolean {
@@ -185,6 +187,9 @@ export class RecordCache implements CacheStats {
       tokens.delete(key);
       if (form === "header") {
         return result === undefined || this.#addHeader(key, result.record);
+      }
+      if (result !== undefined && result.record === undefined) {
+        this.#confirmAbsence(key);
       }
       return result?.record === undefined || this.#addValue(result.record);
     };
@@ -239,14 +244,15 @@ export class RecordCache implements CacheStats {
     for (const partition of partitions) {
       this.#partitions[partition] = "loading";
     }
-    this.#scan = { changedKeys: new Set(this.#pending.keys()), damagedKeys: [] };
+    this.#scan = { partitions, changedKeys: new Set(this.#pending.keys()), damagedKeys: [] };
     return this.#scan;
   }
 
-  /** Adds a page of a partition's index. Returns false if the partition cannot become complete. */
-  addScannedHeaders(scan: Scan, partition: number, headers: readonly EntryHeader[]): boolean {
+  /** Adds a page of the index. Returns false if the scan cannot complete its partitions. */
+  addScannedHeaders(scan: Scan, headers: readonly EntryHeader[]): boolean {
     for (const header of headers) {
-      if (this.#partitions[partition] !== "loading" || !this.hasRoomForHeaders) {
+      const isLoading = this.#partitions[partitionOf(header.key)] === "loading";
+      if (scan !== this.#scan || !isLoading || !this.keepsAllHeaders()) {
         return false;
       }
       if (!scan.changedKeys.has(header.key) && !this.#addHeader(header.key, header)) {
@@ -267,11 +273,11 @@ export class RecordCache implements CacheStats {
     }
   }
 
-  /** @param loadedPartitions those for which the scan is proven to have met every header */
-  endScan(loadedPartitions: readonly number[] = []): void {
-    for (const partition of loadedPartitions) {
+  /** @param isComplete whether the scan is proven to have met every header of its partitions */
+  endScan({ isComplete }: { isComplete: boolean }): void {
+    for (const partition of this.#scan?.partitions ?? []) {
       if (this.#partitions[partition] === "loading") {
-        this.#partitions[partition] = "complete";
+        this.#partitions[partition] = isComplete ? "complete" : "incomplete";
       }
     }
     this.#scan = undefined;
@@ -312,8 +318,13 @@ export class RecordCache implements CacheStats {
     if (address !== undefined) {
       this.#items.markUsed(address);
     }
-    if (form === "header" || header === undefined) {
+    if (form === "header") {
       return { record: header };
+    }
+    if (header === undefined) {
+      // Damage can hide an index row, so its absence alone must not hide a client's intact value.
+      const isProven = item.lacksValueRow === true || this.isComplete(partitionOf(key));
+      return isProven || isInternalKey(key) ? { record: undefined } : undefined;
     }
     if (!hasValue(header)) {
       // The loss of a newer index row would expose this tombstone, although the key has a value.
@@ -340,7 +351,7 @@ export class RecordCache implements CacheStats {
 
   /** An internal key is always admitted, because Paxos reads a register right after writing it. */
   #admitsHeader(key: string): boolean {
-    const hasRoom = this.hasRoomForValues || this.hasRoomForHeaders;
+    const hasRoom = this.hasRoomForValues || this.keepsAllHeaders();
     return hasRoom || isInternalKey(key) || this.#items.find(key) !== undefined;
   }
 
@@ -361,6 +372,14 @@ export class RecordCache implements CacheStats {
     const content = keepsContent ? this.#items.contentAt(address) : undefined;
     this.#items.set(key, { header, isIndexed: true }, content);
     return old === undefined || keepsContent;
+  }
+
+  /** Records that a key has no value row, if the cache knows that it has no index row. */
+  #confirmAbsence(key: string): void {
+    const address = this.#items.find(key);
+    if (address !== undefined && this.#items.itemAt(address, key).header === undefined) {
+      this.#items.set(key, ABSENT);
+    }
   }
 
   /** Returns false if the entry has a value that the index does not list. */

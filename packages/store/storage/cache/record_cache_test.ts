@@ -42,8 +42,8 @@ describe("RecordCache", () => {
   function load(entries: Entry[], whileScanning = () => {}): void {
     const scan = cache.beginScan([PARTITION]);
     whileScanning();
-    cache.addScannedHeaders(scan, PARTITION, entries.map(headerOf));
-    cache.endScan([PARTITION]);
+    cache.addScannedHeaders(scan, entries.map(headerOf));
+    cache.endScan({ isComplete: true });
   }
 
   /** Reads as the record reader does, from a disk that has this entry. */
@@ -125,9 +125,17 @@ describe("RecordCache", () => {
     read(NEW);
     const scan = cache.beginScan([PARTITION]);
 
-    cache.addScannedHeaders(scan, PARTITION, [headerOf(tombstoneOf(OLD))]);
+    cache.addScannedHeaders(scan, [headerOf(tombstoneOf(OLD))]);
 
     expect(scan.damagedKeys).to.deep.equal(["k"]);
+  });
+
+  it("reports no value as absent only because its index row is", () => {
+    cache.trackRead("k", "header")({ record: undefined });
+    expect(cache.get("k", "entry")).to.equal(undefined);
+
+    cache.trackRead("k", "entry")({ record: undefined });
+    expect(cache.get("k", "entry")).to.deep.equal({ record: undefined });
   });
 
   describe("with a complete partition", () => {
