@@ -6,6 +6,10 @@
 //
 // A failure is noticed only after operations have begun to wait for it. While there is a queue, the
 // bulkhead therefore also checks the running operations, and moves the shares of the blocked ones.
+//
+// The front ends keep the values of waiting operations in memory, within one limit for all their
+// requests and responses. The blocked operations of all bulkheads therefore share an *allowance*
+// for their values, and are refused beyond it. They would otherwise leave no room even for a read.
 import { DndError } from "@dnd/api";
 import { clearInterval, InFlightMap, Semaphore, setInterval } from "@dnd/async";
 
@@ -17,6 +21,9 @@ const BURST_BYTES = 8 * BULKHEAD_BYTES;
 /** Moved shares may overdraw the second budget up to this: enough for a further failure. */
 const MAX_BLOCKED_BYTES = 2 * BULKHEAD_BYTES;
 
+/** The size of the allowance: a third of what the front ends may hold for large requests. */
+export const BLOCKED_INPUT_BYTES: number = 32 * 1024 * 1024;
+
 const CHECK_INTERVAL_MS = 100;
 
 /** Shared, because a long queue times out at once, and a stack trace for each would be slow. */
@@ -24,12 +31,24 @@ const TIMED_OUT = new DndError("timeout", "Timed out waiting for other operation
   outcome: "not-applied",
 });
 
+const ALLOWANCE_USED_UP = new DndError(
+  "too-many-requests",
+  `${BLOCKED_INPUT_BYTES / 2 ** 20} MiB of writes are already waiting for a failed disk or member. ` +
+    "Retry later, and see dnd status",
+  { outcome: "not-applied" },
+);
+
+/** Whether an operation has yet to get its share, or has started. */
+export type Stage = "waiting" | "running";
+
 /** What a bulkhead needs to know of an operation. */
 export interface Claim {
   /** Ends the wait for a share. */
   signal: AbortSignal;
   /** Whether the operation would wait, or is waiting, for a failed disk or peer. */
-  isBlocked: (stage: "waiting" | "running") => boolean;
+  isBlocked: (stage: Stage) => boolean;
+  /** The size of its values, which count towards the allowance. With 0, it is never refused. */
+  inputBytes: number;
   /**
    * Called before the operation joins an overloaded queue that its caller could not have checked in
    * advance. It throws to refuse the operation.
@@ -47,7 +66,13 @@ export class Bulkhead {
   readonly #blocked = new Semaphore(BULKHEAD_BYTES);
   /** The budget to which each running operation is charged. */
   readonly #running = new InFlightMap<Share, Semaphore>();
+  readonly #allowance: Semaphore;
   #checkTimer: NodeJS.Timeout | undefined;
+
+  /** @param allowance has `BLOCKED_INPUT_BYTES`, and is shared by the bulkheads of a node */
+  constructor(allowance: Semaphore) {
+    this.#allowance = allowance;
+  }
 
   get waitingCount(): number {
     return this.#main.waitingCount + this.#blocked.waitingCount;
@@ -58,12 +83,11 @@ export class Bulkhead {
     return this.#main.isOverloaded(BURST_BYTES);
   }
 
-  /** Takes a share if that needs no wait. The caller must then release it. */
+  /** Takes a share of the first budget if that needs no wait. The caller must then release it. */
   tryAcquire(share: Share): boolean {
-    const budget = this.#budgetFor(share);
-    const isAcquired = budget.tryAcquire(share.bytes);
+    const isAcquired = !this.#isBlockedOnArrival(share) && this.#main.tryAcquire(share.bytes);
     if (isAcquired) {
-      this.#running.set(share, budget);
+      this.#running.set(share, this.#main);
     }
     return isAcquired;
   }
@@ -71,27 +95,43 @@ export class Bulkhead {
   /**
    * Waits for a share, which the caller must then release.
    *
-   * @throws {DndError} `timeout` if the signal aborts first; the error of `onOverload`
+   * @throws {DndError} `timeout` if the signal aborts first; `too-many-requests` if the operation
+   *   is blocked and the allowance is used up; the error of `onOverload`
    */
   async acquire(share: Share): Promise<void> {
     if (this.tryAcquire(share)) {
       return;
     }
 
-    let budget = this.#budgetFor(share);
-    await this.#waitFor(budget, share);
-
-    // Change queues if the operation has become blocked while it was waiting.
-    if (budget === this.#main && share.claim.isBlocked("waiting")) {
-      budget.release(share.bytes);
-      budget = this.#blocked;
-      await this.#waitFor(budget, share);
+    if (!this.#isBlockedOnArrival(share)) {
+      await this.#waitFor(this.#main, share);
+      if (!share.claim.isBlocked("waiting")) {
+        this.#running.set(share, this.#main);
+        return;
+      }
+      // Change queues, because the operation has become blocked while it was waiting.
+      this.#main.release(share.bytes);
     }
-    this.#running.set(share, budget);
+
+    const { inputBytes } = share.claim;
+    if (inputBytes > 0 && !this.#allowance.tryAcquire(inputBytes)) {
+      throw ALLOWANCE_USED_UP;
+    }
+    try {
+      await this.#waitFor(this.#blocked, share);
+    } catch (error) {
+      this.#allowance.release(inputBytes);
+      throw error;
+    }
+    this.#running.set(share, this.#blocked);
   }
 
   release(share: Share): void {
-    this.#running.get(share)?.release(share.bytes);
+    const budget = this.#running.get(share);
+    if (budget === this.#blocked) {
+      this.#allowance.release(share.claim.inputBytes);
+    }
+    budget?.release(share.bytes);
     this.#running.delete(share);
   }
 
@@ -104,8 +144,9 @@ export class Bulkhead {
   }
 
   /** Asks the operation only while others are blocked, so that a healthy node need not. */
-  #budgetFor({ claim }: Share): Semaphore {
-    return !this.#blocked.isIdle && claim.isBlocked("waiting") ? this.#blocked : this.#main;
+  #isBlockedOnArrival({ claim }: Share): boolean {
+    const areOthersBlocked = !this.#blocked.isIdle || !this.#allowance.isIdle;
+    return areOthersBlocked && claim.isBlocked("waiting");
   }
 
   async #waitFor(budget: Semaphore, { bytes, claim }: Share): Promise<void> {
@@ -133,6 +174,7 @@ export class Bulkhead {
       if (mayMove && share.claim.isBlocked("running")) {
         this.#running.set(share, this.#blocked);
         this.#blocked.overdraw(share.bytes);
+        this.#allowance.overdraw(share.claim.inputBytes);
         this.#main.release(share.bytes);
       }
     }

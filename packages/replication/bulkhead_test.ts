@@ -1,8 +1,10 @@
-import { sleep, withTimeout } from "@dnd/async";
+import { setMaxListeners } from "node:events";
+import { Semaphore, sleep, withTimeout } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
 import { LiveCluster, type LiveNode, patiently, textEntry, textOf } from "./_test_utils.ts";
-import { Bulkhead, BULKHEAD_BYTES } from "./bulkhead.ts";
+import { BLOCKED_INPUT_BYTES, Bulkhead, BULKHEAD_BYTES } from "./bulkhead.ts";
+import { ConcurrencyLimits } from "./concurrency_limits.ts";
 import type { ExecuteOptions, Operation } from "./coordinator/operation.ts";
 
 const KEYS = Array.from({ length: 2_000 }, (_, index) => `user/${index}`);
@@ -28,10 +30,10 @@ interface Pausable {
 
 describe("Bulkhead", () => {
   it("limits the blocked operations too, and lets the others pass them", async () => {
-    const bulkhead = new Bulkhead();
+    const bulkhead = new Bulkhead(new Semaphore(BLOCKED_INPUT_BYTES));
     const shareOf = (isBlocked: boolean) => ({
       bytes: BULKHEAD_BYTES / 4,
-      claim: { signal: new AbortController().signal, isBlocked: () => isBlocked },
+      claim: { signal: new AbortController().signal, isBlocked: () => isBlocked, inputBytes: 0 },
     });
     let startedCount = 0;
     for (let index = 0; index < 100; index++) {
@@ -45,6 +47,37 @@ describe("Bulkhead", () => {
 });
 
 describe("Operations that wait for a failed part", () => {
+  it("are refused beyond one allowance for all queues, which they return when they end", async () => {
+    const limits = new ConcurrencyLimits();
+    const bytes = 1024 * 1024;
+    const allowedCount = BLOCKED_INPUT_BYTES / bytes;
+
+    for (let outage = 0; outage < 2; outage++) {
+      const end = new AbortController();
+      const hang = new Promise((resolve) => end.signal.addEventListener("abort", resolve));
+      const write = (level: "one" | "quorum" | "all", isBlocked: boolean) =>
+        limits.run({ kind: "write", level, bytes }, async () => void (isBlocked && (await hang)), {
+          signal: end.signal,
+          isBlocked: () => isBlocked,
+        });
+      setMaxListeners(0, end.signal);
+
+      const errors: unknown[] = [];
+      const writes = Array.from({ length: 100 }, (_, index) =>
+        write(index % 2 === 0 ? "all" : "quorum", true).catch((error) => errors.push(error)),
+      );
+      await withTimeout(Promise.all([write("all", false), write("quorum", false)]), {
+        timeoutMs: 60_000,
+      });
+
+      // Running writes are never refused, so those of the second queue may exceed the allowance.
+      expect(100 - errors.length).to.be.within(allowedCount, allowedCount + BULKHEAD_BYTES / bytes);
+      expect(errors[0]).to.include({ code: "too-many-requests", outcome: "not-applied" });
+      end.abort();
+      await Promise.all(writes);
+    }
+  });
+
   it("leave room for reads and writes through a node whose disk hangs", async () => {
     await using cluster = new LiveCluster();
     const [node] = (await cluster.addBalanced(3)) as [LiveNode];

@@ -11,11 +11,18 @@
 // A round takes one share for all its updates. Those that wait for their key hold none, so a hot
 // key delays no other key.
 //
-// Only the caller refuses an operation. A front end whose clients can retry asks `isOverloaded`
-// first. It cannot foresee every queue, such as that of a small patch of a large document, so
-// `checkStart` gives it another chance before an operation joins one that is overloaded.
+// Unless an operation is blocked, only the caller refuses it. A front end whose clients can retry
+// asks `isOverloaded` first. It cannot foresee every queue, such as that of a patch of a large
+// document, so `checkStart` gives it another chance before an operation joins an overloaded one.
 import type { ConsistencyLevel, OperationKind } from "@dnd/api";
-import { Bulkhead, BULKHEAD_BYTES, type Claim, type Share } from "./bulkhead.ts";
+import { Semaphore } from "@dnd/async";
+import {
+  BLOCKED_INPUT_BYTES,
+  Bulkhead,
+  BULKHEAD_BYTES,
+  type Claim,
+  type Share,
+} from "./bulkhead.ts";
 import { MEDIUM_VALUE_BYTES, SMALL_VALUE_BYTES } from "./size_classes.ts";
 
 /**
@@ -74,16 +81,25 @@ interface RunOptions extends StartOptions, Pick<Claim, "isBlocked"> {
   isCached?: (() => boolean) | undefined;
 }
 
-function bulkheadsByLevel(): Record<"one" | "quorum" | "all", Bulkhead> {
-  return { one: new Bulkhead(), quorum: new Bulkhead(), all: new Bulkhead() };
+function bulkheadsByLevel(allowance: Semaphore): Record<"one" | "quorum" | "all", Bulkhead> {
+  return {
+    one: new Bulkhead(allowance),
+    quorum: new Bulkhead(allowance),
+    all: new Bulkhead(allowance),
+  };
 }
 
 /** The bulkheads of one coordinator. */
 export class ConcurrencyLimits {
-  readonly #reads = bulkheadsByLevel();
-  readonly #smallWrites = bulkheadsByLevel();
-  readonly #largeWrites = bulkheadsByLevel();
-  readonly #rounds = { small: new Bulkhead(), medium: new Bulkhead(), large: new Bulkhead() };
+  readonly #allowance = new Semaphore(BLOCKED_INPUT_BYTES);
+  readonly #reads = bulkheadsByLevel(this.#allowance);
+  readonly #smallWrites = bulkheadsByLevel(this.#allowance);
+  readonly #largeWrites = bulkheadsByLevel(this.#allowance);
+  readonly #rounds = {
+    small: new Bulkhead(this.#allowance),
+    medium: new Bulkhead(this.#allowance),
+    large: new Bulkhead(this.#allowance),
+  };
   readonly #all = [this.#reads, this.#smallWrites, this.#largeWrites, this.#rounds].flatMap(
     (each) => Object.values(each),
   );
@@ -102,7 +118,8 @@ export class ConcurrencyLimits {
   /**
    * Runs a read or an unconditional write once it has its share.
    *
-   * @throws {DndError} `timeout` if the signal aborts first; the error of `checkStart`
+   * @throws {DndError} `timeout` if the signal aborts first; `too-many-requests` if too many
+   *   writes are blocked; the error of `checkStart`
    */
   async run<T>(operation: OperationClass, work: () => Promise<T>, options: RunOptions): Promise<T> {
     const { signal, checkStart, isBlocked, isCached } = options;
@@ -110,7 +127,12 @@ export class ConcurrencyLimits {
     const isCheap = operation.kind === "write" && operation.isBatched === true;
     const share: Share = {
       bytes: Math.max(operation.bytes, isCheap ? MIN_BYTES : REQUEST_BYTES),
-      claim: { signal, isBlocked, onOverload: () => checkStart?.("overloaded") },
+      claim: {
+        signal,
+        isBlocked,
+        inputBytes: operation.bytes,
+        onOverload: () => checkStart?.("overloaded"),
+      },
     };
 
     const hasToWait = !bulkhead.tryAcquire(share);
@@ -143,7 +165,8 @@ export class ConcurrencyLimits {
   /**
    * Runs a round once it has a share for its input and the current value.
    *
-   * @throws {DndError} `timeout` if the signal aborts first; the error of `onOverload`
+   * @throws {DndError} `timeout` if the signal aborts first; `too-many-requests` if too many
+   *   writes are blocked; the error of `onOverload`
    */
   async runRound<T>(size: RoundSize, round: () => Promise<T>, claim: Claim): Promise<T> {
     if (this.#unmeasuredRounds < MAX_UNMEASURED_ROUNDS) {

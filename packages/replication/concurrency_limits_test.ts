@@ -39,7 +39,7 @@ describe("ConcurrencyLimits", () => {
       const ended =
         "kind" in demand
           ? limits.run(demand, start, { signal, isBlocked })
-          : limits.runRound(demand, start, { signal, isBlocked });
+          : limits.runRound(demand, start, { signal, isBlocked, inputBytes: 0 });
       // Those that are still waiting time out when the test ends.
       ended.catch(() => undefined);
     }
@@ -72,7 +72,7 @@ describe("ConcurrencyLimits", () => {
     const onOverload = () => {
       throw refusal;
     };
-    const claim = { ...patiently(), isBlocked, onOverload };
+    const claim = { ...patiently(), isBlocked, onOverload, inputBytes: 0 };
     await countStarted(100, round({ valueBytes: MIB }));
     await sleep(200);
 

@@ -155,8 +155,11 @@ export class UpdateQueue {
           () => 0,
         ),
     };
+    // Exempt a round with a proposed command from the allowance, because it cannot be refused.
+    const mayBeRefused = !commands.some(({ wasProposed }) => wasProposed);
     const claim: Claim = {
       signal,
+      inputBytes: mayBeRefused ? size.inputBytes.reduce((sum, bytes) => sum + bytes, 0) : 0,
       isBlocked: (stage) =>
         isBlocked(this.#context, { key, kind: "update", level: "quorum" }, stage),
       onOverload() {

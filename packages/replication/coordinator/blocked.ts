@@ -2,7 +2,7 @@
 // queue and the budget of the operation (bulkhead.ts), so it may rely on reports that are outdated.
 import type { ConsistencyLevel, OperationKind } from "@dnd/api";
 import { partitionOf } from "@dnd/protocol";
-import type { Claim } from "../bulkhead.ts";
+import type { Stage } from "../bulkhead.ts";
 import { type NodeContext, replicaOf } from "../context.ts";
 import { majorityOf, needsQuorum } from "./quorum.ts";
 
@@ -16,15 +16,18 @@ interface KeyOperation {
 export function isBlocked(
   context: NodeContext,
   { key, kind, level = "one" }: KeyOperation,
-  stage: Parameters<Claim["isBlocked"]>[0],
+  stage: Stage,
 ): boolean {
   const { map, placement } = context;
   const replicaIds = placement.routingTable.replicasOf(partitionOf(key));
 
-  // A write at `w=one` waits for the local replica, however many others work. It avoids only a
-  // disk that was already stalled when the write started.
+  // A write at `w=one` waits for the local replica, however many others work.
   if (kind === "write" && !needsQuorum(level) && replicaIds.includes(placement.self.id)) {
-    if (map.writer.isStalled ? stage === "running" : map.writer.isSlow) {
+    const { isStalled, isSlow } = map.writer;
+    // A write that has yet to start will go around a stalled disk, but not around a slow one.
+    const isCaughtByStall = isStalled && stage === "running";
+    const usesSlowDisk = isSlow && !isStalled;
+    if (isCaughtByStall || usesSlowDisk) {
       return true;
     }
   }
