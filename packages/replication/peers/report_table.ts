@@ -93,17 +93,21 @@ export class ReportTable {
    *
    * @param sentAt the monotonic time at which the peer was asked
    */
-  merge(reports: readonly Messages["MemberReport"][], sentAt: number): void {
+  merge(reports: readonly Messages["MemberReport"][], sentAt: number, senderId: string): void {
     // Only the first report of each live peer is considered, however often the response lists it.
     const remainingIds = new Set(this.#livePeerIds);
 
     for (const { ageMs, ...report } of reports) {
       const observedAt = sentAt - ageMs;
-      const isYounger = observedAt >= (this.#rows.get(report.memberId)?.observedAt ?? -Infinity);
+      const known = this.#rows.get(report.memberId);
+      const isYounger = observedAt >= (known?.observedAt ?? -Infinity);
       if (remainingIds.delete(report.memberId) && isYounger && isWithinLimits(report, ageMs)) {
         // Copy the bitmap. It is a view of the response, and would keep all of that in memory.
         const inSyncPartitions = PartitionSet.fromBytes(report.inSyncPartitions).toBytes();
-        this.#store({ ...report, inSyncPartitions }, observedAt);
+        // Let only the member itself change `isDiskSlow`. An older release relays reports without
+        // that field, and would clear it again and again.
+        const { isDiskSlow } = report.memberId === senderId ? report : (known?.report ?? report);
+        this.#store({ ...report, inSyncPartitions, isDiskSlow }, observedAt);
       }
     }
   }
