@@ -88,7 +88,7 @@ export async function localIssues({ map, placement, rpc }: NodeContext): Promise
 
   if (map.writer.isSlow) {
     const message =
-      "The disk takes over a second for most commits, so this member cannot stand in for " +
+      "The disk takes over 500 ms for most commits, so this member cannot stand in for " +
       "another. Check the disk's latency and its I/O limit";
     issues.push({ code: "slow-disk", message });
   }

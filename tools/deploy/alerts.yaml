@@ -185,7 +185,7 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} is too slow"
           description: >-
-            Most commits take over a second, so this member cannot stand in for another. Stop no
+            Most commits take over 500 ms, so this member cannot stand in for another. Stop no
             other member, and check the latency of the disk.
           runbook_url: http://dnd:6080/docs/monitoring.md#dndslowdisk
 

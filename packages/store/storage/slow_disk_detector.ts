@@ -1,5 +1,5 @@
 // Notices a disk that still completes its writes, but too slowly to be relied on. An atomic update
-// needs several commits in a row, so at a second each, a busy replica misses its deadlines.
+// needs several commits in a row, so at half a second each, a busy replica misses its deadlines.
 //
 // The verdict rests on the last few writes, so that one slow flush is not enough. A busy node must
 // not be mistaken for a slow disk either: large writes get more time, and time in which the event
@@ -8,16 +8,16 @@
 // An idle store has no writes to judge, so it needs *probes*: commits that change no key.
 import { clearInterval, performance, setInterval } from "@dnd/async";
 
-const SLOW_WRITE_MS = 1_000;
+const SLOW_WRITE_MS = 500;
 
 /** A write that takes longer only because of its size, at 10 MB/s, says nothing about the disk. */
 const BYTES_PER_MS = 10_000;
 
 /** The disk is slow while most of this many recent writes were. */
-const WINDOW_SIZE = 5;
+export const WINDOW_SIZE = 5;
 
 /** A write is timed in ticks. A tick that comes late counts for at most two. */
-const TICK_MS = 100;
+const TICK_MS = 50;
 
 /** How long after the last write a probe is due. */
 const PROBE_DELAY_MS = {
@@ -35,6 +35,11 @@ export class SlowDiskDetector {
 
   get isSlow(): boolean {
     return this.#window.filter(Boolean).length > WINDOW_SIZE / 2;
+  }
+
+  /** Whether the latest write was slow, but too few others were for a verdict. */
+  get isSuspect(): boolean {
+    return this.#window.at(-1) === true && !this.isSlow;
   }
 
   get isProbeDue(): boolean {

@@ -33,6 +33,11 @@ describe("SlowDiskDetector", () => {
     expect(write([5, 5, 5])).to.deep.equal([true, true, false]);
   });
 
+  it("draws the line at half a second", () => {
+    expect(write([400, 400, 400])).not.to.include(true);
+    expect(write([600, 600, 600])).to.include(true);
+  });
+
   it("ignores isolated slow writes", () => {
     expect(write([60_000, 5, 5, 5, 5, 2_500, 2_500, 5])).not.to.include(true);
   });
@@ -61,6 +66,35 @@ describe("SlowDiskDetector", () => {
 });
 
 describe("A probe of the disk", () => {
+  for (const [flushMs, expected] of [
+    [0, { isSlow: false, flushCount: 1 }],
+    [600, { isSlow: true, flushCount: 3 }],
+  ] as const) {
+    it(`judges a store that has just opened, with flushes of ${flushMs} ms`, async () => {
+      const level = new InstrumentedLevel();
+      await using map = await VersionedMap.open(level);
+      const fsyncsBefore = level.fsyncCount;
+      const clock = createClock();
+      const delayNextWrite = () =>
+        level.interceptNextWrite((write) => {
+          clock.tick(flushMs);
+          delayNextWrite();
+          return write();
+        });
+      delayNextWrite();
+
+      const real = setTimerSource();
+      setTimerSource({
+        ...(clock as unknown as typeof real),
+        setImmediate,
+      });
+      await map.writer.assessDisk().finally(() => setTimerSource(real));
+
+      const flushCount = level.fsyncCount - fsyncsBefore;
+      expect({ isSlow: map.writer.isSlow, flushCount }).to.deep.equal(expected);
+    });
+  }
+
   it("flushes only a store that has been idle, and changes no key", async () => {
     const level = new InstrumentedLevel();
     await using map = await VersionedMap.open(level);

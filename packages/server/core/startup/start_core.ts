@@ -67,6 +67,13 @@ export async function startCore(
     };
 
     const replicationComponents = await startReplication(context);
+    if (!settings.ephemeral) {
+      // Judge the disk before joining. A slow one would otherwise count as healthy for the first
+      // seconds, just when a rolling restart decides whether to stop the next member.
+      await replicationComponents.map.writer
+        .assessDisk()
+        .catch((error: unknown) => failures.recordFailure("probe-disk", error));
+    }
     await assertUniqueNodeId(replicationComponents.rpcClient, state);
     const gossipComponents = await startGossip(context, replicationComponents);
 
