@@ -98,9 +98,11 @@ export function useKeyEditor(client: Client, key: string): KeyEditorState {
    * the browser's clock, and would undo a renewal by another client.
    */
   function put(value: string | Uint8Array, contentType: string | undefined): Promise<void> {
-    return writeIfUnchanged(({ ifMatch }) => {
-      const hasNoExpiry = ifMatch !== undefined && item?.expiresAt === undefined;
-      if (hasNoExpiry) {
+    return writeIfUnchanged(async ({ ifMatch }) => {
+      // Use `put` unless there is an expiry time to keep, because `update` always needs a majority.
+      // Without a precondition, the replaced value may be newer than the one that the editor shows.
+      const replaced = ifMatch === undefined ? await client.entry(key, { raw: true }) : item;
+      if (replaced?.expiresAt === undefined) {
         return client.put(key, value, { ifMatch, contentType });
       }
 

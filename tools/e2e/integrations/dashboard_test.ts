@@ -209,8 +209,13 @@ describe("The dashboard in a browser", function () {
       await page.getByText("Another client has modified this key").waitFor();
 
       await button("Save").click();
+      const overwrite = page.waitForRequest(
+        (request) => request.method() === "PUT" && !("if-match" in request.headers()),
+      );
       await button("Overwrite").click();
 
+      // The write is unconditional, so it needs no majority.
+      await overwrite;
       await button("Delete").waitFor();
       expect(await storedText()).to.equal('{"id":2}');
     });
