@@ -154,7 +154,7 @@ export interface Readiness {
  * The health of a cluster. Only reachable, in-sync replicas with a working disk count:
  *
  * - `healthy`: every partition has all its replicas.
- * - `degraded`: some partitions have too few replicas.
+ * - `degraded`: some partitions have too few replicas, or a member has a slow disk.
  * - `unavailable`: some partitions have none, so their keys cannot be read.
  */
 export type Health = "healthy" | "degraded" | "unavailable";

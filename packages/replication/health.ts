@@ -54,11 +54,11 @@ export function assessHealth(
 
   for (const partition of ALL_PARTITIONS) {
     const replicas = membersById.filter(([, { inSync }]) => inSync.has(partition));
-    // Do not count a replica that cannot write in time, or that another replica cannot reach. It
+    // Do not count a replica that cannot write, or that another replica cannot reach. It
     // still reports itself as in sync, but is missing new writes.
     const cutOffIds = replicas.flatMap(([, { unreachableIds }]) => unreachableIds);
     const writable = replicas.filter(
-      ([id, { isWritable, isDiskSlow }]) => isWritable && !isDiskSlow && !cutOffIds.includes(id),
+      ([id, { isWritable }]) => isWritable && !cutOffIds.includes(id),
     );
     if (writable.length < placement.preferenceList(partition).length) {
       underReplicatedPartitions++;
@@ -71,7 +71,7 @@ export function assessHealth(
   let health: Health = "healthy";
   if (unavailablePartitions > 0) {
     health = "unavailable";
-  } else if (underReplicatedPartitions > 0) {
+  } else if (underReplicatedPartitions > 0 || members.some(({ isDiskSlow }) => isDiskSlow)) {
     health = "degraded";
   }
 
@@ -79,7 +79,8 @@ export function assessHealth(
   const partitionsWithoutQuorum = spares.filter((count) => count < 0).length;
 
   // A member with a slow disk still completes a quorum, but cannot carry the load of a failed one.
-  // Leave it out of the failure tolerance only, so that it makes no other member unready.
+  // Leave it out of the failure tolerance. It does count for `partitionsWithoutQuorum` above, or it
+  // would make other members unready.
   const dependable = membersById.filter(([, { isDiskSlow }]) => !isDiskSlow);
   const fewestSparesWithout = (ids: readonly string[]) => {
     const view = new Map(dependable.filter(([id]) => !ids.includes(id)));

@@ -201,7 +201,11 @@ describe("failureTolerance", () => {
     await using cluster = await StaticCluster.create(3);
     const healthWithSlowDisk = () => healthSeenBy(cluster.node(0), ["slow-disk"]);
 
-    expect(await healthWithSlowDisk()).to.include({ health: "degraded", failureTolerance: 0 });
+    expect(await healthWithSlowDisk()).to.include({
+      health: "degraded",
+      failureTolerance: 0,
+      underReplicatedPartitions: 0,
+    });
     cluster.stop(cluster.node(1));
     expect(await healthWithSlowDisk()).to.include({ partitionsWithoutQuorum: 0 });
   });

@@ -19,7 +19,9 @@ export function describeHealth(ring: Ring): string {
     case "healthy":
       return health;
     case "degraded":
-      return `${health} (${underReplicatedPartitions} of ${partitions} partitions under-replicated)`;
+      return underReplicatedPartitions === 0
+        ? `${health} (a member has a slow disk)`
+        : `${health} (${underReplicatedPartitions} of ${partitions} partitions under-replicated)`;
     case "unavailable":
       return `${health} (${unavailablePartitions} of ${partitions} partitions without a reachable replica)`;
   }

@@ -32,22 +32,27 @@ export async function removeMember(
  */
 export function warnOfRemoval(ring: Ring, memberId: string): string | undefined {
   const remaining = ring.members.filter(({ id }) => id !== memberId);
+  const slow = remaining.filter(({ issues }) => issues.some(({ code }) => code === "slow-disk"));
   // Each member may fail to reach different peers. Take the longest such list, because that member
   // is the first to lose a quorum.
   const [unreachable = []] = remaining
     .map(({ issues }) => unreachableMembers(issues))
     .map((ids) => remaining.filter(({ id, inSync }) => inSync === null || ids.includes(id)))
     .sort((a, b) => b.length - a.length);
+  const undependable = new Set([...unreachable, ...slow]);
   const replicaCount = Math.min(
     remaining.length,
     ring.replicas === "all" ? Infinity : ring.replicas,
   );
   const toleratedCount = Math.floor((replicaCount - 1) / 2);
-  if (remaining.length === 0 || toleratedCount > unreachable.length) {
+  if (remaining.length === 0 || toleratedCount > undependable.size) {
     return undefined;
   }
 
-  let remedy = `Reconnect, restart or replace ${unreachable.map(({ name }) => name).join(", ")}`;
+  let remedy =
+    unreachable.length > 0
+      ? `Reconnect, restart or replace ${unreachable.map(({ name }) => name).join(", ")}`
+      : `Check the slow disk of ${slow.map(({ name }) => name).join(", ")}`;
   if (ring.replicas !== "all" && ring.replicas < MIN_TOLERANT_REPLICAS) {
     remedy = `Tolerating a failure takes ${MIN_TOLERANT_REPLICAS} members and as many replicas`;
   } else if (remaining.length < MIN_TOLERANT_REPLICAS) {

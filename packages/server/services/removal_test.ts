@@ -33,6 +33,13 @@ describe("warnOfRemoval", () => {
     expect(warningFor(3, { size: 4, down: 0, issues })).to.match(/tolerance is 0.*db2$/);
   });
 
+  it("warns if a member that remains has a slow disk", () => {
+    const issues: Issue[] = [{ code: "slow-disk", message: "" }];
+
+    expect(warningFor(3, { size: 4, down: 0, issues })).to.match(/tolerance is 0.*disk of db1$/);
+    expect(warningFor(5, { size: 6, down: 0, issues })).to.equal(undefined);
+  });
+
   it("does not recommend nodes alone if the replication factor is the limit", () => {
     expect(warningFor(2, { size: 5, down: 0 })).to.match(/as many replicas$/);
   });

@@ -60,7 +60,7 @@ const ringSchema = z.toZod<Ring>()(
     health: z
       .enum(["healthy", "degraded", "unavailable"])
       .describe(
-        "`degraded` if a partition is under-replicated, `unavailable` if one has no replica",
+        "`degraded` if a partition is under-replicated or a disk is slow, `unavailable` if a partition has no replica",
       ),
     underReplicatedPartitions: z
       .int()
