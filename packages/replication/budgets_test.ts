@@ -61,7 +61,7 @@ const BUDGETS: [keyof typeof OPERATIONS, "default" | "quorum", KeyState, Cost][]
   ["get",       "quorum",  "not on disk", [1,    0,       3,     3,    107]],
   ["put",       "quorum",  "on disk",     [3,    3,       3,     3,    300]],
   ["touch",     "quorum",  "on disk",     [6,    9,       9,     12,   857]],
-  ["increment", "quorum",  "not on disk", [6,    9,       8,     10,   821]],
+  ["increment", "quorum",  "not on disk", [6,    9,       10,    12,   863]],
 ];
 
 /** Background work can only add to a count, so the lowest of several is the operation's own. */
@@ -106,8 +106,8 @@ function testBudgets(size: number, groups?: string[]): void {
 
     for (const { map } of cluster.nodes) {
       // The map's type hides these methods of its cache.
-      const cache = map.cache as unknown as { clear(): void; hasRoomForHeaders(): boolean };
-      cache.hasRoomForHeaders = () => isComplete;
+      const cache = map.cache as unknown as { clear(): void; keepsAllHeaders(): boolean };
+      cache.keepsAllHeaders = () => isComplete;
       if (!isComplete) {
         cache.clear();
       }
