@@ -14,6 +14,12 @@ const HOSTILE = `a\\${CONTROLS.join("")}z`;
 
 const controlsIn = (text: string) => CONTROLS.filter((control) => text.includes(control));
 
+function runOnTerminal(...args: string[]): Promise<{ stdout: string }> {
+  const program = fileURLToPath(new URL("../../bin/dnd.js", import.meta.url));
+  const asTerminal = "--import=data:text/javascript,process.stdout.isTTY=true";
+  return promisify(execFile)(process.execPath, [asTerminal, program, ...args]);
+}
+
 describe("Control characters in the output of the command line", function () {
   this.timeout(TEST_TIMEOUT_MS);
   const api = useNode();
@@ -54,24 +60,21 @@ describe("Control characters in the output of the command line", function () {
     expect(error).to.include({ code: "not-found" });
   });
 
-  it("are escaped in an export, which can still be imported", async () => {
-    const file = join(directory(), "export.ndjson");
-    writeFileSync(file, await dnd("export"));
+  it("are escaped in an export only if it goes to a terminal", async () => {
+    const args = ["export", "--url", `http://${api.address}`];
 
-    expect(await dnd("import", file, "--dry-run")).to.equal("Would import 1 entry\n");
+    const [piped, shown] = await Promise.all([runDnd(...args), runOnTerminal(...args)]);
+
+    expect(piped.stdout).to.include("\u202e");
+    expect(controlsIn(shown.stdout)).to.deep.equal([]);
   });
 
   it("are escaped in a value only if it goes to a terminal", async () => {
     const value = `first\n\t${HOSTILE}`;
     await api.node.put("text", value);
     const args = ["get", "text", "--url", `http://${api.address}`];
-    const program = fileURLToPath(new URL("../../bin/dnd.js", import.meta.url));
-    const asTerminal = "--import=data:text/javascript,process.stdout.isTTY=true";
 
-    const [piped, shown] = await Promise.all([
-      runDnd(...args),
-      promisify(execFile)(process.execPath, [asTerminal, program, ...args]),
-    ]);
+    const [piped, shown] = await Promise.all([runDnd(...args), runOnTerminal(...args)]);
 
     await api.node.delete("text");
     expect(piped.stdout).to.equal(value);

@@ -18,7 +18,7 @@ import {
   consistencyOption,
   createClientFromFlags,
 } from "../client_options.ts";
-import { toEscapedJson } from "../escape.ts";
+import { escapeLines } from "../escape.ts";
 import { ExitCode } from "../exit_code.ts";
 import { checkEntries, readEntryLines } from "../import_input.ts";
 import { formatCount, print, printJson, printNotice, printWarning } from "../output.ts";
@@ -65,14 +65,14 @@ async function exportEntries(
     }
   }
 
+  // A terminal would obey control characters. A file or a pipe gets the exact export.
+  const isShown = !isPath(file) && process.stdout.isTTY;
   await writeBackup(file ?? "-", async (write) => {
     if (prefix === undefined) {
       progress.total = await estimateKeyCount(client).catch(ignoreRefusal);
     }
-    for await (const chunk of serializeExport(entriesWithProgress(), {
-      stringify: toEscapedJson,
-    })) {
-      await write(chunk);
+    for await (const chunk of serializeExport(entriesWithProgress())) {
+      await write(isShown ? escapeLines(chunk) : chunk);
     }
   }).finally(() => progress.clear());
 
