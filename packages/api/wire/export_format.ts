@@ -37,6 +37,8 @@ export interface ExportFailure {
  * Serializes entries as the text of an export file, in which `import()` detects damage. Yields
  * chunks of whole lines. If `entries` throws, the trailer is not written.
  *
+ * @param options.stringify returns an entry as one line of JSON. Default: `JSON.stringify`.
+ *
  * @example
  * ```ts
  * for await (const chunk of serializeExport(dnd.export())) {
@@ -46,13 +48,14 @@ export interface ExportFailure {
  */
 export async function* serializeExport(
   entries: AsyncIterable<ExportLine>,
+  { stringify = JSON.stringify }: { stringify?: (entry: ExportLine) => string } = {},
 ): AsyncGenerator<string, void> {
   let chunk = `${JSON.stringify({ dnd: "export", format: FORMAT_VERSION })}\n`;
   let count = 0;
   let checksum = 0;
 
   for await (const entry of entries) {
-    const line = JSON.stringify(entry);
+    const line = stringify(entry);
     chunk += `${line}\n`;
     checksum = extendChecksum(checksum, line);
     count++;

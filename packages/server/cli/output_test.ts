@@ -67,6 +67,10 @@ describe("Control characters in the output of the command line", function () {
 
     expect(piped.stdout).to.include("\u202e");
     expect(controlsIn(shown.stdout)).to.deep.equal([]);
+
+    const file = join(directory(), "export.ndjson");
+    writeFileSync(file, shown.stdout);
+    expect(await dnd("import", file, "--dry-run")).to.equal("Would import 1 entry\n");
   });
 
   it("are escaped in a value only if it goes to a terminal", async () => {

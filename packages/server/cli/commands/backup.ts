@@ -18,7 +18,7 @@ import {
   consistencyOption,
   createClientFromFlags,
 } from "../client_options.ts";
-import { escapeLines } from "../escape.ts";
+import { toEscapedJson } from "../escape.ts";
 import { ExitCode } from "../exit_code.ts";
 import { checkEntries, readEntryLines } from "../import_input.ts";
 import { formatCount, print, printJson, printNotice, printWarning } from "../output.ts";
@@ -65,14 +65,15 @@ async function exportEntries(
     }
   }
 
-  // A terminal would obey control characters. A file or a pipe gets the exact export.
-  const isShown = !isPath(file) && process.stdout.isTTY;
+  // A terminal would obey control characters. Escape them before the checksum is computed, because
+  // the output of `docker exec -t` may still be saved and imported.
+  const stringify = !isPath(file) && process.stdout.isTTY ? toEscapedJson : JSON.stringify;
   await writeBackup(file ?? "-", async (write) => {
     if (prefix === undefined) {
       progress.total = await estimateKeyCount(client).catch(ignoreRefusal);
     }
-    for await (const chunk of serializeExport(entriesWithProgress())) {
-      await write(isShown ? escapeLines(chunk) : chunk);
+    for await (const chunk of serializeExport(entriesWithProgress(), { stringify })) {
+      await write(chunk);
     }
   }).finally(() => progress.clear());
 
