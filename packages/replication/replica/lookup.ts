@@ -95,11 +95,13 @@ async function readWhileSmall(
   const records: KeyRecord[] = [];
   const unread: string[] = [];
   for (const key of keys) {
-    const cached = reader.peek(key, "entry") ?? reader.peek(key, "header");
-    if (cached === undefined) {
+    // A header can stand in for its entry, but a missing index row does not prove a key absent.
+    const hit = reader.peek(key, "entry");
+    const record = (hit ?? reader.peek(key, "header"))?.record;
+    if (record !== undefined) {
+      records.push(record);
+    } else if (hit === undefined) {
       unread.push(key);
-    } else if (cached.record !== undefined) {
-      records.push(cached.record);
     }
   }
 
