@@ -33,8 +33,8 @@ const TIMED_OUT = new DndError("timeout", "Timed out waiting for other operation
 
 const ALLOWANCE_USED_UP = new DndError(
   "too-many-requests",
-  `${BLOCKED_INPUT_BYTES / 2 ** 20} MiB of writes are already waiting for a failed disk or member. ` +
-    "Retry later, and see dnd status",
+  `${BLOCKED_INPUT_BYTES / 2 ** 20} MiB of writes are already waiting for a slow disk ` +
+    "or a failed member. Retry later, and see dnd status",
   { outcome: "not-applied" },
 );
 

@@ -1,5 +1,6 @@
-// Predicts whether an operation has to wait for a failed disk or peer. The answer only chooses the
-// queue and the budget of the operation (bulkhead.ts), so it may rely on reports that are outdated.
+// Predicts whether an operation has to wait for a slow or failed disk, or a failed peer. The answer
+// chooses the operation's queue, which may be full and refuse it (bulkhead.ts). A wrong answer thus
+// costs at most a retry, so it may rely on reports that are outdated.
 import type { ConsistencyLevel, OperationKind } from "@dnd/api";
 import { partitionOf } from "@dnd/protocol";
 import type { Stage } from "../bulkhead.ts";

@@ -6,7 +6,7 @@
 import { open } from "node:fs/promises";
 import { devNull } from "node:os";
 import { parseDuration } from "@dnd/api";
-import { Pacer, TaskList } from "@dnd/async";
+import { Pacer, resultWithin, TaskList } from "@dnd/async";
 import { parseHostPort } from "@dnd/gossip";
 import type { Credentials } from "../../access/credentials.ts";
 import { defaultNodeName } from "../../addresses.ts";
@@ -29,6 +29,9 @@ import type { StartupContext } from "./startup_context.ts";
 
 const DISK_PROBE_INTERVAL_MS = 1_000;
 const FILE_DESCRIPTOR_CHECK_INTERVAL_MS = 5_000;
+
+/** A disk that needs longer for its first probes shows as stalled, so the start need not wait. */
+const MAX_DISK_ASSESSMENT_MS = 10_000;
 
 /**
  * Opens the store, binds the peer port and starts to contact the cluster, without waiting for a
@@ -70,9 +73,10 @@ export async function startCore(
     if (!settings.ephemeral) {
       // Judge the disk before joining. A slow one would otherwise count as healthy for the first
       // seconds, just when a rolling restart decides whether to stop the next member.
-      await replicationComponents.map.writer
+      const assessed = replicationComponents.map.writer
         .assessDisk()
         .catch((error: unknown) => failures.recordFailure("probe-disk", error));
+      await resultWithin(assessed, MAX_DISK_ASSESSMENT_MS);
     }
     await assertUniqueNodeId(replicationComponents.rpcClient, state);
     const gossipComponents = await startGossip(context, replicationComponents);
