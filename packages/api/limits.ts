@@ -4,6 +4,15 @@ export const MAX_KEY_BYTES = 2048;
 /** The timeout that a node applies to a call that sets none, in milliseconds. */
 export const DEFAULT_TIMEOUT_MS = 10_000;
 
+/**
+ * How long after a timeout a node may take to respond, in milliseconds. In that time, an aborted
+ * operation can fail with a more precise error, such as how many replicas have stored a write.
+ */
+export const DEADLINE_GRACE_MS = 250;
+
+/** How often a node sends a heartbeat to a watcher, in milliseconds. */
+export const WATCH_HEARTBEAT_INTERVAL_MS = 15_000;
+
 /** The default time limit in milliseconds for a step of long work, which busy nodes may delay. */
 export const PACED_TIMEOUT_MS = 30_000;
 

@@ -99,12 +99,14 @@ export {
 export { BulkWrite } from "./bulk_write.ts";
 export { addImportFailure, withImportProgress } from "./import_failures.ts";
 export {
+  DEADLINE_GRACE_MS,
   DEFAULT_TIMEOUT_MS,
   MAX_KEY_BYTES,
   MAX_VALUE_BYTES_HEADER,
   PACED_PRIORITY,
   PACED_TIMEOUT_MS,
   TIMEOUT_ADVICE,
+  WATCH_HEARTBEAT_INTERVAL_MS,
 } from "./limits.ts";
 export {
   checkAmount,

@@ -51,8 +51,8 @@ const SHARE_STEP = 0.05;
  */
 const MAX_CHARGED_MS = 1.5 * SLICE_MS;
 
-/** Well below an RPC's timeout. It also keeps a slice that hangs from stopping all the others. */
-const MAX_WAIT_MS = 2_000;
+/** The longest wait for a turn. It keeps a slice that hangs from stopping all the others. */
+export const MAX_PACER_WAIT_MS = 2_000;
 
 /** The longest wait of overdue work is halved whenever the work falls this much further behind. */
 const OVERDUE_HALF_LIFE_MS = 20_000;
@@ -187,7 +187,7 @@ export class Pacer {
       };
 
       const halvings = Math.max(overdueMs, 0) / OVERDUE_HALF_LIFE_MS;
-      const timer = setTimeout(start, MAX_WAIT_MS / 2 ** halvings);
+      const timer = setTimeout(start, MAX_PACER_WAIT_MS / 2 ** halvings);
       signal?.addEventListener("abort", abort);
       this.#queue.add(start);
     });

@@ -11,6 +11,7 @@
 // the queues of a node has an unknown outcome.
 import {
   type ConsistencyLevel,
+  DEADLINE_GRACE_MS,
   DndError,
   MAX_VALUE_BYTES_HEADER,
   type WireOperation,
@@ -57,8 +58,8 @@ const MIN_REMAINING_SHARE = 0.2;
  */
 const MAX_TIMEOUT_RATIO = 1.2;
 
-/** A node takes up to this long after a timeout to give up on a stalled operation, and respond. */
-const NODE_GRACE_MS = 300;
+/** After a timeout, a node gives a stalled operation its grace, and then needs time to respond. */
+const NODE_GRACE_MS = DEADLINE_GRACE_MS + 50;
 
 /** A write with less time left skips the pause before a return, which could make it time out. */
 const MIN_PAUSABLE_MS = 500;

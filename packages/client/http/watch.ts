@@ -4,6 +4,7 @@ import {
   DndError,
   readEtag,
   splitLines,
+  WATCH_HEARTBEAT_INTERVAL_MS,
   type WatchOptions,
   type WireItem,
 } from "@dnd/api";
@@ -13,8 +14,8 @@ import type { ApiRequest } from "./request.ts";
 import { parseEventStream, type ServerSentEvent } from "./sse.ts";
 import type { Transport } from "./transport.ts";
 
-/** A node sends a heartbeat every 15 seconds, and is presumed dead after missing two. */
-const IDLE_TIMEOUT_MS = 35_000;
+/** A node is presumed dead once it has missed two heartbeats, with a margin for their delay. */
+const IDLE_TIMEOUT_MS = 2 * WATCH_HEARTBEAT_INTERVAL_MS + 5_000;
 
 /** Applies until the node sets another delay with the `retry` field. */
 const DEFAULT_RECONNECT_DELAY_MS = 1000;

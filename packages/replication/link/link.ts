@@ -3,9 +3,10 @@
 // The timeout of a call measures silence, not duration. No duration suits both a vote on a local
 // network and a large value on a narrow link, and a transfer that is cut off only starts over. The
 // deadline of a client's request is a separate matter: it ends the client's wait, but no call.
-import { DndError, hasCode } from "@dnd/api";
+import { DEFAULT_TIMEOUT_MS, DndError, hasCode } from "@dnd/api";
 import {
   clearTimeout,
+  MAX_PACER_WAIT_MS,
   offAbort,
   onAbort,
   performance,
@@ -19,22 +20,39 @@ import {
   type RpcRequest,
   type RpcResponse,
 } from "@dnd/protocol";
+import { assertInvariant } from "@dnd/store/replica";
 import type { ReplicationEmitter } from "../events.ts";
 import type { Peer } from "../peer.ts";
 import { priorityOf, RPCS } from "../rpc/catalog.ts";
+import { EXECUTING_NOTICE_MS } from "../rpc/connection_table.ts";
 import type { PeerTransport } from "../rpc/transport.ts";
-import { CircuitBreaker } from "./circuit_breaker.ts";
+import { PROGRESS_INTERVAL_MS } from "../rpc/websocket.ts";
+import { TIMED_OUT_POLLS } from "../rpc/websocket_pool.ts";
+import { CircuitBreaker, SILENCE_THRESHOLD_MS } from "./circuit_breaker.ts";
 import { LatencyTracker } from "./latency_tracker.ts";
 
-/** How long an RPC may be silent. One whose bytes keep moving can take much longer. */
-export const RPC_TIMEOUT_MS = 5_000;
+/**
+ * How long an RPC may be silent. One whose bytes keep moving can take much longer. A request with
+ * the default timeout then has time to try another replica.
+ */
+export const RPC_TIMEOUT_MS: number = DEFAULT_TIMEOUT_MS / 2;
 
 /**
  * How long an outage must last before quorums stop waiting for the peer. In a rolling restart, the
  * news that one member is down can arrive before the news that the previous one is back, and a
  * quorum would seem impossible for a moment.
  */
-const OUTAGE_CONFIRMATION_MS = 750;
+export const OUTAGE_CONFIRMATION_MS = 750;
+
+assertInvariant(
+  EXECUTING_NOTICE_MS + PROGRESS_INTERVAL_MS <= SILENCE_THRESHOLD_MS,
+  "a peer that is executing a request says so before it counts as silent",
+);
+assertInvariant(
+  TIMED_OUT_POLLS * PROGRESS_INTERVAL_MS < RPC_TIMEOUT_MS,
+  "the connection pool can tell an RPC that has timed out from one that was cancelled",
+);
+assertInvariant(MAX_PACER_WAIT_MS < RPC_TIMEOUT_MS, "a paced RPC starts before it times out");
 
 /**
  * - `healthy`: the peer responds about as fast as the other peers

@@ -44,7 +44,7 @@ const MAX_EXCHANGES_PER_CONNECTION = 2;
 const EXCHANGE_OVERHEAD_BYTES = 16 * 1024;
 
 /** How often the caller is told that a handler is still running. */
-const EXECUTING_NOTICE_MS = 150;
+export const EXECUTING_NOTICE_MS = 150;
 
 interface Connection {
   readonly id: string;

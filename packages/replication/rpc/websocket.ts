@@ -37,7 +37,7 @@ export const MAX_BODY_BYTES: number = Math.max(
 /** The most bytes that precede the body in a message. */
 export const MAX_PREFIX_BYTES = 256;
 
-/** How often both ends poll for progress. Must be well below the silence that opens a circuit. */
+/** How often both ends poll for progress. link/link.ts checks the timeouts that depend on it. */
 export const PROGRESS_INTERVAL_MS = 100;
 /** The fewest bytes that count as progress, so that a trickle cannot keep a connection open. */
 export const PROGRESS_BYTES = 1024;

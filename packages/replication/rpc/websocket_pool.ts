@@ -21,7 +21,7 @@ type LaneName = keyof typeof MAX_CONNECTIONS;
 /** A call that is silent for this many polls starts a `Check`. A healthy peer reports sooner. */
 const SUSPICIOUS_POLLS = 5;
 /** A call aborted after this many silent polls counts as timed out rather than cancelled. */
-const TIMED_OUT_POLLS = 30;
+export const TIMED_OUT_POLLS = 30;
 const CHECK_TIMEOUT_MS = 4_000;
 /** The minimum interval between checks, after one that failed or found the peer merely slow. */
 const CHECK_PAUSE_MS = 5_000;

@@ -1,7 +1,7 @@
 // What all ports for clients have in common, whichever protocol they serve.
 import type { AddressInfo, Server, Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { DEFAULT_TIMEOUT_MS, DndError, type DndErrorCode } from "@dnd/api";
+import { DEADLINE_GRACE_MS, DEFAULT_TIMEOUT_MS, DndError, type DndErrorCode } from "@dnd/api";
 import { setTimeout } from "@dnd/async";
 import { formatHostPort } from "@dnd/gossip";
 
@@ -20,9 +20,9 @@ export const CLIENT_DRAIN_TIMEOUT_MS = 3_000;
 
 /**
  * How long a closing port waits for the requests that the node is working on. It exceeds the
- * default timeout, so that such a request times out first and reports its precise outcome.
+ * default timeout and its grace, so that such a request first reports its precise outcome.
  */
-export const DRAIN_TIMEOUT_MS = DEFAULT_TIMEOUT_MS + 500;
+export const DRAIN_TIMEOUT_MS = DEFAULT_TIMEOUT_MS + 2 * DEADLINE_GRACE_MS;
 
 /**
  * How long a rejected socket stays open for the client to read the error. Closing a socket that has

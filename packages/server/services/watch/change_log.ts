@@ -8,7 +8,7 @@
 // An event id is `<epoch>-<position>`. Every start of a node has a new epoch, because each node
 // numbers the changes in the order in which it happens to receive them.
 import { randomBytes } from "node:crypto";
-import { DndError, type Item } from "@dnd/api";
+import { DndError, type Item, WATCH_HEARTBEAT_INTERVAL_MS } from "@dnd/api";
 import { clearInterval, setInterval } from "@dnd/async";
 import { type ChangeMessage, ChangeType } from "@dnd/protocol";
 import type { ChangeFeed } from "@dnd/replication";
@@ -29,7 +29,7 @@ const EVENT_OVERHEAD_BYTES = 400;
 export const MAX_WATCHERS = 10_000;
 
 /** The interval of heartbeats, and of renewing the subscription to the change feed. */
-export const HEARTBEAT_INTERVAL_MS = 15_000;
+export const HEARTBEAT_INTERVAL_MS = WATCH_HEARTBEAT_INTERVAL_MS;
 
 /** The cost of skipping an event, in steps of the run queue. Delivering an event costs one. */
 const SKIP_STEPS = 1 / 32;
