@@ -54,7 +54,7 @@ const FOLDER_LAYERS = {
     ["placement/"],
     ["rpc/"],
     ["events.ts", "concurrency_limits.ts"],
-    ["bulkhead.ts", "paxos/", "peer.ts", "size_classes.ts"],
+    ["bulkhead.ts", "client_request.ts", "paxos/", "peer.ts", "size_classes.ts"],
   ],
   server: [
     ["main.ts", "mod.ts", "testing.ts"],

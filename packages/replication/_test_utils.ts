@@ -11,6 +11,7 @@ import { VersionedMap } from "@dnd/store";
 import { install } from "@sinonjs/fake-timers";
 import { MemoryLevel } from "memory-level";
 import { update } from "./atomic/update.ts";
+import { ClientRequest } from "./client_request.ts";
 import { createComponents, type NodeComponents } from "./components.ts";
 import {
   type ExecuteOptions,
@@ -383,14 +384,24 @@ function abortAfter(delayMs: number): AbortSignal {
   return controller.signal;
 }
 
+/** The coordinator takes the request, and the functions below it take the signal. */
+interface TimeLimit {
+  request: ClientRequest;
+  signal: AbortSignal;
+}
+
+export function timeLimit(timeoutMs: number): TimeLimit {
+  return { request: new ClientRequest({ timeoutMs }), signal: abortAfter(timeoutMs) };
+}
+
 /** Request options for a request that should succeed. */
-export function patiently(): { signal: AbortSignal } {
-  return { signal: abortAfter(DEADLINE_MS) };
+export function patiently(): TimeLimit {
+  return timeLimit(DEADLINE_MS);
 }
 
 /** Request options for a request that can only time out. */
-export function briefly(): { signal: AbortSignal } {
-  return { signal: abortAfter(1_000) };
+export function briefly(): TimeLimit {
+  return timeLimit(1_000);
 }
 
 /** Resolves to the error of a request that must fail. */

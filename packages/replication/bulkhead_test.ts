@@ -4,6 +4,7 @@ import { partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
 import { LiveCluster, type LiveNode, patiently, textEntry, textOf } from "./_test_utils.ts";
 import { BLOCKED_INPUT_BYTES, Bulkhead, BULKHEAD_BYTES } from "./bulkhead.ts";
+import { ClientRequest } from "./client_request.ts";
 import { ConcurrencyLimits } from "./concurrency_limits.ts";
 import type { ExecuteOptions, Operation } from "./coordinator/operation.ts";
 
@@ -57,6 +58,7 @@ describe("Operations that wait for a failed part", () => {
       const hang = new Promise((resolve) => end.signal.addEventListener("abort", resolve));
       const write = (level: "one" | "quorum" | "all", isBlocked: boolean) =>
         limits.run({ kind: "write", level, bytes }, async () => void (isBlocked && (await hang)), {
+          request: new ClientRequest(),
           signal: end.signal,
           isBlocked: () => isBlocked,
         });

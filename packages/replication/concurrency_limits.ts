@@ -13,7 +13,7 @@
 //
 // Unless an operation is blocked, only the caller refuses it. A front end whose clients can retry
 // asks `isOverloaded` first. It cannot foresee every queue, such as that of a patch of a large
-// document, so `checkStart` gives it another chance before an operation joins an overloaded one.
+// document, so its request is asked again before an operation joins an overloaded one.
 import type { ConsistencyLevel, OperationKind } from "@dnd/api";
 import { Semaphore } from "@dnd/async";
 import {
@@ -23,6 +23,7 @@ import {
   type Claim,
   type Share,
 } from "./bulkhead.ts";
+import type { ClientRequest } from "./client_request.ts";
 import { MEDIUM_VALUE_BYTES, SMALL_VALUE_BYTES } from "./size_classes.ts";
 
 /**
@@ -50,8 +51,6 @@ export interface OperationClass {
   level: ConsistencyLevel | undefined;
   /** The size of the values that it carries. */
   bytes: number;
-  /** Whether it is part of a batch, and so costs far less than a request. Default: false. */
-  isBatched?: boolean | undefined;
 }
 
 /** What decides the share of a round. */
@@ -64,19 +63,8 @@ export interface RoundSize {
   measureValue(): Promise<number>;
 }
 
-/**
- * Throws to drop an operation that has not started. It is called when the operation leaves a queue,
- * and with `overloaded` before it joins an overloaded one that `isOverloaded` cannot foresee.
- */
-export type StartCheck = (queue?: "overloaded") => void;
-
-/** An operation's way to give up while it waits. */
-export interface StartOptions {
-  signal: AbortSignal;
-  checkStart?: StartCheck | undefined;
-}
-
-interface RunOptions extends StartOptions, Pick<Claim, "isBlocked"> {
+interface RunOptions extends Pick<Claim, "signal" | "isBlocked"> {
+  request: ClientRequest;
   /** Whether the cache has the answer. Such a read ends at once, so it never joins a queue. */
   isCached?: (() => boolean) | undefined;
 }
@@ -119,19 +107,19 @@ export class ConcurrencyLimits {
    * Runs a read or an unconditional write once it has its share.
    *
    * @throws {DndError} `timeout` if the signal aborts first; `too-many-requests` if too many
-   *   writes are blocked; the error of `checkStart`
+   *   writes are blocked; the refusal of the request
    */
   async run<T>(operation: OperationClass, work: () => Promise<T>, options: RunOptions): Promise<T> {
-    const { signal, checkStart, isBlocked, isCached } = options;
+    const { request, signal, isBlocked, isCached } = options;
     const bulkhead = this.#bulkheadOf(operation);
-    const isCheap = operation.kind === "write" && operation.isBatched === true;
+    const isCheap = operation.kind === "write" && request.isBatched;
     const share: Share = {
       bytes: Math.max(operation.bytes, isCheap ? MIN_BYTES : REQUEST_BYTES),
       claim: {
         signal,
         isBlocked,
         inputBytes: operation.bytes,
-        onOverload: () => checkStart?.("overloaded"),
+        onOverload: () => request.shedIfRetryable(),
       },
     };
 
@@ -142,14 +130,14 @@ export class ConcurrencyLimits {
       }
       await bulkhead.acquire(share).catch((error: unknown) => {
         // Prefer the caller's refusal, which tells its client to retry instead of waiting longer.
-        checkStart?.();
+        request.start();
         throw error;
       });
     }
 
     try {
       if (hasToWait) {
-        checkStart?.();
+        request.start();
       }
       return await work();
     } finally {

@@ -2,6 +2,7 @@ import { DndError } from "@dnd/api";
 import { sleep } from "@dnd/async";
 import { expect } from "chai";
 import { failureOf, patiently } from "./_test_utils.ts";
+import { ClientRequest, REJECTIONS } from "./client_request.ts";
 import { ConcurrencyLimits, type OperationClass, type RoundSize } from "./concurrency_limits.ts";
 
 const MIB = 1024 * 1024;
@@ -28,7 +29,12 @@ describe("ConcurrencyLimits", () => {
   afterEach(() => testEnd.abort());
 
   /** Submits operations or rounds that never end, and returns how many of them have started. */
-  async function countStarted(count: number, demand: OperationClass | RoundSize, work = hang) {
+  async function countStarted(
+    count: number,
+    demand: OperationClass | RoundSize,
+    work = hang,
+    request = new ClientRequest(),
+  ) {
     const { signal } = testEnd;
     let startedCount = 0;
     const start = () => {
@@ -38,7 +44,7 @@ describe("ConcurrencyLimits", () => {
     for (let index = 0; index < count; index++) {
       const ended =
         "kind" in demand
-          ? limits.run(demand, start, { signal, isBlocked })
+          ? limits.run(demand, start, { request, signal, isBlocked })
           : limits.runRound(demand, start, { signal, isBlocked, inputBytes: 0 });
       // Those that are still waiting time out when the test ends.
       ended.catch(() => undefined);
@@ -89,9 +95,9 @@ describe("ConcurrencyLimits", () => {
 
   it("starts more small writes of batches than of separate requests", async () => {
     expect(await countStarted(2000, write(100))).to.equal(128);
-    expect(await countStarted(2000, { ...write(100), level: "all", isBatched: true })).to.equal(
-      1024,
-    );
+
+    const batched = new ClientRequest({ isBatched: true });
+    expect(await countStarted(2000, { ...write(100), level: "all" }, hang, batched)).to.equal(1024);
   });
 
   it("starts a read while hundreds are waiting for large values", async () => {
@@ -139,23 +145,24 @@ describe("ConcurrencyLimits", () => {
     await countStarted(1, write(8 * MIB));
     const controller = new AbortController();
 
-    const waiting = limits.run(write(MIB), hang, { signal: controller.signal, isBlocked });
+    const waiting = limits.run(write(MIB), hang, {
+      ...patiently(),
+      signal: controller.signal,
+      isBlocked,
+    });
     controller.abort();
 
     expect(await failureOf(waiting)).to.include({ code: "timeout", outcome: "not-applied" });
     expect(limits.queuedCount).to.equal(0);
   });
 
-  it("lets the caller drop an operation that has waited, and frees its share", async () => {
-    const refusal = new DndError("overloaded", "The client has gone");
-    const checkStart = () => {
-      throw refusal;
-    };
+  it("drops an operation whose client has left while it waited, and frees its share", async () => {
+    const request = new ClientRequest({ client: { hasBackpressure: false, hasLeft: () => true } });
     void countStarted(1, write(8 * MIB), () => sleep(10));
 
-    const dropped = limits.run(write(MIB), hang, { ...patiently(), checkStart, isBlocked });
+    const dropped = limits.run(write(MIB), hang, { ...patiently(), request, isBlocked });
 
-    expect(await failureOf(dropped)).to.equal(refusal);
+    expect(await failureOf(dropped)).to.equal(REJECTIONS["queue-timeout"]);
     expect(await countStarted(8, write(MIB))).to.equal(8);
   });
 });

@@ -58,10 +58,16 @@ export type { ChangeFunction, StoredValue } from "@dnd/api";
 export type { ListedEntry } from "@dnd/protocol";
 export type { BackupSync } from "./anti_entropy/backup_sync.ts";
 export type { ChangeFeed } from "./change_feed.ts";
-export type { OperationClass, StartCheck } from "./concurrency_limits.ts";
+export {
+  ClientRequest,
+  type ClientRequestOptions,
+  type NetworkClient,
+  REJECTIONS,
+  type RequestTrace,
+} from "./client_request.ts";
+export type { OperationClass } from "./concurrency_limits.ts";
 export type { CountRequest } from "./coordinator/count.ts";
 export { needsQuorum } from "./coordinator/quorum.ts";
-export type { CoordinatorReadOptions, HeaderReadOptions } from "./coordinator/read.ts";
 export { partitionAt, type ScanResult } from "./coordinator/scan.ts";
 export {
   checkOperation,
@@ -79,6 +85,7 @@ export { REJECTION_REASONS, type RejectionReason, type ReplicationEvents } from 
 export type { FoundingHandlers } from "./handlers.ts";
 export type { ClusterHealth } from "./health.ts";
 export type { ReachOptions } from "./heartbeat/heartbeats.ts";
+export { OUTAGE_CONFIRMATION_MS } from "./link/link.ts";
 export type { Membership } from "./membership.ts";
 export type { NodeStatus } from "./node_status.ts";
 export type { Peer, PlacementMember } from "./peer.ts";

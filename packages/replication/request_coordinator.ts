@@ -1,18 +1,20 @@
-// Where a client's request enters replication. It is validated, given a deadline, let through the
-// concurrency limits, the startup gate and the quarantine, and then passed to the read, write or
-// update path.
-import { checkLevel, DndError, invalidArgument, kindOf, type OperationWith } from "@dnd/api";
+// Where a client's request enters replication. It is validated, let through the concurrency limits,
+// the startup gate and the quarantine, and then passed to the read, write or update path, all
+// within the deadline of its `ClientRequest`.
 import {
-  MAX_QUEUED_ITEMS,
-  performance,
-  type Priority,
-  setImmediate,
-  SharedDeadlines,
-  sleep,
-} from "@dnd/async";
+  checkLevel,
+  DEADLINE_GRACE_MS,
+  DEFAULT_TIMEOUT_MS,
+  DndError,
+  invalidArgument,
+  kindOf,
+  type OperationWith,
+} from "@dnd/api";
+import { MAX_QUEUED_ITEMS, performance, setImmediate, SharedDeadlines, sleep } from "@dnd/async";
 import { type EntryHeader, partitionOf } from "@dnd/protocol";
 import { update } from "./atomic/update.ts";
 import type { UpdateQueue } from "./atomic/update_queue.ts";
+import { ClientRequest } from "./client_request.ts";
 import type { OperationClass } from "./concurrency_limits.ts";
 import type { NodeContext } from "./context.ts";
 import { isBlocked } from "./coordinator/blocked.ts";
@@ -30,23 +32,15 @@ import {
 } from "./coordinator/operation.ts";
 import { needsQuorum } from "./coordinator/quorum.ts";
 import { listQuorum } from "./coordinator/quorum_list.ts";
-import {
-  type CoordinatorReadOptions,
-  type HeaderReadOptions,
-  isCached,
-  read,
-  readHeader,
-} from "./coordinator/read.ts";
+import { type HeaderReadOptions, isCached, read, readHeader } from "./coordinator/read.ts";
 import { scan, type ScanResult } from "./coordinator/scan.ts";
 import type { StartupGate } from "./coordinator/startup_gate.ts";
 import { write } from "./coordinator/write.ts";
-import { RPC_TIMEOUT_MS } from "./link/link.ts";
 import type { KeyCount } from "./replica/count_page.ts";
 import { estimateCount } from "./replica/index_walk.ts";
 import type { ListRequest, ListResult } from "./replica/list_page.ts";
 import type { ScanRequest } from "./replica/scan_page.ts";
 
-const DEFAULT_TIMEOUT_MS = 10_000;
 const DRAIN_POLL_INTERVAL_MS = 10;
 const READS_PER_YIELD = 128;
 
@@ -55,7 +49,9 @@ const RATE_WINDOW_MS = 5_000;
 
 type CoordinatorContext = NodeContext & { readonly updates: UpdateQueue };
 
-interface CoordinateOptions extends Pick<ExecuteOptions, "signal" | "checkStart"> {
+type ReadOptions = Pick<ExecuteOptions, "r" | "request">;
+
+interface CoordinateOptions {
   /** Absent for a request for many keys, and for an update, whose round takes the share. */
   operationClass?: OperationClass & { key: string };
   /** The partition that the request writes to. Absent for a read. */
@@ -77,13 +73,9 @@ export class RequestCoordinator {
   readonly #startupGate: StartupGate;
   readonly #readRate = new EwmaRate();
   readonly #writeRate = new EwmaRate();
-  /**
-   * The deadlines of requests without a signal. The grace period lets RPCs in flight end, so that a
-   * request can report its outcome.
-   */
-  readonly #defaultDeadlines = new SharedDeadlines({
+  readonly #deadlines = new SharedDeadlines({
     timeoutMs: DEFAULT_TIMEOUT_MS,
-    graceMs: 2 * RPC_TIMEOUT_MS,
+    graceMs: DEADLINE_GRACE_MS,
   });
   #requestsInFlight = 0;
   #readCount = 0;
@@ -114,7 +106,7 @@ export class RequestCoordinator {
    */
   async executeRun<T extends Operation>(
     run: readonly T[],
-    { r, w, maxValueBytes, signal, priority, checkStart, isBatched }: ExecuteOptions = {},
+    { r, w, maxValueBytes, request = new ClientRequest() }: ExecuteOptions = {},
   ): Promise<PromiseSettledResult<ResultOf<T>>[]> {
     const [first] = run;
     if (first === undefined) {
@@ -125,7 +117,7 @@ export class RequestCoordinator {
     const kind = kindOf(first);
     checkLevel(r);
     checkLevel(w);
-    const operationClass = { key, kind, level: kind === "read" ? r : w, bytes: 0, isBatched };
+    const operationClass = { key, kind, level: kind === "read" ? r : w, bytes: 0 };
     for (const operation of run) {
       checkOperation(operation, maxValueBytes);
       if (operation.key !== key || kindOf(operation) !== kind) {
@@ -135,13 +127,11 @@ export class RequestCoordinator {
       operationClass.bytes += valueBytesOf(operation);
     }
 
-    this.#countOperations(key, run.length, priority);
-    const context = this.#begin(priority);
+    this.#countOperations(key, run.length, request);
+    const context = this.#begin(request);
     if (kind === "read") {
-      const entry = await this.#coordinate((signal) => read(context, key, { r, signal }), {
-        signal,
+      const entry = await this.#coordinate(request, (signal) => read(context, key, { r, signal }), {
         operationClass,
-        checkStart,
       });
       return run.map(() => ({ status: "fulfilled", value: entry as ResultOf<T> }));
     }
@@ -151,12 +141,14 @@ export class RequestCoordinator {
     const writesTo = partitionOf(key);
     const results = await (kind === "write"
       ? this.#coordinate(
+          request,
           (signal) => write(context, key, writes as UnconditionalWrite[], { w, signal }),
-          { signal, operationClass, checkStart, writesTo },
+          { operationClass, writesTo },
         )
       : this.#coordinate(
-          (signal) => update(context, key, writes, { w, maxValueBytes, signal, checkStart }),
-          { signal, writesTo },
+          request,
+          (signal) => update(context, key, writes, { w, maxValueBytes, request, signal }),
+          { writesTo },
         ));
     return results as PromiseSettledResult<ResultOf<T>>[];
   }
@@ -167,17 +159,17 @@ export class RequestCoordinator {
    */
   async readHeader(
     key: string,
-    options: HeaderReadOptions & Pick<ExecuteOptions, "checkStart"> = {},
+    options: ReadOptions & Pick<HeaderReadOptions, "includeType"> = {},
   ): Promise<EntryHeader | undefined> {
-    checkLevel(options.r);
+    const { r, includeType, request = new ClientRequest() } = options;
+    checkLevel(r);
     checkOperation({ op: "get", key });
     this.#readRate.record();
-    this.#countOperations(key, 1);
-    const context = this.#begin();
-    return this.#coordinate((signal) => readHeader(context, key, { ...options, signal }), {
-      signal: options.signal,
-      operationClass: { key, kind: "read", level: options.r, bytes: 0 },
-      checkStart: options.checkStart,
+    this.#countOperations(key, 1, request);
+    const context = this.#begin(request);
+    const work = (signal: AbortSignal) => readHeader(context, key, { r, includeType, signal });
+    return this.#coordinate(request, work, {
+      operationClass: { key, kind: "read", level: r, bytes: 0 },
     });
   }
 
@@ -188,10 +180,14 @@ export class RequestCoordinator {
    *
    * @throws {DndError} `not-ready`, `quorum-unavailable`, `invalid-argument`
    */
-  scan(request: ScanRequest, { r, signal }: CoordinatorReadOptions = {}): Promise<ScanResult> {
+  scan(
+    query: Omit<ScanRequest, "priority">,
+    { r, request = new ClientRequest() }: ReadOptions = {},
+  ): Promise<ScanResult> {
     this.#readRate.record();
-    const context = this.#begin(request.priority);
-    return this.#coordinate((signal) => scan(context, request, { r, signal }), { signal });
+    const context = this.#begin(request);
+    const page = { ...query, priority: context.priority };
+    return this.#coordinate(request, (signal) => scan(context, page, { r, signal }));
   }
 
   /**
@@ -203,12 +199,15 @@ export class RequestCoordinator {
    * @throws {DndError} `quorum-unavailable` above `one`, if some partition has too few
    * @throws {DndError} `invalid-argument` if the level is malformed, or exceeds the replicas
    */
-  async list(request: ListRequest, signal?: AbortSignal): Promise<ListResult> {
-    checkLevel(request.r);
+  async list(
+    query: ListRequest,
+    request: ClientRequest = new ClientRequest(),
+  ): Promise<ListResult> {
+    checkLevel(query.r);
     this.#readRate.record();
-    const listPage = needsQuorum(request.r ?? "one") ? listQuorum : list;
-    const context = this.#begin(request.priority);
-    return this.#coordinate((deadline) => listPage(context, request, deadline), { signal });
+    const listPage = needsQuorum(query.r ?? "one") ? listQuorum : list;
+    const context = this.#begin(request);
+    return this.#coordinate(request, (signal) => listPage(context, query, signal));
   }
 
   /**
@@ -217,8 +216,9 @@ export class RequestCoordinator {
    *
    * @throws {DndError} `quorum-unavailable`, or `not-ready` at `one`, after 10 s without progress
    */
-  count(request: CountRequest): Promise<KeyCount> {
-    return this.awaitStart().then(() => count(this.#begin("paced"), request));
+  count(query: CountRequest): Promise<KeyCount> {
+    const request = new ClientRequest({ priority: "paced" });
+    return this.awaitStart(request).then(() => count(this.#begin(request), query));
   }
 
   /** Estimates the number of keys with a prefix from a local sample, to show progress. */
@@ -239,10 +239,10 @@ export class RequestCoordinator {
   /**
    * Resolves once this node accepts requests. A new node gets a few seconds to reach its seeds.
    *
-   * @throws {DndError} `not-ready` if it has not joined a cluster by then, or if the signal aborts
+   * @throws {DndError} `not-ready` if it has not joined a cluster by then, or by the deadline
    */
-  awaitStart(signal?: AbortSignal): Promise<void> {
-    return this.#coordinate(() => Promise.resolve(), { signal });
+  awaitStart(request: ClientRequest = new ClientRequest()): Promise<void> {
+    return this.#coordinate(request, () => Promise.resolve());
   }
 
   /** From now on, fails the requests that would wait for this node to start. Others still run. */
@@ -275,15 +275,15 @@ export class RequestCoordinator {
     return { readsPerSecond: this.#readRate.perSecond, writesPerSecond: this.#writeRate.perSecond };
   }
 
-  #countOperations(key: string, count: number, priority: Priority = "client"): void {
+  #countOperations(key: string, count: number, { priority }: ClientRequest): void {
     if (priority === "client") {
       const isReplica = this.#context.placement.states.isInSync(partitionOf(key));
       this.operationCounts[isReplica ? "replica" : "non-replica"] += count;
     }
   }
 
-  /** Returns the context for a priority, and reports a client's request to the pacer as load. */
-  #begin(priority: Priority = "client"): CoordinatorContext {
+  /** Returns the context for a request's priority, and reports a client's to the pacer as load. */
+  #begin({ priority }: ClientRequest): CoordinatorContext {
     if (priority !== "client") {
       return { ...this.#context, priority };
     }
@@ -291,27 +291,27 @@ export class RequestCoordinator {
     return this.#context;
   }
 
-  /** Runs a client request through the limits and the startup gate, with a default timeout. */
-  async #coordinate<T>(
-    request: (signal: AbortSignal) => Promise<T>,
-    { signal: callerSignal, operationClass, checkStart, writesTo }: CoordinateOptions,
+  /** Runs work for a request. The result settles by the deadline, although the work may go on. */
+  #coordinate<T>(
+    request: ClientRequest,
+    work: (signal: AbortSignal) => Promise<T>,
+    options: CoordinateOptions = {},
+  ): Promise<T> {
+    const run = (signal: AbortSignal) => this.#run(request, work, signal, options);
+    return request.withinDeadline(run, this.#deadlines);
+  }
+
+  /** Takes work through the limits, the startup gate and the quarantine. */
+  async #run<T>(
+    request: ClientRequest,
+    work: (signal: AbortSignal) => Promise<T>,
+    signal: AbortSignal,
+    { operationClass, writesTo }: CoordinateOptions,
   ): Promise<T> {
     const { limits, quarantine } = this.#context;
     const isReadOnly = writesTo === undefined;
-    const run = (signal: AbortSignal) => {
-      const guarded = () => quarantine.guard(() => request(signal), { isReadOnly });
-      const start = () => this.#startupGate.run(guarded, { signal, writesTo });
-      if (operationClass === undefined) {
-        return start();
-      }
-      return limits.run(operationClass, start, {
-        signal,
-        checkStart,
-        isBlocked: (stage) => isBlocked(this.#context, operationClass, stage),
-        isCached: () =>
-          isReadOnly && isCached(this.#context, operationClass.key, operationClass.level),
-      });
-    };
+    const guarded = () => quarantine.guard(() => work(signal), { isReadOnly });
+    const start = () => this.#startupGate.run(guarded, { signal, writesTo });
 
     // Limit the requests here, because the limits and the startup gate would queue any number.
     if (this.#requestsInFlight >= MAX_QUEUED_ITEMS) {
@@ -323,17 +323,23 @@ export class RequestCoordinator {
     try {
       // Yield periodically. Cached reads need no I/O, so a loop of them would starve the event
       // loop.
-      if (writesTo === undefined && ++this.#readCount % READS_PER_YIELD === 0) {
+      if (isReadOnly && ++this.#readCount % READS_PER_YIELD === 0) {
         await new Promise((resolve) => setImmediate(resolve));
       }
 
-      if (callerSignal !== undefined) {
-        return await run(callerSignal);
+      if (operationClass === undefined) {
+        return await start();
       }
-      return await this.#defaultDeadlines.run(run);
+      return await limits.run(operationClass, start, {
+        request,
+        signal,
+        isBlocked: (stage) => isBlocked(this.#context, operationClass, stage),
+        isCached: () =>
+          isReadOnly && isCached(this.#context, operationClass.key, operationClass.level),
+      });
     } catch (cause) {
       if (cause instanceof DndError && cause.code === "quorum-unavailable") {
-        this.#context.events.emit("quorumFailure", writesTo === undefined ? "read" : "write");
+        this.#context.events.emit("quorumFailure", isReadOnly ? "read" : "write");
       }
       throw cause;
     } finally {

@@ -48,12 +48,17 @@ export interface KeyCount {
   expiringCount: number;
 }
 
-/** A store that queues operations calls this whenever one leaves a queue. */
-export type OnStart = () => void;
+/** The commands on whose behalf an operation runs, for a store that queues operations. */
+export interface Requester {
+  /** Call this whenever the operation leaves a queue. */
+  recordStart(): void;
+  /** Whether nobody waits for a read any more. It may then be skipped, and find nothing. */
+  isAbandoned?: (() => boolean) | undefined;
+}
 
 /** What a store may use to run a change more cheaply. It is free to ignore them. */
 export interface ChangeHints {
-  onStart?: OnStart | undefined;
+  requester?: Requester | undefined;
   likelyEffect?: LikelyEffect | undefined;
   /** The size of the arguments that the change may store. */
   inputBytes?: number | undefined;
@@ -76,20 +81,19 @@ export interface Keyspace {
   readonly isAlwaysWritable?: boolean;
   /** The time by which values expire, in Unix milliseconds. */
   now(): number;
-  /** A read that has had to wait may be skipped if `isNeeded` returns false. It finds nothing. */
-  get(key: string, isNeeded?: () => boolean, onStart?: OnStart): Promise<StoredValue | undefined>;
+  get(key: string, requester?: Requester): Promise<StoredValue | undefined>;
   /** A cheaper `get` for commands such as EXISTS and TYPE. Default: they use `get`. */
   getHeader?(
     key: string,
-    options: { includeType: boolean; onStart?: OnStart },
+    options: { includeType: boolean; requester?: Requester },
   ): Promise<ValueHeader | undefined>;
   /**
    * Stores a value without reading the key. It expires after `ttlMs`, or at its `expiresAt`, which
    * may have passed. At most one of the two is set.
    */
-  put(key: string, value: StoredValue, ttlMs?: number, onStart?: OnStart): Promise<void>;
+  put(key: string, value: StoredValue, ttlMs?: number, requester?: Requester): Promise<void>;
   /** Deletes a key, and resolves to whether it existed. That need not be atomic with the delete. */
-  delete(key: string, onStart?: OnStart): Promise<boolean>;
+  delete(key: string, requester?: Requester): Promise<boolean>;
   /**
    * Applies a change atomically and at most once, and resolves to its result. RENAME notices a
    * concurrent write only if the change is given the `version` of the value.

@@ -61,7 +61,7 @@ export type {
   Host,
   KeyCount,
   Keyspace,
-  OnStart,
+  Requester,
   Permissions,
   Refusal,
   Reserve,

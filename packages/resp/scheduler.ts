@@ -18,7 +18,7 @@ import { measureSetup, type Setup } from "./collections/setup.ts";
 import { awaitTurn, needsTurn } from "./collections/turns.ts";
 import { type Step, tryChange } from "./commands/command.ts";
 import { contentOf, Draft, typeOf, Unloaded } from "./commands/types.ts";
-import type { Changed, Keyspace, LikelyEffect, OnStart, Reserve, StoredValue } from "./host.ts";
+import type { Changed, Keyspace, LikelyEffect, Requester, Reserve, StoredValue } from "./host.ts";
 import { INTERRUPTED, LimitError, type Reply, sizeOf } from "./reply.ts";
 import { startStopwatch } from "./stopwatch.ts";
 
@@ -175,10 +175,10 @@ function ignore(): void {}
 async function getUnloaded(
   keyspace: Keyspace,
   key: string,
-  options: { includeType: boolean; onStart?: OnStart },
+  options: { includeType: boolean; requester?: Requester },
 ): Promise<StoredValue | undefined> {
   if (keyspace.getHeader === undefined) {
-    return keyspace.get(key, undefined, options.onStart);
+    return keyspace.get(key, options.requester);
   }
   const header = await keyspace.getHeader(key, options);
   return header && new Unloaded(header);
@@ -270,11 +270,11 @@ async function runSteps(
   } else if (kind === "write") {
     replies = await runWrites(keyspace, key, steps);
   } else if (kind === "delete" && keyspace.isAlwaysWritable === true) {
-    const existed = await keyspace.delete(key, startOf(steps));
+    const existed = await keyspace.delete(key, requesterOf(steps));
     replies = steps.map((_, index) => (existed && index === 0 ? 1 : 0));
   } else {
     replies = await keyspace.modify(key, (current, now) => evaluate(steps, current, now), {
-      onStart: startOf(steps),
+      requester: requesterOf(steps),
       likelyEffect: likelyEffectOf(steps),
       inputBytes: steps.reduce((sum, { step }) => sum + (step.inputBytes ?? 0), 0),
     });
@@ -299,10 +299,13 @@ async function runReads(
   let current: StoredValue | undefined;
   if (isNeeded()) {
     current = needsValue
-      ? await keyspace.get(key, isNeeded, startOf(steps))
+      ? await keyspace.get(
+          key,
+          requesterOf(steps, () => !isNeeded()),
+        )
       : await getUnloaded(keyspace, key, {
           includeType: steps.some(({ step }) => step.needs === "type"),
-          onStart: startOf(steps),
+          requester: requesterOf(steps),
         });
   }
 
@@ -326,14 +329,14 @@ async function runWrites(
     const lastApplied = steps[replies.findLastIndex((reply) => !(reply instanceof LimitError))];
     const { expiresAt, ...content } = next;
     await (lastApplied?.step.hasAbsoluteExpiry === true
-      ? keyspace.put(key, next, undefined, startOf(steps))
-      : keyspace.put(key, content, expiresAt, startOf(steps)));
+      ? keyspace.put(key, next, undefined, requesterOf(steps))
+      : keyspace.put(key, content, expiresAt, requesterOf(steps)));
   }
   return replies;
 }
 
-function startOf(steps: readonly Submitted[]): OnStart {
-  return () => {
+function requesterOf(steps: readonly Submitted[], isAbandoned?: () => boolean): Requester {
+  const recordStart = () => {
     const at = performance.now();
     for (const { step, transaction } of steps) {
       // The further keys of a transaction wait mostly for its own work, which is not queueing.
@@ -342,6 +345,7 @@ function startOf(steps: readonly Submitted[]): OnStart {
       }
     }
   };
+  return { recordStart, isAbandoned };
 }
 
 function likelyEffectOf(steps: readonly Submitted[]): LikelyEffect | undefined {

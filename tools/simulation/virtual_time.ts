@@ -9,7 +9,9 @@
 // link sooner. Store ids and change feed epochs may stay random, because their random parts have a
 // fixed length and are only compared for equality.
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
-import { setTimerSource } from "@dnd/async";
+import { DEADLINE_GRACE_MS } from "@dnd/api";
+import { Deadline, setTimerSource } from "@dnd/async";
+import { ClientRequest } from "@dnd/replication";
 import { INVARIANT_CHANNEL, resetWriterId } from "@dnd/store/replica";
 import { type Clock, install } from "@sinonjs/fake-timers";
 import { InvariantViolation } from "./invariant_violation.ts";
@@ -121,6 +123,12 @@ export function abortAfter(delayMs: number): AbortSignal {
   const controller = new AbortController();
   setTimeout(() => controller.abort(), delayMs);
   return controller.signal;
+}
+
+/** Returns a request that times out after exactly this long, and shares no deadline with others. */
+export function requestWithin(timeoutMs: number): ClientRequest {
+  const deadline = new Deadline({ timeoutMs, graceMs: DEADLINE_GRACE_MS });
+  return new ClientRequest({ timeoutMs, deadline });
 }
 
 /** Polls a condition. Resolves to whether it became true before the timeout. */

@@ -13,6 +13,7 @@ import {
   textOf,
 } from "../_test_utils.ts";
 import type { ChangeFunction, StoredValue } from "@dnd/api";
+import { ClientRequest } from "../client_request.ts";
 
 const KEY = "counter";
 
@@ -36,8 +37,11 @@ for (const w of [undefined, "one", "quorum"] as const) {
     let cluster: LiveCluster;
     let preferred: LiveNode, second: LiveNode, third: LiveNode;
 
-    const modify = <T>({ replicator }: LiveNode, change: ChangeFunction<T>, signal?: AbortSignal) =>
-      replicator.coordinator.execute({ op: "modify", key: KEY, change }, { w, signal });
+    const modify = <T>(
+      { replicator }: LiveNode,
+      change: ChangeFunction<T>,
+      request?: ClientRequest,
+    ) => replicator.coordinator.execute({ op: "modify", key: KEY, change }, { w, request });
     const stored = () =>
       preferred.replicator.coordinator.execute({ op: "get", key: KEY }, { r: "all" });
 
@@ -192,8 +196,9 @@ for (const w of [undefined, "one", "quorum"] as const) {
       cluster.network.intercept = ({ name }) => (name === "Paxos" ? blackhole() : undefined);
       const controller = new AbortController();
       const { coordinator } = second.replicator;
+      const request = new ClientRequest({ signal: controller.signal });
       const waiting = oneTo(500).map(() =>
-        coordinator.execute({ op: "increment", key: KEY }, { w: "all", signal: controller.signal }),
+        coordinator.execute({ op: "increment", key: KEY }, { w: "all", request }),
       );
 
       await coordinator.execute({ op: "get", key: "other" }, { r: "all", ...briefly() });
@@ -211,7 +216,7 @@ for (const w of [undefined, "one", "quorum"] as const) {
 
       const changes: ChangeFunction<unknown>[] = [increment, inspect];
       const outcomes = changes.map((change) =>
-        modify(second, change, briefly().signal).then(
+        modify(second, change, briefly().request).then(
           () => "ok",
           ({ outcome }: DndError) => outcome,
         ),

@@ -4,17 +4,18 @@ import { decode, type Entry, partitionOf } from "@dnd/protocol";
 import { Clock, nextVersion } from "@dnd/store/replica";
 import { expect } from "chai";
 import {
-  put,
   applyOperation,
   blackhole,
   briefly,
   failureOf,
   patiently,
+  put,
   type RecordedRpc,
   StaticCluster,
   type TestNode,
   textEntry,
   textOf,
+  timeLimit,
 } from "../_test_utils.ts";
 import { list } from "../coordinator/list.ts";
 import { checkOperation, type ExecuteOptions } from "../coordinator/operation.ts";
@@ -107,7 +108,7 @@ describe("A read-modify-write at quorum", () => {
 
     try {
       for (let count = 0; count < 5; count++) {
-        await increment(outsider, { signal: new Deadline({ timeoutMs: 10_000 }).signal });
+        await increment(outsider, timeLimit(10_000));
       }
     } finally {
       isContended = false;
@@ -122,8 +123,8 @@ describe("A read-modify-write at quorum", () => {
     const startedAt = performance.now();
 
     for (let duel = 0; duel < duels; duel++) {
-      const { signal } = new Deadline({ timeoutMs: 200 * delayMs });
-      await Promise.all([first, second, third].map((node) => increment(node, { signal })));
+      const limit = timeLimit(200 * delayMs);
+      await Promise.all([first, second, third].map((node) => increment(node, limit)));
     }
 
     // Without any conflict, three increments in a row would take nine delays.
@@ -137,7 +138,7 @@ describe("A read-modify-write at quorum", () => {
       cluster.network.intercept = (rpc) =>
         rpc.from === outsider.id && (phase === "Prepare" || isAccept(rpc)) ? stall : undefined;
 
-      const stalled = increment(outsider, { signal: new Deadline({ timeoutMs: 5_000 }).signal });
+      const stalled = increment(outsider, timeLimit(5_000));
       await sleep(3_900);
 
       expect([await increment(first), await stalled]).to.deep.equal([1, 2]);

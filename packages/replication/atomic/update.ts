@@ -32,7 +32,7 @@ export async function update(
   options: UpdateOptions,
 ): Promise<Result[]> {
   const { placement, updates } = context;
-  const { w, maxValueBytes = Infinity, checkStart } = options;
+  const { w, maxValueBytes = Infinity, request: clientRequest } = options;
   const isLevelOne = w !== undefined && !needsQuorum(w);
   const awaitsAllReplicas = w === undefined || isLevelOne;
   const level = awaitsAllReplicas ? "quorum" : w;
@@ -57,7 +57,7 @@ export async function update(
     // tombstone were purged while an absent replica kept an older one.
     request.mayLeaveShortTombstone = operation.op === "increment" && isLevelOne;
 
-    const result = await updates.submit(request, { signal, awaitsAllReplicas, checkStart });
+    const result = await updates.submit(request, { signal, awaitsAllReplicas, clientRequest });
     // An update that changed nothing, such as the delete of an absent key, has no write to confirm.
     const isConfirmed = result.status !== "applied" || result.acked >= required;
     const acked = isConfirmed ? Math.max(result.acked, required) : await confirm(result.committed);

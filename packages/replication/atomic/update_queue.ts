@@ -17,7 +17,8 @@ import {
 } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import type { Claim } from "../bulkhead.ts";
-import type { RoundSize, StartOptions } from "../concurrency_limits.ts";
+import type { ClientRequest } from "../client_request.ts";
+import type { RoundSize } from "../concurrency_limits.ts";
 import type { NodeContext } from "../context.ts";
 import { isBlocked } from "../coordinator/blocked.ts";
 import { queryOne } from "../coordinator/read.ts";
@@ -36,7 +37,10 @@ export interface CommittedResult extends CommandResult {
   acked: number;
 }
 
-interface SubmitOptions extends StartOptions {
+interface SubmitOptions {
+  signal: AbortSignal;
+  /** Is asked whenever the update leaves a queue. Default: the update is never refused. */
+  clientRequest?: ClientRequest | undefined;
   /** Whether the Prepare should briefly wait for the replicas beyond a majority. Default: false. */
   awaitsAllReplicas?: boolean;
 }
@@ -164,7 +168,7 @@ export class UpdateQueue {
         isBlocked(this.#context, { key, kind: "update", level: "quorum" }, stage),
       onOverload() {
         // The commands share one place in the queue, so give it up only if none of them wants it.
-        const refusals = commands.map((command) => refusalOf(command, "overloaded"));
+        const refusals = commands.map((command) => refusalOf(command, "shedIfRetryable"));
         if (!refusals.includes(undefined)) {
           throw refusals[0] as Error;
         }
@@ -175,7 +179,7 @@ export class UpdateQueue {
 
   /** Decides the commands that their callers still want, now that their wait has ended. */
   async #start(key: string, commands: QueuedCommand[], signal: AbortSignal): Promise<BatchResults> {
-    const refusals = commands.map((command) => refusalOf(command));
+    const refusals = commands.map((command) => refusalOf(command, "start"));
     const wanted = commands.filter((_, position) => refusals[position] === undefined);
     if (wanted.length === 0) {
       return refusals as Error[];
@@ -208,14 +212,14 @@ export class UpdateQueue {
   }
 }
 
-/** A refusal promises that the update had no effect, so a proposed one cannot be refused. */
+/** Asks an update's request whether to go on, unless it has been proposed and may take effect. */
 function refusalOf(
-  { checkStart, wasProposed }: QueuedCommand,
-  queue?: "overloaded",
+  { clientRequest, wasProposed }: QueuedCommand,
+  step: "start" | "shedIfRetryable",
 ): Error | undefined {
   try {
     if (!wasProposed) {
-      checkStart?.(queue);
+      clientRequest?.[step]();
     }
     return undefined;
   } catch (error) {

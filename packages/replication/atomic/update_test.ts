@@ -1,4 +1,3 @@
-import { DndError } from "@dnd/api";
 import { expect } from "chai";
 import {
   put,
@@ -10,6 +9,7 @@ import {
   textEntry,
   textOf,
 } from "../_test_utils.ts";
+import { ClientRequest, REJECTIONS } from "../client_request.ts";
 import { read } from "../coordinator/read.ts";
 
 describe("applyOperation", () => {
@@ -99,21 +99,16 @@ describe("applyOperation", () => {
     expect(textOf(await read(first, "k", patiently()))).to.equal("new");
   });
 
-  it("leaves an update out of its round if the caller refuses to start it", async () => {
-    const refusal = new DndError("too-many-requests", "The client has gone");
-    const refuse = () => {
-      throw refusal;
+  it("leaves an update out of its round if its client has left", async () => {
+    const increment = (hasLeft = false) => {
+      const client = { hasBackpressure: false, hasLeft: () => hasLeft };
+      const options = { ...patiently(), request: new ClientRequest({ client }) };
+      return applyOperation(roles.first, { op: "increment", key: "count" }, options);
     };
-    const increment = (checkStart?: () => void) =>
-      applyOperation(
-        roles.first,
-        { op: "increment", key: "count" },
-        { ...patiently(), checkStart },
-      );
 
-    const [first, refused, last] = [increment(), increment(refuse), increment()];
+    const [first, refused, last] = [increment(), increment(true), increment()];
 
-    expect(await failureOf(refused)).to.equal(refusal);
+    expect(await failureOf(refused)).to.equal(REJECTIONS["queue-timeout"]);
     expect([textOf((await first).entry), textOf((await last).entry)]).to.deep.equal(["1", "2"]);
   });
 

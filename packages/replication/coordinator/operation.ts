@@ -14,10 +14,9 @@ import {
   type Preconditions,
   type StoredValue,
 } from "@dnd/api";
-import type { Priority } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import { checkContent, checkKey, checkTtl } from "@dnd/store/replica";
-import type { StartCheck } from "../concurrency_limits.ts";
+import type { ClientRequest } from "../client_request.ts";
 
 /** `ifMatch` and `ifNoneMatch` may list several versions, separated by commas. */
 interface WriteFields extends Preconditions {
@@ -79,21 +78,8 @@ export interface ExecuteOptions {
   w?: ConsistencyLevel;
   /** The largest value to put, or to produce by a patch. Default: the store's limit of 16 MiB. */
   maxValueBytes?: number;
-  /**
-   * Use `unpaced` for an unconditional write within `RequestCoordinator.paceWrites`. Default:
-   * `client`.
-   */
-  priority?: Extract<Priority, "client" | "unpaced">;
-  /** Lets more small writes run at once, for a caller that has a batch of them. Default: false. */
-  isBatched?: boolean;
-  /** Ends the wait for replicas, but does not undo a write. Default: a timeout of 10 s. */
-  signal?: AbortSignal;
-  /**
-   * Called when an operation that may have waited for others is about to start, or to join an
-   * overloaded queue. If it throws a `DndError`, the operation fails with that error, and has no
-   * effect.
-   */
-  checkStart?: StartCheck | undefined;
+  /** The deadline and the priority. Default: those of a new request, with a timeout of 10 s. */
+  request?: ClientRequest | undefined;
 }
 
 /** An acknowledged write. */

@@ -1,6 +1,5 @@
 // One replica's page of a list (see coordinator/list.ts).
 import type { ConsistencyLevel } from "@dnd/api";
-import type { Priority } from "@dnd/async";
 import { type ListedEntry, partitionOf } from "@dnd/protocol";
 import { compareKeys } from "@dnd/store/replica";
 import type { PartitionSet } from "../placement/partition_set.ts";
@@ -37,8 +36,6 @@ export interface ListRequest {
    * the listed keys needs this. Default: false, with which a list writes nothing.
    */
   repairsDeletes?: boolean | undefined;
-  /** A `paced` page may wait 2 s on each node. Default: `client`. */
-  priority?: Priority | undefined;
 }
 
 /** One page of live entries, sorted by the UTF-8 bytes of their keys. */
@@ -56,7 +53,7 @@ export interface PartialList extends ListResult {
 /** Lists the local entries of those of the given partitions that this node can serve. */
 export function listLocal(
   context: ReplicaContext,
-  request: Omit<ListRequest, "priority"> & { allowLagging?: boolean | undefined },
+  request: ListRequest & { allowLagging?: boolean | undefined },
   requested: PartitionSet,
 ): Promise<PartialList> {
   return inTurn(context, () => readPage(context, request, requested));

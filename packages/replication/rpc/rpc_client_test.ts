@@ -54,7 +54,10 @@ describe("RpcClient", () => {
     disconnect();
   }
 
-  async function send(text = "", { signal } = patiently()): Promise<string> {
+  async function send(
+    text = "",
+    { signal }: { signal: AbortSignal } = patiently(),
+  ): Promise<string> {
     const request = { name: "Read", body: Buffer.from(text), signal } as const;
     return Buffer.from(await client.send({ id: "b", address, isAlive: true }, request)).toString();
   }

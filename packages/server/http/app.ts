@@ -9,9 +9,9 @@
 // route instead of for the whole app.
 import { DndError, type OperationWith } from "@dnd/api";
 import { performance } from "@dnd/async";
+import { REJECTIONS } from "@dnd/replication";
 import Router from "@koa/router";
 import Koa from "koa";
-import { REJECTIONS } from "../limits/admission.ts";
 import type { ApiContext } from "./api_context.ts";
 import { checkOrigin } from "./middleware/cors.ts";
 import { respondWithError } from "./middleware/errors.ts";

@@ -1,4 +1,3 @@
-import { invalidArgument } from "@dnd/api";
 import type { RouterContext, RouterMiddleware } from "@koa/router";
 import type { Grants, Role } from "../access/grants.ts";
 import type { Trace } from "../core/activity/activity.ts";
@@ -29,10 +28,3 @@ export interface RequestState {
 
 export type RequestContext = RouterContext<RequestState>;
 export type Middleware = RouterMiddleware<RequestState>;
-
-/** @throws {DndError} if the client can no longer receive the response */
-export function checkConnected({ response }: RequestContext): void {
-  if (!response.writable) {
-    throw invalidArgument("The client has disconnected");
-  }
-}

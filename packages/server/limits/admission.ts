@@ -5,9 +5,14 @@
 // operation on a key then goes to the coordinator, which knows its size, and limits how many run at
 // once (replication/concurrency_limits.ts). Requests for many keys are limited here, by their
 // queue, which bounds the memory of their pages.
-import { type BatchOptions, DndError, type OperationKind } from "@dnd/api";
+import type { BatchOptions, OperationKind } from "@dnd/api";
 import { performance, Semaphore, setImmediate, withTimeout } from "@dnd/async";
-import type { OperationClass, RequestCoordinator, StartCheck } from "@dnd/replication";
+import {
+  type ClientRequest,
+  type OperationClass,
+  REJECTIONS,
+  type RequestCoordinator,
+} from "@dnd/replication";
 
 /** How many requests of each queue may run at once, and how many may wait before it sheds load. */
 const QUEUES = {
@@ -33,62 +38,21 @@ export type RequestClass = QueueName | OperationClass;
 /** Operations above this size wait apart from the others, because starting one takes long. */
 export const LARGE_REQUEST_BYTES = 256 * 1024;
 
-/** A request that has waited this long, or half of a longer timeout, is no longer started. */
-const MAX_DELAY_MS = 5_000;
-
 /** After this long, no more requests are started until the event loop has polled for I/O. */
 const TIME_SLICE_MS = 10;
 
 /** How long requests may be held back so that pending connections are accepted. */
 const ACCEPT_PAUSE_MS = 100;
 
-/**
- * The errors of rejected requests, by their reason in the metrics. They are shared, because
- * creating an error would cost more than the rejection.
- */
-export const REJECTIONS = {
-  overloaded: new DndError(
-    "too-many-requests",
-    "The node is overloaded; retry later, or use another node",
-  ),
-  "queue-timeout": new DndError(
-    "too-many-requests",
-    "The node is too busy to start the request in time; retry later",
-  ),
-  memory: new DndError(
-    "too-many-requests",
-    "The node has no memory to spare for a request of this size; retry later",
-  ),
-};
-
 /** Returns the class of an operation that carries this many bytes. */
 export function classOf(kind: OperationKind, { r, w }: BatchOptions, bytes = 0): OperationClass {
   return { kind, level: kind === "read" ? r : w, bytes };
 }
 
-export interface AdmissionRequest {
+interface AdmissionOptions {
   requestClass: RequestClass;
   /** How many requests it counts as in a burst. Default: 1. */
   weight?: number | undefined;
-  /** Whether its client is slowed down instead of shed. Such a backlog must not shed others. */
-  hasBackpressure?: boolean;
-  /** The time until the request's deadline. */
-  timeoutMs: number;
-  /** Whether the client has gone, in which case the request is dropped. */
-  isAbandoned: () => boolean;
-  /** Called when the request is admitted, and again when it leaves a queue of the coordinator. */
-  onStart?: (() => void) | undefined;
-}
-
-/** What an admitted request passes on to the coordinator. */
-export interface Admitted {
-  /** What is left of the timeout. */
-  timeoutMs: number;
-  /**
-   * Throws `too-many-requests` once the request has waited too long, its client has gone, or it is
-   * about to join an overloaded queue.
-   */
-  checkStart: StartCheck;
 }
 
 type Coordinator = Pick<RequestCoordinator, "isOverloaded" | "queuedCount">;
@@ -131,37 +95,28 @@ export class Admission {
    *
    * @throws {DndError} `too-many-requests`, without having called `work`
    */
-  async run<T>(work: (admitted: Admitted) => Promise<T>, request: AdmissionRequest): Promise<T> {
-    const { requestClass, weight = 1, hasBackpressure, timeoutMs, isAbandoned, onStart } = request;
+  async run<T>(
+    request: ClientRequest,
+    work: () => Promise<T>,
+    { requestClass, weight = 1 }: AdmissionOptions,
+  ): Promise<T> {
     const isForManyKeys = typeof requestClass === "string";
-    const queuedAt = performance.now();
-    const maxDelayMs = Math.min(timeoutMs, Math.max(MAX_DELAY_MS, timeoutMs / 2));
-    const checkStart: StartCheck = (nextQueue) => {
-      if (nextQueue === "overloaded" && hasBackpressure !== true) {
-        throw REJECTIONS.overloaded;
-      }
-      onStart?.();
-      if (isAbandoned() || performance.now() - queuedAt > maxDelayMs) {
-        throw REJECTIONS["queue-timeout"];
-      }
-    };
-
-    const queue = this.#queues[queueOf(requestClass, hasBackpressure)];
-    const hasToWait = !queue.tryAcquire(weight);
-    if (hasToWait) {
+    const queue = this.#queues[queueOf(requestClass, request.client?.hasBackpressure)];
+    const isQueued = !queue.tryAcquire(weight);
+    if (isQueued) {
       // The queue for a time slice always moves, so it needs no timer.
-      await (isForManyKeys ? acquireWithin(queue, maxDelayMs) : queue.acquire({ weight }));
+      await (isForManyKeys ? acquireBy(queue, request.startBy) : queue.acquire({ weight }));
     }
 
     try {
-      if (hasToWait || this.#isLoopBusy) {
+      const hasWaited = isQueued || this.#isLoopBusy;
+      if (hasWaited) {
         await this.#turn.run(() => this.#awaitTimeSlice());
-        checkStart();
       }
 
-      onStart?.();
+      request.start({ hasWaited });
       this.#openTimeSlice();
-      const result = work({ timeoutMs: timeoutMs - (performance.now() - queuedAt), checkStart });
+      const result = work();
       return isForManyKeys ? await result : result;
     } finally {
       queue.release(weight);
@@ -212,12 +167,14 @@ function nextIteration(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
-function acquireWithin(queue: Semaphore, timeoutMs: number): Promise<void> {
+function acquireBy(queue: Semaphore, time: number): Promise<void> {
+  const timeoutMs = time - performance.now();
   return withTimeout((signal) => queue.acquire({ signal }), { timeoutMs }).catch(() => {
     throw REJECTIONS["queue-timeout"];
   });
 }
 
+/** A client with backpressure has a queue of its own, so that its backlog sheds no others. */
 function queueOf(requestClass: RequestClass, hasBackpressure = false): keyof typeof QUEUES {
   if (typeof requestClass === "string") {
     return requestClass;

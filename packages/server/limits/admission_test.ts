@@ -1,13 +1,14 @@
 import { setTimeout } from "node:timers/promises";
+import { ClientRequest, REJECTIONS } from "@dnd/replication";
 import { expect } from "chai";
 import { IDLE_COORDINATOR } from "../_test_utils.ts";
-import {
-  Admission,
-  type AdmissionRequest,
-  type Admitted,
-  classOf,
-  REJECTIONS,
-} from "./admission.ts";
+import { Admission, classOf, type RequestClass } from "./admission.ts";
+
+interface Submission {
+  requestClass?: RequestClass;
+  timeoutMs?: number;
+  hasLeft?: boolean;
+}
 
 /** Each request resolves to "done" or to the reason for its rejection. */
 function createAdmission(coordinator = IDLE_COORDINATOR) {
@@ -19,19 +20,15 @@ function createAdmission(coordinator = IDLE_COORDINATOR) {
   });
 
   async function submit(
-    work: (admitted: Admitted) => Promise<unknown>,
-    request: Partial<AdmissionRequest> = {},
+    work: () => Promise<unknown>,
+    { requestClass = "list", timeoutMs = 600_000, hasLeft = false }: Submission = {},
   ) {
     try {
-      if (admission.isOverloaded(request.requestClass ?? "list")) {
+      if (admission.isOverloaded(requestClass)) {
         return "overloaded";
       }
-      await admission.run(work, {
-        requestClass: "list",
-        timeoutMs: 600_000,
-        isAbandoned: () => false,
-        ...request,
-      });
+      const client = { hasBackpressure: false, hasLeft: () => hasLeft };
+      await admission.run(new ClientRequest({ timeoutMs, client }), work, { requestClass });
       return "done";
     } catch (error) {
       return Object.entries(REJECTIONS).find(([, rejection]) => rejection === error)?.[0] ?? error;
@@ -71,26 +68,6 @@ describe("Admission", () => {
 
     expect(await submit(mustNotRun, READ)).to.equal("overloaded");
     expect(await submit(finishAtOnce, { requestClass: classOf("write", {}) })).to.equal("done");
-  });
-
-  it("sheds an operation that meets an overloaded queue later, unless it has backpressure", async () => {
-    const { submit } = createAdmission();
-    const work = async ({ checkStart }: Admitted) => checkStart("overloaded");
-
-    expect(await submit(work, READ)).to.equal("overloaded");
-    expect(await submit(work, { ...READ, hasBackpressure: true })).to.equal("done");
-  });
-
-  it("lets the coordinator drop an operation whose client has gone meanwhile", async () => {
-    const { submit } = createAdmission();
-    let hasGone = false;
-    const work = async ({ checkStart }: Admitted) => {
-      checkStart();
-      hasGone = true;
-      checkStart();
-    };
-
-    expect(await submit(work, { ...READ, isAbandoned: () => hasGone })).to.equal("queue-timeout");
   });
 
   it("absorbs a burst of operations, and starts them in order over several time slices", async () => {
@@ -136,13 +113,9 @@ describe("Admission", () => {
   it("neither starves nor sheds other requests during a backlog with backpressure", async () => {
     const { submit, admission } = createAdmission();
     const startSlowly = async () => blockEventLoop(1);
+    const client = { hasBackpressure: true, hasLeft: () => false };
     const backlog = Array.from({ length: 2000 }, () =>
-      admission.run(startSlowly, {
-        ...READ,
-        hasBackpressure: true,
-        timeoutMs: 600_000,
-        isAbandoned: () => false,
-      }),
+      admission.run(new ClientRequest({ timeoutMs: 600_000, client }), startSlowly, READ),
     );
     await setTimeout(150);
 
@@ -182,18 +155,8 @@ describe("Admission", () => {
     occupyLists();
 
     expect(await submit(mustNotRun, { timeoutMs: 1 })).to.equal("queue-timeout");
-    const abandoned = submit(mustNotRun, { isAbandoned: () => true });
+    const abandoned = submit(mustNotRun, { hasLeft: true });
     unblock();
     expect(await abandoned).to.equal("queue-timeout");
-  });
-
-  it("deducts the wait from the timeout of a request", async () => {
-    const { submit, occupyLists } = createAdmission();
-    let remainingMs = Infinity;
-    occupyLists(() => setTimeout(1).then(() => setTimeout(50)));
-
-    await submit(async ({ timeoutMs }) => (remainingMs = timeoutMs), { timeoutMs: 60_000 });
-
-    expect(remainingMs).to.be.below(59_960);
   });
 });

@@ -37,7 +37,7 @@ export class CallRecorder {
     { signal, count = 1, countFailures, trace, sizeOf }: Call<T> = {},
   ): Promise<T> {
     // An embedded call skips admission. It starts again if it waits in the coordinator.
-    trace?.start();
+    trace?.recordStart();
     try {
       const result = await call;
       if (trace !== undefined) {

@@ -10,7 +10,13 @@ import {
 } from "@dnd/api";
 import { Semaphore } from "@dnd/async";
 import { acquireLock, type LockTarget, runUpdate } from "@dnd/locking";
-import { type Operation, type ResultOf, valueBytesOf, type WriteAck } from "@dnd/replication";
+import {
+  ClientRequest,
+  type Operation,
+  type ResultOf,
+  valueBytesOf,
+  type WriteAck,
+} from "@dnd/replication";
 import { Trace } from "../core/activity/activity.ts";
 import type { Core } from "../core/core.ts";
 import { waitUntilReady } from "../core/readiness.ts";
@@ -30,7 +36,7 @@ import {
   joinCluster,
   recordLeaveRequest,
 } from "../services/cluster.ts";
-import { execute, requireCluster, withDeadline } from "../services/execute.ts";
+import { execute, requestFor, requireCluster, withDeadline } from "../services/execute.ts";
 import { explainKey } from "../services/explain.ts";
 import { describeHistory } from "../services/history.ts";
 import { toDecodedItem } from "../services/item.ts";
@@ -232,7 +238,9 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   }
 
   async list<T = unknown>(options: client.ListOptions = {}): Promise<client.Page<T>> {
-    const listing = this.#gate.run(() => listPage(this.#core, this.#changes, options));
+    const listing = this.#gate.run(() =>
+      listPage(this.#core, this.#changes, { ...options, request: requestFor(options) }),
+    );
     const { entries, ...page } = await this.#calls.record(listing, {
       signal: options.signal,
       trace: new Trace("list"),
@@ -257,7 +265,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     options?: client.BatchOptions,
   ): Promise<client.BatchResult<T>[]> {
     const trace = new Trace("batch");
-    const running = this.#gate.run(() => this.#runBatch(operations, { ...options, trace }));
+    const running = this.#gate.run(() => this.#runBatch(operations, trace, options));
     const results = await this.#calls.record(running, {
       signal: options?.signal,
       trace,
@@ -407,31 +415,33 @@ export class DndNode implements client.KeyValue, client.AdminApi {
       this.#core.activity.countKey(operation.key, operation.op === "get");
     }
 
-    const checkStart = trace.start;
-    const result = execute(this.#core, operation, { r, w, timeoutMs, signal, checkStart });
+    const request = new ClientRequest({ timeoutMs, signal, trace });
+    const result = execute(this.#core, operation, { r, w, request });
     return this.#calls.record(result, { signal, trace, sizeOf: returnedBytesOf });
   }
 
   async #runBatch(
     operations: readonly client.BatchOperation[],
-    options: client.BatchOptions & { trace: Trace },
+    trace: Trace,
+    { r, w, timeoutMs, signal }: client.BatchOptions = {},
   ): Promise<OperationResult[]> {
+    const request = new ClientRequest({ timeoutMs, signal, trace });
     // Waiting without need would let the caller's next call overtake this batch.
     if (!this.#core.replicator.membership.hasJoined) {
-      await requireCluster(this.#core, options);
+      await requireCluster(this.#core, request);
     }
 
     const parse = (input: client.BatchOperation) => {
       const operation = toOperation(input);
-      options.trace.sizeBytes += valueBytesOf(operation);
+      trace.sizeBytes += valueBytesOf(operation);
       return operation;
     };
-    return runBatch(this.#core, operations, parse, options);
+    return runBatch(this.#core, operations, parse, { r, w, request });
   }
 
   async *#watch<T>(options: client.WatchOptions): AsyncGenerator<client.Change<T>, void> {
     try {
-      await requireCluster(this.#core, options);
+      await requireCluster(this.#core, requestFor(options));
     } catch (error) {
       // An abort or a shutdown ends a watch without an error.
       if (options.signal?.aborted === true || this.#changes.isClosed) {

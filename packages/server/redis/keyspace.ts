@@ -9,7 +9,6 @@
 // KEYS, DBSIZE and FLUSHDB are paced instead. They join no queue, and may wait for any time.
 import {
   type ChangeFunction,
-  DEFAULT_TIMEOUT_MS,
   kindOf,
   MAX_KEY_BYTES,
   PACED_TIMEOUT_MS,
@@ -18,9 +17,11 @@ import {
 import { Semaphore, withTimeout } from "@dnd/async";
 import { PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import {
+  ClientRequest,
   type ListedEntry,
   type Operation,
   partitionAt,
+  REJECTIONS,
   type ResultOf,
   valueBytesOf,
 } from "@dnd/replication";
@@ -31,14 +32,14 @@ import type {
   Keyspace,
   KeyScan,
   KeySelection,
-  OnStart,
+  Requester,
   ScanPage,
   ValueHeader,
 } from "@dnd/resp";
-import { type Admitted, classOf, REJECTIONS, type RequestClass } from "../limits/admission.ts";
+import { classOf, type RequestClass } from "../limits/admission.ts";
 import { runBulkBatch } from "../services/bulk_batch.ts";
 import { toDndError } from "../services/errors.ts";
-import { execute, withDeadline } from "../services/execute.ts";
+import { execute } from "../services/execute.ts";
 import { scanEntries } from "../services/list.ts";
 import type { RedisContext } from "./context.ts";
 
@@ -81,56 +82,52 @@ export class ReplicatedKeyspace implements Keyspace {
     return this.#context.core.map.clock.now();
   }
 
-  get(key: string, isNeeded?: () => boolean, onStart?: OnStart): Promise<StoredValue | undefined> {
+  get(key: string, requester?: Requester): Promise<StoredValue | undefined> {
     const { core } = this.#context;
     const r = this.#level;
-    const read = this.#admit(
-      classOf("read", { r }),
-      ({ timeoutMs, checkStart }) =>
-        execute(core, { op: "get", key }, { r, timeoutMs, checkStart }),
-      { isNeeded, onStart },
-    );
+    const work = (request: ClientRequest) => execute(core, { op: "get", key }, { r, request });
+    const read = this.#admit(classOf("read", { r }), work, requester);
     // A read returns no tombstones, so its entry has a value.
     return read as Promise<StoredValue | undefined>;
   }
 
   getHeader(
     key: string,
-    { includeType, onStart }: { includeType: boolean; onStart?: OnStart },
+    { includeType, requester }: { includeType: boolean; requester?: Requester },
   ): Promise<ValueHeader | undefined> {
     const { replicator } = this.#context.core;
     const r = this.#level;
-    const work = ({ timeoutMs, checkStart }: Admitted) => {
-      const read = (signal: AbortSignal) =>
-        replicator.coordinator.readHeader(key, { r, includeType, signal, checkStart });
-      return withDeadline(read, { timeoutMs });
-    };
-    return this.#admit(classOf("read", { r }), work, { onStart });
+    const work = (request: ClientRequest) =>
+      replicator.coordinator.readHeader(key, { r, includeType, request });
+    return this.#admit(classOf("read", { r }), work, requester);
   }
 
-  async put(key: string, stored: StoredValue, ttlMs?: number, onStart?: OnStart): Promise<void> {
+  async put(
+    key: string,
+    stored: StoredValue,
+    ttlMs?: number,
+    requester?: Requester,
+  ): Promise<void> {
     const { value, contentType, expiresAt: absoluteExpiry } = stored;
-    await this.#execute({ op: "put", key, value, contentType, ttlMs, absoluteExpiry }, onStart);
+    await this.#execute({ op: "put", key, value, contentType, ttlMs, absoluteExpiry }, requester);
   }
 
-  async delete(key: string, onStart?: OnStart): Promise<boolean> {
-    return (await this.#execute({ op: "delete", key }, onStart)).existed;
+  async delete(key: string, requester?: Requester): Promise<boolean> {
+    return (await this.#execute({ op: "delete", key }, requester)).existed;
   }
 
   modify<T>(key: string, change: ChangeFunction<T>, hints?: ChangeHints): Promise<T> {
     // However much the commands carry, their result is one value.
     const inputBytes = Math.min(hints?.inputBytes ?? 0, this.maxValueBytes);
     const likelyEffect = hints?.likelyEffect;
-    return this.#execute({ op: "modify", key, change, likelyEffect, inputBytes }, hints?.onStart);
+    return this.#execute({ op: "modify", key, change, likelyEffect, inputBytes }, hints?.requester);
   }
 
-  scan(request: KeyScan, clientSignal?: AbortSignal): Promise<ScanPage> {
+  scan(query: KeyScan, clientSignal?: AbortSignal): Promise<ScanPage> {
     const { replicator } = this.#context.core;
-    return this.#admit("list", ({ timeoutMs }) => {
+    return this.#admit("list", (request) => {
       clientSignal?.throwIfAborted();
-      const scan = (signal: AbortSignal) =>
-        replicator.coordinator.scan(request, { r: this.#level, signal });
-      return withDeadline(scan, { timeoutMs });
+      return replicator.coordinator.scan(query, { r: this.#level, request });
     });
   }
 
@@ -139,26 +136,25 @@ export class ReplicatedKeyspace implements Keyspace {
     clientSignal?: AbortSignal,
   ): AsyncGenerator<string[], void> {
     const { tasks, replicator } = this.#context.core;
-    const request = {
+    const query = {
       prefix,
       substring,
       position: 0,
       count: PAGE_KEYS,
-      priority: "paced" as const,
       repairsDeletes: purpose === "flush",
     };
     const task = tasks.start(purpose, PARTITION_COUNT);
 
     try {
       while (true) {
-        const { keys, next } = await this.#readPage(clientSignal, (signal) =>
-          replicator.coordinator.scan(request, { r: this.#level, signal }),
+        const { keys, next } = await this.#readPage(clientSignal, (request) =>
+          replicator.coordinator.scan(query, { r: this.#level, request }),
         );
         yield keys;
         if (next === undefined) {
           return;
         }
-        request.position = next;
+        query.position = next;
         task.advance(partitionAt(next) - task.done);
       }
     } finally {
@@ -183,9 +179,9 @@ export class ReplicatedKeyspace implements Keyspace {
     const r = this.#level;
 
     // A count reads the index of all databases, so one that fits on a page is listed instead.
-    const request = { prefix, after: "", limit: PAGE_KEYS, includeValues: false, r };
-    const { entries, nextCursor } = await this.#readPage(clientSignal, (signal) =>
-      replicator.coordinator.list({ ...request, priority: "paced" }, signal),
+    const query = { prefix, after: "", limit: PAGE_KEYS, includeValues: false, r };
+    const { entries, nextCursor } = await this.#readPage(clientSignal, (request) =>
+      replicator.coordinator.list(query, request),
     );
     if (nextCursor === undefined) {
       return countEntries(entries, selection);
@@ -268,41 +264,40 @@ export class ReplicatedKeyspace implements Keyspace {
   /** A page that has started keeps its place even if its client goes, because it holds memory. */
   #readPage<T>(
     clientSignal: AbortSignal | undefined,
-    read: (signal: AbortSignal) => Promise<T>,
+    read: (request: ClientRequest) => Promise<T>,
   ): Promise<T> {
-    return this.#pages
-      .run(() => withDeadline(read, { timeoutMs: PACED_TIMEOUT_MS }), { signal: clientSignal })
-      .catch(this.#report);
+    const start = () => read(new ClientRequest({ timeoutMs: PACED_TIMEOUT_MS, priority: "paced" }));
+    return this.#pages.run(start, { signal: clientSignal }).catch(this.#report);
   }
 
-  #execute<T extends Operation>(operation: T, onStart: OnStart | undefined): Promise<ResultOf<T>> {
+  #execute<T extends Operation>(
+    operation: T,
+    requester: Requester | undefined,
+  ): Promise<ResultOf<T>> {
     const level = this.#level;
     const operationClass = { kind: kindOf(operation), level, bytes: valueBytesOf(operation) };
-    const work = ({ timeoutMs, checkStart }: Admitted) =>
-      execute(this.#context.core, operation, { r: level, w: level, timeoutMs, checkStart });
-    return this.#admit(operationClass, work, { onStart });
+    const work = (request: ClientRequest) =>
+      execute(this.#context.core, operation, { r: level, w: level, request });
+    return this.#admit(operationClass, work, requester);
   }
 
   /**
-   * @param isNeeded lets a read be dropped, which then resolves to undefined. A write is completed
-   * even if its client has gone, so that a disconnection cannot interrupt it between two keys.
+   * Creates the request for an operation, and runs it once it is admitted. An abandoned read is
+   * dropped, and resolves to undefined. A write is completed even if its client has gone, so that a
+   * disconnection cannot interrupt a command between two keys.
    */
   #admit<T>(
     requestClass: RequestClass,
-    work: (admitted: Admitted) => Promise<T>,
-    { isNeeded, onStart }: { isNeeded?: () => boolean; onStart?: OnStart } = {},
+    work: (request: ClientRequest) => Promise<T>,
+    requester?: Requester,
   ): Promise<T> {
     const { admission, core } = this.#context;
-    const isAbandoned = () => core.isClosed() || isNeeded?.() === false;
+    const isAbandoned = () => requester?.isAbandoned?.() === true;
+    const client = { hasBackpressure: true, hasLeft: () => core.isClosed() || isAbandoned() };
+    const request = new ClientRequest({ client, trace: requester });
     return admission
-      .run(work, {
-        requestClass,
-        hasBackpressure: true,
-        timeoutMs: DEFAULT_TIMEOUT_MS,
-        isAbandoned,
-        onStart,
-      })
-      .catch((error: unknown) => (isNeeded?.() === false ? (undefined as T) : this.#report(error)));
+      .run(request, () => work(request), { requestClass })
+      .catch((error: unknown) => (isAbandoned() ? (undefined as T) : this.#report(error)));
   }
 
   readonly #report = (thrown: unknown): never => {

@@ -6,9 +6,9 @@
 import net, { type Socket } from "node:net";
 import tls, { type SecureContextOptions } from "node:tls";
 import { clearInterval, clearTimeout, performance, setInterval, setTimeout } from "@dnd/async";
+import { REJECTIONS } from "@dnd/replication";
 import { Connection, type Keyspace, Session } from "@dnd/resp";
 import { type Credentials, EXPIRY_CHECK_INTERVAL_MS } from "../access/credentials.ts";
-import { REJECTIONS } from "../limits/admission.ts";
 import {
   CLIENT_DRAIN_TIMEOUT_MS,
   DRAIN_TIMEOUT_MS,

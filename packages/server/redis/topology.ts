@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import { invalidArgument } from "@dnd/api";
 import { clearInterval, performance, setInterval, sleep } from "@dnd/async";
 import { parseHostPort } from "@dnd/gossip";
-import { ownScoreOf } from "@dnd/replication";
+import { OUTAGE_CONFIRMATION_MS, ownScoreOf } from "@dnd/replication";
 import {
   buildSlotMap,
   type ClusterNode,
@@ -18,11 +18,8 @@ import { type NodeMetadata, readMetadata } from "../core/membership/metadata.ts"
 
 const REFRESH_INTERVAL_MS = 200;
 
-/**
- * In a rolling restart, the news that one member is down can precede the news that the previous one
- * is back. That moment without a quorum must not close any connection.
- */
-const QUORUM_LOSS_CONFIRMATION_MS = 750;
+/** A moment without a quorum, as in a rolling restart, must not close any connection. */
+const QUORUM_LOSS_CONFIRMATION_MS = OUTAGE_CONFIRMATION_MS;
 
 /**
  * After a pause of this length, the sockets hold commands that their clients have given up or sent

@@ -18,16 +18,16 @@ import {
 } from "@dnd/api";
 import { SLICE_ENTRIES } from "@dnd/async";
 import type { ListedEntry } from "@dnd/protocol";
-import { needsQuorum, type Operation } from "@dnd/replication";
+import { needsQuorum, type NetworkClient, type Operation } from "@dnd/replication";
 import { checkTtl } from "@dnd/store/replica";
 import { z } from "zod";
 import type { Core } from "../core/core.ts";
 import { runBulkBatch } from "./bulk_batch.ts";
 import { toDndError } from "./errors.ts";
-import { requireCluster } from "./execute.ts";
+import { requestFor, requireCluster } from "./execute.ts";
 import { exportEntrySchema, parseImportLine } from "./import_line.ts";
 import { toItem } from "./item.ts";
-import { type ClientCheck, scanAsTask } from "./list.ts";
+import { scanAsTask } from "./list.ts";
 
 /**
  * A batch of large values ends at this size, before it has the lines of a whole slice. Its copies
@@ -53,7 +53,7 @@ export const exportLineSchema = z.union([
  */
 export async function* exportLines(
   core: Core,
-  { prefix = "", r = "quorum", ...options }: ExportOptions & ClientCheck,
+  { prefix = "", r = "quorum", ...options }: ExportOptions & { client?: NetworkClient | undefined },
 ): AsyncGenerator<ExportLine, void> {
   checkLevel(r);
 
@@ -111,7 +111,7 @@ export async function importLines(
   }: ImportOptions & { authorize?: (operation: Operation) => void } = {},
 ): Promise<ImportResult> {
   checkLevel(w);
-  await requireCluster(core, options);
+  await requireCluster(core, requestFor(options));
   const result: ImportResult = { imported: 0, failed: [] };
   const verifier = new ExportVerifier();
   let batch: (Operation & { lineNumber: number })[] = [];

@@ -7,27 +7,26 @@ import { setImmediate } from "node:timers/promises";
 import {
   type BatchOptions,
   checkLevel,
-  DEFAULT_TIMEOUT_MS,
   DndError,
   hasCode,
   invalidArgument,
   kindOf,
   OPERATIONS,
 } from "@dnd/api";
-import { Deadline, performance, Semaphore } from "@dnd/async";
+import { type Deadline, Semaphore } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import {
   checkOperation,
+  type ClientRequest,
   type Operation,
-  type StartCheck,
+  REJECTIONS,
   valueBytesOf,
   type WriteAck,
 } from "@dnd/replication";
 import type { Trace } from "../core/activity/activity.ts";
 import type { Core } from "../core/core.ts";
-import { type Admission, classOf, LARGE_REQUEST_BYTES, REJECTIONS } from "../limits/admission.ts";
+import { type Admission, classOf, LARGE_REQUEST_BYTES } from "../limits/admission.ts";
 import { keyNotFoundError, toDndError, withTimeoutAdvice } from "./errors.ts";
-import { GRACE_MS } from "./execute.ts";
 
 export const MAX_OPERATIONS = 1000;
 
@@ -69,17 +68,17 @@ export interface ClientLimits {
   tryReserve: (bytes: number) => boolean;
   /** A get of a larger value fails, because the client prefers to fetch that alone. */
   maxResultBytes?: number;
-  /** Whether the client has left. No further run starts then. */
-  isAbandoned: () => boolean;
   /** Receives the error of each run that fails as a whole, and of each value that is dropped. */
   onFailure?: (error: unknown) => void;
 }
 
-interface Options extends BatchOptions {
-  limits?: ClientLimits;
-  priority?: "unpaced";
-  /** Follows the operation that ends last. Long work has no trace, and its keys are not counted. */
-  trace?: Trace | undefined;
+interface Options extends Pick<BatchOptions, "r" | "w"> {
+  /**
+   * Its trace follows the operation that ends last. Long work has no trace, and its keys are not
+   * counted. Once its client has left, no further run starts.
+   */
+  request: ClientRequest<Trace>;
+  limits?: ClientLimits | undefined;
 }
 
 /** An operation and its position in the batch. */
@@ -101,8 +100,9 @@ export async function runBatch<Input extends Pick<Operation, "op">>(
   core: Core,
   inputs: readonly Input[],
   parse: (input: Input, index: number) => Operation,
-  options: Options = {},
+  options: Options,
 ): Promise<OperationResult[]> {
+  const { trace, signal } = options.request;
   if (inputs.length > MAX_OPERATIONS) {
     const message = `Cannot run a batch of ${inputs.length} operations: the limit is ${MAX_OPERATIONS}`;
     core.failures.recordRefusal({ limit: "request-size", message });
@@ -120,7 +120,7 @@ export async function runBatch<Input extends Pick<Operation, "op">>(
       const steps = stepsByKey.get(operation.key) ?? [];
       stepsByKey.set(operation.key, steps);
       steps.push({ operation, index });
-      if (options.trace !== undefined) {
+      if (trace !== undefined) {
         core.activity.countKey(operation.key, operation.op === "get");
       }
     } catch (error) {
@@ -141,11 +141,11 @@ export async function runBatch<Input extends Pick<Operation, "op">>(
   }
 
   const last = await new Batch(core, options, results).run(keys);
-  if (options.trace !== undefined && last !== undefined) {
-    options.trace.command = inputs.length > 1 ? `${last.op} (batch of ${inputs.length})` : last.op;
-    options.trace.key = last.key;
+  if (trace !== undefined && last !== undefined) {
+    trace.command = inputs.length > 1 ? `${last.op} (batch of ${inputs.length})` : last.op;
+    trace.key = last.key;
   }
-  options.signal?.throwIfAborted();
+  signal?.throwIfAborted();
   return results;
 }
 
@@ -154,7 +154,6 @@ class Batch {
   readonly #options: Options;
   readonly #results: OperationResult[];
   readonly #deadline: Deadline;
-  readonly #endsAt: number;
   /** Also ends once a value does not fit, which drops the reads that wait for a disk or a peer. */
   readonly #readDeadline: Deadline;
   readonly #loading = new Semaphore(MAX_LOADING_BYTES);
@@ -162,13 +161,11 @@ class Batch {
   #lastEnded: Operation | undefined;
 
   constructor(core: Core, options: Options, results: OperationResult[]) {
-    const { timeoutMs = DEFAULT_TIMEOUT_MS, signal } = options;
     this.#core = core;
     this.#options = options;
     this.#results = results;
-    this.#deadline = new Deadline({ timeoutMs, signal, graceMs: GRACE_MS });
-    this.#readDeadline = new Deadline({ timeoutMs, signal, graceMs: GRACE_MS });
-    this.#endsAt = performance.now() + timeoutMs;
+    this.#deadline = options.request.createDeadline();
+    this.#readDeadline = options.request.createDeadline();
   }
 
   /** Resolves to the operation that has ended last. */
@@ -222,8 +219,8 @@ class Batch {
   }
 
   #skip(steps: Step[], failure: DndError): void {
-    const { signal, limits } = this.#options;
-    const isCancelled = signal?.aborted === true || limits?.isAbandoned() === true;
+    const { request } = this.#options;
+    const isCancelled = request.signal?.aborted === true || request.isAbandoned;
     if (failure.status >= 500 && !isCancelled) {
       this.#core.failures.report("batch operation", failure);
     }
@@ -253,54 +250,43 @@ class Batch {
   }
 
   #admit(run: Operation[]): Promise<OperationResult[]> {
+    const kind = kindOf(run[0] as Operation);
+    const deadline = kind === "read" ? this.#readDeadline : this.#deadline;
+    const request = this.#options.request.part({ isBatched: true, deadline });
+    const execute = () => this.#execute(run, request, deadline);
+
     const { limits } = this.#options;
     if (limits === undefined) {
-      return this.#execute(run);
+      request.start({ hasWaited: false });
+      return execute();
     }
 
-    const kind = kindOf(run[0] as Operation);
     const bytes = run.reduce((sum, each) => sum + valueBytesOf(each), 0);
-    return limits.admission.run(({ checkStart }) => this.#execute(run, checkStart), {
+    return limits.admission.run(request, execute, {
       requestClass: classOf(kind, this.#options, bytes),
       weight: kind === "write" && bytes <= LARGE_REQUEST_BYTES ? WRITE_WEIGHT : 1,
-      timeoutMs: this.#endsAt - performance.now(),
-      isAbandoned: limits.isAbandoned,
     });
   }
 
-  async #execute(run: Operation[], checkStart?: StartCheck): Promise<OperationResult[]> {
-    const {
-      replicator,
-      settings: { maxValueBytes },
-    } = this.#core;
-    const { r, w, limits, priority, trace } = this.#options;
-    trace?.start();
+  async #execute(
+    run: Operation[],
+    request: ClientRequest,
+    { signal }: Deadline,
+  ): Promise<OperationResult[]> {
+    const { coordinator } = this.#core.replicator;
+    const { maxValueBytes } = this.#core.settings;
+    const { r, w } = this.#options;
     const isRead = kindOf(run[0] as Operation) === "read";
-    const deadline = isRead ? this.#readDeadline : this.#deadline;
-    const { signal } = deadline;
     if (isRead) {
       signal.throwIfAborted();
     }
-    if (signal.aborted || performance.now() >= this.#endsAt || limits?.isAbandoned() === true) {
+    if (signal.aborted || request.remainingMs <= 0 || request.isAbandoned) {
       const message = "The batch timed out before this operation started";
       throw new DndError("timeout", message, { outcome: "not-applied" });
     }
 
     const operations = limitDocuments(run, MAX_RESPONSE_BYTES - this.#responseBytes);
-    const outcomes = await deadline.wait(
-      replicator.coordinator.executeRun(operations, {
-        r,
-        w,
-        maxValueBytes,
-        signal,
-        priority,
-        isBatched: true,
-        checkStart(queue) {
-          trace?.start();
-          checkStart?.(queue);
-        },
-      }),
-    );
+    const outcomes = await coordinator.executeRun(operations, { r, w, maxValueBytes, request });
     return outcomes.map((outcome, position) => {
       const operation = run[position] as Operation;
       if (outcome.status === "rejected") {

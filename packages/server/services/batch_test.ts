@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mock } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { type BatchOperation, DndError } from "@dnd/api";
-import type { Operation } from "@dnd/replication";
+import { ClientRequest, type Operation } from "@dnd/replication";
 import { IDLE_COORDINATOR } from "../_test_utils.ts";
 import type { Core } from "../core/core.ts";
 import { Admission } from "../limits/admission.ts";
@@ -16,13 +16,13 @@ describe("runBatch", () => {
   async function run(
     script: string[],
     onRun: (run: string, signal: AbortSignal) => unknown,
-    options?: Parameters<typeof runBatch>[3],
+    options?: Partial<Parameters<typeof runBatch>[3]>,
   ) {
     const runs: string[] = [];
-    const executeRun = async (operations: Operation[], { signal }: { signal: AbortSignal }) => {
+    const executeRun = async (operations: Operation[], { request }: { request: ClientRequest }) => {
       const text = operations.map(({ op, key }) => `${op} ${key}`).join(", ");
       runs.push(text);
-      await onRun(text, signal);
+      await request.withinDeadline(async (signal) => onRun(text, signal));
       return operations.map(() => ({ status: "fulfilled", value: { value, entry: {} } }));
     };
     const core = {
@@ -34,7 +34,10 @@ describe("runBatch", () => {
       .map((text) => text.split(" "))
       .map(([op, key]) => ({ op, key }) as Operation);
 
-    const results = await runBatch(core, operations, (operation) => operation, options);
+    const results = await runBatch(core, operations, (operation) => operation, {
+      request: new ClientRequest(),
+      ...options,
+    });
     return { runs, results: results.map(({ status, error }) => error?.outcome ?? status) };
   }
 
@@ -66,7 +69,9 @@ describe("runBatch", () => {
   it("reports the other keys although one ignores the deadline", async () => {
     const hang = (text: string) => text === "delete a" && new Promise(() => {});
 
-    const { results } = await run(["delete a", "delete b"], hang, { timeoutMs: 10 });
+    const { results } = await run(["delete a", "delete b"], hang, {
+      request: new ClientRequest({ timeoutMs: 10 }),
+    });
 
     assert.deepEqual(results, ["unknown", 204]);
   });
@@ -76,7 +81,6 @@ describe("runBatch", () => {
     const limits = {
       admission: new Admission(IDLE_COORDINATOR),
       tryReserve: () => room-- > 0,
-      isAbandoned: () => false,
     };
     const gets = Array.from({ length: 1000 }, (_, key) => `get ${key}`);
 
@@ -107,7 +111,7 @@ describe("runBatch", () => {
       queuedCount: 1,
       isOverloaded: ({ level }) => level === "all",
     });
-    const limits = { admission, tryReserve: () => true, isAbandoned: () => false };
+    const limits = { admission, tryReserve: () => true };
     const options = { r: "all", w: "one", limits } as const;
 
     const refused = run(["delete a", "get a"], () => assert.fail("A run has started"), options);
@@ -118,12 +122,12 @@ describe("runBatch", () => {
 
   it("judges a large value of a batch by the queue for large requests", async () => {
     const admission = new Admission({ queuedCount: 1, isOverloaded: ({ bytes }) => bytes > 0 });
-    const limits = { admission, tryReserve: () => true, isAbandoned: () => false };
+    const limits = { admission, tryReserve: () => true };
     const core = { settings: { maxValueBytes: value.length } } as Core;
     const put: Operation = { op: "put", key: "a", value };
 
     await assert.rejects(
-      runBatch(core, [put], () => put, { limits }),
+      runBatch(core, [put], () => put, { request: new ClientRequest(), limits }),
       { code: "too-many-requests" },
     );
   });
@@ -133,10 +137,14 @@ describe("runBatch", () => {
     const limits = {
       admission: new Admission(IDLE_COORDINATOR),
       tryReserve: () => true,
-      isAbandoned: () => hasLeft,
     };
+    const client = { hasBackpressure: false, hasLeft: () => hasLeft };
+    const request = new ClientRequest<never>({ client });
 
-    const { runs } = await run(["touch a", "delete a"], () => (hasLeft = true), { limits });
+    const { runs } = await run(["touch a", "delete a"], () => (hasLeft = true), {
+      request,
+      limits,
+    });
 
     assert.deepEqual(runs, ["touch a"]);
   });

@@ -1,13 +1,13 @@
 import { type BatchOptions, DndError, PACED_TIMEOUT_MS } from "@dnd/api";
 import { Backoff, sleep, SLICE_ENTRIES } from "@dnd/async";
-import type { Operation } from "@dnd/replication";
+import { ClientRequest, type NetworkClient, type Operation, REJECTIONS } from "@dnd/replication";
 import type { Core } from "../core/core.ts";
 import { namespaceOf } from "../core/redaction.ts";
-import { REJECTIONS } from "../limits/admission.ts";
 import { startBulkDelete } from "./audit.ts";
 import { type ClientLimits, type OperationResult, runBatch } from "./batch.ts";
 
 interface Options extends BatchOptions {
+  client?: NetworkClient | undefined;
   limits?: ClientLimits;
   /** Called when an operation has its turn. If it throws, that error is the operation's result. */
   check?: (operation: Operation) => void;
@@ -78,14 +78,17 @@ async function runSlice(
   operations: readonly Operation[],
   options: Options,
 ): Promise<OperationResult[]> {
-  const { signal, timeoutMs = PACED_TIMEOUT_MS } = options;
-  const batchOptions = { ...options, timeoutMs, priority: "unpaced" as const };
+  const { w, signal, client, limits, timeoutMs = PACED_TIMEOUT_MS } = options;
   const results: OperationResult[] = [];
   const pending = new Map(operations.entries());
   let backoff = new Backoff(timeoutMs);
   const parse = (operation: Operation) => {
     options.check?.(operation);
     return operation;
+  };
+  const attempt = () => {
+    const request = new ClientRequest<never>({ timeoutMs, signal, client, priority: "unpaced" });
+    return runBatch(core, [...pending.values()], parse, { w, request, limits });
   };
   // Earlier slices have been applied, so an overload must not refuse the request as a whole.
   const rejectEach = (thrown: unknown): OperationResult[] => {
@@ -98,7 +101,7 @@ async function runSlice(
 
   while (pending.size > 0) {
     const attemptResults = await core.replicator.coordinator
-      .paceWrites(() => runBatch(core, [...pending.values()], parse, batchOptions), signal)
+      .paceWrites(attempt, signal)
       .catch(rejectEach);
 
     const indexes = [...pending.keys()];
@@ -116,7 +119,7 @@ async function runSlice(
       continue;
     }
     const delayMs = backoff.nextDelayMs();
-    if (delayMs === undefined || options.limits?.isAbandoned() === true) {
+    if (delayMs === undefined || client?.hasLeft() === true) {
       return operations.map((_, index) => results[index] ?? rejection);
     }
     // If the signal aborts the wait, the next attempt throws its reason.

@@ -17,9 +17,10 @@ describe("runBulkBatch", () => {
     const core = { replicator: { coordinator: { paceWrites } }, settings: {} } as unknown as Core;
     const admission = new Admission(IDLE_COORDINATOR);
     admission.isOverloaded = () => true;
-    const limits = { admission, tryReserve: () => true, isAbandoned: () => attempts >= 2 };
+    const limits = { admission, tryReserve: () => true };
 
     const [result] = await runBulkBatch(core, [{ op: "delete", key: "a" }], {
+      client: { hasBackpressure: false, hasLeft: () => attempts >= 2 },
       limits,
       timeoutMs: 5_000,
     });

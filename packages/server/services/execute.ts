@@ -1,37 +1,33 @@
 // Where the front ends meet. The HTTP routes, the embedded node and the Redis port parse, authorize
-// and format, and leave the rest of an operation to the replicator, under one deadline.
-import { type BatchOptions, type CallOptions, DEFAULT_TIMEOUT_MS, DndError } from "@dnd/api";
-import { SharedDeadlines } from "@dnd/async";
-import { type ExecuteOptions, type Operation, type ResultOf, soleResult } from "@dnd/replication";
+// and format. Each creates a `ClientRequest`, and leaves the rest to the replicator.
+import { type CallOptions, DndError } from "@dnd/api";
+import {
+  ClientRequest,
+  type ExecuteOptions,
+  type Operation,
+  type ResultOf,
+  soleResult,
+} from "@dnd/replication";
 import type { Core } from "../core/core.ts";
 import { toDndError, withTimeoutAdvice } from "./errors.ts";
 
-/**
- * Time for an aborted operation to fail with its own, more precise error, such as one that says
- * how many replicas acknowledged a write.
- */
-export const GRACE_MS = 250;
-
-const deadlines = new SharedDeadlines({ timeoutMs: DEFAULT_TIMEOUT_MS, graceMs: GRACE_MS });
-
-/** Validates and executes one operation. It fails like {@linkcode withDeadline}. */
+/** Validates and executes one operation. It fails like {@linkcode withClientErrors}. */
 export async function execute<T extends Operation>(
   { replicator, settings: { maxValueBytes } }: Core,
   operation: T,
-  options: BatchOptions & Pick<ExecuteOptions, "checkStart">,
+  { r, w, request }: Pick<ExecuteOptions, "r" | "w"> & { request: ClientRequest },
 ): Promise<ResultOf<T>> {
-  const { r, w, checkStart, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
-  if (Number.isNaN(timeoutMs) || timeoutMs <= 0) {
+  const { remainingMs } = request;
+  if (Number.isNaN(remainingMs) || remainingMs <= 0) {
     const message = "Timed out before the operation started: use a longer timeout";
     throw new DndError("timeout", message, { outcome: "not-applied" });
   }
 
-  const run = (signal: AbortSignal) =>
-    replicator.coordinator.executeRun([operation], { r, w, maxValueBytes, signal, checkStart });
+  const run = replicator.coordinator.executeRun([operation], { r, w, maxValueBytes, request });
   try {
-    return soleResult(await withDeadline(run, options));
+    return soleResult(await withClientErrors(request, run));
   } catch (error) {
-    options.signal?.throwIfAborted();
+    request.signal?.throwIfAborted();
     throw error instanceof DndError ? withTimeoutAdvice(error) : error;
   }
 }
@@ -42,27 +38,44 @@ export async function execute<T extends Operation>(
  *
  * @throws {DndError} `not-ready`
  */
-export async function requireCluster({ replicator }: Core, options?: CallOptions): Promise<void> {
+export async function requireCluster(
+  { replicator }: Core,
+  request: ClientRequest = new ClientRequest(),
+): Promise<void> {
   if (!replicator.membership.hasJoined) {
-    await withDeadline((signal) => replicator.coordinator.awaitStart(signal), options);
+    await withClientErrors(request, replicator.coordinator.awaitStart(request));
   }
 }
 
+/** Returns the request for a call that has only a timeout and a signal. */
+export function requestFor({ timeoutMs, signal }: CallOptions = {}): ClientRequest {
+  return new ClientRequest({ timeoutMs, signal });
+}
+
 /**
- * Runs a call under the caller's timeout and abort signal. The returned promise settles in time
- * even if the call ignores its signal, for example because the disk has stalled.
+ * Runs a call that does not pass the coordinator, under the caller's timeout and abort signal.
  *
- * @throws {DndError} the error of the call, or `timeout`
- * @throws the reason of the caller's signal, if that signal aborts
+ * @throws as {@linkcode withClientErrors}; `timeout`
  */
-export async function withDeadline<T>(
+export function withDeadline<T>(
   run: (signal: AbortSignal) => Promise<T>,
-  options: CallOptions = {},
+  options?: CallOptions,
 ): Promise<T> {
+  const request = requestFor(options);
+  return withClientErrors(request, request.withinDeadline(run));
+}
+
+/**
+ * Waits for the result of a request, and converts its error into one for the client.
+ *
+ * @throws {DndError} an error of the API; `internal` for any other
+ * @throws the reason of the request's signal, if that has aborted
+ */
+export async function withClientErrors<T>(request: ClientRequest, result: Promise<T>): Promise<T> {
   try {
-    return await deadlines.run(run, options);
+    return await result;
   } catch (error) {
-    options.signal?.throwIfAborted();
+    request.signal?.throwIfAborted();
     throw toDndError(error);
   }
 }

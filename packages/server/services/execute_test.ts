@@ -1,6 +1,7 @@
 import { rejects } from "node:assert/strict";
 import { once } from "node:events";
 import { DndError } from "@dnd/api";
+import { ClientRequest } from "@dnd/replication";
 import type { Core } from "../core/core.ts";
 import { execute, withDeadline } from "./execute.ts";
 
@@ -35,12 +36,18 @@ describe("withDeadline", () => {
 
 describe("execute", () => {
   it("says what to do about a timeout", async () => {
+    const executeRun = (_: unknown, { request }: { request: ClientRequest }) =>
+      request.withinDeadline(hang);
     const core = {
-      replicator: { coordinator: { executeRun: hang } },
+      replicator: { coordinator: { executeRun } },
       settings: {},
     } as unknown as Core;
 
-    const write = execute(core, { op: "delete", key: "a" }, { timeoutMs: 1 });
+    const write = execute(
+      core,
+      { op: "delete", key: "a" },
+      { request: new ClientRequest({ timeoutMs: 20 }) },
+    );
 
     await rejects(write, { code: "timeout", outcome: "unknown", message: /longer timeout/ });
   });

@@ -9,7 +9,6 @@ import {
   checkLevel,
   checkPrefix,
   type ConsistencyLevel,
-  DEFAULT_TIMEOUT_MS,
   type DeletePrefixOptions,
   DndError,
   invalidArgument,
@@ -18,13 +17,18 @@ import {
   PACED_TIMEOUT_MS,
 } from "@dnd/api";
 import { performance, type Priority } from "@dnd/async";
-import type { ListedEntry, Operation } from "@dnd/replication";
+import {
+  ClientRequest,
+  type ListedEntry,
+  type NetworkClient,
+  type Operation,
+} from "@dnd/replication";
 import { versionTime } from "@dnd/store/replica";
 import type { Core } from "../core/core.ts";
 import { startBulkDelete } from "./audit.ts";
 import { runBulkBatch } from "./bulk_batch.ts";
 import { withTimeoutAdvice } from "./errors.ts";
-import { withDeadline } from "./execute.ts";
+import { withClientErrors } from "./execute.ts";
 import { valueSize } from "./item.ts";
 import type { ChangeLog } from "./watch/change_log.ts";
 
@@ -58,14 +62,7 @@ const REMEDIES_FOR_GROWTH = {
   delete: "Stop the writer, and delete again",
 };
 
-/** For a read of several pages on behalf of a network client. */
-export interface ClientCheck {
-  /**
-   * Called before each page, and throws if the client has gone. Unlike a signal, it lets a running
-   * page finish while admission still counts it, which bounds the memory.
-   */
-  checkClient?: () => void;
-}
+type PageQuery = Omit<ListOptions, keyof CallOptions> & { request: ClientRequest };
 
 export interface EntryPage {
   entries: ListedEntry[];
@@ -85,12 +82,14 @@ export interface EntryPage {
 export async function listPage(
   core: Core,
   changes: ChangeLog,
-  query: ListOptions & ClientCheck,
+  query: PageQuery,
 ): Promise<EntryPage> {
+  const { request } = query;
   try {
-    return await withDeadline((signal) => fillPage(core, changes, { ...query, signal }), query);
+    const page = request.withinDeadline((signal) => fillPage(core, changes, query, signal));
+    return await withClientErrors(request, page);
   } catch (error) {
-    query.signal?.throwIfAborted();
+    request.signal?.throwIfAborted();
     throw error instanceof DndError ? withTimeoutAdvice(error) : error;
   }
 }
@@ -98,9 +97,10 @@ export async function listPage(
 async function fillPage(
   { replicator }: Core,
   changes: ChangeLog,
-  query: ListOptions & ClientCheck,
+  query: PageQuery,
+  signal: AbortSignal,
 ): Promise<EntryPage> {
-  const { prefix = "", delimiter = "", limit = DEFAULT_PAGE_SIZE, values = false, signal } = query;
+  const { prefix = "", delimiter = "", limit = DEFAULT_PAGE_SIZE, values = false, request } = query;
   checkPrefix(prefix);
   if (!Number.isInteger(limit) || limit < 1 || limit > MAX_PAGE_SIZE) {
     throw invalidArgument(`Invalid limit ${limit}: expected an integer from 1 to ${MAX_PAGE_SIZE}`);
@@ -117,8 +117,7 @@ async function fillPage(
     // listing.
     page.watchCursor = await changes.cursor();
   }
-  const { timeoutMs = DEFAULT_TIMEOUT_MS } = query;
-  const fillsUntil = performance.now() + timeoutMs * FILLING_SHARE_OF_TIMEOUT;
+  const fillsUntil = performance.now() + request.remainingMs * FILLING_SHARE_OF_TIMEOUT;
   let pageBytes = 0;
   /** The last key or common prefix that the listing has covered. */
   let position = decodeCursor(query.cursor ?? "", prefix);
@@ -126,14 +125,14 @@ async function fillPage(
   let fetchSize = delimiter === "" ? limit + 1 : MIN_FETCH_SIZE;
 
   while (true) {
-    signal?.throwIfAborted();
-    query.checkClient?.();
+    signal.throwIfAborted();
+    checkConnected(request.client);
     const isAtCommonPrefix = commonPrefixOf(position) === position;
     const after = isAtCommonPrefix ? position + MAX_KEY_SUFFIX : position;
     const range = { prefix, after, limit: fetchSize, maxBytes: MAX_RETURNED_BYTES };
     // The client library builds its prefix delete on these pages.
-    const request = { ...range, includeValues: values, r: query.r, repairsDeletes: true };
-    const { entries, nextCursor } = await replicator.coordinator.list(request, signal);
+    const fetch = { ...range, includeValues: values, r: query.r, repairsDeletes: true };
+    const { entries, nextCursor } = await replicator.coordinator.list(fetch, request);
 
     const sizeBeforeFetch = pageSize(page);
     for (const entry of entries) {
@@ -175,6 +174,16 @@ async function fillPage(
   }
 }
 
+/**
+ * Ends a read of several pages between two of them, if its client has gone. A signal would also end
+ * the running page, whose memory admission could then no longer count.
+ */
+function checkConnected(client: NetworkClient | undefined): void {
+  if (client?.hasLeft() === true) {
+    throw invalidArgument("The client has disconnected");
+  }
+}
+
 function pageSize({ entries, prefixes }: EntryPage): number {
   return entries.length + prefixes.length;
 }
@@ -196,7 +205,8 @@ function decodeCursor(cursor: string, prefix: string): string {
   return cursor === "" ? "" : prefix + suffix.toString();
 }
 
-interface ScanOptions extends CallOptions, ClientCheck {
+interface ScanOptions extends CallOptions {
+  client?: NetworkClient | undefined;
   values?: boolean;
   r?: ConsistencyLevel;
   repairsDeletes?: boolean;
@@ -210,19 +220,18 @@ interface ScanOptions extends CallOptions, ClientCheck {
 export async function* scanEntries(
   { replicator }: Core,
   prefix: string,
-  { values = false, r, repairsDeletes, priority, ...callOptions }: ScanOptions = {},
+  { values = false, r, repairsDeletes, priority, client, timeoutMs, signal }: ScanOptions = {},
 ): AsyncGenerator<ListedEntry[], void> {
   checkPrefix(prefix);
   let after = "";
 
   while (true) {
-    callOptions.checkClient?.();
+    checkConnected(client);
     const range = { prefix, after, limit: MAX_PAGE_SIZE, maxBytes: MAX_RETURNED_BYTES };
-    const request = { ...range, includeValues: values, r, repairsDeletes, priority };
-    const { entries, nextCursor } = await withDeadline(
-      (signal) => replicator.coordinator.list(request, signal),
-      callOptions,
-    );
+    const request = new ClientRequest({ timeoutMs, signal, priority });
+    const query = { ...range, includeValues: values, r, repairsDeletes };
+    const page = replicator.coordinator.list(query, request);
+    const { entries, nextCursor } = await withClientErrors(request, page);
 
     if (entries.length > 0) {
       yield entries;

@@ -4,7 +4,7 @@ import { PARTITION_COUNT } from "@dnd/protocol";
 import type { Core } from "../core/core.ts";
 import { writeArchive } from "../snapshot/archive.ts";
 import { SNAPSHOT_FORMAT } from "../snapshot/metadata.ts";
-import { requireCluster } from "./execute.ts";
+import { requestFor, requireCluster } from "./execute.ts";
 
 interface SnapshotRequest {
   r?: ConsistencyLevel;
@@ -26,7 +26,7 @@ export async function* streamSnapshot(
   { r = "quorum", partial = false, signal, caller }: SnapshotRequest,
 ): AsyncGenerator<Buffer, void> {
   const { map, replicator, gossip, settings } = core;
-  await requireCluster(core, { signal });
+  await requireCluster(core, requestFor({ signal }));
 
   const sync = replicator.beginBackup();
   requireCoverage(core, sync.checkCoverage(), { partial });

@@ -8,7 +8,7 @@ import { Race } from "../history/race.ts";
 import { invariant } from "../invariant_violation.ts";
 import { chance, pick } from "../prng.ts";
 import { textEntry } from "../scenarios/fixtures.ts";
-import { abortAfter, HOUR_MS, MINUTE_MS, SECOND_MS } from "../virtual_time.ts";
+import { requestWithin, HOUR_MS, MINUTE_MS, SECOND_MS } from "../virtual_time.ts";
 
 const TIMEOUT_MS = 3 * SECOND_MS;
 const RACE_COUNT = 6;
@@ -103,7 +103,7 @@ export class Clients {
     const operation = { op: "put", ...textEntry(`once/${this.#keyCount++}`) } as const;
     const { entry } = await replicator.coordinator.execute(operation, {
       w,
-      signal: abortAfter(TIMEOUT_MS),
+      request: requestWithin(TIMEOUT_MS),
     });
     this.#acknowledged.add({ entry, w });
   }
@@ -114,7 +114,7 @@ export class Clients {
     this.#acknowledged.delete(written);
     const { entry } = await replicator.coordinator.execute(operation, {
       w,
-      signal: abortAfter(TIMEOUT_MS),
+      request: requestWithin(TIMEOUT_MS),
     });
 
     // Unless both have a quorum, the delete may miss the value, and lose to it by a wrong clock.
@@ -125,14 +125,14 @@ export class Clients {
 
   /** Replicas that have missed the delete of a key give its old value a recent version. */
   async #touch({ replicator }: SimulatedNode, { key }: Entry): Promise<void> {
-    const options = { w: pick(LEVELS), signal: abortAfter(TIMEOUT_MS) };
+    const options = { w: pick(LEVELS), request: requestWithin(TIMEOUT_MS) };
     await replicator.coordinator.execute({ op: "touch", key }, options);
   }
 
   /** Acquires a lock, and either releases it or lets it expire. */
   async #useLock({ replicator }: SimulatedNode, lock: { key: string; token: string }) {
     const { key, token } = lock;
-    const options = { w: "quorum", signal: abortAfter(TIMEOUT_MS) } as const;
+    const options = { w: "quorum", request: requestWithin(TIMEOUT_MS) } as const;
     const ttlMs = pick([MINUTE_MS, 2 * HOUR_MS]);
     const acquired = await replicator.coordinator
       .execute({ op: "put", ...textEntry(key), ifNoneMatch: "*", ttlMs }, options)

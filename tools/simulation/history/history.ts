@@ -1,12 +1,12 @@
 import { DndError } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
-import type { ChangeFunction, Replicator } from "@dnd/replication";
+import { type ChangeFunction, type ClientRequest, type Replicator } from "@dnd/replication";
 import { assertNoProgrammingError } from "../cluster/errors.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { assertFitForClients } from "../cluster/registers.ts";
 import { invariant } from "../invariant_violation.ts";
 import { putOrDelete } from "../scenarios/fixtures.ts";
-import { abortAfter } from "../virtual_time.ts";
+import { requestWithin } from "../virtual_time.ts";
 import { type Call, isLinearizable, type Operation, type Outcome } from "./linearizability.ts";
 
 /** Sends quorum operations on one key, which starts out absent, and records their outcomes. */
@@ -32,12 +32,12 @@ export class History {
   /** Sends an operation through a node that is up. A request that fails is an outcome too. */
   async call(node: SimulatedNode, operation: Operation, timeoutMs?: number): Promise<Outcome> {
     const { replicator } = node;
-    const signal = timeoutMs === undefined ? undefined : abortAfter(timeoutMs);
+    const request = timeoutMs === undefined ? undefined : requestWithin(timeoutMs);
     const outcome: Outcome = { status: operation.kind === "read" ? "not-applied" : "unknown" };
     const call: Call = { operation, outcome, start: this.#eventCount++, end: Infinity };
     this.#calls.push(call);
 
-    const [result] = await Promise.allSettled([this.#send(replicator, operation, signal)]);
+    const [result] = await Promise.allSettled([this.#send(replicator, operation, request)]);
     if (result.status === "rejected") {
       assertNoProgrammingError(result.reason);
     }
@@ -77,19 +77,19 @@ export class History {
   async #send(
     replicator: Replicator,
     operation: Operation,
-    signal: AbortSignal | undefined,
+    request: ClientRequest | undefined,
   ): Promise<Entry | number | undefined> {
     const { key } = this;
     const isUnconditionalWrite =
       operation.kind === "write" && (operation.ifMatch ?? operation.ifNoneMatch) === undefined;
     const options = {
       w: isUnconditionalWrite ? "quorum" : this.#chooseUpdateLevel(),
-      signal,
+      request,
     } as const;
 
     switch (operation.kind) {
       case "read":
-        return replicator.coordinator.execute({ op: "get", key }, { r: "quorum", signal });
+        return replicator.coordinator.execute({ op: "get", key }, { r: "quorum", request });
       case "touch":
         return (await replicator.coordinator.execute({ op: "touch", key }, options)).entry;
       case "increment":

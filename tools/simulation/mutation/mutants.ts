@@ -438,13 +438,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "update: the default level waits only for a majority": {
     file: "replication/atomic/update.ts",
-    original: "awaitsAllReplicas, checkStart",
+    original: "awaitsAllReplicas, clientRequest",
     replacement: "awaitsAllReplicas: isLevelOne",
     caughtBy: "update-after-plain-write",
   },
   "update: the level one waits only for a majority": {
     file: "replication/atomic/update.ts",
-    original: "awaitsAllReplicas, checkStart",
+    original: "awaitsAllReplicas, clientRequest",
     replacement: "awaitsAllReplicas: w === undefined",
     caughtBy: "update-after-plain-write",
   },

@@ -1,6 +1,7 @@
 // The checks that the scenarios share. Each throws an `InvariantViolation` if it fails.
 import { DndError, type DndErrorCode, type Health } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
+import { type ClientRequest } from "@dnd/replication";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
@@ -46,10 +47,10 @@ export async function assertReads(node: SimulatedNode, { key, version }: Entry):
 /** Checks that a plain read either finds the key or fails with `not-ready`. */
 export async function assertNotReportedAbsent(
   node: SimulatedNode,
-  { key, signal }: { key: string; signal?: AbortSignal },
+  { key, request }: { key: string; request?: ClientRequest },
 ): Promise<void> {
   try {
-    const entry = await node.replicator.coordinator.execute({ op: "get", key }, { signal });
+    const entry = await node.replicator.coordinator.execute({ op: "get", key }, { request });
     invariant(entry !== undefined, `${node.id} reported "${key}" as absent`);
   } catch (error) {
     rethrowUnless("not-ready", error);

@@ -2,7 +2,7 @@ import { partitionOf } from "@dnd/protocol";
 import { assertBecomesHealthy } from "../cluster/health.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
-import { abortAfter, SECOND_MS, waitUntil } from "../virtual_time.ts";
+import { requestWithin, SECOND_MS, waitUntil } from "../virtual_time.ts";
 import { textEntry, VALUE } from "./fixtures.ts";
 
 const WRITES_PER_UPDATE = 24;
@@ -30,11 +30,11 @@ export class Dataset {
 
     const results = await Promise.allSettled(
       [...deletes, ...writes].map(async (entry) => {
-        const signal = abortAfter(REQUEST_TIMEOUT_MS);
+        const request = requestWithin(REQUEST_TIMEOUT_MS);
         this.#expected.delete(entry.key);
         await coordinator.replicator.coordinator.execute(
           entry.value === undefined ? { op: "delete", key: entry.key } : { op: "put", ...entry },
-          { w: "quorum", signal },
+          { w: "quorum", request },
         );
         this.#expected.set(entry.key, entry.value === undefined ? undefined : VALUE);
       }),

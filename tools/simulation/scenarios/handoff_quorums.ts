@@ -6,17 +6,17 @@ import {
   POSITIONS_PER_BUCKET,
   type RpcName,
 } from "@dnd/protocol";
-import type { Replicator } from "@dnd/replication";
+import type { ClientRequest, Replicator } from "@dnd/replication";
 import type { Rpc } from "../cluster/network.ts";
 import { invariant } from "../invariant_violation.ts";
-import { abortAfter, SECOND_MS, sleep } from "../virtual_time.ts";
+import { requestWithin, SECOND_MS, sleep } from "../virtual_time.ts";
 import { awaitState, KEY, put, rankNodes } from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
 
 const SPREADING_RPCS: readonly RpcName[] = ["Replicate", "Repair", "Offer", "ListVersions"];
 
 /** Resolves to whether a quorum request has found {@linkcode KEY}. */
-type Search = (coordinator: Replicator["coordinator"], signal: AbortSignal) => Promise<boolean>;
+type Search = (coordinator: Replicator["coordinator"], request: ClientRequest) => Promise<boolean>;
 
 /**
  * Two replicas have missed a write, and only they answer a request. They are a minority of five,
@@ -56,7 +56,7 @@ function acrossHandoff(request: string, rpcName: RpcName, search: Search): Scena
         resumeOutgoing();
       };
       const [isFound] = await Promise.all([
-        search(reader.replicator.coordinator, abortAfter(30 * SECOND_MS)),
+        search(reader.replicator.coordinator, requestWithin(30 * SECOND_MS)),
         handOff(),
       ]);
       invariant(isFound, `A quorum ${request} has missed a quorum write`);
@@ -65,13 +65,13 @@ function acrossHandoff(request: string, rpcName: RpcName, search: Search): Scena
 }
 
 export const HANDOFF_QUORUM_SCENARIOS: readonly Scenario[] = [
-  acrossHandoff("read", "Read", async (coordinator, signal) => {
-    const entry = await coordinator.execute({ op: "get", key: KEY }, { r: "quorum", signal });
+  acrossHandoff("read", "Read", async (coordinator, request) => {
+    const entry = await coordinator.execute({ op: "get", key: KEY }, { r: "quorum", request });
     return entry !== undefined;
   }),
-  acrossHandoff("update", "Paxos", async (coordinator, signal) => {
+  acrossHandoff("update", "Paxos", async (coordinator, request) => {
     try {
-      await coordinator.execute({ op: "touch", key: KEY }, { signal });
+      await coordinator.execute({ op: "touch", key: KEY }, { request });
       return true;
     } catch (error) {
       if (hasCode(error, "not-found")) {
@@ -80,21 +80,21 @@ export const HANDOFF_QUORUM_SCENARIOS: readonly Scenario[] = [
       throw error;
     }
   }),
-  acrossHandoff("list", "List", async (coordinator, signal) => {
-    const request = {
+  acrossHandoff("list", "List", async (coordinator, request) => {
+    const query = {
       prefix: "",
       after: "",
       limit: 10,
       includeValues: true,
       r: "quorum",
     } as const;
-    const { entries } = await coordinator.list(request, signal);
+    const { entries } = await coordinator.list(query, request);
     return entries.length === 1;
   }),
-  acrossHandoff("scan", "Scan", async (coordinator, signal) => {
+  acrossHandoff("scan", "Scan", async (coordinator, request) => {
     const position = partitionOf(KEY) * BUCKETS_PER_PARTITION * POSITIONS_PER_BUCKET;
-    const request = { prefix: "", position, count: 10 };
-    const { keys } = await coordinator.scan(request, { r: "quorum", signal });
+    const query = { prefix: "", position, count: 10 };
+    const { keys } = await coordinator.scan(query, { r: "quorum", request });
     return keys.includes(KEY);
   }),
 ];

@@ -1,10 +1,9 @@
 // Large values through a node with the narrowest supported link, under the default deadline.
 import { hasCode } from "@dnd/api";
-import { withTimeout } from "@dnd/async";
 import { MIN_SUPPORTED_BANDWIDTH } from "../cluster/links.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
-import { SECOND_MS, sleep } from "../virtual_time.ts";
+import { requestWithin, SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertWithin } from "./assertions.ts";
 import type { Scenario } from "./scenario.ts";
 
@@ -91,9 +90,9 @@ async function assertLists(
   const request = { prefix: "", after: "", limit: 1000, includeValues: true, r };
   let count = 0;
   while (true) {
-    const { entries, nextCursor } = await withTimeout(
-      (signal) => replicator.coordinator.list({ ...request }, signal),
-      DEADLINE,
+    const { entries, nextCursor } = await replicator.coordinator.list(
+      { ...request },
+      requestWithin(DEADLINE.timeoutMs),
     );
     count += entries.length;
     if (nextCursor === undefined) {

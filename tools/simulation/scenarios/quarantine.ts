@@ -11,7 +11,7 @@ import { approachHour, passHours, skipHours } from "../cluster/hours.ts";
 import { MemberTable } from "../cluster/member_table.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
-import { abortAfter, SECOND_MS, sleep, YEAR_MS } from "../virtual_time.ts";
+import { requestWithin, SECOND_MS, sleep, YEAR_MS } from "../virtual_time.ts";
 import {
   assertFails,
   assertNoQuarantine,
@@ -203,7 +203,7 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
 
       // The read repair is queued behind a slow write, and stays there when its client gives up.
       await put(restored, { key: "slow", w: "one" });
-      const options = { r: "quorum", signal: abortAfter(SECOND_MS) } as const;
+      const options = { r: "quorum", request: requestWithin(SECOND_MS) } as const;
       const read = restored.replicator.coordinator.execute({ op: "get", key: KEY }, options);
       await Promise.all([read.catch(tolerateFault), sleep(SECOND_MS / 4).then(release)]);
 

@@ -7,7 +7,7 @@ import type { SimulatedNode } from "../cluster/node.ts";
 import { assertRegistersDisappear, expireRegisters, registersOf } from "../cluster/registers.ts";
 import { invariant } from "../invariant_violation.ts";
 import {
-  abortAfter,
+  requestWithin,
   DAY_MS,
   HOUR_MS,
   MINUTE_MS,
@@ -286,7 +286,7 @@ export const REGISTER_SCENARIOS: readonly Scenario[] = [
     "gives a full grace period to a proposal that is finished long after its value expired",
     async (stage, [first, , , proposer]) => {
       stage.hold("write", proposer);
-      const options = { w: "quorum", ttlMs: MINUTE_MS, signal: abortAfter(STEP_MS) } as const;
+      const options = { w: "quorum", ttlMs: MINUTE_MS, request: requestWithin(STEP_MS) } as const;
       await Promise.allSettled([put(proposer, { key: KEY, ifNoneMatch: "*", ...options })]);
 
       skipTime(8 * DAY_MS);

@@ -2,7 +2,7 @@
 // peers that it does not hear from are down or only unreachable.
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { invariant } from "../invariant_violation.ts";
-import { abortAfter, SECOND_MS, sleep } from "../virtual_time.ts";
+import { requestWithin, SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertNoStaleQuorumRead, assertNotReportedAbsent, assertReads } from "./assertions.ts";
 import { KEY, keyRankedFirstOn, put, rankNodes, rebalanceTo } from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
@@ -40,7 +40,7 @@ export const STARTUP_SCENARIOS: readonly Scenario[] = [
       await put(coordinator, { key: KEY, w: "one" });
 
       await restarted.start();
-      await assertNotReportedAbsent(restarted, { key: KEY, signal: abortAfter(5 * SECOND_MS) });
+      await assertNotReportedAbsent(restarted, { key: KEY, request: requestWithin(5 * SECOND_MS) });
     },
   },
   {

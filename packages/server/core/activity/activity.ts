@@ -3,6 +3,7 @@
 import { MAX_KEY_BYTES } from "@dnd/api";
 import { clearTimeout, performance, setTimeout } from "@dnd/async";
 import type { Messages } from "@dnd/protocol";
+import type { RequestTrace } from "@dnd/replication";
 import type { Logger } from "../../options.ts";
 import { BusyKeys } from "./busy_keys.ts";
 import { OverloadDetector } from "./overload.ts";
@@ -27,7 +28,7 @@ interface RedisDetails {
 export type SlowEntry = Messages["SlowOperation"] & RedisDetails & { id: number };
 
 /** The progress of one request. Its times are those of the monotonic clock. */
-export class Trace {
+export class Trace implements RequestTrace {
   command: string;
   key: string | undefined;
   sizeBytes = 0;
@@ -48,10 +49,9 @@ export class Trace {
     return performance.now() - this.#queuedAt;
   }
 
-  /** Call this whenever the request leaves a queue. */
-  readonly start = (): void => {
+  recordStart(): void {
     this.#startedAt = performance.now();
-  };
+  }
 }
 
 /** An operation that has ended. */

@@ -21,15 +21,12 @@ import {
   type OperationKind,
   OPERATIONS,
 } from "@dnd/api";
-import { performance } from "@dnd/async";
-import type { Operation, StartCheck } from "@dnd/replication";
+import { ClientRequest, type NetworkClient, type Operation, REJECTIONS } from "@dnd/replication";
 import { Trace } from "../../core/activity/activity.ts";
 import {
   type Admission,
-  type Admitted,
   classOf,
   LARGE_REQUEST_BYTES,
-  REJECTIONS,
   type RequestClass,
 } from "../../limits/admission.ts";
 import { ByteBudget, type MemoryLease } from "../../limits/byte_budget.ts";
@@ -104,27 +101,22 @@ export class ResourceLimits {
     const isSmallBatch = op === "batch" && ctx.request.length <= LARGE_REQUEST_BYTES;
     const lease = this.budget.lease(isSmallBatch ? SMALL_BATCH_LEASE_BYTES : undefined);
 
-    const endsAt = ctx.state.arrivedAt + (query.timeout ?? DEFAULT_TIMEOUT_MS);
+    const { arrivedAt } = ctx.state;
+    const timeoutMs = query.timeout ?? DEFAULT_TIMEOUT_MS;
 
     try {
       // The body is read before admission, so that a slow client cannot hold up a queue.
-      const { body, bytes } = await readBody(route, ctx, lease, endsAt);
+      const { body, bytes } = await readBody(route, ctx, lease, arrivedAt + timeoutMs);
       const trace = new Trace(op ?? "", isKeyOperation(op) ? keyFromPath(ctx) : undefined);
       trace.sizeBytes = bytes.length;
       ctx.state.trace = trace;
+      const client = this.#clientOf(ctx, op);
+      const request = new ClientRequest({ arrivedAt, timeoutMs, client, trace });
 
       const lines = () => readLines(ctx, lease);
       const tryReserve = (extraBytes: number) => lease.tryResize(lease.bytes + extraBytes);
-      const handle = async (admitted: Admitted) => {
-        const { timeoutMs } = admitted;
-        const checkStart: StartCheck = (queue) => {
-          admitted.checkStart(queue);
-          this.#checkRoomForResponse(op);
-        };
-        this.#checkRoomForResponse(op);
-
-        const { headers } = head;
-        const input = { query, headers, body, bytes, lines, tryReserve, timeoutMs, checkStart };
+      const handle = async () => {
+        const input = { query, headers: head.headers, body, bytes, lines, tryReserve, request };
         const chunks = await route.handle(ctx, input);
         if (chunks !== undefined) {
           await stream(ctx, chunks);
@@ -134,19 +126,13 @@ export class ResourceLimits {
         }
       };
 
-      const timeoutMs = endsAt - performance.now();
       const requestClass = classOfRequest(op, ctx, query, bytes.length);
       if (requestClass === undefined) {
-        trace.start();
-        await handle({ timeoutMs, checkStart: () => {} });
-        return;
+        request.start({ hasWaited: false });
+        await handle();
+      } else {
+        await this.admission.run(request, handle, { requestClass });
       }
-      await this.admission.run(handle, {
-        requestClass,
-        timeoutMs,
-        isAbandoned: () => !ctx.response.writable,
-        onStart: trace.start,
-      });
     } catch (error) {
       lease.release();
       this.countIfRejection(error);
@@ -154,14 +140,15 @@ export class ResourceLimits {
     }
   }
 
-  /**
-   * A small patch can return a large document, and the response to a write is never dropped. Once
-   * such responses have overdrawn the budget, further patches are refused before they apply.
-   */
-  #checkRoomForResponse(op: RouteOperation | undefined): void {
-    if (isKeyOperation(op) && OPERATIONS[op].returns === "document" && this.budget.isOverdrawn) {
-      throw REJECTIONS.memory;
-    }
+  #clientOf({ response }: RequestContext, op: RouteOperation | undefined): NetworkClient {
+    // A small patch can return a large document, and the response to a write is never dropped. Once
+    // such responses have overdrawn the budget, further patches are refused before they apply.
+    const returnsDocument = isKeyOperation(op) && OPERATIONS[op].returns === "document";
+    return {
+      hasBackpressure: false,
+      hasLeft: () => !response.writable,
+      hasRoomForResponse: () => !returnsDocument || !this.budget.isOverdrawn,
+    };
   }
 
   /** Records an error in the metrics if one of the limits has caused it. */

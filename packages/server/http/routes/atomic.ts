@@ -58,7 +58,7 @@ export function incrementRoute(core: Core): Route {
     }),
     headers: preconditionsSchema,
     responses: { 200: { ...jsonResponse("The new number", z.int()), headers: UPDATE_HEADERS } },
-    async handle(ctx, { query, headers, bytes, timeoutMs, checkStart }) {
+    async handle(ctx, { query, headers, bytes, request }) {
       const key = keyFromPath(ctx);
       // Ignoring a body such as {"by": 5} would silently add the wrong amount.
       if (bytes.length > 0) {
@@ -68,7 +68,7 @@ export function incrementRoute(core: Core): Route {
       const result = await execute(
         core,
         { op: "increment", key, by: query.by, ttlMs: query.ttl, ...toPreconditions(headers) },
-        { w: query.w, timeoutMs, checkStart },
+        { w: query.w, request },
       );
       respondWithValue(ctx, result);
     },
@@ -99,7 +99,7 @@ export function patchRoute(core: Core): Route {
     responses: {
       200: { ...jsonResponse("The new document", z.unknown()), headers: UPDATE_HEADERS },
     },
-    async handle(ctx, { query, headers, bytes, timeoutMs, checkStart }) {
+    async handle(ctx, { query, headers, bytes, request }) {
       const key = keyFromPath(ctx);
       checkPatchType(ctx);
       const value = withoutCopy(bytes, encodePatch(bytes));
@@ -107,7 +107,7 @@ export function patchRoute(core: Core): Route {
       const result = await execute(
         core,
         { op: "patch", key, value, ttlMs: query.ttl, ...toPreconditions(headers) },
-        { w: query.w, timeoutMs, checkStart },
+        { w: query.w, request },
       );
       respondWithValue(ctx, result);
     },

@@ -8,7 +8,6 @@ import { exportLines, exportLineSchema, importLines } from "../../services/backu
 import { toDndError } from "../../services/errors.ts";
 import { streamSnapshot } from "../../services/snapshot.ts";
 import type { ApiContext } from "../api_context.ts";
-import { checkConnected } from "../request_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
   booleanParam,
@@ -73,11 +72,10 @@ export function exportRoute(core: Core): Route {
         schema: exportLineSchema,
       },
     },
-    async *handle(ctx, { query }) {
+    async *handle(ctx, { query, request }) {
       ctx.type = ctx.accepts(NDJSON, BINARY_TYPE) || NDJSON;
-      const checkClient = () => checkConnected(ctx);
       try {
-        yield* serializeExport(exportLines(core, { ...query, checkClient }));
+        yield* serializeExport(exportLines(core, { ...query, client: request.client }));
       } catch (error) {
         if (ctx.headerSent) {
           const { code, message } = toDndError(error);

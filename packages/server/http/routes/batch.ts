@@ -17,10 +17,10 @@ import {
   type WireResult,
   writeEtag,
 } from "@dnd/api";
-import { checkValueSize, type Operation } from "@dnd/replication";
+import { checkValueSize, type Operation, REJECTIONS } from "@dnd/replication";
 import { z } from "zod";
 import type { Core } from "../../core/core.ts";
-import { LARGE_REQUEST_BYTES, REJECTIONS } from "../../limits/admission.ts";
+import { LARGE_REQUEST_BYTES } from "../../limits/admission.ts";
 import { isServerFailure } from "../../metrics/traffic_history.ts";
 import { callerOf } from "../../services/audit.ts";
 import { MAX_OPERATIONS, type OperationResult, runBatch } from "../../services/batch.ts";
@@ -197,7 +197,7 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
         z.strictObject({ results: z.array(resultSchema) }),
       ),
     },
-    async handle(ctx, { query: { r, w }, body: { ops }, bytes, tryReserve, timeoutMs }) {
+    async handle(ctx, { query: { r, w }, body: { ops }, bytes, tryReserve, ...input }) {
       const isReadOnly = ops.every((operation) => kindOf(operation) === "read");
       const authorize = access.authorizeOperations(ctx, isReadOnly ? "read" : "write");
 
@@ -210,10 +210,9 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
         admission: resources.admission,
         tryReserve,
         maxResultBytes: Number(ctx.get(MAX_VALUE_BYTES_HEADER)) || Infinity,
-        isAbandoned: () => !ctx.response.writable,
         onFailure: (error: unknown) => resources.countIfRejection(error),
       };
-      const { signal } = ctx.state.revocation;
+      const request = input.request.part({ signal: ctx.state.revocation.signal });
       ctx.state.batch = { requests: ops.length };
 
       // The keys have not been validated, and very long ones would all collide in the set.
@@ -221,17 +220,21 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
       if (!tryReserve(keyCount * WAITING_KEY_BYTES + ops.length * WAITING_OPERATION_BYTES)) {
         throw REJECTIONS.memory;
       }
-      await requireCluster(core, { timeoutMs, signal });
+      await requireCluster(core, request);
 
-      const options = { r, w, timeoutMs, signal, limits };
+      const { remainingMs: timeoutMs, signal, client } = request;
       const results =
         ctx.get("Priority") === PACED_PRIORITY && ops.every(isUnconditionalDelete)
           ? await runDeleteBatch(core, ops, {
-              ...options,
+              w,
+              timeoutMs,
+              signal,
+              client,
+              limits,
               check: authorize,
               caller: callerOf(ctx.socket),
             })
-          : await runBatch(core, ops, parse, { ...options, trace: ctx.state.trace });
+          : await runBatch(core, ops, parse, { r, w, request, limits });
 
       // The status of a batch says nothing about its operations, so each is counted by itself.
       const errors = results.filter(({ status }) => isServerFailure(status)).length;

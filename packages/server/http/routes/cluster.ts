@@ -192,11 +192,15 @@ export function clusterRoutes({ core, metrics, leave }: ApiContext): Route[] {
       query: initQuery,
       body: z.strictObject({}).optional(),
       responses: { 200: jsonResponse("The cluster exists", initResultSchema) },
-      async handle(ctx, { query: { expect }, timeoutMs }) {
+      async handle(ctx, { query: { expect }, request }) {
         // An operator who has interrupted the request does not expect a cluster to appear later.
         const { revocation } = ctx.state;
         ctx.res.on("close", () => revocation.abort(invalidArgument("The client has disconnected")));
-        ctx.body = await initCluster(core, { expect, timeoutMs, signal: revocation.signal });
+        ctx.body = await initCluster(core, {
+          expect,
+          timeoutMs: request.remainingMs,
+          signal: revocation.signal,
+        });
       },
     }),
 

@@ -6,7 +6,7 @@ import type { WriteAck } from "@dnd/replication";
 import { z } from "zod";
 import type { Core } from "../../core/core.ts";
 import { keyNotFoundError } from "../../services/errors.ts";
-import { execute, withDeadline } from "../../services/execute.ts";
+import { execute, withClientErrors } from "../../services/execute.ts";
 import { asBuffer, toItem, valueSize } from "../../services/item.ts";
 import type { RequestContext } from "../request_context.ts";
 import { withoutCopy } from "../limits/request_body.ts";
@@ -71,7 +71,7 @@ export function putRoute(core: Core, method: keyof typeof PUT_VARIANTS): Route {
         headers: WRITE_RESULT_HEADERS,
       },
     },
-    async handle(ctx, { query, headers, bytes, timeoutMs, checkStart }) {
+    async handle(ctx, { query, headers, bytes, request }) {
       const key = keyFromPath(ctx);
       const contentType = bodyContentType(ctx);
       const value = withoutCopy(bytes, encodeValue(bytes, contentType).value);
@@ -79,7 +79,7 @@ export function putRoute(core: Core, method: keyof typeof PUT_VARIANTS): Route {
       const result = await execute(
         core,
         { op: "put", key, value, contentType, ttlMs: query.ttl, ...toPreconditions(headers) },
-        { w: query.w, timeoutMs, checkStart },
+        { w: query.w, request },
       );
 
       setWriteResultHeaders(ctx, result);
@@ -113,25 +113,25 @@ export function getRoute(core: Core): Route {
         headers: { ETag: "The version of the value" },
       },
     },
-    async handle(ctx, { query, timeoutMs, checkStart }) {
+    async handle(ctx, { query, request }) {
       const key = keyFromPath(ctx);
 
       const { r } = query;
-      const readHeader = (signal: AbortSignal) =>
-        core.replicator.coordinator.readHeader(key, { r, includeType: true, signal, checkStart });
+      const { coordinator } = core.replicator;
+      const readHeader = () => coordinator.readHeader(key, { r, includeType: true, request });
       const entry =
         ctx.method === "HEAD"
-          ? await withDeadline(readHeader, { timeoutMs })
-          : await execute(core, { op: "get", key }, { r, timeoutMs, checkStart });
+          ? await withClientErrors(request, readHeader())
+          : await execute(core, { op: "get", key }, { r, request });
       if (entry === undefined) {
         throw keyNotFoundError(key);
       }
 
-      // `request.fresh` depends on the status and the ETag, so set those first.
-      const { request, response } = ctx;
+      // Koa's `fresh` depends on the status and the ETag, so set those first.
+      const { response } = ctx;
       response.status = 200;
       setEntryHeaders(ctx, entry);
-      if (request.get("if-none-match") !== "" && request.fresh) {
+      if (ctx.request.get("if-none-match") !== "" && ctx.request.fresh) {
         response.status = 304;
       } else if ("value" in entry && entry.value !== undefined) {
         response.body = asBuffer(entry.value);
@@ -157,12 +157,12 @@ export function deleteRoute(core: Core): Route {
         headers: { ...WRITE_RESULT_HEADERS, "Dnd-Existed": "`true` if the key had a value" },
       },
     },
-    async handle(ctx, { query, headers, timeoutMs, checkStart }) {
+    async handle(ctx, { query, headers, request }) {
       const key = keyFromPath(ctx);
       const result = await execute(
         core,
         { op: "delete", key, ...toPreconditions(headers) },
-        { w: query.w, timeoutMs, checkStart },
+        { w: query.w, request },
       );
 
       setWriteResultHeaders(ctx, result);

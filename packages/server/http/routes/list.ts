@@ -4,7 +4,6 @@ import { callerOf } from "../../services/audit.ts";
 import { toItem, toWireItem } from "../../services/item.ts";
 import { deletePrefix, listPage } from "../../services/list.ts";
 import type { ApiContext } from "../api_context.ts";
-import { checkConnected } from "../request_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
   booleanParam,
@@ -82,9 +81,8 @@ export function listRoute({ core, changes }: ApiContext): Route {
         },
       },
     },
-    async handle(ctx, { query, timeoutMs }) {
-      const options = { ...query, timeoutMs, checkClient: () => checkConnected(ctx) };
-      const page = await listPage(core, changes, options);
+    async handle(ctx, { query, request }) {
+      const page = await listPage(core, changes, { ...query, request });
       if (page.watchCursor !== undefined) {
         ctx.set("Dnd-Watch-Cursor", page.watchCursor);
       }

@@ -1,0 +1,190 @@
+// One object stands for a client's request, from the front end that has received it down to the
+// coordinator. Every place that can make the request wait asks it whether to go on:
+//
+//     front end -> admission -> queue of the key -> concurrency limits -> read, write or update
+//
+// The layers below know only an abort signal, because an operation that has started is never
+// refused, and its replication outlives the request.
+import { DEADLINE_GRACE_MS, DEFAULT_TIMEOUT_MS, DndError } from "@dnd/api";
+import {
+  Deadline,
+  performance,
+  type Priority,
+  type SharedDeadlines,
+  withTimeout,
+} from "@dnd/async";
+
+/** A request that has waited this long, or half of a longer timeout, is no longer started. */
+const MAX_DELAY_MS = DEFAULT_TIMEOUT_MS / 2;
+
+/**
+ * The errors of rejected requests, by their reason in the metrics. They are shared, because
+ * creating an error would cost more than the rejection.
+ */
+export const REJECTIONS: Record<"overloaded" | "queue-timeout" | "memory", DndError> = {
+  overloaded: new DndError(
+    "too-many-requests",
+    "The node is overloaded; retry later, or use another node",
+  ),
+  "queue-timeout": new DndError(
+    "too-many-requests",
+    "The node is too busy to start the request in time; retry later",
+  ),
+  memory: new DndError(
+    "too-many-requests",
+    "The node has no memory to spare for a request of this size; retry later",
+  ),
+};
+
+/** The sender of a request that has come over the network. */
+export interface NetworkClient {
+  /** Whether it is slowed down instead of shed, as a Redis client is, which does not retry. */
+  readonly hasBackpressure: boolean;
+  /** Whether nobody waits for the response any more. */
+  hasLeft(): boolean;
+  /** Whether the node can hold the response to a write, which it must not drop. Default: true. */
+  hasRoomForResponse?(): boolean;
+}
+
+/** Follows a request for the log of slow operations. */
+export interface RequestTrace {
+  /** Records that the request has left a queue. The time until the last call counts as queued. */
+  recordStart(): void;
+}
+
+/** Options of {@linkcode ClientRequest}. */
+export interface ClientRequestOptions<T extends RequestTrace = RequestTrace> {
+  /** When the request was received, by `performance.now()`. Default: now. */
+  arrivedAt?: number | undefined;
+  /** The time from its arrival to its deadline, in milliseconds. Default: 10 s. */
+  timeoutMs?: number | undefined;
+  /** Ends the caller's wait at once, but does not undo a write. */
+  signal?: AbortSignal | undefined;
+  /**
+   * Use `paced` for a list or a scan of long work, and `unpaced` for an unconditional write within
+   * `RequestCoordinator.paceWrites`. Default: `client`.
+   */
+  priority?: Priority | undefined;
+  /** Lets more small writes run at once, for a part of a batch. Default: false. */
+  isBatched?: boolean | undefined;
+  /** Ends the wait in place of the timeout and the signal. The parts of a batch share one. */
+  deadline?: Deadline | undefined;
+  /** Default: the caller is in this process. Its request is then never refused for waiting. */
+  client?: NetworkClient | undefined;
+  trace?: T | undefined;
+}
+
+/**
+ * A client's request: until when it may run, at which priority, and whether it is still wanted.
+ *
+ * @example
+ * ```ts
+ * import { setTimeout } from "node:timers/promises";
+ * import { ClientRequest } from "@dnd/replication";
+ *
+ * const request = new ClientRequest({ timeoutMs: 10 });
+ * const slow = request.withinDeadline(() => setTimeout(500));
+ * await slow.catch((error) => console.log(error.code)); // timeout
+ * ```
+ */
+export class ClientRequest<T extends RequestTrace = RequestTrace> {
+  readonly arrivedAt: number;
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal | undefined;
+  readonly priority: Priority;
+  readonly isBatched: boolean;
+  readonly client: NetworkClient | undefined;
+  readonly trace: T | undefined;
+  /** After this time, by `performance.now()`, a network client's request leaves no queue. */
+  readonly startBy: number;
+  readonly #deadline: Deadline | undefined;
+
+  constructor(options: ClientRequestOptions<T> = {}) {
+    const now = performance.now();
+    this.arrivedAt = options.arrivedAt ?? now;
+    this.timeoutMs = options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
+    this.signal = options.signal;
+    this.priority = options.priority ?? "client";
+    this.isBatched = options.isBatched ?? false;
+    this.client = options.client;
+    this.trace = options.trace;
+    this.#deadline = options.deadline;
+
+    const remainingMs = this.arrivedAt + this.timeoutMs - now;
+    this.startBy = now + Math.min(remainingMs, Math.max(MAX_DELAY_MS, remainingMs / 2));
+  }
+
+  /** The time until the deadline, in whole milliseconds. It is 0 or less afterwards. */
+  get remainingMs(): number {
+    return Math.ceil(this.arrivedAt + this.timeoutMs - performance.now());
+  }
+
+  get isAbandoned(): boolean {
+    return this.client?.hasLeft() === true;
+  }
+
+  /** Returns the request for a part of this one, whose time in the queues begins now. */
+  part(options: Pick<ClientRequestOptions, "signal" | "isBatched" | "deadline">): ClientRequest<T> {
+    const { arrivedAt, timeoutMs, signal, priority, client, trace } = this;
+    return new ClientRequest({ arrivedAt, timeoutMs, signal, priority, client, trace, ...options });
+  }
+
+  /**
+   * Starts the request, and records that in its trace. Call it again after each further queue.
+   *
+   * @param options.hasWaited false for a request that has passed without queueing. Default: true.
+   * @throws {DndError} `too-many-requests` if it has waited for too long, its client has left
+   *   meanwhile, or there is no memory for its response. The request must then have no effect.
+   */
+  start({ hasWaited = true }: { hasWaited?: boolean } = {}): void {
+    this.trace?.recordStart();
+    if (this.client === undefined) {
+      return;
+    }
+    if (hasWaited && (this.isAbandoned || performance.now() > this.startBy)) {
+      throw REJECTIONS["queue-timeout"];
+    }
+    if (this.client.hasRoomForResponse?.() === false) {
+      throw REJECTIONS.memory;
+    }
+  }
+
+  /**
+   * Call this before the request joins an overloaded queue.
+   *
+   * @throws {DndError} `too-many-requests` if its client can retry instead of waiting
+   */
+  shedIfRetryable(): void {
+    if (this.client?.hasBackpressure === false) {
+      throw REJECTIONS.overloaded;
+    }
+  }
+
+  /**
+   * Runs work with a signal that aborts at the deadline. The result settles a grace period later
+   * even if the work ignores its signal, for example because the disk has stalled.
+   *
+   * @param shared saves a timer and a signal for each request, if there are many
+   * @throws {DndError} the error of the work, or `timeout`
+   * @throws the reason of the request's signal, if that aborts
+   */
+  withinDeadline<R>(
+    work: (signal: AbortSignal) => Promise<R>,
+    shared?: SharedDeadlines,
+  ): Promise<R> {
+    if (this.#deadline !== undefined) {
+      return this.#deadline.wait(work(this.#deadline.signal));
+    }
+    const options = this.#timeoutOptions;
+    return shared === undefined ? withTimeout(work, options) : shared.run(work, options);
+  }
+
+  /** Returns a deadline that the parts of this request can share. The caller must release it. */
+  createDeadline(): Deadline {
+    return new Deadline(this.#timeoutOptions);
+  }
+
+  get #timeoutOptions() {
+    return { timeoutMs: this.remainingMs, signal: this.signal, graceMs: DEADLINE_GRACE_MS };
+  }
+}
