@@ -37,7 +37,7 @@ const SUBSCRIBE_TIMEOUT_MS = 500;
 const SUBSCRIPTION_LEASE_MS = 60_000;
 
 /**
- * A node buffers its changes for this long after it starts, before any peer has polled it. A peer
+ * A node buffers its changes for this long after it starts, even if no peer has polled it. A peer
  * that was already watching sends its first poll within that time, and then misses nothing.
  */
 const BUFFERING_AFTER_START_MS = 10_000;
@@ -252,7 +252,7 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
     let hasTimedOut = false;
 
     while (this.#isSubscribed) {
-      // The peer is looked up each time, because it may have moved to another address.
+      // Look the peer up for each poll, because it may have moved to another address.
       const peer = this.#placement.findPeer(id);
       if (peer === undefined) {
         break;
@@ -296,7 +296,7 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
     for (const change of changes) {
       const previous = this.#lastEmitted.get(change.key);
       if (previous === undefined || supersedes(change, previous)) {
-        // Deleting first moves the key to the end of the map's insertion order.
+        // Delete the key first, so that it moves to the end of the map and is evicted last.
         this.#lastEmitted.delete(change.key);
         this.#lastEmitted.set(change.key, change);
         newChanges.push(change);

@@ -1,4 +1,4 @@
-// The parts of a node, from the lowest layer up.
+// Creates and connects the components of a node, from the lowest layer up.
 import type { WorkContext } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
@@ -48,7 +48,7 @@ export interface RunningComponents extends NodeComponents {
   readonly startupGate: StartupGate;
 }
 
-/** Creates the components that serve requests and RPCs. They do nothing on their own. */
+/** Creates the components that serve requests and RPCs. It starts no background work. */
 export function createComponents(
   placement: Placement,
   events: ReplicationEmitter,

@@ -9,7 +9,7 @@ import type { LocalReplica } from "./replica/local_replica.ts";
 import type { Quarantine } from "./replica/quarantine.ts";
 import type { ReplicaContext } from "./replica/replica.ts";
 
-/** This node's replica, and its means of reaching the others. The layers above build on both. */
+/** The local replica and the links to the peers, which coordinators and background work share. */
 export interface NodeContext extends ReplicaContext {
   readonly localReplica: LocalReplica;
   readonly quarantine: Quarantine;

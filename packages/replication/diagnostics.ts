@@ -156,7 +156,7 @@ function toMemberStatus(status: StatusResponse): MemberStatus {
   return {
     ...status,
     inSyncPartitions: PartitionSet.fromBytes(status.inSyncPartitions).size,
-    // The cast is unchecked, because a peer with a newer release may report unknown codes.
+    // Pass the issues on unchecked, because a peer with a newer release may report unknown codes.
     issues: status.issues as Issue[],
   };
 }

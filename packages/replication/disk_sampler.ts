@@ -36,7 +36,7 @@ export class DiskSampler {
   /** Returns a recent sample, or the previous one while a measurement is in progress. */
   async sample(): Promise<DiskSample> {
     if (!this.#isMeasuring && performance.now() - this.#measuredAt > MAX_SAMPLE_AGE_MS) {
-      // After a timeout, the measurement continues, and a later call returns its result.
+      // Wait only briefly. A slower measurement continues, and a later call returns its result.
       await resultWithin(this.#measure(), MAX_WAIT_MS);
     }
     return this.#latest;

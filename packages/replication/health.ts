@@ -6,8 +6,8 @@ import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 import type { Placement } from "./placement/placement.ts";
 
 /**
- * Only replicas that are reachable and in sync count towards the health of a cluster. A cluster
- * with fewer members than the replication factor assigns one replica to each member.
+ * The health of a cluster, counting only the replicas that are reachable and in sync. With fewer
+ * members than the replication factor, one replica on each member counts as fully replicated.
  */
 export type ClusterHealth = Pick<
   Ring,

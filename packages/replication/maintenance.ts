@@ -156,7 +156,7 @@ export class MaintenanceLoop {
     this.#hasCaughtUp = false;
   }
 
-  /** Gives the peers a full discovery period to respond, starting now. */
+  /** Restarts the discovery period, and ignores the results of the running repair sessions. */
   restartDiscovery(): void {
     this.#discovery.restart();
     this.#antiEntropy.discardSessionsInFlight();

@@ -128,13 +128,16 @@ export class Membership {
     await this.#context.placement.save();
   }
 
-  /** Call this once gossip is running, so that a slow start is not mistaken for silent peers. */
+  /** Restarts the wait for peers. Call it once gossip runs, or a slow start would use it up. */
   discoveryStarted(): void {
     this.#context.startupGate.restart();
     this.#context.maintenance.restartDiscovery();
   }
 
-  /** Call this whenever the result of `options.peers()` or `options.isLoadingMembers()` changes. */
+  /**
+   * Updates the assignment and the links to the peers. Call this whenever the result of
+   * `options.peers()` or `options.isLoadingMembers()` changes.
+   */
   membersChanged(): void {
     const { placement, rpc, clockSync, changeFeed, hintDelivery, heartbeats } = this.#context;
     placement.updateAssignment();
@@ -144,15 +147,15 @@ export class Membership {
     this.#context.maintenance.wakeUp();
   }
 
-  /** Call this when a member has left or was forgotten. Quorums then no longer include it. */
+  /** Removes a member that has left or was forgotten from the routing table and from quorums. */
   async memberRemoved(id: string): Promise<void> {
     this.#context.placement.removeMember(id);
     await this.#saveAndRebalance();
   }
 
   /**
-   * Call this before removing a member that no operator has given up. For a week, the cluster then
-   * keeps the tombstones that it needs to return with its data.
+   * Holds the purge horizon for up to a week, so that a member can return with its data. Call this
+   * before removing a member automatically, without an operator's decision.
    *
    * @throws {DndError} `storage-failed`
    */
@@ -170,7 +173,7 @@ export class Membership {
   }
 
   /**
-   * Call this when the cluster has forgotten this node in its absence. Its entries stay, unless
+   * Releases all partitions after the cluster has forgotten this node. Its entries stay, unless
    * they are old enough to undo deletes, but it is not in sync for a partition until it has merged
    * them with the current replicas. After a failure, RPCs are refused until a retry succeeds.
    */

@@ -14,7 +14,7 @@ import type { ReachOptions } from "./heartbeat/heartbeats.ts";
 import { PartitionSet } from "./placement/partition_set.ts";
 import type { RequestCoordinator } from "./request_coordinator.ts";
 
-/** Longer than for a status, because the member of most interest may be overloaded. */
+/** The timeout of `GetActivity`. It is long, because the member of interest may be overloaded. */
 const ACTIVITY_TIMEOUT_MS = 3_000;
 
 export interface StatusOptions {
@@ -147,7 +147,7 @@ export class NodeStatus {
       return undefined;
     }
     const response = rpc.to(peer).call("GetActivity", {}, { timeoutMs: ACTIVITY_TIMEOUT_MS });
-    // The caller names the members that have not answered, which include those of older releases.
+    // Ignore the error, as from an older release. The caller lists the members without an answer.
     return response.catch(() => undefined);
   }
 

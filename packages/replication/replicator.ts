@@ -99,8 +99,8 @@ export class Replicator {
       component.close();
     }
     await Promise.all([maintenance.close(), hintDelivery.close()]);
-    // This save only updates the store's commit number in the seal. Ignoring a failure is safe,
-    // because the previous saved placement remains valid.
+    // Save the placement to update the store's commit number in the seal. Ignoring a failure is
+    // safe, because the previous saved placement remains valid.
     await this.#components.placement.save().catch(() => undefined);
   }
 }

@@ -1,6 +1,6 @@
-// Makes the local store fit for a backup. A single replica may have missed writes that a quorum has
-// acknowledged, so it first pulls from enough peers to form a quorum of each partition with them.
-// That quorum intersects the quorum of every earlier write or delete.
+// Brings the local store up to date before a backup. One replica may lack acknowledged writes, so
+// it first pulls from enough peers to form a quorum of each partition with them. That quorum
+// intersects the quorum of every earlier write or delete.
 //
 // The repair sessions are started here instead of by the scheduler. A scheduled one may have begun
 // before the request, or may only push, and would report its partitions as reconciled all the same.
@@ -143,8 +143,9 @@ export class BackupSync {
   }
 
   /**
-   * Starts a partition over once a replica has released it. That replica may have handed a write to
-   * a peer after this node pulled from that peer, so the smaller quorum could miss the write.
+   * Discards a partition's responses once a replica has released it. That replica may have handed a
+   * write to a peer after this node pulled from that peer, so the smaller quorum could miss the
+   * write.
    */
   #discardStaleResponses(partition: number): void {
     const { routingTable, self } = this.#context.placement;

@@ -5,7 +5,7 @@ import { RPC_TIMEOUT_MS } from "../link/link.ts";
 import type { PartitionOutcome } from "./session.ts";
 import { isRefusedAfter } from "./sync.ts";
 
-/** A cycle waits for all its sessions, so this is also how long one peer can hold it up. */
+/** Caps the growing timeout of a session's RPCs, because a cycle waits for all its sessions. */
 const MAX_RPC_TIMEOUT_MS = 4 * RPC_TIMEOUT_MS;
 
 /** How long a partition is left alone after a repair found nothing to transfer. */
@@ -36,8 +36,8 @@ export type Agreement = "never-synced" | "may-differ" | "settled";
 /** What earlier sessions with the peer have found in one partition. */
 export interface RepairHistory {
   /**
-   * From when a mismatch is repaired. Without it, the next mismatch is only noted, because writes
-   * in flight make digests differ for a moment.
+   * The time from which a mismatch is repaired. If undefined, the next mismatch only sets this
+   * time, because writes in flight make digests differ for a moment.
    */
   readonly dueAt?: number | undefined;
   /** Since when repairs have covered only the values, because of sweeps. */
@@ -125,7 +125,7 @@ export function recordSuccess(
     setHistory(state, partition, nextHistory(historyOf(state, partition), outcome, startedAt));
   });
 
-  // Only a routine session can settle the peer, because no other compares all shared partitions.
+  // Mark the peer as settled only after a routine session. No other compares all shared partitions.
   if (session.isRoutine) {
     const hasDueRepairs = outcomes.some(
       ({ status }, partition) =>

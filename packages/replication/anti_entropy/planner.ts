@@ -82,7 +82,7 @@ export function planRepair(facts: RepairFacts, now: number): PartitionPlan {
 
 /** Whether a mismatch is repaired at once, without waiting for a second one or for a backoff. */
 function isUrgent({ agreement, transfer, isLagging, canPull, history }: RepairFacts): boolean {
-  // One of the two nodes has just come up, and has probably missed writes.
+  // Repair at once in the first session. One node has just come up, and probably lacks writes.
   if (agreement === "never-synced") {
     return true;
   }

@@ -80,7 +80,7 @@ async function* readableVersions(map: VersionedMap): AsyncGenerator<KeyVersion[]
   }
 }
 
-/** Returns whether the scan has reached its end. */
+/** Yields a scan's items up to the first disk error. Returns whether it has reached the end. */
 async function* untilUnreadable<T>(scan: AsyncGenerator<T>): AsyncGenerator<T, boolean> {
   try {
     yield* scan;

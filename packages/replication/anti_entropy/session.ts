@@ -23,7 +23,7 @@ export interface PartitionPlan {
    * bucket then differs, and a scan would find only records that are about to go. Default: false.
    */
   yieldsToSweep?: boolean;
-  /** Whether its last repair has left out an unreadable key. */
+  /** Whether the partition's last repair has left out an unreadable key. */
   wasUnreadable?: boolean;
 }
 
@@ -31,7 +31,7 @@ export interface PartitionPlan {
 export interface SharedRepairs {
   /** The partitions that the cycle repairs, with any peer. */
   admitted: Set<number>;
-  /** How much of `MAX_PARTITIONS_PER_CYCLE` they take. */
+  /** The summed cost of the admitted partitions, which `MAX_PARTITIONS_PER_CYCLE` limits. */
   cost: number;
   /** Lets one session repair at a time. Otherwise each would fetch the same missing entries. */
   lock: Semaphore;
@@ -43,7 +43,7 @@ export interface SharedRepairs {
 export interface SessionPlan {
   /** The partitions to compare, in ascending order. */
   partitions: ReadonlyMap<number, PartitionPlan>;
-  /** Without it, the session repairs everything at once, and does not wait for hints. */
+  /** The cycle's state. If absent, the session has no partition limit and waits for no hints. */
   shared?: SharedRepairs;
   /** The priority of the work on this node and on the peer. Default: `paced`. */
   readonly priority?: Priority;
@@ -63,7 +63,7 @@ export interface PartitionOutcome {
    * - `refused`: reconciled, but the peer still lacks values, because its disk is full
    */
   status: "skipped" | "deferred" | "unreadable" | "identical" | "reconciled" | "refused";
-  /** Whether the repair has yielded to a sweep. Tombstones and registers may still differ. */
+  /** Whether only values were compared, because of a sweep. Tombstones and registers may differ. */
   valuesOnly: boolean;
   /** Whether the repair has changed either store. */
   hasMovedEntries: boolean;
@@ -93,7 +93,7 @@ export interface Session extends NodeContext, SessionPlan {
 
 type RepairRpc = "GetDigests" | "ListVersions" | "Offer" | "Read" | "Repair";
 
-/** Runs a slice of this node's work. The peer paces its own. */
+/** Runs a slice of the session's local work through the pacer. */
 export function paced<T>(
   { pacer, priority, signal }: Session,
   slice: () => Promise<T>,

@@ -7,14 +7,14 @@ import { inSyncPartitionsOf } from "../peers/remote_replica.ts";
 import { EMPTY_DIGEST, mayHaveData, valueRowCount } from "../replica/digests.ts";
 import type { ReplicaContext } from "../replica/replica.ts";
 
-/** Keys are values and registers. Tombstones count separately, as no bulk copy carries them. */
+/** The key counts include registers but not tombstones, which a bulk copy does not carry. */
 export interface SizeEstimate {
   peerKeys: number;
   keysPerPartition: number;
   tombstonesPerPartition: number;
   /** The keys that this node lacks. */
   missingKeys: number;
-  /** The same, for each partition that it is bootstrapping. */
+  /** `missingKeys` divided by the number of partitions that this node is bootstrapping. */
   missingKeysPerPartition: number;
 }
 

@@ -34,7 +34,7 @@ import { estimateSize, type SizeEstimate } from "./size_estimate.ts";
  */
 const MAX_HINT_POLLS = 3;
 
-/** Long enough for most writes in flight to reach both replicas. */
+/** The pause between two comparisons, in which most writes in flight reach both replicas. */
 const SETTLE_DELAY_MS = 20;
 
 /**
@@ -43,7 +43,7 @@ const SETTLE_DELAY_MS = 20;
  */
 const FETCH_BUDGET_MS = 1_000;
 
-/** Short cycles disturb clients less, and let transferred partitions go into service sooner. */
+/** Limits a cycle's repairs, so that it disturbs clients less and finishes transfers sooner. */
 const MAX_PARTITIONS_PER_CYCLE = 128;
 
 /** A partition counts once more towards that limit for every this many keys that it lacks. */
@@ -195,7 +195,7 @@ function admit({ shared, size, placement }: Session, partition: number): boolean
   return true;
 }
 
-/** The work for the tombstones of one partition, as a number of keys. */
+/** Returns how many values take as long to transfer as the tombstones of one partition. */
 function tombstonesAsKeys({ tombstonesPerPartition }: SizeEstimate): number {
   return tombstonesPerPartition / TOMBSTONES_PER_KEY;
 }

@@ -14,12 +14,12 @@ import type { HeartbeatResult } from "./heartbeats.ts";
 const SAMPLE_INTERVAL_MS = 1_000;
 
 /**
- * Overloaded peers respond too late to confirm the time. If every node then asked every peer each
- * second, those requests alone would keep a large cluster overloaded.
+ * Limits the `GetTime` calls in flight. Overloaded peers respond too late to confirm the time, and
+ * asking all of them each second would keep a large cluster overloaded.
  */
 const MAX_CONCURRENT_REQUESTS = 4;
 
-/** A slower response would give too imprecise a sample of the peer's time. */
+/** The timeout of `GetTime`. A slower response would give too imprecise a sample. */
 const GET_TIME_TIMEOUT_MS = 1_000;
 
 const REMEDY = "Check the time synchronization (NTP) of all members";

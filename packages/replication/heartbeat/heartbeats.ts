@@ -41,8 +41,8 @@ export interface ReachOptions {
   /** Excludes a peer that has been silent for longer than this, even if no RPC has failed yet. */
   maxSilenceMs?: number | undefined;
   /**
-   * Requires no report from a peer that this process has not seen down, such as one that has just
-   * joined. Until its first report, it counts as writable, and as in sync for no partition.
+   * Includes a peer that has not reported yet, such as one that has just joined, unless this
+   * process has seen it down. It counts as writable, and as in sync for no partition.
    */
   includesNewPeers?: boolean | undefined;
 }
@@ -161,8 +161,8 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
       .sort((a, b) => a.sentAt - b.sentAt)
       .slice(0, Math.ceil(this.#contacts.size / turnsForAllPeers));
 
-    // A peer whose last heartbeat failed is reported as unreachable until one succeeds, so it is
-    // retried in every turn. That is cheap: while its circuit breaker is open, nothing is sent.
+    // Retry a failed heartbeat in every turn, because the peer is reported as unreachable until one
+    // succeeds. That is cheap: while its circuit breaker is open, nothing is sent.
     const failed = contacts.filter(({ hasFailed }) => hasFailed);
     for (const contact of [...longestWaiting, ...failed]) {
       void this.#send(contact);
@@ -243,8 +243,8 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
     // Run one check at a time, or checks would pile up on a stalled disk.
     if (!this.#isCheckingDisk) {
       this.#isCheckingDisk = true;
-      // A disk whose free space cannot be measured accepts no writes, so it counts as full. The
-      // store reports the error itself.
+      // Count the disk as full if its free space cannot be measured, as it then accepts no writes.
+      // The store reports the error itself.
       this.#isDiskFull = await this.#context.map.disk.isFull().catch(() => true);
       this.#isCheckingDisk = false;
     }

@@ -1,8 +1,8 @@
 // Finds a peer that answers heartbeats, although replication to it does not work.
 //
 // Heartbeats and the probes of the circuit breaker fit into one packet. On a link with a wrong MTU
-// they all arrive, while every larger message vanishes (RFC 2923). So a small success proves
-// nothing here, and each kind of failure lasts until something of its own kind has worked:
+// they all arrive, while every larger message vanishes (RFC 2923). A small RPC that succeeds
+// therefore ends no streak of failures. It takes a success of the same kind:
 //
 //     writes          a write as large as the lost ones has arrived
 //     sessions        a repair session has succeeded
@@ -19,7 +19,7 @@ import { displayName, type Peer } from "../peer.ts";
 import { RPCS } from "../rpc/catalog.ts";
 import { publicReason } from "../rpc/transport.ts";
 
-/** Exceeds a jumbo frame, so a message of this size fills a packet on any network. */
+/** A successful write of this size ends any streak of failed writes. It exceeds a jumbo frame. */
 const FULL_PACKET_BYTES = 10_000;
 
 /** A streak is reported once it reaches both limits, so a brief restart or reconnect is not. */

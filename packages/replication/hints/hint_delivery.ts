@@ -56,7 +56,7 @@ interface Wait {
 interface Delivery {
   readonly peer: Peer;
   readonly task: Task;
-  /** How many hints have left the store, but have not been delivered yet. */
+  /** How many hints were taken from the `HintStore`, and have not been delivered yet. */
   takenCount: number;
 }
 
@@ -77,7 +77,7 @@ export class HintDelivery {
     this.#reports = reports;
   }
 
-  /** The ids of the peers for which hints are stored, or on their way. */
+  /** The ids of the peers for which hints are stored or being delivered. */
   get hintedIds(): string[] {
     return [...new Set([...this.#context.hints.peerIds, ...this.#deliveries.keys()])];
   }
@@ -146,7 +146,7 @@ export class HintDelivery {
     return answers.includes(true);
   }
 
-  /** Gives the hints for reachable peers a last moment to be delivered before a shutdown. */
+  /** Delivers the hints for reachable peers before a shutdown, and waits up to 2 s for that. */
   async flush(): Promise<void> {
     this.#priority = "unpaced";
     this.start();
@@ -173,7 +173,7 @@ export class HintDelivery {
     return now - wait.lastProgressAt < MAX_STALL_MS && now - wait.startedAt < MAX_WAIT_MS;
   }
 
-  /** Ends when no hints are left, or at the first failure. A later call of `start` retries. */
+  /** Sends a peer its hints until none are left or a batch fails. A later `start` retries. */
   async #deliver(peer: Peer): Promise<void> {
     const { hints, tasks } = this.#context;
     const task = tasks.start("hints", 0);

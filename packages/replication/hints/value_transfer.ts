@@ -6,7 +6,7 @@ import { CLAIM_MS } from "../replica/inbound_values.ts";
 import { countFitting, headerBytes } from "../replica/message_size.ts";
 import { BACKGROUND_MESSAGE_BYTES } from "../rpc/transport.ts";
 
-/** A second message in flight keeps the link busy while the receiver stores the first. */
+/** The number of messages in flight. The second uses the link while the first is being stored. */
 export const CONCURRENT_TRANSFERS = 2;
 
 /** Below either size, values are sent without an offer, which would cost about as much. */

@@ -8,8 +8,8 @@
 // Any node that has heard from all members advances it, and the routing table spreads it.
 //
 // A member that is down therefore holds the horizon. So does one that was replaced automatically,
-// for a week, because nobody has decided that its data is lost. A store that the horizon has passed
-// all the same is outdated (replica/quarantine.ts).
+// for a week, because nobody has decided that its data is lost. If the horizon still passes a
+// store's `repairedAt`, that store is outdated (replica/quarantine.ts).
 //
 // An ephemeral cluster has no horizon. It removes a member as soon as that seems dead, so each side
 // of a network partition could advance the horizon, and make the other side discard its data.
@@ -35,13 +35,13 @@ const HELD_AFTER_MS = 6 * HOUR_MS;
 /** A repair pass is reported as holding the horizon only after it has run for this long. */
 const SLOW_REPAIR_PASS_MS = HOUR_MS / 2;
 
-/** How long a restarted sole member gives unknown members to contact it. */
+/** How long a restarted node without peers waits to be contacted before it makes a repair pass. */
 const SOLE_MEMBER_WAIT_MS = 10 * 60_000;
 
 export interface HorizonOptions {
   /**
-   * Whether the members lose their data when they stop. They then make no passes, and keep each
-   * tombstone for its whole grace period. All members must agree on this. Default: false.
+   * Whether the members lose their data when they stop. They then make no repair passes, and keep
+   * each tombstone for its whole grace period. All members must agree on this. Default: false.
    */
   isEphemeral?: boolean;
 }
@@ -131,7 +131,7 @@ export class PurgeHorizon {
   }
 
   /**
-   * Ends or begins a pass, advances the horizon, and passes it on to the store.
+   * Ends or begins a repair pass, advances the horizon, and sets the store's `purgeHorizon`.
    *
    * @param sweptUpTo this node has no register from before this time
    */

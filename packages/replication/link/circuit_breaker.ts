@@ -71,7 +71,7 @@ export class CircuitBreaker {
   }
 
   /**
-   * Call this before sending a request, and {@linkcode end} afterwards.
+   * Records that a request is about to be sent. Call {@linkcode end} with its outcome.
    *
    * @throws {DndError} `unreachable` if the circuit is open
    */
@@ -95,7 +95,7 @@ export class CircuitBreaker {
     if (outcome === "answered" || isResponseFromPeer(outcome)) {
       this.reset();
     } else if (outcome !== "abandoned" && responseCount === this.#responseCount) {
-      // The circuit opens only if no other request got a response while this one was in flight.
+      // Open the circuit only if no other request got a response while this one was in flight.
       // Otherwise the peer is reachable, and the failure concerns only this request.
       this.#open(outcome);
     }
@@ -142,7 +142,7 @@ export class CircuitBreaker {
   }
 
   async #sendProbe(): Promise<void> {
-    // The circuit may have closed while the probe was waiting for its turn.
+    // Skip the probe if the circuit has closed while the probe was waiting for a slot.
     const isNeeded = this.#failure !== undefined && !this.#isStopped;
     if (isNeeded && (await this.#probe().catch(isResponseFromPeer))) {
       this.reset();
@@ -150,7 +150,7 @@ export class CircuitBreaker {
   }
 }
 
-/** An error response proves that the peer is reachable, unless another node has its address. */
+/** Whether an error is the peer's own response, and not that of another node at its address. */
 function isResponseFromPeer(error: unknown): boolean {
   return isRpcError(error) && error.code !== "wrong-node" && error.code !== "wrong-cluster";
 }

@@ -40,7 +40,7 @@ const HEARTBEAT_WEIGHT = 0.1;
  */
 const MIN_PERIOD_RESPONSES = 5;
 
-/** A shorter round trip does not indicate distance, since processing alone can take this long. */
+/** The shortest round trip that is attributed to distance. Processing alone can take this long. */
 const MIN_DISTANCE_MS = 4;
 
 /**
@@ -55,7 +55,7 @@ const DISTANCE_FACTOR = 1.25;
 /** The longest round trip that is attributed to the distance between two regions. */
 const MAX_DISTANCE_MS = 400;
 
-/** TCP, TLS, the WebSocket handshake and the call itself. */
+/** The round trips of a first call: TCP, TLS, the WebSocket handshake and the call itself. */
 const ROUND_TRIPS_TO_CONNECT = 4;
 
 /** The recent latency of one peer. */
@@ -63,7 +63,7 @@ export class LatencyTracker {
   /** Undefined until the first response. */
   averageMs: number | undefined;
   isSlow = false;
-  /** Whether the peer has been slow for long enough to tell an operator. */
+  /** Whether enough of the recent heartbeats were late to report the peer as `peer-slow`. */
   staysSlow = false;
   readonly #othersMs: () => number;
   readonly #spansRegions: boolean;

@@ -177,7 +177,7 @@ export class Link {
     return decode(`${name}Response`, response);
   }
 
-  /** Sends a read of no keys. A peer that is down is not probed, because gossip does that. */
+  /** Sends a read of no keys. Skips a peer that is down, because gossip detects its return. */
   async #probe(): Promise<boolean> {
     if (!this.#peer.isAlive) {
       return false;

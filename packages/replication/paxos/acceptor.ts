@@ -1,10 +1,10 @@
 // The acceptor of single-key Paxos. proposer.ts has the protocol, and the argument for it.
 //
 // An acceptor handles a Prepare and an Accept alike: it stores the message in its register, and
-// *then* reads the other one. Of a Prepare and an Accept that race, at least one therefore sees
-// the other, without any lock (Gafni and Lamport, "Disk Paxos", 2003). A proposal that arrives
-// after a higher promise is stored all the same. That is harmless, because a stored proposal is not
-// a vote: the response shows the higher ballot, and the proposer counts it as a refusal.
+// *then* reads the other one. Of a Prepare and an Accept that race, at least one therefore sees the
+// other, without any lock (Gafni and Lamport, "Disk Paxos", 2003). A proposal that arrives after a
+// higher promise is still stored. That is harmless, because a stored proposal is not a vote: the
+// response shows the higher ballot, and the proposer counts it as a refusal.
 import { DndError } from "@dnd/api";
 import type { Entry, PaxosMessage, Vote } from "@dnd/protocol";
 import { assertInvariant, checkEntry, checkKey, versionTime } from "@dnd/store/replica";
@@ -22,7 +22,7 @@ interface AcceptorState {
 }
 
 /**
- * Refuses a Prepare, or says that it is to be answered with a {@linkcode promise}.
+ * Returns the vote that refuses a Prepare, or "promise" if {@linkcode promise} must answer it.
  *
  * @param promised the ballot in the promise register, read after the Prepare was stored
  */

@@ -82,8 +82,8 @@ export function backoffAfter(conflict: Conflict): Backoff {
   const skewMs = Math.min(totalAheadMs, latest - earliest);
   const aheadMs = totalAheadMs - skewMs;
 
-  // A proposer reserves at most `MAX_RESERVATION_MS`, so a ballot that is further ahead comes from
-  // a wrong clock. Date the next ballot equally far ahead, instead of waiting for that time.
+  // If the winning ballot is further ahead than any reservation, date the next ballot equally far
+  // ahead instead of waiting for that time. Such a ballot comes from a wrong clock.
   const isReservation = aheadMs <= MAX_RESERVATION_MS;
   const leadMs = skewMs + (isReservation ? reservationMs : aheadMs);
 

@@ -3,13 +3,20 @@
 //     promise    the highest ballot of any Prepare
 //     proposal   the proposal with the highest ballot of any Accept
 //
-// A register's version is its ballot, so last-write-wins keeps the highest one. Registers therefore
-// need no machinery of their own. They are durable, they move with their partition, and a replica
-// that loses one is out of sync and does not vote, exactly as for a client's entry.
+// A register's version is its ballot, so last-write-wins keeps the highest one. Like a client's
+// entry, a register is durable and moves with its partition, and a replica that loses one is out of
+// sync. These parts treat registers specially:
+//
+// - The store keeps their values in a separate range of rows, and hides them from clients.
+// - Snapshots are installed without them, so repair sessions copy them (rebalance/bulk_copy.ts).
+// - A sweep removes them without tombstones (atomic/register_sweeper.ts), and a replica drops the
+//   obsolete ones that repairs bring back (replica/register_expiry.ts).
+// - The purge horizon waits for that sweep (horizon/repair_pass.ts).
+// - The quarantine dates a proposal by the entry inside it (`originTime`).
 //
 // An idle key has no registers. Acceptors refuse ballots that are older than a *lifetime*, so a
 // promise that is twice as old protects nothing. A proposal of that age may still be the only
-// record of a decision, and goes only once the replica's entry covers it.
+// record of a decision, and is removed only once the replica's entry covers it.
 import { decode, encodeUnchecked, type Entry, internalKey, isInternalKey } from "@dnd/protocol";
 import type { EntryHeader, KeyVersion, PaxosMessage, Proposal } from "@dnd/protocol";
 import { ballotOf, baseTime } from "@dnd/store/replica";

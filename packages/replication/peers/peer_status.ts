@@ -10,7 +10,7 @@ interface PeerContext {
   readonly rpc: PeerTable;
 }
 
-/** Short, so that one slow member does not delay the status of the whole cluster. */
+/** The timeout of `GetStatus`. It is short, so that one slow member does not delay the rest. */
 export const STATUS_TIMEOUT_MS = 1_000;
 
 export type StatusResponse = RpcResponse<"GetStatus">;
@@ -66,7 +66,7 @@ export async function fetchStatus(
   try {
     return await rpc.to(peer).call("GetStatus", {}, { timeoutMs });
   } catch {
-    // Callers show the peer as unreachable, or assume that it has no data.
+    // Ignoring the error is safe: callers show the peer as unreachable, or do not rely on its data.
     return undefined;
   }
 }

@@ -5,8 +5,8 @@ import type { Peer } from "../peer.ts";
 import { RemoteReplica, type RemoteReplicaOptions } from "./remote_replica.ts";
 
 /**
- * On an overloaded node, the circuits to all peers open at once. Each probe may take a new
- * connection, so probing them all would keep a large cluster overloaded.
+ * Limits the probes of silent peers in flight. On an overloaded node all circuits open at once, and
+ * a new connection to every peer would keep a large cluster overloaded.
  */
 const MAX_CONCURRENT_PROBES = 4;
 
@@ -34,7 +34,7 @@ export class PeerTable {
     return this.#replicas.get(linkKey(peer)) ?? this.#open(peer);
   }
 
-  /** Whether it is pointless to keep waiting for these peers. */
+  /** Whether each of these peers is silent or unreachable. */
   areAllUnresponsive(peers: readonly Peer[]): boolean {
     return peers.every((peer) => !this.to(peer).isResponsive);
   }

@@ -18,10 +18,10 @@ import { MAX_ID_LENGTH } from "../placement/routing_table.ts";
 
 export type MemberReport = Omit<Messages["MemberReport"], "ageMs">;
 
-/** Keeps the table linear in the number of members, even if half of them are unreachable. */
+/** Limits each list of ids in a report, or the table could grow with the square of the members. */
 export const MAX_IDS_PER_LIST = 32;
 
-/** Longer than any process runs, and small enough to remain a safe integer as it grows. */
+/** Older reports are ignored, so that an age remains a safe integer as it grows. */
 const MAX_AGE_MS = 2 ** 48;
 
 interface Row {
@@ -67,7 +67,7 @@ export class ReportTable {
     return memberIds.some((id) => hintedIds.includes(id));
   }
 
-  /** Drops the reports of all other peers, which would be stale by the time those return. */
+  /** Keeps only the reports of this node and these peers. Others would be stale on their return. */
   setLivePeers(ids: ReadonlySet<string>): void {
     this.#livePeerIds = ids;
     for (const id of this.#rows.keys()) {
@@ -94,7 +94,7 @@ export class ReportTable {
    * @param sentAt the monotonic time at which the peer was asked
    */
   merge(reports: readonly Messages["MemberReport"][], sentAt: number, senderId: string): void {
-    // Only the first report of each live peer is considered, however often the response lists it.
+    // Consider only the first report of each live peer, however often the response lists it.
     const remainingIds = new Set(this.#livePeerIds);
 
     for (const { ageMs, ...report } of reports) {

@@ -51,7 +51,7 @@ export class WriteQueue {
   #generation: Generation = { pendingCount: 0 };
   #earlierGenerations = Promise.resolve();
 
-  /** @param transitMs is the option of {@linkcode batched} */
+  /** @param transitMs returns the round trip to a distant peer; see {@linkcode batched} */
   constructor(send: SendWrites, transitMs: () => number | undefined) {
     const sendBatch = async (writes: QueuedWrite[]) => {
       this.#batchesInFlight.add(writes);

@@ -55,12 +55,12 @@ export function preferenceList<T extends PlacementMember>(
   const candidates = scoreMembers(partition, members);
   const chosen: ScoredMember<T>[] = [];
   const replicasByZone = new Map<string | undefined, number>();
-  // A member without a zone counts as a zone of its own.
+  // Count a member without a zone as a zone of its own.
   const zoneUse = ({ member: { zone } }: ScoredMember) =>
     zone === undefined ? 0 : (replicasByZone.get(zone) ?? 0);
   const byZoneUse = (a: ScoredMember, b: ScoredMember) => zoneUse(a) - zoneUse(b) || byScore(a, b);
 
-  // Picking the best few is much cheaper than sorting all members.
+  // Pick the best candidate repeatedly, which is much cheaper than sorting all members.
   while (chosen.length < replicaCount && candidates.length > 0) {
     const best = candidates.reduce((a, b) => (byZoneUse(a, b) < 0 ? a : b));
     candidates.splice(candidates.indexOf(best), 1);
@@ -119,8 +119,9 @@ function byOwnScore(a: ScoredMember, b: ScoredMember): number {
 }
 
 /**
- * The logarithm makes a member's share proportional to its weight (Schindelhauer and Schomaker,
- * "Weighted Distributed Hash Tables", 2005).
+ * Returns a pseudo-random score for a partition. The logarithm makes a member's share of the
+ * highest scores proportional to its weight (Schindelhauer and Schomaker, "Weighted Distributed
+ * Hash Tables", 2005).
  */
 function scoreOf(partition: number, seed: number, weight = 1): number {
   const hash32 = fmix32(seed ^ Math.imul(partition, GOLDEN_RATIO_32));

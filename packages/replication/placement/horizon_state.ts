@@ -19,8 +19,8 @@ export function requiredRepairedAt(horizon: number): number {
 }
 
 /**
- * A state-based CRDT: the later horizon of the higher generation wins, and so does the later hold
- * of each member.
+ * The purge horizon and its holds, as a state-based CRDT: the later horizon of the higher
+ * generation wins, and so does the later hold of each member.
  */
 export class HorizonState {
   #generation = 0;
@@ -45,7 +45,7 @@ export class HorizonState {
     return this.#holds;
   }
 
-  /** What this state adds to the text of the routing table's digest. */
+  /** This state as lines of text, which are hashed into the routing table's digest. */
   get digestLines(): string[] {
     const lines = this.#holds.map((hold) => `${hold.memberId} ${hold.sinceMs} ${hold.isReleased}`);
     const isInitial = this.#generation === 0 && this.#time === 0;

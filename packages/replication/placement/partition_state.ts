@@ -67,7 +67,7 @@ export class PartitionStates {
   readonly #purging = new Set<number>();
   readonly #complete = new Set<number>();
   #damaged = PartitionSet.of([]);
-  // Most RPC responses carry one of these sets, so they are cached until the next change.
+  // Cache these sets until the next change, because most RPC responses carry one of them.
   #inSync: PartitionSet | undefined;
   #caughtUp: PartitionSet | undefined;
 
@@ -118,7 +118,7 @@ export class PartitionStates {
     return state === "caught-up" || state === "lagging";
   }
 
-  /** Whether this node may serve a plain read without consulting another replica. */
+  /** Whether this node may serve a read at `r=one` without consulting another replica. */
   isCaughtUp(partition: number): boolean {
     return this.stateOf(partition) === "caught-up" && !this.isDraining(partition);
   }

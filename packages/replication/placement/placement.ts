@@ -304,15 +304,15 @@ export class Placement {
     this.updateAssignment();
   }
 
-  /** While this node is leaving, no partition is assigned to it. */
+  /** Takes this node out of the assignment while it is leaving, or puts it back. */
   setLeaving(isLeaving: boolean): void {
     this.#isLeaving = isLeaving;
     this.updateAssignment();
   }
 
   /**
-   * Starts over with the routing table of a cluster that this node is joining. Whatever it was in
-   * sync for on its own says nothing about that cluster's data. The caller saves the result.
+   * Adopts the routing table of a cluster that this node is joining, and leaves no partition in
+   * sync, because it has not synced with that cluster's replicas. The caller saves the result.
    */
   join(table: RoutingTableMessage): void {
     const routingTable = new RoutingTable(this.self.id);
@@ -326,7 +326,7 @@ export class Placement {
     this.updateAssignment();
   }
 
-  /** Must be called whenever the result of `options.peers()` changes. */
+  /** Resets the preference lists if their inputs differ. Call it when `options.peers()` changes. */
   updateAssignment(): void {
     const current = this.#assignment;
     const next = this.#newAssignment();

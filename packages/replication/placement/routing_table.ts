@@ -23,12 +23,12 @@ import type { ReplicationFactor } from "./consistent_hashing.ts";
 /** How the protocol encodes the replication factor `all`. */
 const ALL_ON_THE_WIRE = 0;
 
-/** Equal to the limit on the number of members that gossip keeps track of. */
+/** The most members that a table may list, which equals the most that gossip keeps track of. */
 const MAX_REGISTRATIONS = 16_384;
 
 const MAX_TOMBSTONES = 256;
 
-/** Applies to member ids and to the version of the replication factor. */
+/** The maximum length of a member id, and of the version of the replication factor. */
 export const MAX_ID_LENGTH = 64;
 
 const MAX_HOLD_LENGTH = 512;
@@ -53,7 +53,7 @@ export class RoutingTable {
   #changeCount = 0;
   /** For each partition, the `changeCount` at which a replica was last seen to release it. */
   readonly #releasedAt = ALL_PARTITIONS.map(() => 0);
-  // Every request needs these, so they are cached until the next change.
+  // Cache these until the next change, because every request needs them.
   #digest: number | undefined;
   #replicasByPartition: (readonly string[])[] = [];
 
@@ -246,7 +246,7 @@ export class RoutingTable {
       if (this.#tombstones.size <= MAX_TOMBSTONES) {
         break;
       }
-      // This node's own tombstone is never evicted. Its next registration would otherwise start at
+      // Never evict this node's own tombstone. Its next registration would otherwise start at
       // revision 1, and lose to the tombstone that its peers still have.
       if (oldestId !== this.#selfId) {
         this.#tombstones.delete(oldestId);
@@ -273,8 +273,8 @@ function isEmpty(bitmap: Uint8Array): boolean {
 }
 
 /**
- * Two registrations can have the same revision if a member changes its registration while its peers
- * remove it. The smaller bitmap then wins, which is the empty one of the removal.
+ * Whether a registration wins a merge: by its higher revision, or else by its smaller bitmap. A tie
+ * arises if a member changes its registration while its peers remove it, and the removal then wins.
  */
 function supersedes(registration: Registration, other: Registration): boolean {
   if (registration.revision !== other.revision) {

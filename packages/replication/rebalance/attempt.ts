@@ -16,7 +16,7 @@ export interface Attempt {
   readonly partnerIds: readonly string[];
 }
 
-/** What a cycle has shown, or is expected to show. */
+/** The partners' states that a cycle's repair sessions have found, or are expected to find. */
 export interface Evidence extends Pick<Transfer, "hasHeardFromAllPeers"> {
   stateOf: (partnerId: string, partition: number) => PartnerState;
 }
@@ -55,7 +55,7 @@ export function assess(
   { partition, digest, assigned, partnerIds }: Attempt,
   { stateOf, hasHeardFromAllPeers }: Evidence,
 ): Transfer {
-  // The partners are computed again, because replicas may have been added during the cycle.
+  // Compute the partners again, because replicas may have been added during the cycle.
   const partners = new Map<string, PartnerState>();
   for (const id of partnersOf(placement, partition)) {
     partners.set(id, partnerIds.includes(id) ? stateOf(id, partition) : "unknown");

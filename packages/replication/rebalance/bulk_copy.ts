@@ -1,9 +1,10 @@
-// The fast way to get much data. Values lie in key order, so a repair session, which goes partition
-// by partition, reads and writes them at random. In a *bulk copy*, a replica instead scans its
-// values once, and sends those of the wanted partitions.
+// Copies large amounts of data to a bootstrapping node. Values lie in key order, so a repair
+// session, which goes partition by partition, reads and writes them at random. In a *bulk copy*, a
+// replica instead scans its values once, and sends those of the wanted partitions.
 //
-// The copy proves nothing. It starts only after this node has registered, so it misses no delete,
-// and the bootstrap still ends only on the sessions that follow it. Those also find the tombstones.
+// A copy does not make a partition in sync: the bootstrap ends only after the repair sessions that
+// follow it, which also bring the tombstones. The copy starts only after this node has registered,
+// so that the node misses no delete.
 //
 // A copy consists of *copy passes*, each with one source. The sessions of a cycle choose the next
 // pass, and wait while it runs. The cursor is a key, so after a failure another replica can

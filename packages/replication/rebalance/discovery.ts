@@ -5,7 +5,7 @@ import { performance } from "@dnd/async";
 import type { NodeContext } from "../context.ts";
 import type { ReplicationFactor } from "../placement/consistent_hashing.ts";
 
-/** Shorter than the default request timeout, so requests that wait for startup are served. */
+/** How long peers get to respond. Requests may wait for it, so their default timeout is longer. */
 const DISCOVERY_PERIOD_MS = 7_000;
 
 export class Discovery {

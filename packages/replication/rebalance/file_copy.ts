@@ -1,8 +1,8 @@
 // The fastest way to fill an almost empty node: it fetches the files of a replica's snapshot, as
 // Cassandra and ScyllaDB stream whole tables, and installs them beneath its own records.
 //
-// This is only a faster first pass of the bulk copy (bulk_copy.ts), and proves as little. Repair
-// sessions still end the bootstrap, and after any failure the node copies keys.
+// This is only a faster first pass of the bulk copy (bulk_copy.ts). Repair sessions still end the
+// bootstrap, and after any failure the node copies key by key.
 //
 // The danger is a key that is deleted after the snapshot was taken. Its tombstone overrules the old
 // value for as long as it is kept, and a bootstrap keeps it by holding the purge horizon. The node
@@ -82,7 +82,7 @@ export function isWorthwhile(
   );
 }
 
-/** Whether a bulk copy should bring a partition. */
+/** Whether a partition is assigned to this node and bootstrapping, so that a copy includes it. */
 export function isWanted({ placement }: NodeContext, partition: number): boolean {
   const isBootstrapping = placement.states.stateOf(partition) === "bootstrapping";
   return isBootstrapping && placement.isAssigned(partition);
@@ -274,7 +274,7 @@ class SnapshotTransfer {
     const { map, tasks } = this.#context;
     const { recordCount, partitionCount } = this.#source;
     const unwantedRecords = recordCount * (1 - this.#partitions.length / partitionCount);
-    // The check reads two rows for most records.
+    // Count each record twice in the task's total, because the row check reads two rows for most.
     const total = 2 * recordCount + Math.round(unwantedRecords) + map.recordCount;
     const task = tasks.start("install", total);
     const onProgress = (count: number) => {

@@ -21,7 +21,7 @@ export async function partitionsAtRisk(context: NodeContext, memberId: string): 
   const registered = placement.routingTable.partitionsOf(memberId);
 
   return ALL_PARTITIONS.filter((partition) => {
-    // The member's registration may not have reached this node, so its assignment counts as well.
+    // Also count the member's assignment, because its registration may not have reached this node.
     const isReplica =
       registered.has(partition) || placement.preferenceList(partition).includes(memberId);
     return isReplica && !inSyncSets.some((inSync) => inSync.has(partition));

@@ -55,7 +55,10 @@ export class Rebalancer {
   readonly #scheduler: TransferScheduler;
   readonly #copy: BulkCopy;
   readonly #purger: Purger;
-  /** The partitions for which the last cycle has decided `merge-survivors`. */
+  /**
+   * The partitions that had no in-sync replica in the last cycle, and for which this node is to
+   * become the first. The next cycle pulls their entries from all remaining replicas.
+   */
   readonly #partitionsToMerge = new Set<number>();
   /** When each unfinished handoff could first have drained, by partition. */
   readonly #drainableSince = new Map<number, number>();
@@ -182,7 +185,7 @@ export class Rebalancer {
     this.#partitionsToMerge.clear();
 
     for (const attempt of attempts) {
-      // If the partition was reassigned during the cycle, the next cycle starts over.
+      // Skip a partition that was reassigned during the cycle. The next cycle starts over.
       const { partition, assigned, digest } = attempt;
       if (assigned !== placement.preferenceList(partition)) {
         continue;

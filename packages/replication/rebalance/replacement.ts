@@ -28,7 +28,7 @@ import { PartitionSet } from "../placement/partition_set.ts";
 /** How often a blocked replacement is checked again. */
 const RECHECK_INTERVAL_MS = 2_000;
 
-/** Gossip reports a new member within seconds, so one that is unknown this long has departed. */
+/** A registration is orphaned once its member is unknown for this long. Gossip takes seconds. */
 const ORPHANED_AFTER_MS = 60_000;
 
 /** Options of automatic re-replication. */
@@ -115,7 +115,7 @@ export class ReplacementMonitor {
     }
   }
 
-  /** Call this after a pause of this process, during which members may have been up unnoticed. */
+  /** Restarts all timers after a pause of this process, in which members may have been up. */
   restartTimers(): void {
     this.#downSince.clear();
     this.#unknownSince.clear();
@@ -186,7 +186,7 @@ export class ReplacementMonitor {
 
   /** Returns the first overdue member that may be removed, and records why earlier ones may not. */
   #findReplaceable(census: Census): Peer | undefined {
-    // The list is computed again, because a member may have returned during the census.
+    // List the overdue members again, because a member may have returned during the census.
     for (const member of this.#overdueMembers()) {
       const reason = this.#findReasonToKeep(member, census);
       if (reason === undefined) {
@@ -277,7 +277,7 @@ export class ReplacementMonitor {
     return undefined;
   }
 
-  /** As in a quorum, silent replicas count towards the total, and bootstrapping ones do not. */
+  /** Whether the in-sync replicas outnumber the silent ones. Bootstrapping ones do not count. */
   #hasInSyncMajority(partition: number, census: Census, ignoredIds?: Set<string>): boolean {
     const { inSync, silent } = this.#countReplicas(partition, census, ignoredIds);
     return inSync > silent;

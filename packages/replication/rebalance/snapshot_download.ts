@@ -19,14 +19,14 @@ const TARGET_DELAY_MS = 100;
 /** Bounds the memory for a file, which is verified whole. Real store files are far smaller. */
 const MAX_FILE_BYTES = 256 * 1024 * 1024;
 
-/** Longer than usual, because the source sends nothing while it links or verifies files. */
+/** A long RPC timeout, because the source sends nothing while it links or verifies files. */
 const SOURCE_TIMEOUT_MS = 4 * RPC_TIMEOUT_MS;
 
 /** How long a failed read is retried, so that a brief outage does not end a large download. */
 const RETRY_PERIOD_MS = 5_000;
 const RETRY_DELAY_MS = 500;
 
-/** Short, because a shutdown waits for the `CloseSnapshot` call. */
+/** The timeout of `CloseSnapshot`. It is short, because a shutdown waits for that call. */
 const CLOSE_TIMEOUT_MS = 1_000;
 
 /** @param delayMs how much longer than the shortest round trip the last chunk has taken */
@@ -94,7 +94,7 @@ export class SnapshotDownload {
     }
   }
 
-  /** Never rejects, because the source also deletes a snapshot that is no longer being read. */
+  /** Asks the source to delete the snapshot. Ignores failures, as an unread one expires anyway. */
   async close(): Promise<void> {
     await this.#source
       .call("CloseSnapshot", { id: this.#id }, { timeoutMs: CLOSE_TIMEOUT_MS })

@@ -34,7 +34,7 @@ export interface Transfer {
   partners: ReadonlyMap<string, PartnerState>;
   /** Whether discovery is over and every live peer has responded, so no replica is unknown. */
   hasHeardFromAllPeers: boolean;
-  /** A drain is `spoiled` unless the local digest is known not to have changed in the cycle. */
+  /** Whether the partition is draining, and if so, whether its digest is provably unchanged. */
   drain: "none" | "intact" | "spoiled";
 }
 
@@ -51,7 +51,7 @@ export type TransferDecision =
 
 const HANDOFF_STEPS = { none: "drain", intact: "release", spoiled: "start-over" } as const;
 
-/** Longer than another replica takes to collect a batch of handoffs, and to drain it. */
+/** The longest wait for a turn to drain. Another replica collects and drains a batch sooner. */
 export const MAX_DRAIN_DEFERRAL_MS = 15_000;
 
 export function decideTransfer(transfer: Transfer): TransferDecision {

@@ -87,8 +87,8 @@ export class TransferScheduler {
     const rotatingPartnerId = this.#leastRecentPartner(stuck);
 
     for (const forecast of possible) {
-      // A session with a partner that is not in sync only confirms that it does not count towards
-      // the majority. Skip such partners if the transfer can finish without that confirmation.
+      // Skip the partners that are not in sync, if the transfer can finish without them. A session
+      // would only confirm that they do not count towards the majority.
       const skipped = forecast.partnerIds.filter((id) => forecast.partners.get(id) === "merged");
       const partners = new Map(forecast.partners);
       skipped.forEach((id) => partners.set(id, "unknown"));
@@ -144,7 +144,7 @@ export class TransferScheduler {
     return "merged";
   }
 
-  /** Undefined for a peer that is down, has not been heard of, or whose last session has failed. */
+  /** Returns a peer's news, unless it is down or not heard of, or its last session has failed. */
   #knownPartner(id: string): PartnerNews | undefined {
     const partner = this.#partners.get(id);
     const isHeardOf = (partner?.reportedInSync ?? partner?.lastSession) !== undefined;

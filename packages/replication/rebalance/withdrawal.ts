@@ -40,8 +40,8 @@ export async function withdraw(
       const replicaCount = placement.routingTable.replicasOf(partition).length;
       return isNewcomer && replicaCount > placement.preferenceList(partition).length;
     }
-    // A newcomer also drains the partitions that it does not replicate, even empty ones. It could
-    // otherwise accept a write as a fallback, and leave before it has handed that write off.
+    // On a newcomer, also drain the partitions that it does not replicate, even empty ones. It
+    // could otherwise accept a write as a fallback, and leave before it has handed that write off.
     const mayBeFallback = isNewcomer && states.stateOf(partition) === "absent";
     return (
       mayBeFallback || mayHaveData(map, partition) || states.stateOf(partition) === "bootstrapping"

@@ -15,7 +15,7 @@ import { type ReplicaContext, replicaStatus } from "./replica.ts";
 /** The digest of a partition or bucket that has neither entries nor tombstones. */
 export const EMPTY_DIGEST = 0n;
 
-/** How long to wait for a digest rebuild. That of a large store would outlast any RPC timeout. */
+/** How long to wait for a digest rebuild. Waiting for all of a long one would time RPCs out. */
 const REBUILD_WAIT_MS = 1_000;
 
 /** Whether a partition may have entries or tombstones. Without digests, every partition may. */

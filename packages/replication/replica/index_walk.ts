@@ -19,7 +19,7 @@ export const INDEX_ROWS_PER_SLICE = 2_000;
 /** The most rows to plan for one range, because the store reads each row of a long range twice. */
 export const MAX_RANGE_ROWS = 1_000;
 
-/** The first range is small, because many walks end after a few rows. */
+/** The rows to plan for a walk's first range. It is small, because many walks end early. */
 const FIRST_RANGE_ROWS = 150;
 
 /** The sample size that `estimateCount` aims for. */
@@ -76,7 +76,10 @@ export class PrefixSample {
     this.#prefix = prefix;
   }
 
-  /** Adds one match to the sample, or a sample of only tombstones would suggest no keys. */
+  /**
+   * Estimates the local keys with the prefix. It counts one extra match, or a sample of only
+   * tombstones would suggest that there are none.
+   */
   get estimatedKeys(): number {
     return (this.#map.size * (this.#matchCount + 1)) / (this.valueCount + 1);
   }
@@ -85,7 +88,7 @@ export class PrefixSample {
     return (this.estimatedKeys * this.#matchBytes) / Math.max(this.#matchCount, 1);
   }
 
-  /** Returns whether the header is that of a client's value with the prefix. */
+  /** Adds a header to the sample. Returns whether it is a client's value with the prefix. */
   add(header: EntryHeader): boolean {
     this.rowCount++;
     if (!isCounted(header)) {

@@ -1,6 +1,6 @@
-// A promise has its key's value twice, in the entry and in the proposal that has produced it, and a
-// proposer that is a replica usually has that value already. A version identifies its value, so a
-// vote crosses the network without such copies.
+// Removes redundant values from a vote before it is sent, and restores them by their versions. A
+// promise often has its key's value twice, in the entry and in the proposal that has produced it,
+// and a proposer that is a replica usually has that value already.
 import type { Entry, Vote } from "@dnd/protocol";
 
 /** Omits the entry's value if the proposer has it, and the proposal's if it is the same. */

@@ -1,4 +1,4 @@
-// A coordinator uses its own replica as it uses a peer's, only without encoding.
+// This node's replica, with the interface of a peer's, so that a coordinator treats both alike.
 import { batched } from "@dnd/async";
 import {
   type Entry,
@@ -34,7 +34,7 @@ export class LocalReplica {
     this.#context = context;
   }
 
-  /** The local replica is never `slow`: asking a peer would not help a node that is slow itself. */
+  /** `silent` while the disk is stalled. Never `slow`: asking a peer would not help a slow node. */
   get health(): "healthy" | "silent" {
     return this.isResponsive ? "healthy" : "silent";
   }

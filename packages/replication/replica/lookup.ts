@@ -11,7 +11,7 @@ import { type KeyRecord, omitsValue, valueSizeOf } from "./replica.ts";
 /** The limit on the total size of the values in a response, apart from tiny ones. */
 const MAX_INLINE_BYTES = 32 * 1024;
 
-/** Value sizes are unknown before the first read, so it covers only a few keys. */
+/** How many keys the first read covers. It is few, because their values may all be large. */
 const FIRST_CHUNK_KEYS = 4;
 const CHUNK_KEYS = 64;
 
@@ -95,7 +95,8 @@ async function readWhileSmall(
   const records: KeyRecord[] = [];
   const unread: string[] = [];
   for (const key of keys) {
-    // A header can stand in for its entry, but a missing index row does not prove a key absent.
+    // Use a cached entry or header. If the cache only knows that the index row is missing, read the
+    // key anyway, because its value row may still exist.
     const hit = reader.peek(key, "entry");
     const record = (hit ?? reader.peek(key, "header"))?.record;
     if (record !== undefined) {

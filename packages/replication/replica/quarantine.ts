@@ -45,7 +45,7 @@ export const OUTDATED_MESSAGE: string =
   "This node's data is older than the purge horizon, and may include deleted keys. It serves " +
   "again once it has reached a replica of every partition, and has quarantined its old entries";
 
-/** The end of the grace period is reserved for finishing the merge, and for clock skew. */
+/** Shortens the absence that needs no quarantine, to allow for the merge and for clock skew. */
 const MERGE_MARGIN_MS = 3_600_000;
 /** A longer gap between two observations of the peers means that the process was suspended. */
 const MAX_OBSERVATION_GAP_MS = 600_000;
@@ -72,7 +72,7 @@ export class Quarantine {
   readonly #options: QuarantineOptions & WorkContext;
   /** When this process started, by the monotonic clock. */
   readonly #startedAt = performance.now();
-  /** Repair sessions run concurrently, but a directory can be opened only once at a time. */
+  /** Lets one repair session at a time open the quarantine store, which locks its directory. */
   readonly #storeLock = new Semaphore(1);
   #lastInMajorityAt: number | undefined;
   #lastObservedAt: number;
@@ -257,9 +257,9 @@ export class Quarantine {
       return;
     }
 
-    // Entries that were written during the absence are new, and stay. For a node that was down,
-    // those date from after its start. A node that was paused or cut off has kept running, so they
-    // date from after it was last in a majority.
+    // Quarantine only the entries from before the cutoff, so that new writes stay. For a node that
+    // was down, the cutoff is its start. For one that was paused or cut off, and has kept running,
+    // it is when the node was last in a majority.
     const cutoff = Math.max(startedAt, lastInMajorityAt);
     await this.#moveEntriesBefore(cutoff);
     this.#lastInMajorityAt = clock.now();
@@ -321,7 +321,7 @@ export class Quarantine {
         quarantineStore ??= await this.#openStore(cutoff);
         await quarantineStore.merge(batch.value);
       }
-      // `purge` matches versions, so it keeps a key that a client has overwritten since the scan.
+      // Remove only the scanned versions, so that a key overwritten since the scan is kept.
       await this.#map.purge(batch.value);
       movedCount += batch.value.length;
       return true;

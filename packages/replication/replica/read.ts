@@ -25,10 +25,10 @@ import {
 } from "./replica.ts";
 import { trackSuspects } from "./suspect_values.ts";
 
-/** Below the size of the store's pages, so that a `Copy` normally reads only one of them. */
+/** A `Copy` page is full at either size. One page of the store's scan normally suffices. */
 const MIN_COPY_PAGE = { entries: 500, bytes: 256 * 1024 };
 
-/** Value sizes are unknown before the first read, so it covers only a few keys. */
+/** How many keys the first read covers. It is few, because their values may all be large. */
 const INITIAL_CONCURRENCY = 4;
 const MAX_CONCURRENCY = 64;
 

@@ -33,7 +33,7 @@ export async function isObsolete(map: VersionedMap, register: Entry): Promise<bo
   return isCovered(proposed, committed);
 }
 
-/** Keeps anti-entropy from bringing back the registers that this replica has removed. */
+/** Filters out obsolete registers, or anti-entropy would bring back those that were removed. */
 export async function withoutObsoleteRegisters(
   map: VersionedMap,
   entries: readonly Entry[],

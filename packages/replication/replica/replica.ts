@@ -65,9 +65,10 @@ export interface VoteResponse extends ReplicaResponse {
 }
 
 /**
- * Call this before a read or a vote, and the returned function afterwards. A response *covers* only
- * the partitions that were in sync both times: a bootstrap that finishes meanwhile may bring a
- * write that the read missed, and the read may detect corruption.
+ * Finds the partitions that a response *covers*: those in sync both at this call, before a read or
+ * vote, and when the returned function is called afterwards. Both checks are needed: a bootstrap
+ * that finishes meanwhile may bring a write that the read missed, and the read may detect
+ * corruption.
  */
 export function trackCoverage(
   { states }: Placement,
@@ -83,7 +84,7 @@ export function inTurn<T>({ pacer, priority }: ReplicaContext, read: () => Promi
   return priority === "paced" ? pacer.run(read) : read();
 }
 
-/** A draining partition takes no write and no vote, because its handoff could miss them. */
+/** Whether a key takes writes and votes. While its partition drains, a handoff could miss them. */
 export function isWritable({ states }: Placement, key: string): boolean {
   return !states.isAnyDraining || !states.isDraining(partitionOf(key));
 }

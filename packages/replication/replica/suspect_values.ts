@@ -22,8 +22,9 @@ type Context = Pick<ReplicaContext, "map" | "placement">;
 type SuspectTest = (record: Entry | EntryHeader | undefined) => boolean;
 
 /**
- * Call this before a read, and the returned function on each record. The read may itself detect the
- * damage, or may return a value that a bootstrap has quarantined meanwhile.
+ * Returns a test for suspect records. Call this before a read: the test counts damage from before
+ * and after it, because the read may itself detect the damage, or may return a value that a
+ * bootstrap has quarantined meanwhile.
  */
 export function trackSuspects(context: Context): SuspectTest {
   const { placement } = context;
@@ -47,8 +48,8 @@ export function trackSuspects(context: Context): SuspectTest {
 
 /** Whether a record is a value so old that a later tombstone of its key may have been purged. */
 export function mayHaveOutlivedTombstone(context: Context, record: Entry | EntryHeader): boolean {
-  // This node's purge horizon may be stale. While the node was down, its peers may have advanced
-  // the horizon up to an hour before this node's `repairedAt`, so use the later of the two times.
+  // Use the later of the known purge horizon and an hour before this node's `repairedAt`. While
+  // this node was down, its peers may have advanced the horizon that far.
   const { repairedAt, clock } = context.map;
   const horizon = Math.max(
     purgeHorizonOf(context),

@@ -1,7 +1,7 @@
 // The lowest level of the hash tree: the versions in a set of buckets. They are read in pages, so
 // that neither a message nor the memory of a sync grows with the store, or even with one bucket.
 //
-// The index row of a tombstone is all there is of it, so a page carries its tombstones whole.
+// A page carries its tombstones whole, because a tombstone consists only of its index row.
 import {
   BUCKET_COUNT,
   bucketOf,
@@ -74,7 +74,7 @@ export async function* scanBuckets(
   }
 }
 
-/** Advances a scan by about a page of versions. Only the last one is below the minimum. */
+/** Returns at least `MIN_VERSIONS_PER_PAGE` headers of a scan, or fewer if the scan has ended. */
 export async function takePage(scan: AsyncIterator<EntryHeader[]>): Promise<EntryHeader[]> {
   const headers: EntryHeader[] = [];
   while (headers.length < MIN_VERSIONS_PER_PAGE) {

@@ -116,8 +116,8 @@ export async function handleReplicate(
     }
   }
 
-  // The response must list the partitions whose entries were dropped, even if they have stopped
-  // draining by now, or the coordinator would count an acknowledgement.
+  // List the partitions whose entries were dropped, even if they have stopped draining by now, or
+  // the coordinator would count an acknowledgement.
   const draining = entries.filter(({ key }) => !isWritable(placement, key));
   const unacknowledged = [...dropped, ...draining].map(({ key }) => partitionOf(key));
   const drainingPartitions = [...new Set(unacknowledged)];

@@ -37,7 +37,7 @@ export const DEFAULT_LIMITS: ConnectionLimits = {
   maxBytes: 128 * 1024 * 1024,
 };
 
-/** Pipelining is forbidden, but a request can arrive before Node.js reports the last reply sent. */
+/** More exchanges count as pipelining. A second can begin before Node.js reports a reply sent. */
 const MAX_EXCHANGES_PER_CONNECTION = 2;
 
 /** Charged for each request, so that the budget also bounds the number of small ones. */
@@ -183,8 +183,8 @@ export class ConnectionTable {
   }
 
   /**
-   * Call this before the handler of a complete and valid request, which ends the probation of its
-   * connection. Call {@linkcode endHandler} afterwards.
+   * Marks an exchange as executing, and ends the probation of its connection. Call this before the
+   * handler of a complete and valid request, and {@linkcode endHandler} afterwards.
    *
    * @throws {DndError} `overloaded` if the budget is exhausted
    */

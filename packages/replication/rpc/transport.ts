@@ -36,7 +36,10 @@ export interface TransportRequest {
    * peer, or a part of the response has arrived, but not for a message that arrives in one piece.
    */
   onProgress?: () => void;
-  /** Whether the peer may delay the request for its pacer. It must not hold up other requests. */
+  /**
+   * Marks background work, which the peer may delay. It uses separate connections, so that client
+   * requests do not wait behind it.
+   */
   isPaced?: boolean;
 }
 

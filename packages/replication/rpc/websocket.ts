@@ -12,7 +12,7 @@ import process from "node:process";
 import { DndError } from "@dnd/api";
 import { RPCS } from "./catalog.ts";
 
-/** False on Bun, whose replacement for `ws` hides the bytes that `ConnectionTable` counts. */
+/** Whether this runtime can carry RPCs. Bun's `ws` hides the bytes from `ConnectionTable`. */
 export function supportsWebSockets(): boolean {
   return !("bun" in process.versions);
 }

@@ -20,7 +20,7 @@ import {
 
 const MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
 const MAX_REFUSAL_BYTES = 64 * 1024;
-/** Detects idle connections to a vanished host. A shorter delay would load slow links. */
+/** The idle time before TCP probes for a vanished host. A shorter one would load slow links. */
 const TCP_KEEP_ALIVE_MS = 10_000;
 /** A handshake slower than this restarts the RPC's timeout, which it could otherwise use up. */
 const SLOW_HANDSHAKE_MS = 1_000;

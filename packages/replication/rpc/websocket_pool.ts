@@ -3,11 +3,11 @@
 // A connection carries one call at a time, so RPCs that wait or take long have *lanes* of their
 // own. A vote then neither queues behind them, nor finds that they have taken its open connection.
 //
-// A restarted firewall drops all open connections without a word, and finding them one by one would
-// take a timeout each. The peer reports on every slow call, so silence means that either the
-// connection is dead, or the peer or the link is stalled. One new connection tells which: if that
-// works and the old one stays silent, the pool is replaced and its calls are repeated. Repeating
-// them without this check would double the load of a peer that is already overloaded.
+// A restarted firewall silently drops all open connections, and finding them one by one would take
+// a timeout each. The peer reports on every slow call, so silence means that either the connection
+// is dead, or the peer or the link is stalled. One new connection tells which: if that works and
+// the old one stays silent, the pool is replaced and its calls are repeated. Repeating them without
+// this check would double the load of a peer that is already overloaded.
 import { clearInterval, performance, Semaphore, setInterval, withTimeout } from "@dnd/async";
 import { RPCS } from "./catalog.ts";
 import { notDeliveredError, type TransportRequest } from "./transport.ts";

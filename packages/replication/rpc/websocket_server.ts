@@ -20,7 +20,7 @@ import {
   WEBSOCKET_OPTIONS,
 } from "./websocket.ts";
 
-/** RFC 6455, section 5.2. */
+/** The sizes of the largest frame header, and of an empty masked frame (RFC 6455, section 5.2). */
 const MAX_FRAME_HEADER_BYTES = 14;
 const EMPTY_FRAME_BYTES = 6;
 
