@@ -9,7 +9,7 @@ export class BufferRing {
     this.#buffers = Array.from({ length: count }, () => Buffer.alloc(0));
   }
 
-  /** Returns uninitialized memory, which is handed out again after `count` further calls. */
+  /** Returns an uninitialized buffer. The ring reuses its memory after `count` further calls. */
   next(bytes: number): Buffer {
     const oldest = this.#buffers.shift();
     const buffer =

@@ -22,7 +22,7 @@ export function prependChecksum(payload: Uint8Array): Buffer {
 /** Returns the payload that follows the checksum, or undefined if the checksum does not match. */
 export function verifyChecksum(content: Buffer): Buffer | undefined {
   const payload = content.subarray(CHECKSUM_BYTES);
-  // The CRC-32 of nothing is 0, so four zero bytes would otherwise be valid.
+  // Reject an empty payload. Its CRC-32 is 0, so four zero bytes would otherwise be valid.
   const isIntact = payload.length > 0 && crc32(payload) === content.readUInt32LE();
   return isIntact ? payload : undefined;
 }

@@ -1,5 +1,5 @@
-// What the store needs from a storage engine: sorted rows, atomic writes, and an honest account of
-// what it has lost. `leveldb/` implements it, and nothing else knows of files, logs or compaction.
+// The interface to the storage engine: sorted rows, atomic writes, and reports of lost data.
+// `leveldb/` implements it, so that the code in `storage/` does not depend on LevelDB's files.
 import type { DndError } from "@dnd/api";
 import type { Pacer, TaskList, WorkContext } from "@dnd/async";
 import { prependChecksum, verifyChecksum } from "./checksum.ts";
@@ -44,11 +44,11 @@ export interface SnapshotScanOptions {
 
 export interface Database {
   readonly recovery: Recovery;
-  /** Absent if the caller has supplied the database, but no way to copy it. */
+  /** Copies and replaces the files. Undefined if the caller supplied a database without this. */
   readonly snapshots: DatabaseSnapshots | undefined;
-  /** Whether the open ran out of time, and has left some files to `verifyFiles`. */
+  /** Whether the check at open ran out of time, and left some files for `verifyFiles` to check. */
   readonly hasUncheckedFiles: boolean;
-  /** Where the caller may keep small files of its own. Only a persistent store has one. */
+  /** The directory, where the caller may keep small files. Only a persistent store has one. */
   readonly path: string | undefined;
   readonly witness: {
     /**
@@ -81,8 +81,8 @@ export interface Database {
   /** Writes an atomic batch. After a failure, `recoverIfNeeded()` must precede the next write. */
   write(rowWrites: RowWrite[], sizes: WriteSizes): Promise<void>;
   /**
-   * Looks for damage that a write has no time to look for. If the result is false, the next
-   * `recoverIfNeeded()` stores the affected writes again. Never rejects.
+   * Checks that no other program has deleted or truncated the write-ahead log. If the result is
+   * false, the next `recoverIfNeeded()` stores the affected writes again. Never rejects.
    */
   areRecentWritesIntact(): Promise<boolean>;
   /**
@@ -112,8 +112,8 @@ export interface Database {
   /** Frees the space of obsolete rows, if that is worthwhile now. It may take minutes. */
   reclaimSpace(context: WorkContext): Promise<void>;
   /**
-   * Reopens the database if the engine's own bookkeeping has grown large. No row changes, and no
-   * read fails. It must not overlap `reclaimSpace`.
+   * Reopens the database if its manifest or its diagnostic file has grown large, which replaces
+   * both. No row changes, and no read fails. It must not overlap `reclaimSpace`.
    */
   rotateManifestIfDue(whilePaused: WhilePaused): Promise<void>;
   /** Verifies the checksums of the files in short steps, and records any corruption. */
@@ -123,9 +123,9 @@ export interface Database {
   /** Takes the id of the database that this one will replace, and its next commit number. */
   adoptIdentity(position: StorePosition): Promise<void>;
   /**
-   * Continues on the files of a closed database that has called `adoptIdentity`. Asynchronous reads
-   * wait for that, and no write may be in flight. After a failure, `recoverIfNeeded()` opens either
-   * the old files or the new ones.
+   * Replaces the files with those of a closed database that has called `adoptIdentity`, and
+   * reopens. Asynchronous reads wait for that, and no write may be in flight. After a failure,
+   * `recoverIfNeeded()` opens either the old files or the new ones.
    */
   swap(files: StagedFiles): Promise<void>;
   /** Closes the database and releases its directory. Saves `digestCache` only if it is healthy. */
@@ -151,11 +151,11 @@ export interface DatabaseSnapshots {
     pause: CommitPause,
     options: { pacer: Pacer; verifyRows: () => Promise<void> },
   ): Promise<void>;
-  /** Like `write`, in a place of the engine's own that the next open clears. `take` verifies. */
+  /** Takes a snapshot in a directory that the next open deletes. `take` verifies each file. */
   writeTemporary(pause: CommitPause): Promise<SnapshotFiles>;
   /** Whether the disk can afford to keep the files of a snapshot for a while longer. */
   hasRoom(): Promise<boolean>;
-  /** Makes a place for the snapshot of another database, which the next open clears. */
+  /** Creates a directory to receive another database's snapshot. The next open deletes it. */
   stage(): Promise<StagedFiles>;
 }
 
@@ -174,14 +174,14 @@ export interface StagedFiles {
 export interface SnapshotFiles {
   readonly names: readonly string[];
   readonly bytes: number;
-  /** Reads and verifies a file, and frees its space. The call after next reuses the buffer. */
+  /** Reads, verifies and deletes a file. The call after next reuses the returned buffer. */
   take(name: string, pacer: Pacer): Promise<Buffer>;
   remove(): Promise<void>;
 }
 
 /** The health of a database. */
 export interface Recovery {
-  /** Called when a reopened database has lost data, in the tick in which it takes its new id. */
+  /** Called when a reopen has found corruption, in the same tick as the database's id changes. */
   onCorruption: () => void;
   readonly health: Health;
   /** The latest loss that an open has detected. It stays after the database has recovered. */

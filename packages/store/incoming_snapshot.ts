@@ -17,7 +17,7 @@ import { StagedStore } from "./staged_store.ts";
 import { decodeRows, indexRow, type KeyChange, valueRow } from "./storage/row_layout.ts";
 import type { StorageEngine } from "./storage/storage_engine.ts";
 
-/** Beyond either limit, the store changes faster than it can be copied. */
+/** The installation fails beyond either limit, as the store changes faster than it is copied. */
 const MAX_CHANGED_KEYS = 200_000;
 const MAX_ROUNDS = 20;
 
@@ -162,7 +162,7 @@ export class IncomingSnapshot {
     throw tooBusyError();
   }
 
-  /** A round is not paced, because it has to outrun the writes. */
+  /** Copies the keys that changed since the last round. It is unpaced, so as to outrun writes. */
   async #copyChanges(staged: StagedStore): Promise<void> {
     this.#checkLiveStore();
     const slices = toSlices(this.#changed);
@@ -172,7 +172,7 @@ export class IncomingSnapshot {
     }
   }
 
-  /** Bypasses the reader, whose repair of a damaged key would wait for the paused commits. */
+  /** Copies live records. It bypasses the reader, whose repairs would hang while commits pause. */
   async #copyRecords(staged: StagedStore, keys: string[]): Promise<void> {
     const names = keys.flatMap((key) => [valueRow(key), indexRow(key)]);
     const rows = await this.#live.database.getTogether(names);

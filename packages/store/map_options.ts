@@ -25,7 +25,7 @@ export interface MapOptions extends Partial<WorkContext> {
    * notices if the database loses recent writes. A map in a directory uses a file. Default: none.
    */
   witness?: WitnessStorage;
-  /** For a database that the caller supplies: how to copy and replace it. Default: it is not. */
+  /** For a database that the caller supplies: how to copy and replace it. Default: no snapshots. */
   snapshots?: DatabaseSnapshots | undefined;
   /**
    * The clock of a replica, which is compared with those of its peers. By default, the map trusts
@@ -97,7 +97,7 @@ export const MAP_OPTION_TYPES: OptionTypes<MapOptions> = {
 
 export const DELETE_OPTION_TYPES: OptionTypes<ConditionOptions> = { if: "a function" };
 
-/** A TTL and a media type are checked with the value, and get its error code. */
+/** Accepts any TTL and media type. They are checked with the value, and get its error code. */
 export const SET_OPTION_TYPES: OptionTypes<SetOptions> = {
   ttlMs: "anything",
   contentType: "anything",

@@ -2,8 +2,8 @@
  * Helpers for building a replication layer on top of `VersionedMap`.
  *
  * To find where two replicas differ, compare their `digests.partitions`, then `digests.bucketsOf`
- * the partitions that differ, then `reader.scanHeaderPages` of the buckets that differ. Send newer
- * side's entry to the other side's `merge`.
+ * the partitions that differ, then `reader.scanHeaderPages` of the buckets that differ. Send the
+ * newer side's entry to the other side's `merge`.
  *
  * @example
  * ```ts

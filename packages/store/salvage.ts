@@ -1,9 +1,9 @@
 // Reads what is left of a damaged snapshot.
 //
-// Its files are first made readable at any price, which can uncover overwritten and deleted values.
-// The digests that came with the snapshot then tell those from the current ones. In a bucket whose
-// values do not add up to its digest, a value counts only if the index confirms its version, and
-// the digests confirm the index.
+// Damaged blocks are first dropped, so that LevelDB can open the files. That can uncover
+// overwritten and deleted values, which the snapshot's digests then tell from current ones. In a
+// bucket whose values do not add up to its digest, a value counts only if the index confirms its
+// version, and the digests confirm the index.
 import { Pacer } from "@dnd/async";
 import { BUCKET_COUNT, bucketOf, BUCKETS_PER_PARTITION, type Entry } from "@dnd/protocol";
 import { openDamagedSnapshot } from "./leveldb/open_database.ts";

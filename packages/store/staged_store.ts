@@ -105,9 +105,9 @@ export class StagedStore {
   }
 
   /**
-   * Removes all other partitions, and what held only in the source's cluster: the time of its last
-   * repair pass, and its internal keys. A stale Paxos proposal could otherwise be committed after
-   * the tombstone of its key has gone.
+   * Removes the keys outside `partitions`, and the state that is valid only in the source's
+   * cluster: the time of its last repair pass, and its internal keys. A stale Paxos proposal could
+   * otherwise be committed after the tombstone of its key has gone.
    *
    * @param partitions those to keep
    * @param remove removes a page of keys, for a caller that paces this work
@@ -135,8 +135,8 @@ export class StagedStore {
   }
 
   /**
-   * Copies the values of some partitions, of which this store must have no record. Their tombstones
-   * would have nothing to overrule here.
+   * Copies the values of some partitions, of which this store must have no record. It skips
+   * tombstones, because this store has no older value for them to suppress.
    */
   async copyFrom(
     source: StagedStore,
@@ -162,7 +162,7 @@ export class StagedStore {
     return this.#engine.writer.applyAllOrThrow(mutations);
   }
 
-  /** Shortens the next open, which would otherwise replay all changes. */
+  /** Moves the write-ahead log to a table, so that the next open need not replay all changes. */
   flushLog(): Promise<void> {
     return this.#engine.database.flushLog();
   }
@@ -195,7 +195,7 @@ export class StagedStore {
     return this.#engine.close();
   }
 
-  /** Returns the digests that the snapshot came with, or else those of its index. */
+  /** Loads the engine, and returns the snapshot's digests, or else those rebuilt from its index. */
   async #load(): Promise<Digests> {
     const { writer, digestTracker } = this.#engine;
     this.verify();

@@ -9,7 +9,7 @@ import { readIfExists } from "./durable_files.ts";
 
 export const DIGEST_CACHE_FILE = "checkpoint";
 
-/** A digest cache with another layout is ignored, which only costs a scan. */
+/** The version of the file's layout. A file of another version is ignored, which costs a scan. */
 const LAYOUT_VERSION = 3;
 
 /** Saves a digest cache beside a closed database. Never rejects. */
@@ -22,7 +22,7 @@ export async function saveDigestCache(
     const payload = Buffer.concat([headerOf(position), content]);
     await writeFile(join(directory, DIGEST_CACHE_FILE), prependChecksum(payload));
   } catch {
-    // The disk may be full. A missing or torn digest cache only costs a scan.
+    // Ignore a failed write, as on a full disk. A missing or torn digest cache only costs a scan.
   }
 }
 
@@ -46,7 +46,7 @@ export async function consumeDigestCache(
   }
 }
 
-/** Returns an intact digest cache of any position, for a snapshot that has lost its own. */
+/** Reads a digest cache without checking its position, which a damaged snapshot may have lost. */
 export async function readDigestCache(directory: string): Promise<Uint8Array | undefined> {
   const content = await readIfExists(join(directory, DIGEST_CACHE_FILE));
   const payload = content && verifyChecksum(content);

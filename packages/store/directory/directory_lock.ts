@@ -74,7 +74,7 @@ export function lockScope(): string {
  * version is pinned, because loading 1.6.0 crashes Node.js 20.
  */
 function loadFileLocks(): FileLocks | undefined {
-  // The addon calls a libuv function that Deno lacks, which would abort the process.
+  // Do not load the addon in Deno. It calls a libuv function that Deno lacks, and would abort.
   if (process.versions["deno"] !== undefined) {
     if (process.platform === "linux") {
       return undefined;
@@ -85,7 +85,7 @@ function loadFileLocks(): FileLocks | undefined {
   try {
     return createRequire(import.meta.url)("fs-native-extensions") as FileLocks;
   } catch (error) {
-    // The addon has no build for musl (Alpine) or 32-bit ARM, where the socket lock takes over.
+    // On Linux, fall back to the socket lock. The addon has no build for musl or 32-bit ARM.
     if (process.platform === "linux") {
       return undefined;
     }
@@ -95,13 +95,13 @@ function loadFileLocks(): FileLocks | undefined {
 
 function tryFileLock(directory: string, fileLocks: FileLocks): DirectoryLock | undefined {
   const file = join(directory, LOCK_FILE);
-  // Unlike a FileHandle, a plain descriptor is never closed by the garbage collector.
+  // Use a plain descriptor. The garbage collector could close a FileHandle, and so drop the lock.
   const descriptor = openSync(file, "a", PRIVATE_FILE_MODE);
 
   let isHeld = false;
   try {
-    // The previous owner may have removed the directory, and a lock on an unlinked file does not
-    // exclude other processes.
+    // Check that the path still names the locked file. The previous owner may have removed the
+    // directory, and a lock on an unlinked file does not exclude other processes.
     isHeld = fileLocks.tryLock(descriptor) && fstatSync(descriptor).ino === statSync(file).ino;
   } finally {
     if (!isHeld) {

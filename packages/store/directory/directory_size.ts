@@ -5,12 +5,12 @@ import { join } from "node:path";
 export async function directorySize(directory: string): Promise<number> {
   let bytes = 0;
 
-  // One file at a time, so that thousands of tables do not queue up ahead of reads and writes.
+  // Measure one file at a time, or thousands of calls would queue up ahead of reads and writes.
   for (const name of await readdir(directory)) {
     try {
       bytes += (await stat(join(directory, name))).size;
     } catch (error) {
-      // A compaction may have deleted the file since it was listed.
+      // Skip a file that a compaction has deleted since it was listed.
       if ((error as NodeJS.ErrnoException).code !== "ENOENT") {
         throw error;
       }

@@ -32,7 +32,7 @@ export async function syncDirectory(directory: string | FileHandle): Promise<voi
   }
 
   await directory.sync().catch((error: NodeJS.ErrnoException) => {
-    // Some network file systems cannot flush a directory, and offer no alternative.
+    // Ignore EINVAL: some network file systems cannot flush a directory, and have no alternative.
     if (error.code !== "EINVAL") {
       throw error;
     }
@@ -44,7 +44,7 @@ export async function syncFile(file: string): Promise<void> {
   await handle.datasync().finally(() => handle.close());
 }
 
-/** Gives a file a second name and flushes it. With hard links, that takes no space. */
+/** Hard-links a file to `target`, or copies it if that fails, and flushes the result. */
 export async function linkOrCopy(file: string, target: string): Promise<void> {
   await link(file, target).catch(() => copyFile(file, target));
   await syncFile(target);

@@ -23,10 +23,10 @@ const TEMPORARY_FORMAT_FILE = "FORMAT.tmp";
 const FORMAT_PATTERN = /^dnd-store (\d+)(?: swapping)?\n$/;
 const FORMAT_LINE = `dnd-store ${FORMAT_VERSION}\n`;
 
-/** Replaces that line while the files are being swapped. See `leveldb/staged_files.ts`. */
+/** The content of FORMAT while the files are being swapped. See `leveldb/staged_files.ts`. */
 const SWAP_MARKER = `dnd-store ${FORMAT_VERSION} swapping\n`;
 
-/** Left by an interrupted creation, or put into an empty directory by Git or by the system. */
+/** A directory with only these files is new. Git, the system or an interrupted open left them. */
 const FILES_OF_NEW_DIRECTORY = [
   LOCK_FILE,
   TEMPORARY_FORMAT_FILE,

@@ -54,11 +54,11 @@ export class StoreDirectory {
     const lock = await lockDirectory(path);
     let handle: FileHandle | undefined;
     try {
-      // Another process may have initialized the directory before the lock was acquired.
+      // Check again: another process may have initialized the directory before it was locked.
       const { isNew } = await checkFormat(lock.directory);
       if (isNew) {
-        // A directory that the caller has created may be readable by other users. If another user
-        // owns it, as with the root of a volume, `chmod` fails, and the mode is left to that user.
+        // Make the directory private, because the caller may have created it readable by others.
+        // Ignore a failure: another user owns it, as with the root of a volume, and sets its mode.
         await chmod(lock.directory, PRIVATE_DIRECTORY_MODE).catch(() => undefined);
         await writeFormatFile(lock.directory);
       }

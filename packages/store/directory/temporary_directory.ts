@@ -11,7 +11,7 @@ import { openFailedError } from "../store_error.ts";
 import { type DirectoryLock, LOCK_FILE, lockDirectory, lockScope } from "./directory_lock.ts";
 
 const NAME_PREFIX = "dnd-ephemeral-";
-/** `mkdtemp` appends six characters. A copy under another name does not match, and is kept. */
+/** Matches only the names that `mkdtemp` creates, so that a renamed copy is never removed. */
 const NAME_PATTERN = new RegExp(`^${NAME_PREFIX}[A-Za-z0-9]{6}$`);
 
 /** Contains the owner's `lockScope()`. Outside that scope, the directory always looks unlocked. */
@@ -40,8 +40,8 @@ export async function createTemporaryDirectory(parent: string): Promise<Temporar
 
 /** Removes this user's temporary directories that no longer have an owner. Never rejects. */
 export async function removeAbandonedDirectories(parent: string): Promise<void> {
-  // The parent may be writable but not readable, which must not prevent a temporary map. If it is
-  // not writable either, `createTemporaryDirectory` reports that.
+  // Skip the cleanup if the parent is unreadable, because it may still be writable. If it is not,
+  // `createTemporaryDirectory` reports that.
   const names = await readdir(parent).catch(() => []);
 
   for (const name of names.filter((name) => NAME_PATTERN.test(name))) {
@@ -51,8 +51,8 @@ export async function removeAbandonedDirectories(parent: string): Promise<void> 
         await removeLocked(await lockDirectory(path));
       }
     } catch {
-      // The directory is in use, has no marker, or is being removed by another process. After any
-      // other error, the next temporary map tries again.
+      // Skip a directory that is in use, has no marker, or is being removed by another process.
+      // After any other error, the next temporary map tries again.
     }
   }
 }
@@ -67,8 +67,8 @@ async function isOurs(path: string): Promise<boolean> {
 }
 
 async function removeLocked(lock: DirectoryLock): Promise<void> {
-  // Another process that has seen the marker may recreate the lock file to test it. The retries
-  // cover the ENOTEMPTY that this causes.
+  // Retry after ENOTEMPTY. Another process that has seen the marker may recreate the lock file, in
+  // order to test the lock.
   const remove = (path: string) => rm(path, { recursive: true, force: true, maxRetries: 5 });
 
   try {

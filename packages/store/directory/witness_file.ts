@@ -6,7 +6,7 @@ import { readIfExists } from "./durable_files.ts";
 
 export const WITNESS_FILE = "witness";
 
-/** The witness lags behind the commits by about this long after a power failure. */
+/** The delay from an unsynced write to its flush. A power failure can lose the records in it. */
 const FLUSH_DELAY_MS = 1_000;
 
 /** Stores the record of the witness. Overwriting it in place works on a full disk. */
@@ -33,7 +33,7 @@ export class WitnessFile implements WitnessStorage {
   async write(record: Uint8Array, { sync }: { sync: boolean }): Promise<void> {
     await this.#handle.write(record, 0, record.length, 0);
     if (sync) {
-      // A damaged file may be longer than the record, and extra bytes would fail the checksum.
+      // Truncate the file, which damage may have made longer. Extra bytes would fail the checksum.
       await this.#handle.truncate(record.length);
       await this.#handle.datasync();
     } else {

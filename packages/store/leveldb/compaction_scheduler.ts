@@ -22,7 +22,7 @@ const DEBT_ROW = "c/debt";
 const THRESHOLD = { bytes: 4 * 1024 * 1024, fractionOfFiles: 0.25 };
 const FULL_DISK_THRESHOLD = { bytes: 0, fractionOfFiles: 0.1 };
 
-/** A failure makes the database reopen and rebuild its digests, so it must not repeat quickly. */
+/** The wait after a failed compaction. Each failure costs a reopen and a rebuild of the digests. */
 const PAUSE_AFTER_FAILURE_MS = 10_000;
 
 interface CompactableDatabase extends Pick<Database, "getEach" | "recovery" | "isFull"> {
@@ -33,7 +33,7 @@ interface CompactableDatabase extends Pick<Database, "getEach" | "recovery" | "i
 /** Tracks the debt of a database, and compacts the database when that is worthwhile. */
 export class CompactionScheduler {
   readonly #database: CompactableDatabase;
-  /** An overestimate, because LevelDB's compression is ignored. */
+  /** The debt in uncompressed bytes, which overestimates the space that it takes on disk. */
   #debtBytes = 0;
   #savedDebtBytes = 0;
   /** Whether garbage may have been added since the last compaction began. */
@@ -61,7 +61,7 @@ export class CompactionScheduler {
     this.#savedDebtBytes = this.#debtBytes;
   }
 
-  /** Counts a write. Returns the rows that save the debt, which must be part of its batch. */
+  /** Updates the debt for a write. Returns the rows that save it, which must be in that batch. */
   recordWrite({ addedBytes, obsoleteBytes }: WriteSizes): RowWrite[] {
     this.#debtBytes = Math.max(0, this.#debtBytes + obsoleteBytes - addedBytes);
     this.#hasNewGarbage ||= obsoleteBytes > 0;

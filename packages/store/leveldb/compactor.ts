@@ -10,20 +10,20 @@ import { AFTER_ALL_ROWS, BEFORE_ALL_ROWS } from "./level.ts";
 import type { Sizes } from "./sizes.ts";
 
 /**
- * On a full disk, compacting one chunk must fit into the space that the reserve file frees. A chunk
- * is only a part of that size, because LevelDB may also rewrite tables that overlap it.
+ * The size of a chunk on a full disk, where its compaction must fit into the space that the reserve
+ * file frees. It leaves a margin, because LevelDB may also rewrite overlapping tables.
  */
 const MIN_TABLES_PER_CHUNK = 4;
 
 /**
- * A chunk also rewrites the write buffer, and whatever overlaps it on each level. Under load that
- * is many times the smallest chunk, so a chunk is larger if it takes only a part of the free space.
- * It must still end within seconds, because a shutdown waits for it.
+ * The size of a chunk if the free space allows it. Large chunks are more efficient, because each
+ * also rewrites the write buffer and the overlapping tables. A shutdown waits for the running
+ * chunk, however, so it must end within seconds.
  */
 const MAX_TABLES_PER_CHUNK = 16;
 const MAX_PART_OF_FREE_SPACE = 0.1;
 
-/** Under load, minutes pass between two chunks. */
+/** The period over which the task's rate is measured. Under load, chunks are minutes apart. */
 const RATE_WINDOW_MS = 10 * 60_000;
 
 /** A line of the `leveldb.sstables` property: ` 17:2048['first' @ 5 : 1 .. 'last' @ 9 : 1]`. */
@@ -72,7 +72,7 @@ interface Chunk {
 export async function compact(level: ClassicLevel, options: CompactionOptions): Promise<boolean> {
   const { rewriteAll, tasks, pauseAfter, mayContinue, waitForOpenScans } = options;
 
-  // An open scan keeps the replaced tables on disk, so compacting now would only take more space.
+  // Wait for open scans. They keep the replaced tables on disk, so no space would be freed.
   await waitForOpenScans();
   if (!(await mayContinue())) {
     return false;
@@ -100,8 +100,8 @@ export async function compact(level: ClassicLevel, options: CompactionOptions): 
     task.end();
   }
 
-  // A scan that began during the compaction keeps the replaced tables on disk, and LevelDB does not
-  // delete them when the scan ends. One more flush makes it do so.
+  // Wait for the scans that began during the compaction, and flush once more. They kept the
+  // replaced tables on disk, and LevelDB deletes those only with its next flush or compaction.
   await waitForOpenScans();
   if (await mayContinue()) {
     await flushWriteBuffer(level);
@@ -116,8 +116,8 @@ export async function flushWriteBuffer(level: ClassicLevel): Promise<void> {
 }
 
 /**
- * `compactRange` does not report that it ran out of space, but LevelDB then rejects writes and
- * leaves partial files behind. A write that changes nothing reveals the failure.
+ * Throws if a compaction has failed. `compactRange` does not report that it ran out of space, but
+ * LevelDB then rejects writes, so this attempts a write that changes nothing.
  */
 export function assertWritable(level: ClassicLevel): Promise<void> {
   return level.del(BEFORE_ALL_ROWS);
@@ -142,7 +142,7 @@ function listTables(level: ClassicLevel): Table[] {
   return tables.sort((a, b) => Buffer.compare(a.firstName, b.firstName));
 }
 
-/** LevelDB's escaping is ambiguous, but a misread name only moves the boundary of a chunk. */
+/** Decodes a row name in the list of tables. An ambiguous one only moves a chunk's boundary. */
 function unescapeName(escaped: string): Buffer {
   const toCharacter = (_: string, hex: string) => String.fromCharCode(parseInt(hex, 16));
   return Buffer.from(escaped.replace(/\\x([0-9a-f]{2})/g, toCharacter), "latin1");

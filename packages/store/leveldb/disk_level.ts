@@ -7,10 +7,10 @@ import { ClassicLevel } from "classic-level";
 
 type Resource = Parameters<ClassicLevel["attachResource"]>[0];
 
-/** A `ClassicLevel` whose closed resources die young. It still closes the open ones with itself. */
+/** A `ClassicLevel` that tracks its open resources itself, so closed ones are freed promptly. */
 export class DiskLevel extends ClassicLevel {
   readonly #open = new InFlightMap<Resource, undefined>();
-  /** Stands for all of them in the set. */
+  /** The only entry in abstract-level's set. Closing it closes every open resource. */
   readonly #group: Resource = {
     close: () => this.#closeAll(),
     [Symbol.asyncDispose]: () => this.#closeAll(),
@@ -18,7 +18,7 @@ export class DiskLevel extends ClassicLevel {
 
   override attachResource(resource: Resource): void {
     this.#open.set(resource, undefined);
-    // Closing the database detaches the group, and the database may have been reopened since.
+    // Attach the group every time. Closing the database detaches it, and a reopen may follow.
     super.attachResource(this.#group);
   }
 

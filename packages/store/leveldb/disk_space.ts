@@ -24,7 +24,7 @@ const RESERVE_FILE = "reserve";
 export const MIN_RESERVE_BYTES: number = 16 * MIB;
 const RESERVE_STEP_BYTES = 4 * MIB;
 
-/** Even with an empty log, an open writes a manifest, and deletes should fit afterwards. */
+/** The least free space that an open needs: enough for a new manifest, and for some deletes. */
 const MIN_OPEN_BYTES = 4 * MIB;
 
 /**
@@ -78,7 +78,7 @@ export class DiskSpace {
     this.#estimatedDataBytes += bytes;
   }
 
-  /** Compactions make the size go up and down, so the reserve shrinks only with an empty log. */
+  /** Corrects the estimated size. Only an empty log shrinks the reserve, as sizes fluctuate. */
   recordTableSize(bytes: number, { isLogEmpty }: { isLogEmpty: boolean }): void {
     const maxBytes = bytes + (isLogEmpty ? 0 : this.#sizes.writeBufferBytes);
     this.#estimatedDataBytes = Math.min(Math.max(this.#estimatedDataBytes, bytes), maxBytes);
@@ -150,16 +150,16 @@ export class DiskSpace {
   }
 
   /**
-   * Changes run one at a time, because a file's name disappears before its space is free. A commit
-   * that raced with a compaction would find no file, measure too early, and report a full disk.
+   * Resizes the reserve file, after any earlier resize has ended. A file's name disappears before
+   * its space is free, so a concurrent commit could measure too early and report a full disk.
    */
   #resizeReserve(bytes: number): Promise<void> {
     const resize = async () => {
       try {
         await resizeFile(this.#reserveFile, bytes);
       } catch (error) {
-        // A reserve that cannot grow, for lack of space or file descriptors, must not fail the
-        // commit that measured the disk. The next measurement tries again.
+        // Throw only if the reserve cannot be deleted. A failure to grow it, for lack of space or
+        // descriptors, must not fail the commit that measured. The next measurement tries again.
         if (bytes === 0) {
           throw error;
         }
@@ -179,7 +179,7 @@ export class DiskSpace {
     return freeBytes + reclaimableBytes > neededBytes;
   }
 
-  /** A small disk gets a smaller reserve and less headroom, so that it can still store values. */
+  /** Returns the free space, and the sizes of reserve and headroom, which a small disk lowers. */
   async #statFileSystem() {
     const { bavail, blocks, bsize } = await statfs(this.#directory);
     const volumeBytes = blocks * bsize;
@@ -203,7 +203,7 @@ async function resizeFile(file: string, bytes: number): Promise<void> {
   } else if (bytes < currentBytes) {
     await truncate(file, bytes);
   } else {
-    // The content is random, because some file systems allocate no space for zeros.
+    // Append random bytes, because some file systems allocate no space for zeros.
     await writeFile(file, randomChunks(bytes - currentBytes), { flag: "a" });
   }
 }
@@ -213,8 +213,8 @@ async function listUnusedTables(directory: string): Promise<string[]> {
   const manifest = await readManifest(directory);
   const names = new Set(await readdir(directory));
 
-  // A manifest that has lost edits lists no log, or a file that no longer exists. The tables that
-  // it omits may then have the only copy of some rows, and a repair needs them.
+  // Return nothing if the manifest lists no log, or a missing file. It has then lost edits, and the
+  // tables that it omits may have the only copy of some rows, which a repair needs.
   if (manifest?.log === undefined) {
     return [];
   }
@@ -227,7 +227,7 @@ async function listUnusedTables(directory: string): Promise<string[]> {
   return unused.map((name) => join(directory, name));
 }
 
-/** Generating the whole reserve at once would block the event loop. */
+/** Yields random bytes 1 MiB at a time. The whole reserve at once would block the event loop. */
 function* randomChunks(bytes: number): Generator<Buffer> {
   for (let offset = 0; offset < bytes; offset += MIB) {
     yield randomBytes(Math.min(MIB, bytes - offset));

@@ -13,7 +13,7 @@ export const BEFORE_ALL_ROWS = "-";
 /** An unused name that sorts after every row. */
 export const AFTER_ALL_ROWS = "~";
 
-/** classic-level 3.0.0 truncates a non-ASCII string key in `getSync`, so names go in as bytes. */
+/** Reads a row. It passes the name as bytes, as classic-level 3.0.0 truncates non-ASCII strings. */
 export function getRowSync(level: Level, rowName: string): Buffer | undefined {
   return level.getSync(Buffer.from(rowName), BINARY_ENCODING) as Buffer | undefined;
 }

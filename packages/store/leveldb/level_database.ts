@@ -1,5 +1,5 @@
-// Row-level access to LevelDB. Every failure passes through `#fail`, which records corruption for
-// `recovery/database_recovery.ts` and converts the error into a DndError.
+// Row-level access to LevelDB. A failed read or write passes through `#fail`, which records
+// corruption for `recovery/database_recovery.ts` and converts the error into a DndError.
 import { DndError, hasCode } from "@dnd/api";
 import { performance, sleepInBackground, type TaskList, type WorkContext } from "@dnd/async";
 import { ClassicLevel } from "classic-level";
@@ -45,18 +45,18 @@ import { scanPages, scanSnapshot } from "./scan.ts";
 import type { Sizes } from "./sizes.ts";
 import { completeSwap } from "./staged_files.ts";
 
-/** For this long after a commit, the disk needs no other test to show that it is not stalled. */
+/** For this long after a commit, a write skips its test for a stalled disk. See `write`. */
 const RECENT_COMMIT_MS = 5;
 
 const PAUSE_POLL_INTERVAL_MS = 100;
 
 /**
- * For this long, each chunk of a compaction waits for other long work. A chunk slows requests down
- * for seconds, and the pacer would throttle a transfer because of that.
+ * The longest that a compaction waits between chunks for other tasks, such as a transfer. A chunk
+ * slows requests down for seconds, and the pacer would throttle the transfer because of that.
  */
 const MAX_CHUNK_DELAY_MS = 5 * 60_000;
 
-/** Nobody waits for these tasks, and under load they can take very long. */
+/** The tasks that a compaction does not wait for. They are not urgent, and can take very long. */
 const HOUSEKEEPING_KINDS = ["compaction", "scrub", "sweep", "table-check"];
 
 /** Where the data lives. Free space is managed only for a `directory`. */
@@ -147,7 +147,7 @@ export class LevelDatabase implements Database {
     return this.#diskSpace?.estimatedDataBytes ?? this.#pointReader.tableBytes;
   }
 
-  /** Changes when a repair or a swap replaces the files. What was known of them is then void. */
+  /** Changes when a repair or a swap replaces the files, so that work on the old ones can stop. */
   get filesId(): string {
     return `${this.witness.position.id}/${this.#swapCount}`;
   }
@@ -189,7 +189,7 @@ export class LevelDatabase implements Database {
   }
 
   async *scanSnapshot(range: RowRange, options: SnapshotScanOptions): AsyncGenerator<Row[]> {
-    // Await only if necessary, because a scan that starts between commits must not miss its moment.
+    // Await only during a reopen. Otherwise take the snapshot in this tick, before the next commit.
     while (this.#reopening !== undefined) {
       await this.#reopening;
     }
@@ -211,13 +211,13 @@ export class LevelDatabase implements Database {
   async write(rowWrites: RowWrite[], sizes: WriteSizes): Promise<void> {
     const counterRows = this.#compactions.recordWrite(sizes);
     this.#diskSpace?.recordWrite(sizes.addedBytes);
-    // Per-row encodings are slow, and only a caller's database can have different defaults.
+    // Pass encodings only to a caller's database, whose defaults may differ. They slow every row.
     const rowOptions = this.#location.type === "caller-supplied" ? ROW_ENCODING : undefined;
 
     try {
-      // LevelDB holds its mutex while it creates a new log. If the disk stalled at that moment,
-      // synchronous reads would wait for the mutex and freeze the event loop. Write the witness
-      // first, so that a stalled disk blocks this call instead.
+      // If this write may start a new log, test the disk first by writing the witness. LevelDB
+      // holds its mutex while it creates a log. If the disk stalled at that moment, synchronous
+      // reads would wait for the mutex and freeze the event loop.
       const wasIdle = performance.now() - this.#lastCommitAt > RECENT_COMMIT_MS;
       if (wasIdle && this.#logTracker?.mayStartNewLog === true) {
         await this.witness.touch();
@@ -244,7 +244,7 @@ export class LevelDatabase implements Database {
       return;
     }
     await this.#flushWriteBuffer().catch(async (error: unknown) => {
-      // A swap or a rotation has closed the database, and reopening it flushes the log.
+      // If a swap or a rotation has closed the database, await the reopen, which flushes the log.
       if (this.#reopening !== undefined) {
         return this.#reopening;
       }
@@ -274,7 +274,7 @@ export class LevelDatabase implements Database {
       await this.#verifyLog();
     }
     if (!needsRecovery(this.recovery.health) && this.#compactions.hasUnsavedDebt) {
-      // A failure has been reported, and makes the database reopen below.
+      // Save the debt with an empty write. A failure is recorded, and leads to the recovery below.
       await this.write([], { addedBytes: 0, obsoleteBytes: 0 }).catch(() => undefined);
     }
     if (!needsRecovery(this.recovery.health)) {
@@ -321,7 +321,7 @@ export class LevelDatabase implements Database {
 
   rotateManifestIfDue(whilePaused: WhilePaused): Promise<void> {
     const rotation = this.#rotateIfDue(whilePaused);
-    // `close()` only waits for it. The caller gets a failure.
+    // Keep the promise for `close()` to await, without the failure, which goes to the caller.
     this.#lastRotation = rotation.catch(() => undefined);
     return rotation;
   }
@@ -359,7 +359,7 @@ export class LevelDatabase implements Database {
       await this.#measureData({ isLogEmpty: isComplete });
       return isComplete;
     } catch (error) {
-      // Closing or reopening the database interrupts a step, which is not a new failure.
+      // Do not report an error that a close or a recovery has caused by interrupting a step.
       if (this.#isClosed || needsRecovery(this.recovery.health)) {
         return false;
       }
@@ -389,7 +389,7 @@ export class LevelDatabase implements Database {
   }
 
   async close(digestCache?: Uint8Array): Promise<void> {
-    // A second call must not touch the files, because another store may have opened them since.
+    // Ignore a second call, because another store may have opened the files since the first.
     if (this.#isClosed) {
       return;
     }
@@ -430,14 +430,14 @@ export class LevelDatabase implements Database {
     await this.#rotationSchedule?.recordOpen();
   }
 
-  /** See manifest_rotation.ts. */
+  /** Reopens the database if its manifest has grown large. See manifest_rotation.ts. */
   async #rotateIfDue(whilePaused: WhilePaused): Promise<void> {
     const { snapshots } = this;
     const schedule = this.#rotationSchedule;
     if (!(snapshots instanceof LevelSnapshots) || (await schedule?.isDue()) !== true) {
       return;
     }
-    // Reopening would end an open scan, and could fail for good on a nearly full disk.
+    // Do not reopen during a scan or on a nearly full disk. The scan or the open could fail.
     const canReopen = () =>
       this.#openScans.size === 0 &&
       this.#reopening === undefined &&
@@ -457,7 +457,7 @@ export class LevelDatabase implements Database {
       }
     };
     try {
-      // Keep the stand-in's log short, because it has to be copied and replayed.
+      // Flush before the snapshot, because the stand-in has to copy and replay the log.
       await this.flushLog();
       await snapshots.lend(whilePaused, async (directory) => {
         await standIn.open(directory);
@@ -470,8 +470,8 @@ export class LevelDatabase implements Database {
         }
       });
     } catch (cause) {
-      // A swap or a recovery may change the files under any step. Ignore the resulting error: they
-      // reopen the database, and so replace the manifest too.
+      // Ignore the error if a swap or a recovery has changed the files meanwhile. Both reopen the
+      // database, and so replace the manifest too.
       if (this.#standIn !== standIn) {
         return;
       }
@@ -504,13 +504,13 @@ export class LevelDatabase implements Database {
   }
 
   async #flushWriteBuffer(): Promise<void> {
-    // A cleanup job may have deleted the log. Such jobs tend to run when the disk is full, so make
-    // room for the new table first.
+    // Make room for the new table first. This flush may be saving a log that a cleanup job has
+    // deleted, and such jobs tend to run when the disk is full.
     await this.#diskSpace?.freeSpaceForCompaction();
     await flushWriteBuffer(this.#level as ClassicLevel);
   }
 
-  /** Closing LevelDB discards its write buffer, which has the only copy of a damaged log's rows. */
+  /** Stops tracking the log. It first saves a damaged log's rows, which closing would discard. */
   async #releaseLog(): Promise<void> {
     if (!(await this.areRecentWritesIntact())) {
       await this.#verifyLog();
@@ -524,7 +524,7 @@ export class LevelDatabase implements Database {
       await this.#logTracker?.syncAll();
       await this.witness.stop();
     } catch {
-      // The next open treats this shutdown as a crash.
+      // Give up without a digest cache. The next open treats this shutdown as a crash.
       return;
     }
 
@@ -536,7 +536,7 @@ export class LevelDatabase implements Database {
   /** Updates what depends on the amount of data: the read path and the reserve. Never rejects. */
   async #measureData({ isLogEmpty }: { isLogEmpty: boolean }): Promise<void> {
     const level = this.#level;
-    // Periodic measurements must not pile up on a stalled disk.
+    // Skip a periodic measurement while another runs, or they would pile up on a stalled disk.
     if (!(level instanceof ClassicLevel) || (this.#isMeasuring && !isLogEmpty)) {
       return;
     }
@@ -547,13 +547,13 @@ export class LevelDatabase implements Database {
       this.#pointReader.tableBytes = tableBytes;
       this.#diskSpace?.recordTableSize(tableBytes, { isLogEmpty });
     } catch {
-      // The database is being closed or reopened, and the last measurement stays in use.
+      // Keep the last measurement. The database is being closed or reopened.
     } finally {
       this.#isMeasuring = false;
     }
   }
 
-  /** The pause can be long, so it ends early when the requests stop or the disk becomes full. */
+  /** Pauses between two chunks. It ends early if the requests stop or the disk becomes full. */
   async #pauseCompaction({ pacer, tasks }: WorkContext, durationMs: number): Promise<void> {
     const startedAt = performance.now();
     const isYielding = () =>
@@ -576,8 +576,8 @@ export class LevelDatabase implements Database {
     }
 
     if (hasSpace === false) {
-      // One of LevelDB's own compactions may have taken the space and failed. Without a write, an
-      // idle store would never notice, and never reopen the database to get that space back.
+      // Test whether one of LevelDB's own compactions has taken the space and failed. An idle store
+      // would otherwise never notice, and never reopen the database to get that space back.
       await assertWritable(level);
     }
     return hasSpace !== false;
@@ -601,7 +601,7 @@ export class LevelDatabase implements Database {
     throw this.#report(cause);
   }
 
-  /** These errors reach remote clients, so file paths appear only in the `cause`. */
+  /** Wraps an I/O error for `onError`. Remote clients see the message, so it has no file path. */
   #report(cause: unknown): DndError {
     const error = new DndError("storage-failed", "Cannot access the store: I/O error", { cause });
     this.onError?.(error);

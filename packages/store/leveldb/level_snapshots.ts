@@ -1,4 +1,4 @@
-// The snapshots of one database: where they are kept, and what follows if one finds damage.
+// Creates and stages the snapshots of one database, and reports any damage that they reveal.
 import { randomUUID } from "node:crypto";
 import { existsSync, realpathSync } from "node:fs";
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
@@ -35,10 +35,10 @@ import { createStagingDirectory, removeStagingDirectory, swapFiles } from "./sta
 
 const NO_HARD_LINK_CODES = ["EXDEV", "EPERM", "ENOTSUP", "ENOSYS"];
 
-/** Room for the copies of two logs, and for what compactions write until the next check. */
+/** The free space that a snapshot needs, in write buffers: for two logs, and for compactions. */
 const MIN_FREE_WRITE_BUFFERS = 4;
 
-/** Only LevelDB opens a snapshot that is lent, and it has no use for the digests. */
+/** The digest cache of a snapshot from `lend`. Only LevelDB opens that, and needs no digests. */
 const NO_DIGEST_CACHE = new Uint8Array();
 
 interface Source extends Pick<Database, "witness" | "availableBytes" | "flushLog"> {
@@ -152,7 +152,7 @@ export class LevelSnapshots implements DatabaseSnapshots {
 
   #inTurn(run: () => Promise<void>): Promise<void> {
     const turn = this.#lastCreation.then(run);
-    // The caller gets a failure, which must not fail the later turns too.
+    // Keep a failure out of the chain, or all later turns would fail. The caller still gets it.
     this.#lastCreation = turn.catch(() => undefined);
     return turn;
   }
@@ -180,7 +180,7 @@ export class LevelSnapshots implements DatabaseSnapshots {
     }
   }
 
-  /** @param filesId that of the database when the snapshot began */
+  /** Throws a snapshot's error, and handles damage. `filesId` is from when the snapshot began. */
   async #fail(cause: unknown, filesId: string): Promise<never> {
     if (!(cause instanceof DamagedFileError)) {
       throw toDndError(cause as NodeJS.ErrnoException);
@@ -190,7 +190,7 @@ export class LevelSnapshots implements DatabaseSnapshots {
     // have failed, or the new files seem damaged.
     const isCurrent = filesId === this.#database.filesId;
     if (isCurrent && cause.isLog) {
-      // The rows of a log are still in memory, so a flush saves them. A repair would lose them.
+      // Flush a damaged log's rows, which are still in memory. A repair would lose them.
       await this.#database.flushLog();
     } else if (isCurrent) {
       this.#database.recovery.record("corruption-found");
@@ -245,7 +245,7 @@ function remove(path: string): Promise<void> {
   return rm(path, { recursive: true, force: true });
 }
 
-/** These errors may reach remote clients, so file paths appear only in the `cause`. */
+/** Converts a file system error. Remote clients may see the message, so it has no file path. */
 function toDndError(cause: NodeJS.ErrnoException): DndError {
   if (cause instanceof DndError) {
     return cause;

@@ -21,7 +21,7 @@ import type { Sizes } from "./sizes.ts";
 /** A log starts with the header of a record, whose last byte is a type other than 0. */
 const RECORD_TYPE_OFFSET = 6;
 
-/** LevelDB starts a new log once its write buffer is full, of which a quarter may be unused. */
+/** The fraction of the write buffer's size from which LevelDB may start a new log. */
 const NEARLY_FULL = 3 / 4;
 
 /** An upper bound on the extra bytes that a row takes in the write buffer, compared to the log. */
@@ -75,8 +75,8 @@ export class LogTracker {
     }
 
     await this.#followNewestLog(rows).catch((error: NodeJS.ErrnoException) => {
-      // Running out of file descriptors must not fail the commit. The new log then stays unknown,
-      // so every commit takes this path and flushes the directory until the log can be opened.
+      // Do not fail the commit for a lack of file descriptors. The new log then stays unknown, so
+      // every commit takes this path and flushes the directory until the log can be opened.
       if (error.code !== "EMFILE" && error.code !== "ENFILE") {
         throw error;
       }
@@ -84,7 +84,7 @@ export class LogTracker {
     await syncDirectory(this.#directory.handle);
   }
 
-  /** Reads the log, even during a write. If this returns false, call `verify`. Never rejects. */
+  /** Checks the log's start and size, also in a write. If false, call `verify`. Never rejects. */
   async isIntact(): Promise<boolean> {
     const log = this.#knownLog;
     if (log === undefined || log.bytes === 0) {
@@ -96,13 +96,13 @@ export class LogTracker {
       log.isDamaged ||= buffer[0] === 0;
       return !log.isDamaged && (sizeOf(log) ?? 0) >= log.bytes;
     } catch {
-      // The next open might not be able to read the log either.
+      // Treat an unreadable log as damaged, because the next open might not be able to read it.
       log.isDamaged = true;
       return false;
     }
   }
 
-  /** Lets go of the known log. Call this when the database is closed or reopened. */
+  /** Closes and forgets the known log. Call this when the database is closed or reopened. */
   async release(): Promise<void> {
     const known = this.#knownLog;
     this.#knownLog = undefined;
@@ -130,7 +130,7 @@ export class LogTracker {
 
     await this.release();
     const handle = await open(file, "r").catch((error: NodeJS.ErrnoException) => {
-      // A compaction may have replaced the log again since it was listed.
+      // Tolerate a missing file: a compaction may have replaced the log since it was listed.
       return error.code === "ENOENT" ? undefined : Promise.reject(error);
     });
     this.#knownLog = handle && { file, handle, bytes: 0, rowCount: 0, isDamaged: false };
@@ -150,8 +150,8 @@ export class LogTracker {
 
 /** Returns whether a log has kept its contents and gained the rows, and records its size. */
 function hasGrown(log: Log, rows: readonly RowWrite[]): boolean {
-  // Growth alone proves nothing: a compaction may have appended a few bytes to this log and then
-  // started a new one, which received the commit. Require room for the row names at least.
+  // Require growth by at least the size of the row names. A compaction may have appended a few
+  // bytes to this log and then started a new one, which received the commit.
   const minBytes = rows.reduce((sum, { name }) => sum + name.length, 0);
 
   const bytes = sizeOf(log);
@@ -164,7 +164,7 @@ function hasGrown(log: Log, rows: readonly RowWrite[]): boolean {
   return true;
 }
 
-/** LevelDB has the file open, so its size is in memory and this does not wait for the disk. */
+/** Returns a log's size. This does not wait for the disk, because LevelDB has the file open. */
 function sizeOf({ file }: Log): number | undefined {
   return statSync(file, { throwIfNoEntry: false })?.size;
 }

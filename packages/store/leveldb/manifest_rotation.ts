@@ -16,17 +16,17 @@ import { DIAGNOSTIC_FILE, readManifestName } from "./format/manifest.ts";
 import { getRowSync } from "./level.ts";
 import { MIB } from "./sizes.ts";
 
-/** A reopening parses the manifest several times, so its pause grows with this size. */
+/** The manifest's size above which a rotation is due. The pause of a rotation grows with it. */
 const MAX_MANIFEST_BYTES = 2 * MIB;
 const MAX_DIAGNOSTIC_BYTES = 16 * MIB;
 
-/** An attempt flushes the log, so one that had to be given up must not be repeated at once. */
+/** The least time between two attempts, because even one that is given up flushes the log. */
 const RETRY_DELAY_MS = 60_000;
 
 /** Decides when a database is due to be reopened. */
 export class RotationSchedule {
   readonly #directory: string;
-  /** The manifest of a large database is large from the start, because it lists every table. */
+  /** The manifest's size after the last open. It lists every table, so it may already be large. */
   #freshManifestBytes = 0;
   #nextCheckAt = 0;
 
@@ -34,7 +34,7 @@ export class RotationSchedule {
     this.#directory = directory;
   }
 
-  /** Call this after every open. */
+  /** Measures the new manifest, which must double before a rotation. Call it after every open. */
   async recordOpen(): Promise<void> {
     this.#freshManifestBytes = (await this.#measure()).manifestBytes;
   }
@@ -71,7 +71,7 @@ export class StandIn {
   readonly #laterRows = new Map<string, Buffer | undefined>();
   #level: ClassicLevel | undefined;
 
-  /** Call this with every write, starting before the snapshot is taken. */
+  /** Keeps rows that the snapshot may lack. Call it for every write, from before the snapshot. */
   recordWrites(rowWrites: readonly RowWrite[]): void {
     for (const write of rowWrites) {
       this.#laterRows.set(write.name, write.type === "put" ? write.content : undefined);

@@ -21,7 +21,7 @@ export { isSnapshotFile } from "./snapshot_files.ts";
 
 interface OpenOptions extends Pick<DatabaseOptions, "expectedSnapshot"> {
   sync?: boolean;
-  /** A store that is being restored is given up if it runs out of space, so it needs no reserve. */
+  /** Whether to keep a reserve file. A restore needs none, as it fails on a full disk anyway. */
   hasReserve?: boolean;
   witness?: WitnessStorage;
   snapshots?: DatabaseSnapshots | undefined;
@@ -39,7 +39,7 @@ export async function openDatabase(
     await removeAbandonedDirectories(tmpdir());
     const directory = await createTemporaryDirectory(tmpdir());
     const { level, sizes } = await createLevel(directory.path);
-    // Temporary data does not outlive the process, so fsync would gain nothing.
+    // Do not sync, because temporary data does not outlive the process.
     return openOrCleanUp(level, { location: { type: "temporary", directory }, sync: false, sizes });
   }
 
@@ -78,13 +78,13 @@ async function createLevel(path: string): Promise<{ level: Level; sizes: Sizes }
     maxFileSize: sizes.tableBytes,
   });
 
-  // A new ClassicLevel opens itself unless it is closed at once. Opening damaged files can destroy
+  // Close the new ClassicLevel at once, or it would open itself. Opening damaged files can destroy
   // data, so `recovery/file_check.ts` must check them first.
   await level.close();
   return { level, sizes };
 }
 
-/** Unlike later errors, those of the first open go to the operator, so they include the path. */
+/** Opens a database, or closes it and throws an error with the path, for the operator. */
 async function openOrCleanUp(level: Level, options: DatabaseOptions): Promise<Database> {
   const directory = options.location.type === "directory" ? options.location.directory : undefined;
   const database = new LevelDatabase(level, options);

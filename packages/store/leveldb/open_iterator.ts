@@ -10,12 +10,12 @@
 import { ClassicLevel } from "classic-level";
 import type { Level } from "./level.ts";
 
-/** abstract-level refuses to advance an iterator if it cannot reference the iterator's snapshot. */
+/** Turns off a snapshot's reference counting, so that its iterator works after it is closed. */
 const WITHOUT_REFERENCE_COUNTING = { ref() {}, unref() {} };
 
 /** Opens an iterator over the current contents of a database, without keeping a snapshot open. */
 export function openIterator(level: Level, options: object): ReturnType<Level["iterator"]> {
-  // A database that is being reopened cannot take a snapshot yet, and defers the iterator itself.
+  // Use a plain iterator for another engine, or during a reopen, when no snapshot can be taken.
   if (!(level instanceof ClassicLevel) || level.status !== "open") {
     return level.iterator(options);
   }

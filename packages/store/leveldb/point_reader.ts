@@ -17,21 +17,21 @@ import { MIB } from "./sizes.ts";
 const MIN_LARGE_BYTES = 128 * MIB;
 
 /**
- * A closed iterator keeps a copy of the last row until a full garbage collection. A row beyond this
- * size takes another trip to the thread pool instead, which frees the copy.
+ * The largest row of which a closed iterator may keep a copy, until a full garbage collection. A
+ * larger row takes another trip to the thread pool, which frees the copy.
  */
 const MAX_RETAINED_BYTES = 4096;
 
-/** A large batch must neither block the event loop, nor queue up ahead of a commit. */
+/** The most concurrent seeks of one read. More would block the event loop, or delay a commit. */
 const CONCURRENCY = 16;
 
 const SLOW_SEEK_MS = 5;
 const MAX_GAPS = 256;
 
-/** On a busy machine every seek is slow, and looking for gaps would make it busier. */
+/** The least time between two searches for a gap. On a busy machine, every seek would start one. */
 const MEASUREMENT_INTERVAL_MS = 100;
 
-/** New rows and compactions close a gap. One that is still open is then found again. */
+/** How long a gap is remembered. New rows and compactions may close it at any time. */
 const GAP_LIFETIME_MS = 60_000;
 
 /** The names between two adjacent rows. It only chooses how to read, so it may be inexact. */
@@ -91,7 +91,7 @@ export class PointReader {
     try {
       const [row] = (await iterator.nextv(2)) as Row[];
       if (row !== undefined) {
-        // Until the iterator has reported its end, this may be an overwritten row (see scan.ts).
+        // Read to the end, where the iterator reports errors. The row may be stale (see scan.ts).
         await iterator.nextv(1);
       }
       if (performance.now() - startedAt > SLOW_SEEK_MS && startedAt > this.#nextMeasurementAt) {
@@ -123,7 +123,7 @@ export class PointReader {
         this.#gaps.push({ from, to, expiresAt: performance.now() + GAP_LIFETIME_MS });
       }
     } catch {
-      // The database is closed or failing, which the reads themselves report.
+      // Ignore the error. The database is closed or failing, which the reads themselves report.
     } finally {
       this.#nextMeasurementAt = performance.now() + MEASUREMENT_INTERVAL_MS;
     }

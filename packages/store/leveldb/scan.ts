@@ -27,11 +27,11 @@ const PAGE_ROWS = 1_000;
 
 /** The limits of the first page, by the `extent` of the scan. */
 const FIRST_PAGE = {
-  // Many scans stop after a few rows.
+  // Start with a small page, because many scans stop after a few rows.
   unknown: { maxRows: 100, maxBytes: 256 * 1024 },
-  // A range that fits on one page is read only once.
+  // Try to fit the range on one page, which is then read only once.
   short: { maxRows: 2 * PAGE_ROWS, maxBytes: 512 * 1024 },
-  // On a busy node each page waits for the event loop, so a long scan takes few and large ones.
+  // Use large pages, because on a busy node each page waits for the event loop.
   long: { maxRows: PAGE_ROWS, maxBytes: 1024 * 1024 },
 };
 
@@ -83,8 +83,8 @@ export async function* scanPages(
     }
     remaining -= rows.length;
 
-    // Callers take the last row for the scan's position, so the next page must include a row that
-    // is written between that row and `end`. A damaged name could lie anywhere.
+    // Resume right after the last row. Callers take it for the scan's position, so they would miss
+    // a row that is written between it and `end`. If its name is out of order, resume at `end`.
     const next = successorOf(rows.at(-1)?.[0] ?? end);
     const hasGap = end !== lt && sortsBefore(gte, next) && sortsBefore(next, end);
     gte = hasGap ? next : end;
@@ -99,7 +99,7 @@ async function readCheckedPage(
 ): Promise<{ rows: Row[]; end: string }> {
   let page = await readRange(level, range, limits);
 
-  // The second read has room for concurrent writes, so a third follows only a whole page of them.
+  // Read again, up to the first excess row. Double the limits, to leave room for concurrent writes.
   while (page.excess[0] !== undefined) {
     range = { ...range, lt: boundaryAt(page.excess[0], range) };
     page = await readRange(level, range, {
@@ -123,7 +123,7 @@ export async function* scanSnapshot(
   }
 
   const { maxBytes } = FIRST_PAGE.unknown;
-  // The end is inclusive, because a seek beyond the range would read the end of the whole database.
+  // Include `lt` in the range, because a seek beyond the range would read the end of the database.
   const iterator = openRows(level, { gte, lt: successorOf(lt) }, maxBytes);
   try {
     for (let { maxRows } = FIRST_PAGE.unknown; ; maxRows = PAGE_ROWS) {
@@ -154,7 +154,7 @@ async function* scanAhead(level: Level, { gte, lt }: RowRange): AsyncGenerator<R
     let rows = await iterator.nextv(PAGE_ROWS);
     while (rows.length > 0) {
       const next = iterator.nextv(PAGE_ROWS);
-      // A failure is thrown below, unless the caller has given up the scan.
+      // Avoid an unhandled rejection if the caller gives up the scan. Otherwise it is thrown below.
       next.catch(() => undefined);
       yield rows as Row[];
       rows = await next;
@@ -198,12 +198,12 @@ async function readPage(
         return { rows, excess: trip.slice(position) };
       }
       rows.push(row);
-      // A scan of names has no contents.
+      // The content is undefined if the scan reads only names.
       bytes += row[0].length + (row[1]?.length ?? 0);
     }
 
     if (trip.length < tripRows && !isFull()) {
-      // This trip has reached the end, so no later one replaces its native copy.
+      // Register the last trip too, because the iterator keeps its native copy. See `retainedRows`.
       retainedRows.register(trip, undefined);
     }
   }
@@ -211,7 +211,7 @@ async function readPage(
 
 function boundaryAt([name]: Row, { gte, lt }: RowRange): string {
   if (!sortsBefore(gte, name) || !sortsBefore(name, lt)) {
-    // With this name as its boundary, a scan would read the same rows forever.
+    // Fail, because with this name as its boundary, a scan would read the same rows forever.
     throw new Error("Corruption: the name of a row is out of order");
   }
   return name;

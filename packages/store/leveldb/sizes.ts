@@ -7,22 +7,22 @@ export const MIB: number = 1024 * 1024;
 export interface Sizes {
   writeBufferBytes: number;
   tableBytes: number;
-  /** The most space that is kept for a disk that another program has filled. */
+  /** The largest size of the reserve file, which is deleted to free space on a full disk. */
   maxReserveBytes: number;
   /** The free space below which values are rejected, so that compactions can go on. */
   headroomBytes: number;
 }
 
-/** The buffer has 4 MiB on volumes of up to 1 GiB, and 32 MiB from 8 GiB. */
+/** Returns the sizes for a volume. The buffer is 4 MiB up to 1 GiB, and 32 MiB from 8 GiB. */
 export function sizesFor(volumeBytes: number): Sizes {
   const writeBufferBytes = Math.min(Math.max(Math.floor(volumeBytes / 256), 4 * MIB), 32 * MIB);
   return {
     writeBufferBytes,
     tableBytes: Math.max(Math.floor(writeBufferBytes / 4), 2 * MIB),
-    // Opening the database writes one buffer to a table, which may start a compaction of four such
-    // tables with level 1. That level can hold the whole output of the previous such compaction.
+    // Reserve enough to open the database. That writes one buffer to a table, which may start a
+    // compaction of four such tables with level 1, where the previous output may still be.
     maxReserveBytes: 10 * writeBufferBytes,
-    // Under a heavy load, eight buffers pile up before LevelDB slows the writes down.
+    // Allow for the eight buffers that pile up under a heavy load before LevelDB slows the writes.
     headroomBytes: 224 * MIB + 8 * writeBufferBytes,
   };
 }

@@ -28,7 +28,7 @@ import { witnessForCopy } from "./recovery/witness.ts";
 const STORE_FILES = [FORMAT_FILE, WITNESS_FILE, DIGEST_CACHE_FILE];
 const NUMBERED_FILE_PATTERN = /^(\d{1,20}\.(ldb|log)|MANIFEST-\d{1,20})$/;
 
-/** An attempt links only the files that are new, so it rarely overlaps a compaction twice. */
+/** How often to try linking the files while compactions change them. Retries skip linked ones. */
 const MAX_ATTEMPTS = 20;
 
 /** A file of the open database is missing, or fails its checksums. */
@@ -54,7 +54,7 @@ export interface Moment {
   digestCache: Uint8Array;
 }
 
-/** Whether a snapshot may have a file of this name. No such name leaves its directory. */
+/** Whether a snapshot may have a file of this name. No such name can escape its directory. */
 export function isSnapshotFile(name: string): boolean {
   return STORE_FILES.includes(name) || isDatabaseFile(name);
 }
@@ -144,8 +144,8 @@ async function linkFiles(source: string, target: string, linked: Set<string>): P
       }
     }
 
-    // LevelDB extends the manifest before it deletes a file. If the manifest has not grown, the
-    // set is complete, and a missing file is damage.
+    // Accept the files only if the manifest has not grown. LevelDB extends it before deleting a
+    // file, so the set is then complete, and a missing file is damage.
     if ((await stat(join(source, manifest.name))).size === manifest.bytes.length) {
       await checkLog(manifest.name, manifest.bytes);
       if (missing !== undefined) {
@@ -162,7 +162,7 @@ async function linkIfExists(file: string, target: string): Promise<boolean> {
     await link(file, target);
     return true;
   } catch (error) {
-    // The same code results if the directory of the snapshot has been removed.
+    // Check the source too, because a removed snapshot directory also causes ENOENT.
     if ((error as NodeJS.ErrnoException).code === "ENOENT" && !existsSync(file)) {
       return false;
     }

@@ -20,7 +20,7 @@ import { CURRENT_FILE, listByNumber } from "./format/manifest.ts";
 import { findFileDamage } from "./recovery/file_check.ts";
 import { isDatabaseFile } from "./snapshot_files.ts";
 
-/** These files describe the old rows. */
+/** The files that a swap deletes besides LevelDB's, because they describe the old rows. */
 const DERIVED_FILES = [DIGEST_CACHE_FILE, SCRUB_PROGRESS_FILE];
 
 /** Creates an empty staging directory, and returns its path. Fails without hard links. */
@@ -41,7 +41,7 @@ export async function createStagingDirectory(directory: string): Promise<string>
   }
 }
 
-/** Both databases must be closed. After a failure, {@linkcode completeSwap} precedes any open. */
+/** Swaps the files of two closed databases. If it fails, call `completeSwap` before any open. */
 export async function swapFiles(directory: string): Promise<void> {
   const staged = join(directory, STAGED_DIRECTORY);
   const damage = await findFileDamage(staged, { tableTimeLimitMs: 0 });

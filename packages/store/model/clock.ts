@@ -26,7 +26,7 @@ export const AGREEMENT_MS = 60_000;
 /** Without a majority, a node confirms its own time after this long, unless a peer disagrees. */
 const SELF_CONFIRMATION_MS = 3_600_000;
 
-/** The wall clock is rounded to milliseconds, so its offset varies by up to this much at rest. */
+/** A change of the wall clock's offset up to this size is rounding, and starts no new vote. */
 const JITTER_MS = 2;
 
 /** How fast two working clocks may drift apart, which makes a sample less certain as it ages. */
@@ -236,7 +236,7 @@ export class Clock extends IsolatingEmitter<ClockEvents> {
 
   /** Reads the wall clock, and brings the verdict up to date. */
   #read(): number {
-    // A pause of the process between the readings of the two clocks must not look like a step.
+    // Read the monotonic clock before and after, so that a pause is not mistaken for a step.
     const before = performance.now();
     const wallTime = this.wallClock();
     const after = performance.now();
@@ -267,9 +267,9 @@ export class Clock extends IsolatingEmitter<ClockEvents> {
     const ownOffsetMs = this.#wallOffsetMs;
     const hasWaitedLongEnough = decidedAt - this.#steppedAt >= SELF_CONFIRMATION_MS;
 
-    // What looks like a step may be a suspended machine, whose wall clock is right but whose
-    // monotonic clock stood still. The samples from before the step would then be wrong. They still
-    // count for the median, but never confirm a time, and are dropped after an hour.
+    // Count the samples from before a step for the median, but not to confirm a time, and drop them
+    // after an hour. The step may be a suspended machine, whose wall clock is right but whose
+    // monotonic clock stood still. Those samples would then be wrong.
     const isFromBeforeStep = ({ takenAt }: Pick<Sample, "takenAt">) => takenAt < this.#steppedAt;
     for (const [peerId, sample] of this.#samples) {
       const isObsolete = hasWaitedLongEnough && isFromBeforeStep(sample);
@@ -351,7 +351,7 @@ function medians(values: number[]): { lower: number; upper: number } {
   return { lower: sorted[Math.floor(middle)] ?? 0, upper: sorted[Math.ceil(middle)] ?? 0 };
 }
 
-/** Returns what a sample still proves at a later time on the monotonic clock. */
+/** Returns a sample's interval, widened by the possible drift up to a later monotonic time. */
 function intervalAt({ minOffsetMs, maxOffsetMs, takenAt }: Sample, time: number): Interval {
   const driftMs = Math.floor((time - takenAt) * MAX_DRIFT_RATE);
   return { minOffsetMs: minOffsetMs - driftMs, maxOffsetMs: maxOffsetMs + driftMs };

@@ -63,8 +63,8 @@ export function mergeEntry(
   current: EntryHeader | undefined,
   clock: Clock,
 ): Entry | undefined {
-  // The sender has expired this value too early. Its tombstone has the same version as the value,
-  // so if it were stored here, the digests would match and anti-entropy would not fetch the value.
+  // Ignore the tombstone of a value that the sender expired too early. It has the value's version,
+  // so if it were stored, the digests would match and anti-entropy would not fetch the value.
   if (hasExpiredEarly(incoming, clock)) {
     return undefined;
   }

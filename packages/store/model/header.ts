@@ -27,7 +27,7 @@ export function hasValue(record: Entry | EntryHeader | undefined): boolean {
   return "value" in record ? record.value !== undefined : record.size !== undefined;
 }
 
-/** Whether a record counts in the size of the map. */
+/** Whether a record counts in the size of the map: it has a value, and its key is not internal. */
 export function isCounted(record: Entry | EntryHeader | undefined): boolean {
   return record !== undefined && kindOf(record) === "values";
 }

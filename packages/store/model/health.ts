@@ -48,7 +48,7 @@ export type HealthEvent = StateEvent | "write-failed" | "reopened";
 
 export const HEALTHY: Health = { state: "healthy", needsReopen: false };
 
-/** Reads and scrubs run beside the recovery, so an event that a state does not list is ignored. */
+/** The next state after each event. Others are ignored: reads and scrubs overlap the recovery. */
 const TRANSITIONS: Record<HealthState, Partial<Record<StateEvent, HealthState>>> = {
   healthy: {
     "corruption-found": "needs-repair",
@@ -70,7 +70,7 @@ const TRANSITIONS: Record<HealthState, Partial<Record<StateEvent, HealthState>>>
     "reset-requested": "needs-reset",
   },
   unrecoverable: { "reset-requested": "needs-reset" },
-  // If the following open fails, its retry must not replace the files that were set aside.
+  // Leave this state before the open, or its retry would replace the files that were set aside.
   "needs-reset": { "set-aside": "needs-repair" },
 };
 

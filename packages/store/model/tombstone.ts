@@ -14,7 +14,7 @@ import { AGREEMENT_MS, type Clock, RESOLUTION_MS } from "./clock.ts";
 import { hasValue, tombstoneOf } from "./header.ts";
 import { versionTime } from "./version.ts";
 
-/** Tombstones are purged on the full hour. */
+/** One hour in milliseconds. Tombstones are purged at multiples of it. */
 export const HOUR_MS = 3_600_000;
 
 /** How long a tombstone is kept so that absent replicas learn of the delete: 7 days, in ms. */
@@ -95,7 +95,7 @@ export function nextGcAt(entry: Entry | EntryHeader, purgeHorizon = 0): number |
   return Math.ceil((graceStartOf(entry) + graceMs) / HOUR_MS) * HOUR_MS;
 }
 
-/** Whether every replica has had a tombstone. A horizon of 0 stands for none. */
+/** Whether a tombstone predates the purge horizon (0 for none), so all replicas have had it. */
 export function isBehindHorizon(tombstone: Entry | EntryHeader, purgeHorizon: number): boolean {
   return purgeHorizon > 0 && graceStartOf(tombstone) <= purgeHorizon;
 }

@@ -9,12 +9,12 @@ import { isVersion } from "./version.ts";
 const MAX_CONTENT_TYPE_BYTES = 256;
 const MAX_VALUE_BYTES = 16 * 1024 * 1024;
 
-/** The value of an internal key, such as consensus state, may contain a whole user entry. */
+/** The limit for an internal key, whose value may contain a whole user entry, as in Paxos state. */
 const MAX_INTERNAL_VALUE_BYTES = MAX_VALUE_BYTES + 1024 * 1024;
 
 const MAX_TTL_MS = 1e13;
 
-/** An expiry time must fit both the GC queue's rows and the four-digit year of RFC 3339. */
+/** The latest expiry time. It fits the name of a GC row, and the four-digit year of RFC 3339. */
 const MAX_EXPIRES_AT = Date.UTC(5000, 0);
 
 /**

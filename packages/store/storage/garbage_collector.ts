@@ -25,7 +25,7 @@ import type { Decision, Mutation } from "./write_group.ts";
  */
 const PURGE_DELAY_MS = HOUR_MS;
 
-/** A map that is never open for that long purges a tombstone this much later instead. */
+/** How overdue a tombstone must be for a map to purge it without waiting for `PURGE_DELAY_MS`. */
 const OVERDUE_MS = 3 * TOMBSTONE_GRACE_MS;
 
 /**
@@ -70,7 +70,7 @@ export class GarbageCollector {
     this.#options = options;
   }
 
-  /** Must be called after every commit that changes a key, which may be due at once. */
+  /** Makes the next `expire` scan the GC rows. Call it after every commit that changes a key. */
   recordCommit(): void {
     this.#hasCommitted = true;
   }

@@ -1,4 +1,4 @@
-// Scans the index of whole partitions, for a caller that will take every other key for absent.
+// Scans the index of whole partitions, for callers that treat every key it omits as absent.
 //
 // The end of a scan does not prove that it has met every row. A damaged name breaks LevelDB's sort
 // order, and an iterator then skips intact rows or ends early, without an error. A scan therefore
@@ -88,7 +88,7 @@ export class IndexScanner {
     }
   }
 
-  /** Returns whether a finished scan matches the digests, and reports it if it cannot. */
+  /** Returns whether a finished scan matches the digests, and reports any that differ. */
   async #verify(scanned: ScannedDigests, epoch: number): Promise<boolean> {
     const { digestTracker, isIndexReliable, betweenCommits, onMismatch } = this.#options;
 
@@ -123,7 +123,7 @@ class ScannedDigests {
     this.#digests = new BigUint64Array(range.to - range.from);
   }
 
-  /** Ignores a key that a commit has changed, because its row may have been read before that. */
+  /** Adds a scanned header, unless a commit has changed its key: the row may be stale. */
   addHeader(header: EntryHeader): void {
     if (!this.#hashes.has(header.key)) {
       this.#setHash(header.key, hashOfVersion(header));

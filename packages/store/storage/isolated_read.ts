@@ -1,5 +1,5 @@
-// Unrelated requests share one read of the database, which fails as a whole if one row lies in an
-// unreadable block. A client that retries that key would then keep failing the requests of others.
+// Confines a failed read to the keys that caused it. Unrelated requests share one database read, so
+// a client that retried a key in an unreadable block would otherwise keep failing the others.
 import { DndError, hasCode } from "@dnd/api";
 
 /** A row of one key could not be read. A mutation that fails with this has written nothing. */

@@ -19,7 +19,7 @@ export interface MapEvents {
    * the bytes of their values, which the writer and other listeners share.
    */
   change: [entries: Entry[]];
-  /** A group of writes became durable. Not emitted for a group that changed nothing. */
+  /** A commit became durable. It has changed keys, probed the disk or saved `repairedAt`. */
   commit: [commit: CommitEvent];
   /**
    * Corrupted data was dropped, and should be fetched again from another replica. The argument is

@@ -12,7 +12,7 @@ import { closedError } from "../store_error.ts";
 import { Digests } from "./digests.ts";
 import { type CorruptedRow, decodeRow, rowCountOf, VALUE_AND_INDEX_RANGE } from "./row_layout.ts";
 
-/** Bounds the memory of a check. The repair of these rows lets the next check find the others. */
+/** The most corrupted rows that a check keeps. After their repair, the next finds the rest. */
 const MAX_CORRUPTED_ROWS = 10_000;
 
 export type RowSource = Pick<Database, "scanSnapshot">;
@@ -43,7 +43,7 @@ export class RowCheck {
   #checkedRowCount = 0;
   #isClosed = false;
 
-  /** No commit may be running, or the digests would not describe the rows. */
+  /** Takes a snapshot of the rows. No commit may be running, or the digests would not match. */
   constructor(database: RowSource, digestCache: Uint8Array, pacer: Pacer) {
     this.#expected.restore(digestCache);
     this.#pacer = pacer;
@@ -95,7 +95,7 @@ export class RowCheck {
 
   #readPage(): Promise<IteratorResult<Row[]>> {
     const page = this.#pages.next();
-    // `advanceTo` throws a failure, unless the check has been given up by then.
+    // Avoid an unhandled rejection if the check is given up. Otherwise `advanceTo` throws it.
     page.catch(() => undefined);
     return page;
   }

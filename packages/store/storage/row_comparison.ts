@@ -50,7 +50,7 @@ export class RowComparison {
     }
   }
 
-  /** The rows before this name have been counted. */
+  /** The position of the scan. The rows before this name are included in the balances. */
   get cursor(): string {
     return this.#cursor;
   }
@@ -68,7 +68,7 @@ export class RowComparison {
     };
   }
 
-  /** Counts the rows from the cursor up to `end`. No commit may be running. */
+  /** Adds a page to the balances, and moves the cursor to `end`. No commit may be running. */
   addPage(rows: DecodedRow[], end: string): void {
     for (const [name, record] of rows) {
       if (!this.#writtenRows.has(name)) {

@@ -1,9 +1,9 @@
-// A scan of a snapshot keeps its files on disk, so no space is reclaimed while it is open. An
-// application can drop an iterator without ending it, and JavaScript then runs no `finally` block.
+// Ends the scans that an application has dropped, for which JavaScript runs no `finally` block. An
+// open scan of a snapshot keeps its files on disk, so no space would be reclaimed.
 import process from "node:process";
 import { clearTimeout, setTimeout } from "@dnd/async";
 
-/** The garbage collector may not run for a long time, or the iterator may still be referenced. */
+/** A scan that is idle for this long causes a warning. It may never be garbage collected. */
 const IDLE_WARNING_MS = 10_000;
 
 /** What a guard holds open. It must not refer to the guard, which could then never be collected. */
@@ -14,7 +14,7 @@ interface Resources {
 
 const droppedGuards = new FinalizationRegistry<Resources>(({ pages, timer }) => {
   clearTimeout(timer);
-  // Nobody is left to receive an error, and the database reports its own failures.
+  // Ignore an error: the scan has no caller left, and the database reports its own failures.
   pages.return(undefined).catch(() => undefined);
 });
 
@@ -31,7 +31,7 @@ export class ScanGuard {
     this.#timer.refresh();
   }
 
-  /** Must be called when the scan has ended. */
+  /** Stops the warning timer and the watch for a dropped scan. Call it when the scan has ended. */
   release(): void {
     clearTimeout(this.#timer);
     droppedGuards.unregister(this);

@@ -10,21 +10,21 @@ import { clearInterval, performance, setInterval } from "@dnd/async";
 
 const SLOW_WRITE_MS = 500;
 
-/** A write that takes longer only because of its size, at 10 MB/s, says nothing about the disk. */
+/** The assumed speed of a disk, 10 MB/s. A write that is slow only by its size is ignored. */
 const BYTES_PER_MS = 10_000;
 
-/** The disk is slow while most of this many recent writes were. */
+/** How many recent writes are judged. The disk is slow while most of them were slow. */
 export const WINDOW_SIZE = 5;
 
-/** A write is timed in ticks. A tick that comes late counts for at most two. */
+/** A write is timed in ticks. One that a blocked event loop delays counts for at most two. */
 const TICK_MS = 50;
 
 /** How long after the last write a probe is due. */
 const PROBE_DELAY_MS = {
   healthy: 15_000,
-  /** The next few writes may change the verdict. */
+  /** Probe soon, because the next few writes may change the verdict. */
   undecided: 500,
-  /** A probe of a slow disk delays the writes that arrive meanwhile. */
+  /** Probe less often, because a probe of a slow disk delays the writes that arrive meanwhile. */
   slow: 5_000,
 };
 

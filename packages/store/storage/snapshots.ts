@@ -45,7 +45,7 @@ export interface SnapshotStream {
 
 /** Options for `VersionedMap.streamSnapshot`. */
 export interface SnapshotStreamOptions {
-  /** Turn it off only if the receiver checks the rows, as `receiveSnapshot` does. Default: true. */
+  /** Whether to check the rows. Turn it off only if the receiver checks them. Default: true. */
   checksRows?: boolean;
 }
 
@@ -194,7 +194,7 @@ export class Snapshots {
   async #verifyRows({ rowCheck, epoch }: Capture, onProgress?: () => void): Promise<void> {
     const { reader, onLoss } = this.#options;
     const damage = await rowCheck?.finish(onProgress);
-    // Any repair advances the epoch. The damage may then be gone, and is not reported again.
+    // Fail without reporting the damage if the epoch has advanced. A repair may have removed it.
     this.#requireDigests(epoch);
     if (damage === undefined) {
       return;
@@ -226,14 +226,14 @@ export class Snapshots {
   }
 
   /**
-   * The check of the rows keeps step with the files. If it ran before or after them, the reader of
-   * a large store would hear nothing for minutes.
+   * Yields the files, and checks the rows in step with them. If the check ran before or after, the
+   * reader of a large store would hear nothing for minutes.
    */
   async *#read(files: SnapshotFiles, lease: Lease): SnapshotStream["files"] {
     const { capture, revocation } = lease;
     const onProgress = () => {
       revocation.signal.throwIfAborted();
-      // The reader is waiting for the check, so its silence does not count.
+      // Renew the lease, because the reader is only silent while it waits for this check.
       lease.activeAt = performance.now();
     };
 
@@ -246,7 +246,7 @@ export class Snapshots {
 
         bytes += content.length;
         const checked = capture.rowCheck?.advanceTo(bytes / files.bytes, onProgress);
-        // A failure is thrown below, unless the reader has gone.
+        // Avoid an unhandled rejection if the reader has gone. Otherwise it is thrown below.
         checked?.catch(() => undefined);
         yield { name, content };
         await checked;

@@ -49,7 +49,7 @@ const MAINTENANCE_INTERVAL_MS = 1000;
 /** How long `close()` waits for the maintenance of a map that may be short-lived. */
 const MAX_CLOSING_WORK_MS = 1000;
 
-/** Compacting more would outlast that wait. LevelDB's own compactions bound a larger store. */
+/** The largest store that the first pass compacts. A larger one would outlast that wait. */
 const MAX_FIRST_COMPACTION_BYTES = 32 * 1024 * 1024;
 
 type CollectorStep = "expire" | "purge";
@@ -82,7 +82,7 @@ export class StorageEngine {
   readonly #runningJobs = new Map<Job, Promise<void>>();
   readonly #lastCollection = { expire: Promise.resolve(), purge: Promise.resolve() };
   #maintenanceTimer: NodeJS.Timeout | undefined;
-  /** Set only for a map that may be short-lived. */
+  /** The maintenance that runs right after the open. Set only for a map that may be short-lived. */
   #firstPass: Promise<void> | undefined;
   #isSwapping = false;
   #closed: Promise<void> | undefined;
@@ -118,8 +118,8 @@ export class StorageEngine {
 
     this.digestTracker = new DigestTracker({
       scanIndex: (onSkip) => {
-        // The scan skips a corrupted row. If its header stayed cached, a commit would remove it
-        // from digests that never included it.
+        // Clear the cache, because the scan skips a corrupted row. If its header stayed cached, a
+        // commit would remove it from digests that never included it.
         cache.clear();
         return this.reader.scanIndex(onSkip);
       },
@@ -159,7 +159,7 @@ export class StorageEngine {
         this.#scrubber.recordChanges(changes);
         this.onWritten?.(changes);
       },
-      // The callers of the writes get the same entries, and may pass them on to other replicas.
+      // Emit copies, so that a listener cannot change the entries that the writers replicate.
       onChange: (entries) =>
         events.emit(
           "change",
@@ -281,7 +281,8 @@ export class StorageEngine {
   /** Replaces the database's files and digests with a snapshot's. Commits must be paused. */
   async swap(files: StagedFiles, digestCache: Uint8Array): Promise<void> {
     const { epoch } = this.digestTracker;
-    // Reads resume on the new files before the cache is cleared, and those files have more keys.
+    // Stop the cache from reporting keys as absent. Reads resume on the new files, which have more
+    // keys, before the cache is cleared.
     this.#isSwapping = true;
     try {
       await this.database.swap(files);
@@ -347,8 +348,8 @@ export class StorageEngine {
   }
 
   /**
-   * Reports damage if a rebuild has found fewer values in the index than the commits have counted.
-   * An earlier loss can leave that count too high, so the value rows have the last word.
+   * Checks all rows if a rebuild has found fewer values in the index than the commits have counted,
+   * and reports any damage. The count alone proves nothing: an earlier loss can leave it too high.
    */
   async #verifyRebuiltDigests(digests: Digests): Promise<void> {
     const { database, digestTracker } = this;
@@ -373,7 +374,7 @@ export class StorageEngine {
     }
   }
 
-  /** Both steps are one job, because reopening the database would interrupt a compaction. */
+  /** Rotates the manifest and then compacts. In parallel, the reopen would stop the compaction. */
   async #reclaimSpace(): Promise<void> {
     await this.database.rotateManifestIfDue((run) => this.writer.whilePaused(run));
     await this.database.reclaimSpace(this.#work);
@@ -398,7 +399,7 @@ export class StorageEngine {
     await this.#runJob("expire", () => this.#collectGarbage("expire"));
 
     if ((this.database.snapshots?.estimatedBytes ?? 0) <= MAX_FIRST_COMPACTION_BYTES) {
-      // A pacer that sees no requests makes no pauses, for which `close()` would have to wait.
+      // Use a new pacer, which sees no requests and never pauses. `close()` would wait for pauses.
       const work = { ...this.#work, pacer: new Pacer() };
       await this.#runJob("compaction", () =>
         this.#runTask("compaction", () => this.database.reclaimSpace(work)),
@@ -407,8 +408,8 @@ export class StorageEngine {
   }
 
   /**
-   * A map purges tombstones only after an hour of uptime, so that the application can first pass
-   * them on to other replicas. One that is never open for so long purges the oldest as it closes.
+   * Purges long overdue tombstones as a short-lived map closes. Such a map never has the hour of
+   * uptime that other purges wait for, so that the application can replicate tombstones first.
    */
   async #finishMaintenance(): Promise<void> {
     await this.#firstPass;

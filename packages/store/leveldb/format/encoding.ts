@@ -8,12 +8,12 @@ type Crc32c = (bytes: Uint8Array) => number;
 
 const crc32c = loadCrc32c();
 
-/** Prefers the processor's own instruction, because copying a store is mostly checksumming it. */
+/** Loads the native CRC-32C if possible, because copying a store is mostly checksumming it. */
 function loadCrc32c(): Crc32c {
   try {
     return (createRequire(import.meta.url)("@node-rs/crc32") as { crc32c: Crc32c }).crc32c;
   } catch {
-    // The addon has no build for this platform, or npm has omitted it as optional.
+    // Fall back to JavaScript. The addon has no build for this platform, or npm has omitted it.
     return (bytes) => portableCrc32c.buf(bytes);
   }
 }

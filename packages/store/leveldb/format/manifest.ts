@@ -6,7 +6,7 @@ import { readIfExists } from "../../directory/durable_files.ts";
 import { FieldReader, maskedChecksum } from "./encoding.ts";
 
 export const CURRENT_FILE = "CURRENT";
-/** LevelDB's messages for people. It has no data, unlike the files whose names end in `.log`. */
+/** LevelDB's diagnostic messages. It has no data, unlike the files whose names end in `.log`. */
 export const DIAGNOSTIC_FILE = "LOG";
 const CURRENT_PATTERN = /^(MANIFEST-\d+)\n$/;
 
@@ -62,12 +62,12 @@ function applyEdit(manifest: Manifest, fields: FieldReader): void {
       case TAG.newTable:
         skipLevel();
         manifest.tables.set(fileName(fields.readVarint(), "ldb"), fields.readVarint());
-        // The names of the table's first and last rows.
+        // Skip the names of the table's first and last rows.
         fields.skipString();
         fields.skipString();
         break;
       default:
-        // All other fields are counters.
+        // Skip any other field. Each of them is a single number.
         fields.readVarint();
     }
   }
@@ -83,8 +83,8 @@ export function* verifyLog(bytes: Buffer): Generator<boolean> {
 }
 
 /**
- * Makes LevelDB accept the damaged fragments of a write-ahead log. It would otherwise drop a whole
- * block of commits for one flipped bit, whereas the checksum of a row costs only that row.
+ * Recomputes a log's checksums in place, so that LevelDB accepts damaged fragments. It would
+ * otherwise drop a block of commits for one flipped bit, whereas a row's checksum costs one row.
  */
 export function renewLogChecksums(bytes: Buffer): void {
   for (let blockStart = 0; blockStart < bytes.length; blockStart += BLOCK_BYTES) {

@@ -63,8 +63,8 @@ export function salvageTable(table: Buffer): TableCondition {
   const { dataBlocks, filter, metaindex } = layout;
   const damaged = dataBlocks.filter((block) => !isIntact(table, block));
 
-  // A damaged Bloom filter cannot just be emptied, because it would then report every row as
-  // absent. Empty the metaindex too, so that LevelDB does not find the filter.
+  // If the Bloom filter or the metaindex is damaged, empty both, so that LevelDB finds no filter.
+  // An emptied filter that it did find would report every row as absent.
   if (!isIntact(table, filter) || !isIntact(table, metaindex)) {
     damaged.push(filter, metaindex);
   }
@@ -89,7 +89,7 @@ function readLayout(table: Buffer): Layout | undefined {
   return { dataBlocks, filter, metaindex };
 }
 
-/** The footer has no checksum, but the two blocks that it locates must directly precede it. */
+/** Parses the footer. Lacking a checksum, it is valid if its two blocks directly precede it. */
 function readFooter(table: Buffer): { metaindex: Block; index: Block } | undefined {
   const footerStart = table.length - FOOTER_BYTES;
   if (footerStart < 0 || !table.subarray(-MAGIC.length).equals(MAGIC)) {

@@ -8,7 +8,7 @@ import { scanSnapshot } from "../scan.ts";
 import { salvageTables } from "./file_check.ts";
 
 export interface DamagedSnapshot extends Pick<Database, "scanSnapshot"> {
-  /** Describes the rows as they should be. */
+  /** The digests that were saved with the snapshot, before it was damaged. */
   readonly digestCache: Uint8Array;
   close(): Promise<void>;
 }
@@ -26,7 +26,7 @@ export async function openDamagedSnapshot(directory: string): Promise<DamagedSna
     renewLogChecksums(log);
     await writeFile(join(directory, name), log);
   }
-  // The manifest may be damaged, or may list a table that was beyond salvage.
+  // Rebuild the manifest, which may be damaged, or list a table that was beyond salvage.
   await ClassicLevel.repair(directory);
 
   const level = new ClassicLevel(directory);

@@ -44,7 +44,7 @@ export interface DatabaseRecoveryOptions {
   directory?: string;
   /** Present whenever `directory` is. */
   diskSpace?: DiskSpace;
-  /** Set if the first open must find a snapshot. It does not check a `verified` one again. */
+  /** Makes the first open require a snapshot. The tables of a `verified` one are not checked. */
   expectedSnapshot?: "unverified" | "verified" | undefined;
 }
 
@@ -186,7 +186,7 @@ export class DatabaseRecovery implements Recovery {
     await this.#start(loss);
   }
 
-  /** A backup must not be salvaged unasked, because another one may be intact. */
+  /** Throws if a snapshot is damaged. It is not salvaged, as another backup may be intact. */
   #refuseIfSnapshot(damage: { description: string } | undefined): void {
     if (damage !== undefined && this.#options.witness.isCopy) {
       throw new Error(
@@ -217,8 +217,8 @@ export class DatabaseRecovery implements Recovery {
     await level.open();
     await checkErrors();
 
-    // A repair orders the tables by file number instead of by age. Until they are merged, a read
-    // can return an older row.
+    // Compact everything after a repair, which orders the tables by file number instead of by age.
+    // Until they are merged, a read can return an older row.
     await repairable?.compactRange(BEFORE_ALL_ROWS, AFTER_ALL_ROWS);
   }
 
@@ -244,7 +244,7 @@ export class DatabaseRecovery implements Recovery {
       await witness.start({ isFlushed: sync });
       this.record("reopened");
     } catch {
-      // The disk is probably full. Reads work, and the next commit tries again.
+      // Stay open for reads, and let the next commit try again. The disk is probably full.
       this.record("write-failed");
     }
   }

@@ -49,8 +49,8 @@ export async function findFileDamage(
     return hasData ? { description: "the manifest is missing", needsRepair: true } : undefined;
   }
 
-  // LevelDB deletes a file only after the edit that replaces it is durable. A manifest that has
-  // lost such an edit therefore lists a file that no longer exists.
+  // Look for a listed file that is missing. LevelDB deletes a file only after the edit that
+  // replaces it is durable, so this also detects a manifest that has lost such an edit.
   const { tables, log } = manifest;
   const missing = [...tables.keys(), log].find((name) => name !== undefined && !names.has(name));
   if (missing !== undefined) {

@@ -26,7 +26,7 @@ export async function holdLogs(directory: string): Promise<void> {
     if (pending.includes(name.replace(HELD_SUFFIX, ""))) {
       await rm(join(directory, name));
     } else {
-      // LevelDB skips logs that are older than its manifest says, so this one needs a new number.
+      // Restore the log under a new number, because LevelDB skips logs older than the manifest's.
       const newName = `${String(++newestNumber).padStart(6, "0")}.log`;
       await rename(join(directory, name), join(directory, newName));
     }
@@ -34,8 +34,8 @@ export async function holdLogs(directory: string): Promise<void> {
 
   for (const name of await listPendingLogs()) {
     const file = join(directory, name);
-    // LevelDB would ignore a bad sector in the log. Reading the file first fails with an error that
-    // tells the operator what to do.
+    // Read the log, so that a bad sector fails the open with an error that tells the operator what
+    // to do. LevelDB would ignore it.
     await readIfExists(file);
     await linkOrCopy(file, file + HELD_SUFFIX);
   }
@@ -62,7 +62,7 @@ export async function releaseLogs(directory: string, { keep }: { keep: boolean }
   for (const name of await listByNumber(directory, HELD_SUFFIX)) {
     const file = join(directory, name);
     if (keep) {
-      // The log is only kept for inspection, so a full disk must not stop the recovery.
+      // Ignore a failure, as on a full disk. The log is only kept for inspection.
       await keepDamagedFile(file, name.replace(HELD_SUFFIX, "")).catch(() => undefined);
     }
     await rm(file);

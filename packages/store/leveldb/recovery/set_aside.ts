@@ -38,8 +38,7 @@ export async function setAsideDatabase(directory: string): Promise<void> {
       await copyFile(join(directory, name), join(destination, name));
     }
   } catch {
-    // The copies only let an operator open those files as a store. A full disk must not stop
-    // the recovery.
+    // Ignore a failure, as on a full disk. The copies only help an operator to open the files.
   }
 
   await syncDirectory(destination);

@@ -26,10 +26,10 @@ const AFTER_COMMIT_ROWS = "c/commit0";
 const INVALID_ID = "invalid";
 const EMPTY = Buffer.alloc(0);
 
-/** A constant size lets a new record overwrite the old one in place, within one disk sector. */
+/** Records are padded to this length, so that each overwrites the last within one disk sector. */
 const RECORD_CHARACTERS = 160;
 
-/** The commits of this period share one write. It leaves half of the 100 ms for that write. */
+/** The delay from a commit to the write of the witness. Commits in between share that write. */
 const SAVE_DELAY_MS = 50;
 
 interface WitnessRecord extends StorePosition {
@@ -40,8 +40,8 @@ interface WitnessRecord extends StorePosition {
 }
 
 /**
- * Returns the witness of a snapshot, with a new id that its first open stores. Under the original's
- * id, a replica could take the snapshot for the store that has all its acknowledged writes.
+ * Returns the witness of a snapshot, with a new id that its first open stores. With the original's
+ * id, a node could mistake the snapshot for the store that has all its acknowledged writes.
  */
 export function witnessForCopy({ commit }: StorePosition): {
   position: StorePosition;
@@ -96,8 +96,8 @@ export class Witness {
 
   /** Compares a database that has just been opened with the witness, and adopts its position. */
   async check(level: Level): Promise<DataLoss | undefined> {
-    // A background write that ran after the position was adopted would erase the evidence of a
-    // loss, before the database has a new id. As in `touch`, a failed write is safe to ignore.
+    // Finish any pending write of the record first. If it ran after the position was adopted, it
+    // would erase the evidence of a loss. As in `touch`, a failed write is safe to ignore.
     await (this.#saveTimer === undefined ? this.#lastSave.catch(() => undefined) : this.touch());
 
     const [idContent] = (await level.getMany([ID_ROW], ROW_ENCODING)) as (Buffer | undefined)[];
@@ -108,8 +108,8 @@ export class Witness {
     const commit = Math.max(0, ...numbers);
 
     const damage = this.#findDamage({ id, commit });
-    // The id is flushed even with `sync: false`, so losing unflushed writes cannot change its
-    // origin. Another origin means corruption.
+    // Blame unflushed writes only if the id has kept its origin. The id is flushed even with `sync:
+    // false`, so another origin means corruption.
     const isSameOrigin = parseId(id).origin === parseId(this.#record.id).origin;
     const isUnflushed = this.#state === "stored" && !this.#record.isFlushed && isSameOrigin;
     this.#record = { ...this.#record, id: this.#record.isCopy ? this.#record.id : id, commit };
@@ -173,8 +173,8 @@ export class Witness {
   }
 
   /**
-   * Returns the rows with which this database passes for the next commit of another one. With the
-   * same number, a saved claim about the new contents would also hold for a copy of the old ones.
+   * Returns the rows that give this database the id and the next commit number of another. With the
+   * same number, a saved claim about the new contents would also hold for a copy of the old.
    */
   successorRows({ id, commit }: StorePosition): RowWrite[] {
     return [

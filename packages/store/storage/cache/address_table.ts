@@ -4,7 +4,7 @@ import type { Address } from "./item_log.ts";
 
 const EMPTY = 0;
 
-/** Clients choose the keys, so a lookup must stay short even if they all collide. */
+/** The most slots that a lookup visits. It stays short even if clients choose colliding keys. */
 const MAX_PROBES = 128;
 
 export class AddressTable {
@@ -51,7 +51,7 @@ export class AddressTable {
     this.slots[this.#slotWith(from, this.#hashOf(to)) as number] = to;
   }
 
-  /** Moves later addresses back into the gap, because a lookup would end there. */
+  /** Removes an address, and moves later ones back into the gap, where a lookup would end. */
   delete(address: Address): void {
     let gap = this.#slotWith(address, this.#hashOf(address)) as number;
     this.slots[gap] = EMPTY;

@@ -17,7 +17,7 @@ const MAX_BACKOFF_MS = 5 * 60_000;
 /** The load of the values ends once it has read this multiple of the cache's size. */
 const MAX_SCANNED_FACTOR = 2;
 
-/** A store with fewer records is loaded so quickly that postponing it would gain nothing. */
+/** A store with fewer records ignores `postponeWhile`, because it loads quickly anyway. */
 const MIN_POSTPONED_RECORDS = 20_000;
 
 const ALL_PARTITIONS = [...Array(PARTITION_COUNT).keys()];
@@ -72,7 +72,7 @@ export class CacheLoader {
     const steps = this.#load();
     try {
       while (this.#canLoad() && (await pacer.run(() => steps.next(), { signal })).done !== true) {
-        // With a read always in flight, a script that has not closed its map could not exit.
+        // Sleep on an unreferenced timer. With a read always in flight, a script could not exit.
         await sleepInBackground(0);
       }
     } finally {
@@ -83,7 +83,7 @@ export class CacheLoader {
     }
   }
 
-  /** Returns false during a recovery, which loading would delay, and which clears the cache. */
+  /** Whether all headers fit, and loading is neither postponed nor in the way of a recovery. */
   #canLoad(): boolean {
     const { database, digestTracker, keyCounter } = this.#options;
     const isPostponed =
@@ -117,7 +117,7 @@ export class CacheLoader {
     }
   }
 
-  /** Joins a partition with the empty ones before it, so that a small store needs few scans. */
+  /** Returns the ranges to load. An empty partition joins the next one, which saves a scan. */
   #incompleteRanges(): PartitionRange[] {
     const digests = this.#options.digestTracker.digests?.partitions;
     const ranges: PartitionRange[] = [];
@@ -150,10 +150,10 @@ export class CacheLoader {
     const cache = this.#cache;
     const pages = this.#options.reader.scanValues();
 
-    // Large values take no room, so without the second limit a store of them would be read whole.
+    // Limit the bytes read too. Large values are not cached, so they would never fill the cache.
     let scannedBytes = 0;
     while (cache.hasRoomForValues && scannedBytes < MAX_SCANNED_FACTOR * cache.maxBytes) {
-      // Each page is read afresh, so only the commits during that read can be newer than it.
+      // Begin a scan for each page. It is read afresh, so only commits during that read are newer.
       const scan = cache.beginScan();
       try {
         const page = await pages.next();

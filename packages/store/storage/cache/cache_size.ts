@@ -3,7 +3,7 @@ import { processMemoryBytes } from "./process_memory.ts";
 
 const MIB = 1024 * 1024;
 
-/** A library is a guest in its process. */
+/** The default size of the cache. It is small, because the map shares an application's memory. */
 export const DEFAULT_CACHE_BYTES: number = 32 * MIB;
 
 const MIN_CACHE_BYTES = MIB;

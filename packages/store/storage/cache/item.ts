@@ -24,7 +24,7 @@ export const FIELD = {
   key: 32,
 } as const;
 
-/** Times are whole milliseconds before the year 5000, which fit into 48 bits. */
+/** The size of a time field. Whole milliseconds before the year 5000 fit into 48 bits. */
 const TIME_BYTES = 6;
 
 export const FLAG = {

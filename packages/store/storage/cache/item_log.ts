@@ -7,14 +7,14 @@
 import { ALIGNMENT_BYTES, FIELD, FLAG, flagsOf, headerBytesOf, itemBytesOf } from "./item.ts";
 import { tryAllocate } from "./try_allocate.ts";
 
-/** A sweep blocks the event loop for as long as it takes to visit the items of one segment. */
+/** The largest segment. It bounds how long the sweep of one segment blocks the event loop. */
 const MAX_SEGMENT_BYTES = 256 * 1024;
 const MIN_SEGMENT_COUNT = 16;
 
 /** An address has 32 bits, of which these give the position in a segment, in units of 8 bytes. */
 const POSITION_BITS = Math.log2(MAX_SEGMENT_BYTES / ALIGNMENT_BYTES);
 
-/** The last sweep for one item removes even what has been used. */
+/** The most sweeps for one allocation. The last of them also removes recently used items. */
 const MAX_SWEEPS = 16;
 
 /** A segment is skipped unless a sweep could free this fraction of it. */
@@ -137,7 +137,7 @@ export class ItemLog {
     segment.buffer.writeUInt16LE(FLAG.garbage, start + FIELD.flags);
   }
 
-  /** Removes all items. It keeps the memory, which would be freed too late to respect the limit. */
+  /** Removes all items. It keeps the buffers, which would be freed too late for the limit. */
   clear(): void {
     for (const usage of [this.#total, ...this.#segments]) {
       usage.liveBytes = 0;
@@ -234,7 +234,7 @@ export class ItemLog {
     this.#head = segment;
   }
 
-  /** Gives a used item another round, and takes from any other what it can. Returns if it stays. */
+  /** Clears an item's `used` flag, or else evicts its value or all of it. Returns if it stays. */
   #age(segment: Segment, start: number, pressure: Pressure, sparesUsed: boolean): boolean {
     const { buffer } = segment;
     const flags = flagsOf(buffer, start);

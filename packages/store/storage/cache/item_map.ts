@@ -20,15 +20,15 @@ import {
 import { type Address, ItemLog } from "./item_log.ts";
 import { tryAllocate } from "./try_allocate.ts";
 
-/** The share of the memory that is set aside for the tables. An item needs up to 16 bytes. */
+/** The share of the memory that is set aside for the tables, which have 2 to 8 slots per item. */
 const TABLE_SHARE = 1 / 5;
 
 const MIN_SLOTS = 4;
 
-/** Bounds the time of a resize. Keys that spread evenly reach it only beyond 67 million. */
+/** The largest table, which bounds the time of a resize. That suffices for 67 million keys. */
 const MAX_SLOTS = 2 ** 17;
 
-/** Leaves room for the prefix of an internal key. */
+/** The longest key that is cached. It leaves room for the prefix of an internal key. */
 const MAX_KEY_LENGTH = MAX_KEY_BYTES + 64;
 
 /** Precedes the two bytes of a UTF-16 code unit that does not fit into one. */
@@ -137,7 +137,7 @@ export class ItemMap {
     this.#log.release();
   }
 
-  /** Leaves the key without an item if it returns false. */
+  /** Stores a key's item. If there is no room, it returns false and the old item is gone too. */
   #trySet(key: string, item: Item, content?: Content): boolean {
     if (!encode(key)) {
       return false;

@@ -40,7 +40,7 @@ export function cgroupLimitBytes(read: FileReader): number | undefined {
     );
     return lowestLimit(visibleDirectories(v1Path, v1Mounts), (directory) => [
       read(`${directory}/memory.limit_in_bytes`),
-      // This figure includes the ancestors that a container cannot see.
+      // Read this limit too, because it includes the ancestors that a container cannot see.
       /^hierarchical_memory_limit (\d+)$/m.exec(read(`${directory}/memory.stat`) ?? "")?.[1],
     ]);
   }
@@ -49,7 +49,7 @@ export function cgroupLimitBytes(read: FileReader): number | undefined {
   const v2Mounts = mounts.filter(({ type }) => type === "cgroup2");
   return lowestLimit(visibleDirectories(v2Path, v2Mounts), (directory) => [
     read(`${directory}/memory.max`),
-    // The kernel kills no process above this limit, but slows it down to a near standstill.
+    // Count this as a limit too. Above it, the kernel slows the process to a near standstill.
     read(`${directory}/memory.high`),
   ]);
 }
@@ -59,7 +59,7 @@ function lowestLimit(
   readLimits: (directory: string) => (string | undefined)[],
 ): number | undefined {
   const limits = directories.flatMap(readLimits).filter((limit) => limit !== undefined);
-  // Version 2 writes "max" for no limit, which is not a number.
+  // Drop "max", which version 2 writes for no limit, and which converts to NaN.
   const numbers = limits.map(Number).filter((bytes) => bytes > 0);
   return limits.length === 0 ? undefined : Math.min(...numbers);
 }
@@ -76,7 +76,7 @@ function visibleDirectories(cgroup: string, mounts: Mount[]): string[] {
   });
 }
 
-/** See proc_pid_mountinfo(5). */
+/** Parses a line of /proc/self/mountinfo. See proc_pid_mountinfo(5). */
 function parseMount(line: string): Mount {
   const [mountFields = "", fileSystemFields = ""] = line.split(" - ");
   const [, , , root = "", mountPoint = ""] = mountFields.split(" ").map(unescapeField);

@@ -42,7 +42,7 @@ const MAX_BYTES_PER_WRITE = 1024 * 1024;
 /** The doorkeeper remembers one key for every 4 KiB of the cache. */
 const DOORKEEPER_SHARE = 1 / 1024;
 
-/** The average size of a header starts from these typical ones, so one long key cannot skew it. */
+/** Imaginary headers that are added to the average size, so that one long key cannot skew it. */
 const PRIOR_HEADERS = { count: 1_000, bytes: 80_000 };
 
 /**
@@ -74,7 +74,7 @@ export interface CacheStats {
 export interface Scan {
   /** The partitions whose index it reads. */
   readonly partitions: readonly number[];
-  /** Kept outside the items, or an eviction would let an old row in. */
+  /** The keys written since the scan began, whose rows it skips. Their items may be evicted. */
   readonly changedKeys: Set<string>;
   /** The keys whose index row and value row disagree. The caller repairs them. */
   readonly damagedKeys: string[];
@@ -195,7 +195,7 @@ export class RecordCache implements CacheStats {
     };
   }
 
-  /** Hides the keys of a write, until {@linkcode endWrite}. */
+  /** Makes reads of a write's keys miss the cache until {@linkcode endWrite}. */
   beginWrite(changes: readonly KeyChange[]): void {
     const pending = new Map<string, PendingChange>();
     let copiedBytes = 0;
@@ -215,7 +215,7 @@ export class RecordCache implements CacheStats {
     this.#pending = pending;
   }
 
-  /** A write that has failed may or may not have reached the disk, so it clears the cache. */
+  /** Caches a write's changes. If it failed, clears the cache: it may have reached the disk. */
   endWrite(outcome: "succeeded" | "failed"): void {
     const changes = this.#pending;
     this.#pending = new Map();
@@ -236,7 +236,7 @@ export class RecordCache implements CacheStats {
   }
 
   /**
-   * Call this before reading any row of a scan. Scans run one at a time.
+   * Starts to track the writes that overlap a scan, before it reads a row. Scans run one at a time.
    *
    * @param partitions those whose index it reads
    */
@@ -291,7 +291,7 @@ export class RecordCache implements CacheStats {
     this.#cancelReads(key);
   }
 
-  /** Also abandons the running reads and scans, which may be of files that have been replaced. */
+  /** Removes all items, and ignores the running reads and scans, which may be of replaced files. */
   clear(): void {
     this.generation++;
     this.#partitions.fill("incomplete");
@@ -322,12 +322,12 @@ export class RecordCache implements CacheStats {
       return { record: header };
     }
     if (header === undefined) {
-      // Damage can hide an index row, so its absence alone must not hide a client's intact value.
+      // Report a client's key as absent only with proof. Damage can hide a value's index row.
       const isProven = item.lacksValueRow === true || this.isComplete(partitionOf(key));
       return isProven || isInternalKey(key) ? { record: undefined } : undefined;
     }
     if (!hasValue(header)) {
-      // The loss of a newer index row would expose this tombstone, although the key has a value.
+      // Serve a tombstone only from a reliable index. Damage may have dropped a newer index row.
       return this.#isIndexReliable() ? { record: tombstoneOf(header) } : undefined;
     }
 
@@ -349,7 +349,7 @@ export class RecordCache implements CacheStats {
     return address !== undefined && this.#items.hasContentAt(address);
   }
 
-  /** An internal key is always admitted, because Paxos reads a register right after writing it. */
+  /** Whether to cache a written header. Always true for an internal key, which Paxos rereads. */
   #admitsHeader(key: string): boolean {
     const hasRoom = this.hasRoomForValues || this.keepsAllHeaders();
     return hasRoom || isInternalKey(key) || this.#items.find(key) !== undefined;
@@ -359,7 +359,7 @@ export class RecordCache implements CacheStats {
     return this.hasRoomForValues || this.#doorkeeper.recordRead(key);
   }
 
-  /** Returns false if the key has a cached value that the index does not list. */
+  /** Caches a header from the index. Returns false if it contradicts the key's cached value. */
   #addHeader(key: string, header: EntryHeader | undefined): boolean {
     const address = this.#items.find(key);
     const old = address === undefined ? undefined : this.#items.itemAt(address, key);
@@ -382,7 +382,7 @@ export class RecordCache implements CacheStats {
     }
   }
 
-  /** Returns false if the entry has a value that the index does not list. */
+  /** Caches a value if it is admitted. Returns false if it contradicts the key's indexed header. */
   #addValue(entry: Entry): boolean {
     const { key, version } = entry;
     if (!hasValue(entry)) {
@@ -412,7 +412,7 @@ export class RecordCache implements CacheStats {
   }
 }
 
-/** The version alone does not tell, because the tombstone of an expired value has the same. */
+/** Whether a header is that of a value with this version, and not of its tombstone after expiry. */
 function describesValue(header: EntryHeader | undefined, version: string | undefined): boolean {
   return header?.version === version && hasValue(header);
 }
