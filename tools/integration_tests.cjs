@@ -1,6 +1,7 @@
 // The tests in tools/ that run for every commit. They cover what would lose data or stop a new
 // user. The nightly workflow runs all the others.
 const TOOL_FILES = [
+  "e2e/dist/package_scripts",
   "e2e/dist/docs/examples",
   "e2e/dist/docs/clone",
   "e2e/dist/docs/references",

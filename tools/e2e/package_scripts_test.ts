@@ -1,0 +1,29 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { expect } from "chai";
+
+const PACKAGES = fileURLToPath(new URL("../../../packages", import.meta.url));
+
+interface Manifest {
+  scripts: Record<string, string>;
+  nx: { includedScripts?: string[]; targets: object };
+}
+
+describe("npm test", () => {
+  const directories = readdirSync(PACKAGES, { withFileTypes: true }).filter((entry) =>
+    entry.isDirectory(),
+  );
+
+  for (const { name } of directories) {
+    it(`runs the nx target in packages/${name}`, () => {
+      const file = join(PACKAGES, name, "package.json");
+      const { scripts, nx } = JSON.parse(readFileSync(file, "utf8")) as Manifest;
+
+      expect(scripts.test).to.equal(`nx run ${name}:test --`);
+      expect(nx.targets).to.have.property("test");
+      // Without this list, nx would derive a target from the script, which calls nx again.
+      expect(nx.includedScripts).to.deep.equal([]);
+    });
+  }
+});
