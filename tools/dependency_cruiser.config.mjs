@@ -145,6 +145,14 @@ const rules = [
     to: { path: "^node_modules/@dnd/client/" },
   },
   {
+    name: "quorums-stand-alone",
+    comment:
+      "Quorums and Paxos must not depend on the level `one`. Move shared code to coordinator/.",
+    from: { path: "^packages/replication/(coordinator/quorum|paxos)/", pathNot: DEVELOPMENT_CODE },
+    // `reachable` also forbids a detour, such as through coordinator/read.ts.
+    to: { path: "^packages/replication/coordinator/one/", reachable: true },
+  },
+  {
     name: "leveldb-is-private",
     comment: "Use the interface in packages/store/database.ts.",
     from: { path: "^packages/", pathNot: ["^packages/store/leveldb/", ...DEVELOPMENT_CODE] },

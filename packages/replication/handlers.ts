@@ -169,7 +169,7 @@ async function serve(
   const { quarantine } = context;
   // Check again: either node may have been removed from the cluster while the request was queued.
   quarantine.checkRpc(name, senderId);
-  quarantine.checkSource(name, (request as { cleanAtMs?: number }).cleanAtMs);
+  quarantine.checkSource(name, (request as { repairedAt?: number }).repairedAt);
 
   // TypeScript cannot tell that the request and the handler belong to the same RPC.
   const handler = handlers[name] as (
@@ -183,7 +183,7 @@ async function serve(
   const response = await handler(context, request);
   const { status } = response as { status?: ReplicaStatus };
   if (status !== undefined) {
-    status.cleanAtMs = repairedAt;
+    status.repairedAt = repairedAt;
   }
   return encodeUnchecked(`${name}Response`, response);
 }

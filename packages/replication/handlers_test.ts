@@ -60,9 +60,7 @@ describe("RPC handlers", () => {
     server.placement.transition("markLagging", ALL_PARTITIONS);
 
     expect(await channel.read("k", "value")).to.include({ isInSync: true });
-    expect(await channel.read("k", "value", { requireCaughtUp: true })).to.include({
-      isInSync: false,
-    });
+    expect(await channel.readPlain("k", "value", {})).to.include({ isCaughtUp: false });
   });
 
   it("count registers with the values, and tombstones apart, for the size of a transfer", async () => {

@@ -10,7 +10,7 @@ import {
   StaticCluster,
   WITHOUT_CACHE,
 } from "./_test_utils.ts";
-import { listQuorum } from "./coordinator/quorum_list.ts";
+import { listQuorum } from "./coordinator/quorum/list.ts";
 import { read } from "./coordinator/read.ts";
 import { RemoteReplica } from "./peers/remote_replica.ts";
 import { readBatch } from "./replica/read.ts";

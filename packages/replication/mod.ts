@@ -66,9 +66,9 @@ export {
   type RequestTrace,
 } from "./client_request.ts";
 export type { OperationClass } from "./concurrency_limits.ts";
-export type { CountRequest } from "./coordinator/count.ts";
-export { needsQuorum } from "./coordinator/quorum.ts";
-export { partitionAt, type ScanResult } from "./coordinator/scan.ts";
+export { needsQuorum } from "./coordinator/levels.ts";
+export type { CountRequest } from "./coordinator/ranges/count.ts";
+export { partitionAt, type ScanResult } from "./coordinator/ranges/scan.ts";
 export {
   checkOperation,
   checkValueSize,

@@ -19,8 +19,9 @@ import type { OperationClass } from "./concurrency_limits.ts";
 import type { NodeContext } from "./context.ts";
 import { isBlocked } from "./coordinator/blocked.ts";
 import { paceWrites } from "./coordinator/bulk_writes.ts";
-import { count, type CountRequest } from "./coordinator/count.ts";
-import { list } from "./coordinator/list.ts";
+import { needsQuorum } from "./coordinator/levels.ts";
+import { list } from "./coordinator/one/list.ts";
+import { isCached } from "./coordinator/one/read.ts";
 import {
   checkOperation,
   type ExecuteOptions,
@@ -30,10 +31,10 @@ import {
   valueBytesOf,
   type WriteOperation,
 } from "./coordinator/operation.ts";
-import { needsQuorum } from "./coordinator/quorum.ts";
-import { listQuorum } from "./coordinator/quorum_list.ts";
-import { type HeaderReadOptions, isCached, read, readHeader } from "./coordinator/read.ts";
-import { scan, type ScanResult } from "./coordinator/scan.ts";
+import { listQuorum } from "./coordinator/quorum/list.ts";
+import { count, type CountRequest } from "./coordinator/ranges/count.ts";
+import { scan, type ScanResult } from "./coordinator/ranges/scan.ts";
+import { type HeaderReadOptions, read, readHeader } from "./coordinator/read.ts";
 import type { StartupGate } from "./coordinator/startup_gate.ts";
 import { write } from "./coordinator/write.ts";
 import type { KeyCount } from "./replica/count_page.ts";

@@ -2552,13 +2552,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             ReplicaStatus.prototype.inSyncPartitions = $util.newBuffer([]);
             ReplicaStatus.prototype.routingDigest = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
-            ReplicaStatus.prototype.cleanAtMs = null;
+            ReplicaStatus.prototype.repairedAt = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
-            $Object.defineProperty(ReplicaStatus.prototype, "_cleanAtMs", {
-                get: $util.oneOfGetter($oneOfFields = ["cleanAtMs"]),
+            $Object.defineProperty(ReplicaStatus.prototype, "_repairedAt", {
+                get: $util.oneOfGetter($oneOfFields = ["repairedAt"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -2573,8 +2573,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(10).bytes(message.inSyncPartitions);
                 if (message.routingDigest != null && $Object.hasOwnProperty.call(message, "routingDigest") && (typeof message.routingDigest === "object" ? message.routingDigest.low || message.routingDigest.high : message.routingDigest !== 0))
                     writer.uint32(16).uint64(message.routingDigest);
-                if (message.cleanAtMs != null && $Object.hasOwnProperty.call(message, "cleanAtMs"))
-                    writer.uint32(24).uint64(message.cleanAtMs);
+                if (message.repairedAt != null && $Object.hasOwnProperty.call(message, "repairedAt"))
+                    writer.uint32(24).uint64(message.repairedAt);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -2629,8 +2629,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     case 3: {
                             if (wireType !== 0)
                                 break;
-                            message.cleanAtMs = reader.uint64();
-                            message._cleanAtMs = "cleanAtMs";
+                            message.repairedAt = reader.uint64();
+                            message._repairedAt = "repairedAt";
                             continue;
                         }
                     }
@@ -2676,15 +2676,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.routingDigest = object.routingDigest;
                         else if (typeof object.routingDigest === "object")
                             message.routingDigest = new $util.LongBits(object.routingDigest.low >>> 0, object.routingDigest.high >>> 0).toNumber(true);
-                if (object.cleanAtMs != null)
+                if (object.repairedAt != null)
                     if ($util.Long)
-                        message.cleanAtMs = $util.Long.fromValue(object.cleanAtMs, true);
-                    else if (typeof object.cleanAtMs === "string")
-                        message.cleanAtMs = $parseInt(object.cleanAtMs, 10);
-                    else if (typeof object.cleanAtMs === "number")
-                        message.cleanAtMs = object.cleanAtMs;
-                    else if (typeof object.cleanAtMs === "object")
-                        message.cleanAtMs = new $util.LongBits(object.cleanAtMs.low >>> 0, object.cleanAtMs.high >>> 0).toNumber(true);
+                        message.repairedAt = $util.Long.fromValue(object.repairedAt, true);
+                    else if (typeof object.repairedAt === "string")
+                        message.repairedAt = $parseInt(object.repairedAt, 10);
+                    else if (typeof object.repairedAt === "number")
+                        message.repairedAt = object.repairedAt;
+                    else if (typeof object.repairedAt === "object")
+                        message.repairedAt = new $util.LongBits(object.repairedAt.low >>> 0, object.repairedAt.high >>> 0).toNumber(true);
                 return message;
             };
 
@@ -2719,13 +2719,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         object.routingDigest = options.longs === $String ? $String(message.routingDigest) : message.routingDigest;
                     else
                         object.routingDigest = options.longs === $String ? $util.Long.prototype.toString.call(message.routingDigest) : options.longs === $Number ? new $util.LongBits(message.routingDigest.low >>> 0, message.routingDigest.high >>> 0).toNumber(true) : message.routingDigest;
-                if (message.cleanAtMs != null && $Object.hasOwnProperty.call(message, "cleanAtMs"))
+                if (message.repairedAt != null && $Object.hasOwnProperty.call(message, "repairedAt"))
                     if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
-                        object.cleanAtMs = typeof message.cleanAtMs === "number" ? $BigInt(message.cleanAtMs) : $util.Long.fromBits(message.cleanAtMs.low >>> 0, message.cleanAtMs.high >>> 0, true).toBigInt();
-                    else if (typeof message.cleanAtMs === "number")
-                        object.cleanAtMs = options.longs === $String ? $String(message.cleanAtMs) : message.cleanAtMs;
+                        object.repairedAt = typeof message.repairedAt === "number" ? $BigInt(message.repairedAt) : $util.Long.fromBits(message.repairedAt.low >>> 0, message.repairedAt.high >>> 0, true).toBigInt();
+                    else if (typeof message.repairedAt === "number")
+                        object.repairedAt = options.longs === $String ? $String(message.repairedAt) : message.repairedAt;
                     else
-                        object.cleanAtMs = options.longs === $String ? $util.Long.prototype.toString.call(message.cleanAtMs) : options.longs === $Number ? new $util.LongBits(message.cleanAtMs.low >>> 0, message.cleanAtMs.high >>> 0).toNumber(true) : message.cleanAtMs;
+                        object.repairedAt = options.longs === $String ? $util.Long.prototype.toString.call(message.repairedAt) : options.longs === $Number ? new $util.LongBits(message.repairedAt.low >>> 0, message.repairedAt.high >>> 0).toNumber(true) : message.repairedAt;
                 return object;
             };
 
@@ -3734,7 +3734,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ReplicateRequest.prototype.update = null;
             ReplicateRequest.prototype.routingDigest = null;
             ReplicateRequest.prototype.priority = null;
-            ReplicateRequest.prototype.cleanAtMs = null;
+            ReplicateRequest.prototype.repairedAt = null;
 
             let $oneOfFields;
 
@@ -3757,8 +3757,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             });
 
             // Virtual OneOf for proto3 optional field
-            $Object.defineProperty(ReplicateRequest.prototype, "_cleanAtMs", {
-                get: $util.oneOfGetter($oneOfFields = ["cleanAtMs"]),
+            $Object.defineProperty(ReplicateRequest.prototype, "_repairedAt", {
+                get: $util.oneOfGetter($oneOfFields = ["repairedAt"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -3775,8 +3775,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(16).uint64(message.routingDigest);
                 if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
                     writer.uint32(34).string(message.priority);
-                if (message.cleanAtMs != null && $Object.hasOwnProperty.call(message, "cleanAtMs"))
-                    writer.uint32(40).uint64(message.cleanAtMs);
+                if (message.repairedAt != null && $Object.hasOwnProperty.call(message, "repairedAt"))
+                    writer.uint32(40).uint64(message.repairedAt);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3834,8 +3834,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     case 5: {
                             if (wireType !== 0)
                                 break;
-                            message.cleanAtMs = reader.uint64();
-                            message._cleanAtMs = "cleanAtMs";
+                            message.repairedAt = reader.uint64();
+                            message._repairedAt = "repairedAt";
                             continue;
                         }
                     }
@@ -3881,15 +3881,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         message.routingDigest = new $util.LongBits(object.routingDigest.low >>> 0, object.routingDigest.high >>> 0).toNumber(true);
                 if (object.priority != null)
                     message.priority = $String(object.priority);
-                if (object.cleanAtMs != null)
+                if (object.repairedAt != null)
                     if ($util.Long)
-                        message.cleanAtMs = $util.Long.fromValue(object.cleanAtMs, true);
-                    else if (typeof object.cleanAtMs === "string")
-                        message.cleanAtMs = $parseInt(object.cleanAtMs, 10);
-                    else if (typeof object.cleanAtMs === "number")
-                        message.cleanAtMs = object.cleanAtMs;
-                    else if (typeof object.cleanAtMs === "object")
-                        message.cleanAtMs = new $util.LongBits(object.cleanAtMs.low >>> 0, object.cleanAtMs.high >>> 0).toNumber(true);
+                        message.repairedAt = $util.Long.fromValue(object.repairedAt, true);
+                    else if (typeof object.repairedAt === "string")
+                        message.repairedAt = $parseInt(object.repairedAt, 10);
+                    else if (typeof object.repairedAt === "number")
+                        message.repairedAt = object.repairedAt;
+                    else if (typeof object.repairedAt === "object")
+                        message.repairedAt = new $util.LongBits(object.repairedAt.low >>> 0, object.repairedAt.high >>> 0).toNumber(true);
                 return message;
             };
 
@@ -3912,13 +3912,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         object.routingDigest = options.longs === $String ? $util.Long.prototype.toString.call(message.routingDigest) : options.longs === $Number ? new $util.LongBits(message.routingDigest.low >>> 0, message.routingDigest.high >>> 0).toNumber(true) : message.routingDigest;
                 if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
                     object.priority = message.priority;
-                if (message.cleanAtMs != null && $Object.hasOwnProperty.call(message, "cleanAtMs"))
+                if (message.repairedAt != null && $Object.hasOwnProperty.call(message, "repairedAt"))
                     if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
-                        object.cleanAtMs = typeof message.cleanAtMs === "number" ? $BigInt(message.cleanAtMs) : $util.Long.fromBits(message.cleanAtMs.low >>> 0, message.cleanAtMs.high >>> 0, true).toBigInt();
-                    else if (typeof message.cleanAtMs === "number")
-                        object.cleanAtMs = options.longs === $String ? $String(message.cleanAtMs) : message.cleanAtMs;
+                        object.repairedAt = typeof message.repairedAt === "number" ? $BigInt(message.repairedAt) : $util.Long.fromBits(message.repairedAt.low >>> 0, message.repairedAt.high >>> 0, true).toBigInt();
+                    else if (typeof message.repairedAt === "number")
+                        object.repairedAt = options.longs === $String ? $String(message.repairedAt) : message.repairedAt;
                     else
-                        object.cleanAtMs = options.longs === $String ? $util.Long.prototype.toString.call(message.cleanAtMs) : options.longs === $Number ? new $util.LongBits(message.cleanAtMs.low >>> 0, message.cleanAtMs.high >>> 0).toNumber(true) : message.cleanAtMs;
+                        object.repairedAt = options.longs === $String ? $util.Long.prototype.toString.call(message.repairedAt) : options.longs === $Number ? new $util.LongBits(message.repairedAt.low >>> 0, message.repairedAt.high >>> 0).toNumber(true) : message.repairedAt;
                 return object;
             };
 
@@ -4177,7 +4177,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             RepairRequest.prototype.update = null;
             RepairRequest.prototype.priority = null;
-            RepairRequest.prototype.cleanAtMs = null;
+            RepairRequest.prototype.repairedAt = null;
 
             let $oneOfFields;
 
@@ -4194,8 +4194,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             });
 
             // Virtual OneOf for proto3 optional field
-            $Object.defineProperty(RepairRequest.prototype, "_cleanAtMs", {
-                get: $util.oneOfGetter($oneOfFields = ["cleanAtMs"]),
+            $Object.defineProperty(RepairRequest.prototype, "_repairedAt", {
+                get: $util.oneOfGetter($oneOfFields = ["repairedAt"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -4210,8 +4210,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     $root.dnd.v1.Update.encode(message.update, writer.uint32(10).fork(), _depth + 1).ldelim();
                 if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
                     writer.uint32(26).string(message.priority);
-                if (message.cleanAtMs != null && $Object.hasOwnProperty.call(message, "cleanAtMs"))
-                    writer.uint32(32).uint64(message.cleanAtMs);
+                if (message.repairedAt != null && $Object.hasOwnProperty.call(message, "repairedAt"))
+                    writer.uint32(32).uint64(message.repairedAt);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -4262,8 +4262,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     case 4: {
                             if (wireType !== 0)
                                 break;
-                            message.cleanAtMs = reader.uint64();
-                            message._cleanAtMs = "cleanAtMs";
+                            message.repairedAt = reader.uint64();
+                            message._repairedAt = "repairedAt";
                             continue;
                         }
                     }
@@ -4300,15 +4300,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 }
                 if (object.priority != null)
                     message.priority = $String(object.priority);
-                if (object.cleanAtMs != null)
+                if (object.repairedAt != null)
                     if ($util.Long)
-                        message.cleanAtMs = $util.Long.fromValue(object.cleanAtMs, true);
-                    else if (typeof object.cleanAtMs === "string")
-                        message.cleanAtMs = $parseInt(object.cleanAtMs, 10);
-                    else if (typeof object.cleanAtMs === "number")
-                        message.cleanAtMs = object.cleanAtMs;
-                    else if (typeof object.cleanAtMs === "object")
-                        message.cleanAtMs = new $util.LongBits(object.cleanAtMs.low >>> 0, object.cleanAtMs.high >>> 0).toNumber(true);
+                        message.repairedAt = $util.Long.fromValue(object.repairedAt, true);
+                    else if (typeof object.repairedAt === "string")
+                        message.repairedAt = $parseInt(object.repairedAt, 10);
+                    else if (typeof object.repairedAt === "number")
+                        message.repairedAt = object.repairedAt;
+                    else if (typeof object.repairedAt === "object")
+                        message.repairedAt = new $util.LongBits(object.repairedAt.low >>> 0, object.repairedAt.high >>> 0).toNumber(true);
                 return message;
             };
 
@@ -4324,13 +4324,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.update = $root.dnd.v1.Update.toObject(message.update, options, _depth + 1);
                 if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
                     object.priority = message.priority;
-                if (message.cleanAtMs != null && $Object.hasOwnProperty.call(message, "cleanAtMs"))
+                if (message.repairedAt != null && $Object.hasOwnProperty.call(message, "repairedAt"))
                     if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
-                        object.cleanAtMs = typeof message.cleanAtMs === "number" ? $BigInt(message.cleanAtMs) : $util.Long.fromBits(message.cleanAtMs.low >>> 0, message.cleanAtMs.high >>> 0, true).toBigInt();
-                    else if (typeof message.cleanAtMs === "number")
-                        object.cleanAtMs = options.longs === $String ? $String(message.cleanAtMs) : message.cleanAtMs;
+                        object.repairedAt = typeof message.repairedAt === "number" ? $BigInt(message.repairedAt) : $util.Long.fromBits(message.repairedAt.low >>> 0, message.repairedAt.high >>> 0, true).toBigInt();
+                    else if (typeof message.repairedAt === "number")
+                        object.repairedAt = options.longs === $String ? $String(message.repairedAt) : message.repairedAt;
                     else
-                        object.cleanAtMs = options.longs === $String ? $util.Long.prototype.toString.call(message.cleanAtMs) : options.longs === $Number ? new $util.LongBits(message.cleanAtMs.low >>> 0, message.cleanAtMs.high >>> 0).toNumber(true) : message.cleanAtMs;
+                        object.repairedAt = options.longs === $String ? $util.Long.prototype.toString.call(message.repairedAt) : options.longs === $Number ? new $util.LongBits(message.repairedAt.low >>> 0, message.repairedAt.high >>> 0).toNumber(true) : message.repairedAt;
                 return object;
             };
 
@@ -8672,13 +8672,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             };
 
             PaxosRequest.prototype.messages = $util.emptyArray;
-            PaxosRequest.prototype.cleanAtMs = null;
+            PaxosRequest.prototype.repairedAt = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
-            $Object.defineProperty(PaxosRequest.prototype, "_cleanAtMs", {
-                get: $util.oneOfGetter($oneOfFields = ["cleanAtMs"]),
+            $Object.defineProperty(PaxosRequest.prototype, "_repairedAt", {
+                get: $util.oneOfGetter($oneOfFields = ["repairedAt"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -8692,8 +8692,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (message.messages != null && message.messages.length)
                     for (let i = 0; i < message.messages.length; ++i)
                         $root.dnd.v1.PaxosMessage.encode(message.messages[i], writer.uint32(10).fork(), _depth + 1).ldelim();
-                if (message.cleanAtMs != null && $Object.hasOwnProperty.call(message, "cleanAtMs"))
-                    writer.uint32(16).uint64(message.cleanAtMs);
+                if (message.repairedAt != null && $Object.hasOwnProperty.call(message, "repairedAt"))
+                    writer.uint32(16).uint64(message.repairedAt);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -8738,8 +8738,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     case 2: {
                             if (wireType !== 0)
                                 break;
-                            message.cleanAtMs = reader.uint64();
-                            message._cleanAtMs = "cleanAtMs";
+                            message.repairedAt = reader.uint64();
+                            message._repairedAt = "repairedAt";
                             continue;
                         }
                     }
@@ -8779,15 +8779,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         message.messages[i] = $root.dnd.v1.PaxosMessage.fromObject(object.messages[i], _depth + 1);
                     }
                 }
-                if (object.cleanAtMs != null)
+                if (object.repairedAt != null)
                     if ($util.Long)
-                        message.cleanAtMs = $util.Long.fromValue(object.cleanAtMs, true);
-                    else if (typeof object.cleanAtMs === "string")
-                        message.cleanAtMs = $parseInt(object.cleanAtMs, 10);
-                    else if (typeof object.cleanAtMs === "number")
-                        message.cleanAtMs = object.cleanAtMs;
-                    else if (typeof object.cleanAtMs === "object")
-                        message.cleanAtMs = new $util.LongBits(object.cleanAtMs.low >>> 0, object.cleanAtMs.high >>> 0).toNumber(true);
+                        message.repairedAt = $util.Long.fromValue(object.repairedAt, true);
+                    else if (typeof object.repairedAt === "string")
+                        message.repairedAt = $parseInt(object.repairedAt, 10);
+                    else if (typeof object.repairedAt === "number")
+                        message.repairedAt = object.repairedAt;
+                    else if (typeof object.repairedAt === "object")
+                        message.repairedAt = new $util.LongBits(object.repairedAt.low >>> 0, object.repairedAt.high >>> 0).toNumber(true);
                 return message;
             };
 
@@ -8806,13 +8806,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let j = 0; j < message.messages.length; ++j)
                         object.messages[j] = $root.dnd.v1.PaxosMessage.toObject(message.messages[j], options, _depth + 1);
                 }
-                if (message.cleanAtMs != null && $Object.hasOwnProperty.call(message, "cleanAtMs"))
+                if (message.repairedAt != null && $Object.hasOwnProperty.call(message, "repairedAt"))
                     if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
-                        object.cleanAtMs = typeof message.cleanAtMs === "number" ? $BigInt(message.cleanAtMs) : $util.Long.fromBits(message.cleanAtMs.low >>> 0, message.cleanAtMs.high >>> 0, true).toBigInt();
-                    else if (typeof message.cleanAtMs === "number")
-                        object.cleanAtMs = options.longs === $String ? $String(message.cleanAtMs) : message.cleanAtMs;
+                        object.repairedAt = typeof message.repairedAt === "number" ? $BigInt(message.repairedAt) : $util.Long.fromBits(message.repairedAt.low >>> 0, message.repairedAt.high >>> 0, true).toBigInt();
+                    else if (typeof message.repairedAt === "number")
+                        object.repairedAt = options.longs === $String ? $String(message.repairedAt) : message.repairedAt;
                     else
-                        object.cleanAtMs = options.longs === $String ? $util.Long.prototype.toString.call(message.cleanAtMs) : options.longs === $Number ? new $util.LongBits(message.cleanAtMs.low >>> 0, message.cleanAtMs.high >>> 0).toNumber(true) : message.cleanAtMs;
+                        object.repairedAt = options.longs === $String ? $util.Long.prototype.toString.call(message.repairedAt) : options.longs === $Number ? new $util.LongBits(message.repairedAt.low >>> 0, message.repairedAt.high >>> 0).toNumber(true) : message.repairedAt;
                 return object;
             };
 

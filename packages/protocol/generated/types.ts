@@ -959,7 +959,7 @@ export declare namespace dnd {
              * The full hour after which the replica's last pass began, in Unix milliseconds, or 0. If the purge
              * horizon has reached it, its entries must not be used; see "Purge horizon" in SPEC.md.
              */
-            cleanAtMs: (number|null);
+            repairedAt: (number|null);
         }
 
         namespace ReplicaStatus {
@@ -981,7 +981,7 @@ export declare namespace dnd {
                  * The full hour after which the replica's last pass began, in Unix milliseconds, or 0. If the purge
                  * horizon has reached it, its entries must not be used; see "Purge horizon" in SPEC.md.
                  */
-                cleanAtMs?: (number|null);
+                repairedAt?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1336,8 +1336,8 @@ export declare namespace dnd {
             /** See "Priorities" in SPEC.md. Default: `client`. */
             priority: (string|null);
 
-            /** The caller's ReplicaStatus.clean_at_ms. A tool, which has no store, leaves it out. */
-            cleanAtMs: (number|null);
+            /** The caller's ReplicaStatus.repaired_at. A tool, which has no store, leaves it out. */
+            repairedAt: (number|null);
         }
 
         namespace ReplicateRequest {
@@ -1354,8 +1354,8 @@ export declare namespace dnd {
                 /** See "Priorities" in SPEC.md. Default: `client`. */
                 priority?: (string|null);
 
-                /** The caller's ReplicaStatus.clean_at_ms. A tool, which has no store, leaves it out. */
-                cleanAtMs?: (number|null);
+                /** The caller's ReplicaStatus.repaired_at. A tool, which has no store, leaves it out. */
+                repairedAt?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1459,8 +1459,8 @@ export declare namespace dnd {
             /** See "Priorities" in SPEC.md. Default: `paced`. */
             priority: (string|null);
 
-            /** The caller's ReplicaStatus.clean_at_ms. A tool, which has no store, leaves it out. */
-            cleanAtMs: (number|null);
+            /** The caller's ReplicaStatus.repaired_at. A tool, which has no store, leaves it out. */
+            repairedAt: (number|null);
         }
 
         namespace RepairRequest {
@@ -1474,8 +1474,8 @@ export declare namespace dnd {
                 /** See "Priorities" in SPEC.md. Default: `paced`. */
                 priority?: (string|null);
 
-                /** The caller's ReplicaStatus.clean_at_ms. A tool, which has no store, leaves it out. */
-                cleanAtMs?: (number|null);
+                /** The caller's ReplicaStatus.repaired_at. A tool, which has no store, leaves it out. */
+                repairedAt?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2872,8 +2872,8 @@ export declare namespace dnd {
             /** The messages, which are independent of each other. */
             messages: dnd.v1.PaxosMessage[];
 
-            /** The caller's ReplicaStatus.clean_at_ms. A tool, which has no store, leaves it out. */
-            cleanAtMs: (number|null);
+            /** The caller's ReplicaStatus.repaired_at. A tool, which has no store, leaves it out. */
+            repairedAt: (number|null);
         }
 
         namespace PaxosRequest {
@@ -2884,8 +2884,8 @@ export declare namespace dnd {
                 /** The messages, which are independent of each other. */
                 messages?: dnd.v1.PaxosMessage.$Properties[];
 
-                /** The caller's ReplicaStatus.clean_at_ms. A tool, which has no store, leaves it out. */
-                cleanAtMs?: (number|null);
+                /** The caller's ReplicaStatus.repaired_at. A tool, which has no store, leaves it out. */
+                repairedAt?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

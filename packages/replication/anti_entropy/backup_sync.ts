@@ -7,8 +7,8 @@
 import { type ConsistencyLevel, DndError } from "@dnd/api";
 import { performance, sleep } from "@dnd/async";
 import type { NodeContext } from "../context.ts";
-import { needsQuorum, requiredResponses } from "../coordinator/quorum.ts";
-import { isQuorum } from "../coordinator/tally.ts";
+import { needsQuorum, requiredResponses } from "../coordinator/levels.ts";
+import { countReplicas, isQuorum } from "../coordinator/quorum/tally.ts";
 import { displayName, type Peer } from "../peer.ts";
 import type { ReplicaResponse } from "../replica/replica.ts";
 import { publicReason } from "../rpc/transport.ts";
@@ -160,7 +160,8 @@ export class BackupSync {
     const { placement } = this.#context;
     const responses = this.#responses.get(partition) ?? new Map<string, ReplicaResponse>();
     const required = requiredResponses(placement, r, partition);
-    return isQuorum(responses, placement.routingTable.replicasOf(partition), required);
+    const replicaIds = placement.routingTable.replicasOf(partition);
+    return isQuorum(countReplicas(responses, replicaIds), required);
   }
 
   async #pullFrom(peer: Peer, partitions: number[], signal: AbortSignal): Promise<void> {

@@ -4,7 +4,7 @@ import type { Vote } from "@dnd/protocol";
 import { type Clock, nextVersion } from "@dnd/store/replica";
 import { backoffAfter, highestStamp } from "../paxos/ballots.ts";
 
-/** The ballots of one proposer for one batch. */
+/** Chooses the ballots for one batch of updates, and backs off when one is outbid. */
 export class Ballots {
   readonly #clock: Clock;
   readonly #signal: AbortSignal;

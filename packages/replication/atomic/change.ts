@@ -17,7 +17,7 @@ export interface UpdateRequest {
   inputBytes?: number | undefined;
   /** Whether the result includes a copy of the value. Default: false. */
   returnsDocument?: boolean;
-  /** Default: the coordinator predicts the effect from its own copy of the key. */
+  /** Whether the change will probably write. Default: predicted from the local copy of the key. */
   likelyEffect?: LikelyEffect | undefined;
   /** Whether the result may be purged an hour after it expires. Default: false. */
   mayLeaveShortTombstone?: boolean;

@@ -1,4 +1,4 @@
-// From the current state of a key to the next: step 2 of a consensus round (see proposer.ts).
+// Computes a key's next state from its updates, or *commands*: step 2 of a round (proposer.ts).
 import { performance } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import {
@@ -18,7 +18,7 @@ import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
 import { type ChangeOutcome, runChange, type UpdateRequest } from "./change.ts";
 import { JsonDraft } from "./merge_patch.ts";
 
-/** Evaluation blocks the event loop, so the remaining commands are deferred after this long. */
+/** How long an evaluation may block the event loop before it defers the remaining commands. */
 const TIME_SLICE_MS = 50;
 
 /** An update in a batch for one key. */
@@ -34,9 +34,7 @@ export interface PendingUpdate {
 export interface CommandResult {
   status: "applied" | "unchanged";
   outcome: ChangeOutcome;
-  /**
-   * After a patch that does not return its document, the value may be a `JsonDraft` placeholder.
-   */
+  /** After a patch that returns no document, the value may be a `JsonDraft` placeholder. */
   entry: Entry;
 }
 
@@ -86,7 +84,7 @@ export function evaluateAll(
       return { status: "deferred" };
     }
 
-    // If two clocks disagree, a TTL starts at the later time. The value, which may be a lock, then
+    // If two clocks disagree, start a TTL at the later time. The value, which may be a lock, then
     // lasts for its whole TTL by either clock.
     now = Math.max(now, Math.floor(clock.latest()));
     const state = stateForUpdate(replaced, clock);

@@ -6,7 +6,7 @@ import type { NodeContext } from "../context.ts";
 
 const LOCAL_READ_TIMEOUT_MS = 50;
 
-/** `record` is undefined if the replica has neither an entry nor a tombstone. */
+/** The result of a local read. `record` is undefined if the key has no entry or tombstone. */
 export interface LocalCopy {
   record: Entry | undefined;
 }

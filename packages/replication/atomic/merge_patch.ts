@@ -81,7 +81,7 @@ function growthOf(target: Node | undefined, patch: Node): number {
     bytes += addedCount * sizeOf(`${JSON.stringify(name)}:,`);
     bytes += value === "null" ? -sizeOf(target.get(name)) : growthOf(target.get(name), value);
   }
-  // The loop counts one comma per member, but the last member of an object has none.
+  // Correct for the last member of an object, which lacks the comma that the loop has counted.
   return bytes + Number(target.size > 0) - Number(memberCount > 0);
 }
 

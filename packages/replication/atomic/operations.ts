@@ -17,7 +17,7 @@ import type { JsonDraft } from "./merge_patch.ts";
 /** A JSON number (RFC 8259, section 6), with optional whitespace around it. */
 const JSON_NUMBER = /^[ \t\r\n]*(-?)((?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)[ \t\r\n]*$/;
 
-/** An increment rejects a longer value without decoding it, so that the failure is cheap. */
+/** The longest value that an increment decodes. It rejects a longer one cheaply, unread. */
 const MAX_COUNTER_BYTES = 1024;
 
 /** Returns the update for an operation. Except for `modify`, it reports whether the key existed. */
@@ -72,7 +72,7 @@ function meetsPreconditions(
   return ifNoneMatch === undefined || !matches(ifNoneMatch);
 }
 
-/** @param expiresAt the end of the TTL that the request gives, if any */
+/** Returns the next value, or `null` for a delete. `expiresAt` ends the request's TTL, if any. */
 function nextValue(
   operation: Exclude<WriteOperation, { op: "modify" }>,
   current: StoredValue | undefined,
@@ -148,7 +148,7 @@ function patched(
   try {
     value = draft.patch(current?.value, patch, maxBytes);
   } catch {
-    // The front end has validated the patch, so it is the stored value that is malformed.
+    // Blame the stored value, because the front end has already validated the patch.
     throw refusal("wrong-type", key, "its value is not JSON");
   }
   if (value === undefined) {

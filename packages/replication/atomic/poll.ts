@@ -1,10 +1,10 @@
-// How a proposer collects votes. paxos/proposer.ts has the protocol.
+// Sends a Prepare or an Accept, and collects the votes. paxos/proposer.ts has the protocol.
 import { DndError } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { type Entry, partitionOf, type PaxosMessage, type Vote } from "@dnd/protocol";
 import { diskFullError } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
-import { awaitQuorum } from "../coordinator/quorum.ts";
+import { awaitQuorum } from "../coordinator/quorum/call.ts";
 import { SILENCE_THRESHOLD_MS } from "../link/circuit_breaker.ts";
 import { EMPTY_VOTE } from "../paxos/acceptor.ts";
 import { registerKey } from "../paxos/registers.ts";
@@ -53,13 +53,15 @@ export async function pollQuorum(
     return response;
   };
 
-  const extraVotes = awaitsAll ? await readAsFallback(context, message.key) : [];
+  const search = awaitsAll
+    ? await searchSloppyWrites(context, message.key, () => isOutbid)
+    : undefined;
   const { responses, reachedQuorum, shortfall, errorCode } = await awaitQuorum(context, {
     kind: "query",
     partition,
     required,
     signal,
-    alsoAwaits: () => awaitsAll && !isOutbid,
+    alsoAwaits: search?.alsoAwaits,
     send: (replica) => replica.vote(request).then(checkVote),
   });
 
@@ -67,7 +69,7 @@ export async function pollQuorum(
     const reason = `fewer than ${required} replicas voted (${shortfall})`;
     throw new DndError(errorCode, `No quorum for ${JSON.stringify(message.key)}: ${reason}`);
   }
-  return [...responses.map(({ vote }) => vote), ...extraVotes];
+  return [...responses.map(({ vote }) => vote), ...(search?.extraVotes ?? [])];
 }
 
 /**
@@ -83,18 +85,25 @@ async function readKnownValue(context: NodeContext, key: string): Promise<Entry 
 }
 
 /**
- * Returns this node's entry as an extra vote if it is a fallback for the key. It may have a sloppy
- * write that it has not handed off yet, and the update must build on that write.
+ * Extends a Prepare to find writes at `w=one`, which a majority may lack and the update must build
+ * on. The Prepare then awaits every replica unless it is outbid. If this node is a fallback for the
+ * key, its entry becomes an extra vote, because it may not have been handed off yet.
  */
-async function readAsFallback({ map, placement }: NodeContext, key: string): Promise<Vote[]> {
+async function searchSloppyWrites(
+  { map, placement }: NodeContext,
+  key: string,
+  isOutbid: () => boolean,
+): Promise<{ alsoAwaits: () => boolean; extraVotes: Vote[] }> {
+  const alsoAwaits = () => !isOutbid();
   const partition = partitionOf(key);
   const isFallback =
     placement.states.stateOf(partition) === "absent" && mayHaveData(map, partition);
   if (!isFallback) {
-    return [];
+    return { alsoAwaits, extraVotes: [] };
   }
 
   const isSuspect = trackSuspects({ map, placement });
   const entry = await resultWithin(map.reader.read(key, "entry"), SILENCE_THRESHOLD_MS);
-  return entry === undefined || isSuspect(entry) ? [] : [{ ...EMPTY_VOTE, entry }];
+  const extraVotes = entry === undefined || isSuspect(entry) ? [] : [{ ...EMPTY_VOTE, entry }];
+  return { alsoAwaits, extraVotes };
 }

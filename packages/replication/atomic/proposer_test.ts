@@ -17,7 +17,7 @@ import {
   textOf,
   timeLimit,
 } from "../_test_utils.ts";
-import { list } from "../coordinator/list.ts";
+import { list } from "../coordinator/one/list.ts";
 import { checkOperation, type ExecuteOptions } from "../coordinator/operation.ts";
 import { read } from "../coordinator/read.ts";
 import { BALLOT_LIFETIME_MS, proposalIn, proposalKey } from "../paxos/registers.ts";

@@ -54,13 +54,14 @@ export async function tryReadOnly(
   return hasExpired(record, clock) ? undefined : decided;
 }
 
+/** Evaluates commands on a record, or returns undefined if one of them would change it. */
 function evaluateIfUnchanged(
   key: string,
   record: Entry | undefined,
   commands: readonly PendingUpdate[],
   clock: Clock,
 ): Decided | undefined {
-  // `evaluateAll` requires a ballot. This one is neither stored nor shown to clients.
+  // Make up a ballot, which `evaluateAll` requires. It is neither stored nor shown to clients.
   const ballot = nextVersion(clock.earliest(), secondStamp(record?.version ?? ""));
   const { entry, results } = evaluateAll(key, record, commands, ballot, clock, {
     stopsAtChange: true,
@@ -73,6 +74,7 @@ function hasExpired(record: Entry | undefined, clock: Clock): boolean {
   return record?.expiresAt !== undefined && !isLive(record, clock.latest());
 }
 
+/** Whether the local replica has an uncommitted proposal, or cannot be checked for one. */
 async function mayHaveOpenProposal(
   context: NodeContext,
   key: string,

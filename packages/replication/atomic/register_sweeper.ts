@@ -28,7 +28,7 @@ const SWEEP_TIME_MS = BALLOT_LIFETIME_MS / 2;
 const CONCURRENCY = 16;
 
 export class RegisterSweeper {
-  /** The last complete sweep has left no register from before this time. */
+  /** The time before which the last complete sweep has removed every register. */
   sweptUpTo = 0;
   readonly #context: NodeContext;
   #sweptHorizon = 0;

@@ -21,7 +21,7 @@ import type { ClientRequest } from "../client_request.ts";
 import type { RoundSize } from "../concurrency_limits.ts";
 import type { NodeContext } from "../context.ts";
 import { isBlocked } from "../coordinator/blocked.ts";
-import { queryOne } from "../coordinator/read.ts";
+import { queryOne } from "../coordinator/one/read.ts";
 import { valueSizeOf } from "../replica/replica.ts";
 import type { UpdateRequest } from "./change.ts";
 import type { PendingUpdate, CommandResult, Decided } from "./evaluate.ts";

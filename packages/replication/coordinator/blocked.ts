@@ -5,7 +5,7 @@ import type { ConsistencyLevel, OperationKind } from "@dnd/api";
 import { partitionOf } from "@dnd/protocol";
 import type { Stage } from "../bulkhead.ts";
 import { type NodeContext, replicaOf } from "../context.ts";
-import { majorityOf, needsQuorum } from "./quorum.ts";
+import { majorityOf, needsQuorum } from "./levels.ts";
 
 interface KeyOperation {
   key: string;
@@ -13,7 +13,7 @@ interface KeyOperation {
   level: ConsistencyLevel | undefined;
 }
 
-/** Whether fewer of a key's replicas work than an operation waits for. */
+/** Whether an operation needs more of the key's replicas than are working. */
 export function isBlocked(
   context: NodeContext,
   { key, kind, level = "one" }: KeyOperation,
@@ -22,7 +22,7 @@ export function isBlocked(
   const { map, placement } = context;
   const replicaIds = placement.routingTable.replicasOf(partitionOf(key));
 
-  // A write at `w=one` waits for the local replica, however many others work.
+  // Check the local disk first: a write at `w=one` waits for it, however many other replicas work.
   if (kind === "write" && !needsQuorum(level) && replicaIds.includes(placement.self.id)) {
     const { isStalled, isSlow } = map.writer;
     // A write that has yet to start will go around a stalled disk, but not around a slow one.
@@ -41,7 +41,7 @@ export function isBlocked(
   return workingIds.length < awaitedCount(level, replicaIds.length);
 }
 
-/** A peer whose disk has failed still responds to heartbeats, and to reads from its cache. */
+/** Whether a member reports a writable, fast disk. It would respond to heartbeats without one. */
 function hasWorkingDisk({ reports }: NodeContext, memberId: string): boolean {
   const report = reports.get(memberId);
   return report === undefined || (report.isWritable && !report.isDiskSlow);

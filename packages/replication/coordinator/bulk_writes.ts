@@ -1,14 +1,13 @@
 // Pacing the writes of an import or a prefix delete. A replica cannot make them wait for its pacer:
 // they share an ordered queue with the clients' writes, and a replica outside the quorum would fall
-// behind without slowing the coordinator. Each replica therefore reports its share of the time, and
-// the coordinator pauses for the busiest.
+// behind without slowing the coordinator. Each replica therefore reports the share of its time
+// that background work may use, and the coordinator pauses to stay within the lowest share.
 import { MIN_SHARE, performance, resultWithin, sleep, SLICE_MS } from "@dnd/async";
 import type { NodeContext } from "../context.ts";
 
 /**
- * How long a batch may hold the pacer. A slower batch is probably waiting for peers, so it lets
- * other tasks run, and the extra time does not lengthen its pause. If it is in fact still working,
- * it exceeds its share of the time.
+ * How long a batch may hold the pacer, and the most time that its pause is computed from. A slower
+ * batch is probably waiting for peers, and should not keep other tasks from running.
  */
 const MAX_TURN_MS = 5 * SLICE_MS;
 

@@ -17,14 +17,20 @@ import { hasValue, supersedes } from "@dnd/store/replica";
 import { type NodeContext, type Replica, replicaOf } from "../context.ts";
 import { gatherResponses } from "../peers/gather_responses.ts";
 import type { ReplicaReadOptions } from "../peers/read_queue.ts";
+import type { RemoteReplica } from "../peers/remote_replica.ts";
 import { unreadableError } from "../replica/read.ts";
 import {
+  type FoundRecord,
   type KeyRecord,
   omitsValue,
+  type PlainResponse,
   type ReadDetail,
   type ReadResponse,
   toEntry,
 } from "../replica/replica.ts";
+
+/** How long the coordinator waits for its preferred replica before it also uses the others. */
+export const HEDGE_DELAY_MS = 100;
 
 /** How long a read waits for the local copy of a large value before it fetches another. */
 const LOCAL_READ_TIMEOUT_MS = 1_000;
@@ -40,7 +46,7 @@ export class KeyRead {
   #failed: Set<Replica | undefined> | undefined;
   #localRead: Promise<ReadResponse> | undefined;
 
-  /** @param level the level of a client's read, which holds a share of the concurrency limits */
+  /** @param level given for a client's read, so that the concurrency limits learn of its fetches */
   constructor(context: NodeContext, key: string, detail: ReadDetail, level?: ConsistencyLevel) {
     this.#context = context;
     this.key = key;
@@ -56,6 +62,12 @@ export class KeyRead {
       this.#localRead = response;
     }
     return this.#failed?.has(replica) === true ? withValue(replica, response, options) : response;
+  }
+
+  /** Like {@linkcode ask}, for a peer that may answer alone if it is caught up. */
+  askPlain(peer: RemoteReplica, options: ReplicaReadOptions): Promise<PlainResponse> {
+    const response = peer.readPlain(this.key, this.detail, options);
+    return this.#failed?.has(peer) === true ? withValue(peer, response, options) : response;
   }
 
   /** Looks the key up on a replica whose value is needed only if it is newer than another's. */
@@ -142,19 +154,42 @@ export class KeyRead {
   }
 }
 
-async function withValue(
+/** Of the responses with the newest record, returns the one whose value is the cheapest to get. */
+export function newestResponse(
+  { placement }: NodeContext,
+  responses: readonly FoundRecord[],
+): FoundRecord {
+  const selfId = placement.self.id;
+  let best: FoundRecord | undefined;
+  for (const response of responses) {
+    const { record, memberId } = response;
+    const other = best?.record;
+    if (record === undefined || (other !== undefined && supersedes(other, record))) {
+      continue;
+    }
+    const isCheaper =
+      other !== undefined && omitsValue(other) && (!omitsValue(record) || memberId === selfId);
+    if (isCheaper || supersedes(record, other)) {
+      best = response;
+    }
+  }
+  return best ?? { record: undefined, memberId: selfId };
+}
+
+/** Completes a lookup by fetching the value that it has omitted. */
+async function withValue<T extends FoundRecord>(
   replica: Replica,
-  lookup: Promise<ReadResponse>,
+  lookup: Promise<T>,
   options: ReplicaReadOptions,
-): Promise<ReadResponse> {
+): Promise<T> {
   const response = await lookup;
   const { record } = response;
   if (record === undefined || !omitsValue(record)) {
     return response;
   }
 
-  // Use the fetched entry only if it has the version that was looked up. `isInSync` describes the
-  // replica at the time of the lookup, and may not hold for a later version.
+  // Use the fetched entry only if it has the version that was looked up. The response reports
+  // the replica's state at the time of the lookup, which may not hold for a later version.
   const entry = await fetchAtLeast(replica, record, options);
   return entry.version === record.version ? { ...response, record: entry } : response;
 }

@@ -16,7 +16,7 @@ const DISCOVERY_MS = 2_000;
  */
 const SETTLING_MS = 2_000;
 
-/** A longer startup counts as an outage, so requests then fail at once instead of waiting. */
+/** The longest time for which the gate retries requests. A longer startup counts as an outage. */
 const MAX_STARTUP_MS = 30_000;
 
 interface RequestOptions {
@@ -117,7 +117,7 @@ export class StartupGate {
     return request();
   }
 
-  /** Begins the startup again, because this node only now starts to look for its peers. */
+  /** Restarts the startup period, for a node that only now starts to look for its peers. */
   restart(): void {
     this.#startedAt = performance.now();
     this.#endsAt = this.#startedAt + MAX_STARTUP_MS;
@@ -128,7 +128,7 @@ export class StartupGate {
     this.#resumeAll();
   }
 
-  /** Fails requests with `reason` instead of letting them wait, and after the gate has closed. */
+  /** From now on, fails a request with `reason` if it would have to wait or the gate has closed. */
   stopWaiting(reason: Error): void {
     this.#closeReason = reason;
     this.#resumeAll();
@@ -210,7 +210,7 @@ export class StartupGate {
   }
 }
 
-/** The refusal of a request by a node that has no cluster. */
+/** Returns the error with which a node refuses requests before it has joined a cluster. */
 export function notJoinedError(): DndError {
   const message =
     "This node has not reached its cluster. Check that a member is running at one of its seeds. " +

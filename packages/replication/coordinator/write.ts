@@ -9,11 +9,12 @@ import { createEntry, isLive } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import type { KeyRecord } from "../replica/replica.ts";
 import { awaitSecondClock, firstVersion } from "./absent_key.ts";
+import { needsQuorum, requiredResponses } from "./levels.ts";
+import { queryOne } from "./one/read.ts";
+import { sloppyWrite } from "./one/write.ts";
 import type { ExecuteOptions, WriteAck, WriteOperation } from "./operation.ts";
-import { countInSync, needsQuorum, type QuorumResult, requiredResponses } from "./quorum.ts";
-import { queryOne, queryQuorum } from "./read.ts";
-import { commitToQuorum } from "./replicate.ts";
-import { sloppyWrite } from "./sloppy_write.ts";
+import { queryQuorum } from "./quorum/read.ts";
+import { commitToQuorum, countAcks } from "./quorum/write.ts";
 
 type UnconditionalWrite = WriteOperation & { op: "put" | "delete" };
 
@@ -39,8 +40,8 @@ export async function write(
     await awaitSecondClock(context, signal);
   }
   if (signal.aborted) {
-    // The client has given up on this write, and may have made another since. If `stored` is that
-    // later write, continuing would give this one a greater version, and overwrite it.
+    // Stop, because the client has given up and may have made another write since. If `stored` is
+    // that later write, continuing would give this one a greater version, and overwrite it.
     const message = `Cannot write ${JSON.stringify(key)}: timed out reading its current version`;
     throw new DndError("timeout", message, { outcome: "not-applied" });
   }
@@ -55,7 +56,7 @@ export async function write(
     entries.push(entry);
   }
 
-  // The last entry supersedes the others, which are only sent so that watchers see them.
+  // Send every entry, although the last one supersedes the others, so that watchers see them all.
   const writes = entries.map((entry) =>
     needsQuorum(w)
       ? commitToQuorum(context, entry, required, signal).then((acks) =>
@@ -107,24 +108,4 @@ async function lastOf(writes: Promise<number>[]): Promise<number> {
     throw new DndError(code, error.message, { outcome: "unknown" });
   }
   throw error;
-}
-
-/**
- * Returns the number of replicas that have acknowledged a write.
- *
- * @throws {DndError} `quorum-unavailable` or `storage-full` unless they are a quorum
- */
-export function countAcks(key: string, result: QuorumResult, required: number): number {
-  const { responses, reachedQuorum, shortfall, errorCode } = result;
-  const acked = countInSync(responses);
-  if (reachedQuorum) {
-    // Report at least `required`: a quorum may include bootstrapping replicas, which `acked` omits.
-    return Math.max(acked, required);
-  }
-
-  const outcome = acked > 0 ? "partial" : "unknown";
-  const message =
-    `No quorum for ${JSON.stringify(key)}: ${acked} of ${required} required replicas ` +
-    `acknowledged the write (${shortfall}). It is not rolled back`;
-  throw new DndError(errorCode, message, { outcome, acked, required });
 }

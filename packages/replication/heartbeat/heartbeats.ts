@@ -213,7 +213,7 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
       isIdentical: isSameDigest || shared.isEmpty,
       shared,
       inSync: inSyncPartitionsOf(response),
-      repairedAt: response.status?.cleanAtMs ?? 0,
+      repairedAt: response.status?.repairedAt ?? 0,
     });
   }
 

@@ -20,7 +20,13 @@ import {
 import type { CallOptions } from "../link/link.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import { unreadableError } from "../replica/read.ts";
-import type { KeyRecord, ReadDetail, ReadResponse } from "../replica/replica.ts";
+import type {
+  FoundRecord,
+  KeyRecord,
+  PlainResponse,
+  ReadDetail,
+  ReadResponse,
+} from "../replica/replica.ts";
 import { batchPriority } from "../rpc/transport.ts";
 import { MEDIUM_VALUE_BYTES } from "../size_classes.ts";
 
@@ -30,8 +36,6 @@ const STALL_THRESHOLD_MS = 1_000;
 export interface ReplicaReadOptions {
   /** Default: `client`. */
   priority?: Priority | undefined;
-  /** For a read that relies on one replica: a lagging one is not reported as in sync. */
-  requireCaughtUp?: boolean;
   /** Drops the read if it aborts while the read is still queued. */
   signal?: AbortSignal | undefined;
   /** Called just before the read is sent. If it returns false, the read is dropped. */
@@ -59,12 +63,23 @@ interface SharedFetch {
 
 type Send = (request: RpcRequest<"Read">, options?: CallOptions) => Promise<RpcResponse<"Read">>;
 
+/** Builds a response. `isCovered` tells whether the peer's status lists the key's partition. */
+type ToResponse<T> = (record: KeyRecord | undefined, isCovered: boolean) => T;
+
 export class ReadQueue {
+  /** Queues a lookup that asks whether the peer is in sync. */
+  readonly lookUp: BatchQueue<Lookup, ReadResponse> = this.#createLookupQueue(
+    { requireCaughtUp: false },
+    (record, isInSync) => ({ record, isInSync, memberId: this.#memberId }),
+  );
+  /** Queues a lookup that asks whether the peer is caught up. */
+  readonly lookUpPlain: BatchQueue<Lookup, PlainResponse> = this.#createLookupQueue(
+    { requireCaughtUp: true },
+    (record, isCaughtUp) => ({ record, isCaughtUp, memberId: this.#memberId }),
+  );
   readonly #memberId: string;
   readonly #send: Send;
   readonly #transitMs: () => number | undefined;
-  readonly #quorumLookups = this.#createLookupQueue({ requireCaughtUp: false });
-  readonly #plainLookups = this.#createLookupQueue({ requireCaughtUp: true });
   readonly #mediumFetches = this.#createFetchQueue();
   readonly #largeFetches = this.#createFetchQueue();
   /** The fetches that are queued or running, by {@linkcode idOf}. */
@@ -81,11 +96,6 @@ export class ReadQueue {
   get isStalled(): boolean {
     const threshold = performance.now() - STALL_THRESHOLD_MS - (this.#transitMs() ?? 0);
     return [...this.#running].some(({ progressAt }) => progressAt < threshold);
-  }
-
-  lookUp(lookup: Lookup, options: ReplicaReadOptions): Promise<ReadResponse> {
-    const enqueue = options.requireCaughtUp === true ? this.#plainLookups : this.#quorumLookups;
-    return enqueue(lookup, options);
   }
 
   /** Fetches a value. Concurrent reads and retries of the same version share one transfer. */
@@ -112,8 +122,11 @@ export class ReadQueue {
     return this.#fetches.has(idOf(header));
   }
 
-  #createLookupQueue(options: { requireCaughtUp: boolean }): BatchQueue<Lookup, ReadResponse> {
-    return batched((lookups: Lookup[]) => this.#sendLookups(lookups, options), {
+  #createLookupQueue<T extends FoundRecord>(
+    options: { requireCaughtUp: boolean },
+    toResponse: ToResponse<T>,
+  ): BatchQueue<Lookup, T> {
+    return batched((lookups: Lookup[]) => this.#sendLookups(lookups, options, toResponse), {
       sizeOf: ({ key }) => key.length,
       transitMs: () => this.#transitMs(),
       lingers: true,
@@ -131,10 +144,11 @@ export class ReadQueue {
     return batched(run, { sizeOf: ({ header }) => header.size ?? 0, maxQueuedBytes: Infinity });
   }
 
-  async #sendLookups(
+  async #sendLookups<T>(
     lookups: Lookup[],
     { requireCaughtUp }: { requireCaughtUp: boolean },
-  ): Promise<ItemResult<ReadResponse>[]> {
+    toResponse: ToResponse<T>,
+  ): Promise<ItemResult<T>[]> {
     const keys = { header: new Set<string>(), type: new Set<string>() };
     const versionByKey = new Map<string, string>();
     for (const { key, detail, knownVersion } of lookups) {
@@ -156,7 +170,7 @@ export class ReadQueue {
     });
     const remaining = remainingKeysOf(response, keys.type.size);
     const unreadable = new Set(response.unreadableKeys);
-    const inSync = PartitionSet.fromBytes(response.status?.inSyncPartitions);
+    const covered = PartitionSet.fromBytes(response.status?.inSyncPartitions);
 
     // A key that was requested at several levels of detail has several records. Keep the most
     // detailed one, which answers all of its lookups.
@@ -168,14 +182,13 @@ export class ReadQueue {
     }
     response.entries.forEach((entry) => records.set(entry.key, entry));
 
-    const memberId = this.#memberId;
     return lookups.map(({ key, detail }) => {
       if (unreadable.has(key)) {
         return unreadableError();
       }
       return detail === "type" && remaining.has(key)
         ? DEFERRED
-        : { record: records.get(key), isInSync: inSync.has(partitionOf(key)), memberId };
+        : toResponse(records.get(key), covered.has(partitionOf(key)));
     });
   }
 

@@ -30,6 +30,7 @@ import type { Placement } from "../placement/placement.ts";
 import type { Quarantine } from "../replica/quarantine.ts";
 import { unansweredKeys, unreadableError } from "../replica/read.ts";
 import type {
+  PlainResponse,
   ReadDetail,
   ReadResponse,
   ReplicaResponse,
@@ -126,7 +127,7 @@ export class RemoteReplica {
     quarantine.checkRpc(name);
     // Send `repairedAt`, so that the peer can refuse entries from an outdated store. It is encoded
     // only for the requests that carry entries, because the others have no such field.
-    const message = Object.assign({ cleanAtMs: quarantine.repairedAt }, request);
+    const message = Object.assign({ repairedAt: quarantine.repairedAt }, request);
     const response = await this.#link.call<Name>(name, message, options);
 
     // Reject a read response that does not account for every key. Otherwise a peer that has not
@@ -146,7 +147,7 @@ export class RemoteReplica {
     }
 
     // Check for an outdated peer only after the merge, which may have brought a newer horizon.
-    quarantine.checkSource(name, status?.cleanAtMs);
+    quarantine.checkSource(name, status?.repairedAt);
     return response;
   }
 
@@ -210,10 +211,16 @@ export class RemoteReplica {
     options: ReplicaReadOptions = {},
     knownVersion = "",
   ): Promise<ReadResponse> {
-    const lookup = { key, detail, knownVersion, priority: options.priority };
-    return options.requireCaughtUp === true && this.#writes.has(key)
-      ? this.awaitPendingWrites(key, options.signal).then(() => this.#reads.lookUp(lookup, options))
-      : this.#reads.lookUp(lookup, options);
+    return this.#reads.lookUp({ key, detail, knownVersion, priority: options.priority }, options);
+  }
+
+  /** Looks a key up at `r=one`, after this node's pending writes of it, which it must not miss. */
+  readPlain(key: string, detail: ReadDetail, options: ReplicaReadOptions): Promise<PlainResponse> {
+    const lookup = { key, detail, knownVersion: "", priority: options.priority };
+    const lookUp = () => this.#reads.lookUpPlain(lookup, options);
+    return this.#writes.has(key)
+      ? this.awaitPendingWrites(key, options.signal).then(lookUp)
+      : lookUp();
   }
 
   /** Reads the current entry of a key whose lookup has omitted the value, if the peer still can. */
@@ -272,7 +279,7 @@ export class RemoteReplica {
         routingDigest,
         // Send the oldest `repairedAt` at which a write was queued, so that the peer can refuse a
         // write that has waited so long that its key may have been deleted and purged.
-        cleanAtMs: Math.min(...writes.map(({ repairedAt }) => repairedAt)),
+        repairedAt: Math.min(...writes.map(({ repairedAt }) => repairedAt)),
       });
       if (response.status === undefined) {
         throw new Error(

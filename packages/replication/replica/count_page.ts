@@ -1,4 +1,4 @@
-// One replica's page of a count (see coordinator/count.ts). It reads the index, and no values.
+// One replica's page of a count (see coordinator/ranges/count.ts). It reads only the index.
 import {
   bucketOf,
   type EntryHeader,

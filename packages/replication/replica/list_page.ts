@@ -1,4 +1,4 @@
-// One replica's page of a list (see coordinator/list.ts).
+// One replica's page of a list (see coordinator/one/list.ts).
 import type { ConsistencyLevel } from "@dnd/api";
 import { type ListedEntry, partitionOf } from "@dnd/protocol";
 import { compareKeys } from "@dnd/store/replica";

@@ -26,10 +26,7 @@ export interface ReplicaContext extends WorkContext {
 
 /** One replica's response to a read or a write of a key. */
 export interface ReplicaResponse {
-  /**
-   * Only an in-sync replica counts in a majority, or can confirm that a key is absent. For a read
-   * with `requireCaughtUp`, this is true only if the replica is also caught up.
-   */
+  /** Only an in-sync replica counts in a majority. It may still be lagging. */
   isInSync: boolean;
 }
 
@@ -53,12 +50,17 @@ export function toEntry(record: KeyRecord): Entry {
   return "value" in record ? record : tombstoneOf(record);
 }
 
-export interface ReadResponse extends ReplicaResponse {
+export interface FoundRecord {
   /** The replica's record of the key, if it has one. */
   record: KeyRecord | undefined;
   /** The replica that has the record. */
   memberId: string;
 }
+
+export type ReadResponse = FoundRecord & ReplicaResponse;
+
+/** A response at `r=one`. Only a caught-up replica can confirm alone that a key is absent. */
+export type PlainResponse = FoundRecord & { isCaughtUp: boolean };
 
 export interface VoteResponse extends ReplicaResponse {
   vote: Vote;

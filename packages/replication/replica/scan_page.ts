@@ -1,4 +1,4 @@
-// One replica's page of a scan (see coordinator/scan.ts). The store has no rows that are ordered by
+// One replica's page of a scan (see coordinator/ranges/scan.ts). The store has no rows ordered by
 // both prefix and position, so there are two ways to find the keys, which give the same result:
 //
 // - Walk the index, which is in bucket order, and skip the keys with other prefixes. This reads no

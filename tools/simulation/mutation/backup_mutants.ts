@@ -66,7 +66,7 @@ export const BACKUP_MUTANTS: Record<string, Mutant> = {
   },
   "backup: one peer is enough": {
     file,
-    original: "isQuorum(responses, placement.routingTable.replicasOf(partition), required)",
+    original: "isQuorum(countReplicas(responses, replicaIds), required)",
     replacement: "responses.size > 1",
     caughtBy: "backup-5-of-5",
   },

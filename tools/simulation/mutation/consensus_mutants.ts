@@ -31,7 +31,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/atomic/read_only_update.ts",
     original: '() => readStored(context, key, "quorum", signal)',
     replacement:
-      'async () => (await import("../coordinator/read.js")).readDisputed(context, key, "value", {}, signal)',
+      'async () => (await import("../coordinator/quorum/read.js")).readDisputed(context, key, "value", {}, signal)',
     caughtBy: "refusal-from-partial-delete",
   },
   "read-only update: only the first command counts": {

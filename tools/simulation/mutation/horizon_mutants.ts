@@ -174,7 +174,7 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     caughtBy: "passes-in-future",
   },
   "horizon: a slow clock dates a delete before the horizon": {
-    file: "replication/coordinator/sloppy_write.ts",
+    file: "replication/coordinator/one/write.ts",
     original: "map.clock.isUnsupported",
     replacement: "false",
     caughtBy: "delete-behind-horizon",
@@ -264,13 +264,13 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
   },
   "horizon: an outdated push is accepted": {
     file: "replication/handlers.ts",
-    original: "(request as { cleanAtMs?: number }).cleanAtMs",
+    original: "(request as { repairedAt?: number }).repairedAt",
     replacement: "undefined",
     caughtBy: "outdated-store-unaware",
   },
   "horizon: an outdated response is used": {
     file: "replication/peers/remote_replica.ts",
-    original: "status?.cleanAtMs",
+    original: "status?.repairedAt",
     replacement: "Infinity",
     caughtBy: "outdated-store-unaware",
   },

@@ -51,13 +51,13 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
     caughtBy: "repair-after-sweep",
   },
   "a page that is arriving is hedged": {
-    file: "replication/coordinator/list.ts",
+    file: "replication/coordinator/one/list.ts",
     original: "&& isArriving",
     replacement: "&& false",
     caughtBy: "export-over-narrow-link-5",
   },
   "each part of a page may reach the size limit": {
-    file: "replication/coordinator/list.ts",
+    file: "replication/coordinator/one/list.ts",
     original: "(maxBytes * partitionCount) / PARTITION_COUNT",
     replacement: "maxBytes",
     caughtBy: "export-over-narrow-link-9",
@@ -237,7 +237,7 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
     caughtBy: "late-write-during-purge",
   },
   "a purge keeps an isolated node from accepting writes": {
-    file: "replication/coordinator/sloppy_write.ts",
+    file: "replication/coordinator/one/write.ts",
     original: "placement.states.stopPurging([partition]);",
     replacement: "",
     caughtBy: "sloppy-write-during-purge",

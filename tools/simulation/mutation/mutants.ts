@@ -47,13 +47,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "full-disk-mixed-batch",
   },
   "a quorum read returns a value that full disks have refused": {
-    file: "replication/coordinator/read.ts",
+    file: "replication/coordinator/quorum/read.ts",
     original: "refusedVersion = newest.version;",
     replacement: "return newest;",
     caughtBy: "full-disk-partial-write",
   },
   "a list from full disks includes deleted keys": {
-    file: "replication/coordinator/quorum_list.ts",
+    file: "replication/coordinator/quorum/list.ts",
     original: "isUnanimous ? entry : undefined",
     replacement: "entry",
     caughtBy: "full-disk-missed-delete",
@@ -193,7 +193,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
 
   // Slow replicas
   "latency: a quorum read prefers a slow replica": {
-    file: "replication/coordinator/quorum.ts",
+    file: "replication/coordinator/quorum/call.ts",
     original: 'health === "healthy"',
     replacement: 'health === "healthy" || health === "slow"',
     caughtBy: "slow-replica",
@@ -255,7 +255,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "corrupted-placement",
   },
   "data loss: a damaged replica serves plain reads on its own": {
-    file: "replication/coordinator/read.ts",
+    file: "replication/coordinator/one/read.ts",
     original: "placement.states.isDamaged(partition)",
     replacement: "false",
     caughtBy: "damaged-replica-alone",
@@ -269,7 +269,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
 
   // Quorums
   "a coordinator waits for a quorum that is impossible": {
-    file: "replication/coordinator/quorum.ts",
+    file: "replication/coordinator/quorum/call.ts",
     original: 'verdict === "lost"',
     replacement: "false",
     caughtBy: "impossible-quorum",
@@ -293,7 +293,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "write-after-fast-clock",
   },
   "a quorum read skips the write-back": {
-    file: "replication/coordinator/read.ts",
+    file: "replication/coordinator/quorum/read.ts",
     original: "!responses.some(({ record }) => supersedes(newest, record))",
     replacement: "true",
     caughtBy: "monotonic-quorum-reads",
@@ -301,97 +301,97 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
 
   // Plain reads and sloppy writes
   "no fallback stores a write while the replicas are down": {
-    file: "replication/coordinator/sloppy_write.ts",
+    file: "replication/coordinator/one/write.ts",
     original: "acks.length === 0",
     replacement: "false",
     caughtBy: "sloppy-write",
   },
   "a read does not consult the fallback": {
-    file: "replication/coordinator/read.ts",
+    file: "replication/coordinator/one/read.ts",
     original: "fallback === undefined ? replicas : [...replicas, fallback]",
     replacement: "replicas",
     caughtBy: "sloppy-write",
   },
   "a key is reported as absent without an in-sync replica": {
-    file: "replication/coordinator/read.ts",
+    file: "replication/coordinator/one/read.ts",
     original: "!hasQuorum()",
     replacement: "false",
     caughtBy: "unreachable-replica",
   },
   "export: one replica decides at quorum": {
-    file: "replication/coordinator/quorum_list.ts",
+    file: "replication/coordinator/quorum/list.ts",
     original: "isCoveredByQuorum(placement, pages, partition, requiredFor(partition))",
     replacement: "[...pages.values()].some(({ covered }) => covered.has(partition))",
     caughtBy: "export-through-outdated-replica",
   },
   "export: a key that any replica lists is returned": {
-    file: "replication/coordinator/quorum_list.ts",
+    file: "replication/coordinator/quorum/list.ts",
     original: "copies.length === replicaCount",
     replacement: "true",
     caughtBy: "export-through-outdated-replica",
   },
   "export: the versions of a key are not compared": {
-    file: "replication/coordinator/quorum_list.ts",
+    file: "replication/coordinator/quorum/list.ts",
     original: "version === entry?.version",
     replacement: "true",
     caughtBy: "export-through-outdated-replica",
   },
   "export: every replica sends its values": {
-    file: "replication/coordinator/quorum_list.ts",
+    file: "replication/coordinator/quorum/list.ts",
     original: "includeValues: false",
     replacement: "includeValues: true",
     caughtBy: "export-traffic",
   },
   "prefix delete: a majority decides at all": {
-    file: "replication/coordinator/quorum_list.ts",
+    file: "replication/coordinator/quorum/list.ts",
     original: "requiredResponses(placement, r, partition)",
     replacement: 'requiredResponses(placement, "quorum", partition)',
     caughtBy: "list-at-all",
   },
   "prefix delete: a partial delete is not repaired": {
-    file: "replication/coordinator/read.ts",
+    file: "replication/coordinator/quorum/read.ts",
     original: "repairsDeletes === true",
     replacement: "false",
     caughtBy: "list-after-partial-delete",
   },
   "prefix delete: a partial delete is repaired only on a majority at all": {
-    file: "replication/coordinator/read.ts",
+    file: "replication/coordinator/quorum/read.ts",
     original: "{ level: r }",
     replacement: "{}",
     caughtBy: "list-after-partial-delete",
   },
   "prefix delete: FLUSHDB skips a partial delete": {
-    file: "replication/coordinator/scan.ts",
+    file: "replication/coordinator/ranges/scan.ts",
     original: "repairsDeletes === true && needsQuorum(r)",
     replacement: "false",
     caughtBy: "scan-after-partial-delete",
   },
   "count: an isolated node answers at quorum": {
-    file: "replication/coordinator/count.ts",
+    file: "replication/coordinator/ranges/count.ts",
     original: "isCoveredByQuorum(placement, surveyed, partition, required)",
     replacement: "true",
     caughtBy: "count-through-outdated-replica",
   },
   "count: a caught-up replica is not preferred": {
-    file: "replication/coordinator/count.ts",
+    file: "replication/coordinator/ranges/count.ts",
     original: " || rankOf(a) - rankOf(b)",
     replacement: "",
     caughtBy: "count-through-outdated-replica",
   },
   "count: a partition that has been handed off is counted": {
-    file: "replication/coordinator/count.ts",
+    file: "replication/coordinator/ranges/count.ts",
     original: "lost !== undefined",
     replacement: "false",
     caughtBy: "count-during-rebalancing",
   },
   "scan: one replica decides at quorum": {
-    file: "replication/coordinator/scan.ts",
+    file: "replication/coordinator/ranges/scan.ts",
     original: "isCoveredByQuorum(placement, pages, partition, required)",
     replacement: "covering.length > 0",
     caughtBy: "scan-through-outdated-replica",
   },
   "scan: a key that any replica lists is returned": {
-    file: "replication/coordinator/scan.ts",
+    file: "replication/coordinator/ranges/scan.ts",
     original: "listings.get(key) !== pagesOf(key).length",
     replacement: "false",
     caughtBy: "scan-through-outdated-replica",
@@ -411,7 +411,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "run-of-writes",
   },
   "a coordinator stays caught up without its own write": {
-    file: "replication/coordinator/replicate.ts",
+    file: "replication/coordinator/quorum/write.ts",
     original: "!result.includesSelf",
     replacement: "false",
     caughtBy: "quorum-write-visibility",
@@ -449,7 +449,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "update-after-plain-write",
   },
   "update: a commit does not wait for the local store": {
-    file: "replication/coordinator/replicate.ts",
+    file: "replication/coordinator/quorum/write.ts",
     original: "id === placement.self.id",
     replacement: "false",
     caughtBy: "update-visibility",
@@ -826,13 +826,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
 
   // Hinted handoff
   "hints: a plain write leaves no hint for a replica that is down": {
-    file: "replication/coordinator/sloppy_write.ts",
+    file: "replication/coordinator/one/write.ts",
     original: "hints.addForDownReplicas(entry.key);",
     replacement: "",
     caughtBy: "hints-after-restart",
   },
   "hints: a quorum write leaves no hint for a replica that is down": {
-    file: "replication/coordinator/replicate.ts",
+    file: "replication/coordinator/quorum/write.ts",
     original: "hints.addForDownReplicas(entry.key); return",
     replacement: "return",
     caughtBy: "hints-after-restart",

@@ -3,7 +3,7 @@ import type { Mutant } from "./mutant.ts";
 /** Bugs in counting a quorum while the replicas of its partition change. */
 export const QUORUM_MUTANTS: Record<string, Mutant> = {
   "quorum: a read from before a handoff counts": {
-    file: "replication/coordinator/quorum.ts",
+    file: "replication/coordinator/quorum/call.ts",
     original: "this.#startOver();",
     replacement: "",
     caughtBy: "read-across-handoff",
@@ -15,49 +15,49 @@ export const QUORUM_MUTANTS: Record<string, Mutant> = {
     caughtBy: "update-across-handoff",
   },
   "quorum: a list from before a handoff counts": {
-    file: "replication/coordinator/quorum_list.ts",
+    file: "replication/coordinator/quorum/list.ts",
     original: "askedAt = placement.routingTable.changeCount",
     replacement: "askedAt = Infinity",
     caughtBy: "list-across-handoff",
   },
   "quorum: a scan from before a handoff counts": {
-    file: "replication/coordinator/quorum.ts",
+    file: "replication/coordinator/quorum/call.ts",
     original: "!routingTable.wasReleasedSince(partition, askedAt)",
     replacement: "true",
     caughtBy: "scan-across-handoff",
   },
   "quorum: new replicas never count": {
-    file: "replication/coordinator/tally.ts",
-    original: "isForOneKey ? isKeyQuorum : isQuorum",
-    replacement: "isQuorum",
+    file: "replication/coordinator/quorum/tally.ts",
+    original: "isForOneKey && isQuorumOfAll(",
+    replacement: "false && isQuorumOfAll(",
     caughtBy: "slow-growth-to-2",
   },
   "quorum: new replicas count beside a silent one": {
-    file: "replication/coordinator/tally.ts",
+    file: "replication/coordinator/quorum/tally.ts",
     original: "replicaIds.every((id) => responses.has(id))",
     replacement: "responses.size >= required",
     caughtBy: "new-replicas-beside-silent-ones",
   },
   "quorum: no replica has to be in sync": {
-    file: "replication/coordinator/tally.ts",
+    file: "replication/coordinator/quorum/tally.ts",
     original: "responses.get(id)?.isInSync === true",
     replacement: "true",
     caughtBy: "only-new-replicas",
   },
   "quorum: all replicas suffice, however few they are": {
-    file: "replication/coordinator/tally.ts",
+    file: "replication/coordinator/quorum/tally.ts",
     original: "replicaIds.length >= required",
     replacement: "true",
     caughtBy: "write-before-registration",
   },
   "quorum: a write reports fewer replicas than it required": {
-    file: "replication/coordinator/write.ts",
+    file: "replication/coordinator/quorum/write.ts",
     original: "Math.max(acked, required)",
     replacement: "acked",
     caughtBy: "write-before-registration",
   },
   "quorum: new replicas count in a scan": {
-    file: "replication/coordinator/scan.ts",
+    file: "replication/coordinator/ranges/scan.ts",
     original: 'kind: "page"',
     replacement: 'kind: "query"',
     caughtBy: "listing-with-new-replicas",

@@ -140,7 +140,7 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
         table: restored.replicator.membership.routingTable,
       });
       await node.replicator.handleRpc("SyncRoutingTable", table);
-      const push = { update: { entries: [entry] }, cleanAtMs: restored.map.repairedAt };
+      const push = { update: { entries: [entry] }, repairedAt: restored.map.repairedAt };
       const body = encode("RepairRequest", push);
       await assertFails(node.replicator.handleRpc("Repair", body), "unavailable");
       await assertNotRead(node, "quorum");

@@ -6,7 +6,7 @@ import {
   type RecordedRpc,
   StaticCluster,
   textEntry,
-} from "../_test_utils.ts";
+} from "../../_test_utils.ts";
 import { list } from "./list.ts";
 
 describe("list", () => {

@@ -1,23 +1,23 @@
-// Listing keys in order. Keys are partitioned by hash, so every page needs every partition. The
-// coordinator starts with its own replicas and then queries as few peers as cover the rest.
+// Listing keys in order, at `r=one`. Keys are partitioned by hash, so every page needs every
+// partition. The coordinator starts with its own replicas, and asks the fewest peers for the rest.
 import { DndError, hasCode } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { type ListedEntry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import { compareKeys } from "@dnd/store/replica";
-import type { NodeContext } from "../context.ts";
-import { displayName, type Peer } from "../peer.ts";
-import { gatherResponses } from "../peers/gather_responses.ts";
-import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
+import { type NodeContext, replicaOf } from "../../context.ts";
+import { displayName, type Peer } from "../../peer.ts";
+import { gatherResponses } from "../../peers/gather_responses.ts";
+import { ALL_PARTITIONS, PartitionSet } from "../../placement/partition_set.ts";
 import {
   listLocal,
   type ListRequest,
   type ListResult,
   lowerCursor,
   type PartialList,
-} from "../replica/list_page.ts";
-import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
-import { hasResponsiveMajority, MIN_LAGGING_REPLICAS } from "./quorum.ts";
-import { LIST_HEDGE_DELAY_MS, listQuorum, listRemote } from "./quorum_list.ts";
+} from "../../replica/list_page.ts";
+import { MAX_MESSAGE_BYTES } from "../../rpc/transport.ts";
+import { LIST_HEDGE_DELAY_MS, listQuorum, listRemote } from "../quorum/list.ts";
+import { MIN_LAGGING_REPLICAS, whoMayAnswer } from "./lagging.ts";
 
 /**
  * Lists one page of the cluster's keys.
@@ -85,12 +85,9 @@ export async function list(
   }
 
   if (uncovered.length > 0) {
-    // No caught-up replica has listed these partitions, so ask a quorum of lagging ones. At
-    // `r=one`, fail at once if that quorum would need a silent replica, and do not repair deletes.
-    const mayHaveQuorum = (partition: number) =>
-      placement.preferenceList(partition).length >= MIN_LAGGING_REPLICAS &&
-      hasResponsiveMajority(context, partition);
-    if (!uncovered.every(mayHaveQuorum)) {
+    // No caught-up replica has listed these partitions, so ask a quorum of lagging ones. Fail at
+    // once if that quorum would need a silent replica.
+    if (!uncovered.every((partition) => mayHaveQuorum(context, partition))) {
       throw unreachableError(uncovered, failures);
     }
 
@@ -105,6 +102,17 @@ export async function list(
     }
   }
   return toPage(entries, upTo, request.limit);
+}
+
+/** Whether a partition's responsive replicas could answer together, if all of them are in sync. */
+function mayHaveQuorum(context: NodeContext, partition: number): boolean {
+  const replicaIds = context.placement.routingTable.replicasOf(partition);
+  const assignedCount = context.placement.preferenceList(partition).length;
+  const inSync = replicaIds.filter((id) => replicaOf(context, id)?.isResponsive === true).length;
+  const possiblyInSync = Math.max(replicaIds.length, assignedCount);
+  return (
+    assignedCount >= MIN_LAGGING_REPLICAS && whoMayAnswer({ inSync, possiblyInSync }) === "quorum"
+  );
 }
 
 /**

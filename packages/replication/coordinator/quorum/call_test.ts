@@ -1,8 +1,9 @@
 import type { ConsistencyLevel } from "@dnd/api";
 import { partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
-import { blackhole, briefly, patiently, StaticCluster, type TestNode } from "../_test_utils.ts";
-import { awaitQuorum, requiredResponses } from "./quorum.ts";
+import { blackhole, briefly, patiently, StaticCluster, type TestNode } from "../../_test_utils.ts";
+import { requiredResponses } from "../levels.ts";
+import { awaitQuorum } from "./call.ts";
 
 const partition = partitionOf("k");
 

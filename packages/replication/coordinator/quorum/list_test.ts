@@ -1,7 +1,7 @@
 import { expect } from "chai";
-import { fill, patiently, StaticCluster } from "../_test_utils.ts";
-import { ALL_PARTITIONS } from "../placement/partition_set.ts";
-import { listQuorum } from "./quorum_list.ts";
+import { fill, patiently, StaticCluster } from "../../_test_utils.ts";
+import { ALL_PARTITIONS } from "../../placement/partition_set.ts";
+import { listQuorum } from "./list.ts";
 
 describe("listQuorum", () => {
   it("does not end the list if this node gets in sync while it waits for the pacer", async () => {

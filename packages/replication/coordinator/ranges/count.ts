@@ -13,29 +13,27 @@ import {
   PARTITION_COUNT,
   partitionOf,
 } from "@dnd/protocol";
-import type { NodeContext } from "../context.ts";
-import { RPC_TIMEOUT_MS } from "../link/link.ts";
-import type { PlacementMember } from "../peer.ts";
-import { gatherResponses } from "../peers/gather_responses.ts";
-import { inSyncPartitionsOf } from "../peers/remote_replica.ts";
-import { ALL_PARTITIONS, type PartitionSet } from "../placement/partition_set.ts";
-import { countLocal, type KeyCount } from "../replica/count_page.ts";
-import { bucketsIn } from "../replica/version_pages.ts";
-import { MAX_BUCKETS_PER_PAGE } from "../rpc/transport.ts";
-import { publicReason } from "../rpc/transport.ts";
-import {
-  isCoveredByQuorum,
-  MIN_LAGGING_REPLICAS,
-  type PageResponse,
-  requiredResponses,
-} from "./quorum.ts";
+import type { NodeContext } from "../../context.ts";
+import { RPC_TIMEOUT_MS } from "../../link/link.ts";
+import type { PlacementMember } from "../../peer.ts";
+import { gatherResponses } from "../../peers/gather_responses.ts";
+import { inSyncPartitionsOf } from "../../peers/remote_replica.ts";
+import { ALL_PARTITIONS, type PartitionSet } from "../../placement/partition_set.ts";
+import { countLocal, type KeyCount } from "../../replica/count_page.ts";
+import { bucketsIn } from "../../replica/version_pages.ts";
+import { MAX_BUCKETS_PER_PAGE, publicReason } from "../../rpc/transport.ts";
+import { requiredResponses } from "../levels.ts";
+import { whoMayAnswer } from "../one/lagging.ts";
+import { countCovering, isCoveredByQuorum, type PageResponse } from "../quorum/call.ts";
 
 const PARTITIONS_PER_CHUNK = MAX_BUCKETS_PER_PAGE / BUCKETS_PER_PARTITION;
 
-/** Two chunks for each of three replicas, so that each decodes one page while it reads another. */
+/** Gives each of three replicas two chunks, so that it decodes one page while it reads another. */
 const CONCURRENT_CHUNKS = 6;
 
 const RETRY_DELAY_MS = 500;
+
+/** A count fails after this long without progress. */
 const MAX_STALL_MS = 10_000;
 
 /** The keys that `RequestCoordinator.count` counts. */
@@ -178,26 +176,26 @@ class Count {
   #sourceOf(partition: number, surveyed: ReadonlyMap<string, Source>): Source | undefined {
     const { placement } = this.#context;
     const isPlain = this.#request.r === "one";
-    const required = isPlain
-      ? MIN_LAGGING_REPLICAS
-      : requiredResponses(placement, "quorum", partition);
-    const hasQuorum = isCoveredByQuorum(placement, surveyed, partition, required);
-    const eligible = placement.routingTable
+    const responders = placement.routingTable
       .replicasOf(partition)
-      .flatMap((id) => surveyed.get(id) ?? [])
-      .filter(({ covered, caughtUp }) =>
-        hasQuorum ? covered.has(partition) : isPlain && caughtUp.has(partition),
-      );
+      .flatMap((id) => surveyed.get(id) ?? []);
+    const caughtUp = isPlain ? responders.filter((source) => source.caughtUp.has(partition)) : [];
+    const required = requiredResponses(placement, this.#request.r, partition);
+    const hasQuorum = isPlain
+      ? whoMayAnswer(countCovering(placement, surveyed, partition)) === "quorum"
+      : isCoveredByQuorum(placement, surveyed, partition, required);
+    const eligible = hasQuorum
+      ? responders.filter(({ covered }) => covered.has(partition))
+      : caughtUp;
 
     // Rotate through the replicas to spread the load, but at `r=one` start with this node, as a
-    // read does. The sort then prefers replicas that have not failed, and among those the caught-up
-    // ones.
+    // read does. Then prefer replicas that have not failed, and among those the caught-up ones.
     const ownIndex = eligible.findIndex(({ id }) => id === placement.self.id);
     const turn = Math.floor(partition / PARTITIONS_PER_CHUNK) % eligible.length;
     const start = isPlain && ownIndex >= 0 ? ownIndex : turn;
     const candidates = [...eligible.slice(start), ...eligible.slice(0, start)];
 
-    const rankOf = ({ caughtUp }: Source) => (caughtUp.has(partition) ? 0 : 1);
+    const rankOf = (source: Source) => (source.caughtUp.has(partition) ? 0 : 1);
     return candidates.sort(
       (a, b) => this.#failedAt(a) - this.#failedAt(b) || rankOf(a) - rankOf(b),
     )[0];

@@ -10,8 +10,8 @@ import {
   put,
   StaticCluster,
   textEntry,
-} from "../_test_utils.ts";
-import { ALL_PARTITIONS } from "../placement/partition_set.ts";
+} from "../../_test_utils.ts";
+import { ALL_PARTITIONS } from "../../placement/partition_set.ts";
 import { count, type CountRequest } from "./count.ts";
 
 const KEYS = Array.from({ length: 90 }, (_, index) => `a/${index}`);

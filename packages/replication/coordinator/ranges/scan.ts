@@ -9,11 +9,11 @@
 import { checkLevel, type ConsistencyLevel, DndError, isWellFormed, MAX_KEY_BYTES } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { BUCKETS_PER_PARTITION, partitionOf, POSITIONS_PER_BUCKET } from "@dnd/protocol";
-import type { NodeContext } from "../context.ts";
-import type { Peer } from "../peer.ts";
-import { gatherResponses } from "../peers/gather_responses.ts";
-import { inSyncPartitionsOf } from "../peers/remote_replica.ts";
-import { MAX_PAGE_ENTRIES } from "../replica/list_page.ts";
+import type { NodeContext } from "../../context.ts";
+import type { Peer } from "../../peer.ts";
+import { gatherResponses } from "../../peers/gather_responses.ts";
+import { inSyncPartitionsOf } from "../../peers/remote_replica.ts";
+import { MAX_PAGE_ENTRIES } from "../../replica/list_page.ts";
 import {
   END_POSITION,
   PageBuilder,
@@ -21,17 +21,18 @@ import {
   type ReplicaPage,
   scanLocal,
   type ScanRequest,
-} from "../replica/scan_page.ts";
+} from "../../replica/scan_page.ts";
+import { needsQuorum, requiredResponses } from "../levels.ts";
+import { whoMayAnswer } from "../one/lagging.ts";
 import {
   awaitQuorum,
+  countCovering,
   isCoveredByQuorum,
-  MIN_LAGGING_REPLICAS,
-  needsQuorum,
   type PageResponse,
-  requiredResponses,
-} from "./quorum.ts";
-import { LIST_HEDGE_DELAY_MS } from "./quorum_list.ts";
-import { type CoordinatorReadOptions, readDisputed } from "./read.ts";
+} from "../quorum/call.ts";
+import { LIST_HEDGE_DELAY_MS } from "../quorum/list.ts";
+import { readDisputed } from "../quorum/read.ts";
+import type { CoordinatorReadOptions } from "../read.ts";
 
 const POSITIONS_PER_PARTITION = BUCKETS_PER_PARTITION * POSITIONS_PER_BUCKET;
 
@@ -100,8 +101,7 @@ export async function scan(
   let coverage = await queryAllNodes(context, query);
   if (coverage.end <= start && !needsQuorum(r)) {
     // No caught-up replica has covered the first partition, so ask a quorum of lagging ones.
-    const laggingRequest = { ...request, requireCaughtUp: false };
-    query = { request: laggingRequest, r: "quorum", required: MIN_LAGGING_REPLICAS, signal };
+    query = { ...query, request: { ...request, requireCaughtUp: false } };
     coverage = await queryAllNodes(context, query);
   }
   if (coverage.end <= start) {
@@ -116,10 +116,10 @@ export async function scan(
   return end < END_POSITION ? { keys, next: end } : { keys };
 }
 
-/** Waits until the responses cover a page, or until no more of them can be expected. */
+/** Asks the nodes for pages, until these decide a range or no more of them can be expected. */
 async function queryAllNodes(context: NodeContext, query: Query): Promise<Coverage> {
   const { placement, rpc } = context;
-  const { request, r, signal } = query;
+  const { request, signal } = query;
   const askedAt = placement.routingTable.changeCount;
   const pages = new Map<string, ReplicaPage & PageResponse>();
   const addPage = (id: string, page: ReplicaPage) => pages.set(id, { ...page, askedAt });
@@ -127,12 +127,12 @@ async function queryAllNodes(context: NodeContext, query: Query): Promise<Covera
   // Stop waiting if a replica has released the first partition. Pages that were requested before
   // the release no longer count towards its quorum.
   const isObsolete = () =>
-    needsQuorum(r) &&
+    !request.requireCaughtUp &&
     placement.routingTable.wasReleasedSince(partitionAt(request.position), askedAt);
   const isSufficient = () => !coverage().isCutShort;
 
   const local = scanLocal(context, request).then((page) => addPage(placement.self.id, page));
-  if (!needsQuorum(r) && placement.states.isCaughtUp(partitionAt(request.position))) {
+  if (request.requireCaughtUp && placement.states.isCaughtUp(partitionAt(request.position))) {
     await gatherResponses([local], { isSufficient, signal });
     if (isSufficient()) {
       return coverage();
@@ -152,8 +152,7 @@ async function queryAllNodes(context: NodeContext, query: Query): Promise<Covera
   };
 
   // A paced (background) scan asks one replica at a time. Each unneeded page would cost its replica
-  // a slice of the pacer, and requests would pile up on a busy peer that the scan does not wait
-  // for.
+  // a slice of the pacer, and unawaited requests would pile up on a busy peer.
   while (request.priority === "paced" && !signal.aborted) {
     const { end, isCutShort } = coverage();
     if (!isCutShort) {
@@ -175,6 +174,7 @@ async function queryAllNodes(context: NodeContext, query: Query): Promise<Covera
   return coverage();
 }
 
+/** Finds the range, from the requested position on, for which enough replicas have sent pages. */
 function coverageOf(
   { placement }: NodeContext,
   { request, r, required }: Query,
@@ -187,12 +187,16 @@ function coverageOf(
     const covering = [...pages.values()].filter(({ covered }) => covered.has(partition));
     const isDecided = needsQuorum(r)
       ? isCoveredByQuorum(placement, pages, partition, required)
-      : covering.length > 0;
+      : whoMayAnswer(
+          request.requireCaughtUp
+            ? { caughtUp: covering.length }
+            : countCovering(placement, pages, partition),
+        ) !== "nobody";
     if (!isDecided) {
       return { pagesByPartition, end: startOf(partition), isCutShort: true };
     }
 
-    const deciding = needsQuorum(r) ? covering : covering.slice(0, 1);
+    const deciding = request.requireCaughtUp ? covering.slice(0, 1) : covering;
     pagesByPartition.set(partition, deciding);
     end = Math.min(end, ...deciding.map((page) => page.end));
   }
@@ -247,9 +251,10 @@ async function merge(
 
   const absent = new Set<string>();
   const disputed = candidates.keys.filter((key) => listings.get(key) !== pagesOf(key).length);
+  // At `r=one`, only lagging replicas can disagree, and a quorum decides between them.
+  const options = { r: needsQuorum(r) ? r : "quorum", repairsDeletes: request.repairsDeletes };
   const reads = disputed.map(async (key) => {
-    const { repairsDeletes } = request;
-    if ((await readDisputed(context, key, "header", { r, repairsDeletes }, signal)) === undefined) {
+    if ((await readDisputed(context, key, "header", options, signal)) === undefined) {
       absent.add(key);
     }
   });

@@ -9,11 +9,11 @@ import { DndError, hasCode } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import { restartGraceIfLate } from "@dnd/store/replica";
-import type { NodeContext } from "../context.ts";
-import { gatherResponses } from "../peers/gather_responses.ts";
-import { isWritable } from "../replica/replica.ts";
-import { isDiskError } from "../replica/write.ts";
-import { HEDGE_DELAY_MS } from "./read.ts";
+import type { NodeContext } from "../../context.ts";
+import { gatherResponses } from "../../peers/gather_responses.ts";
+import { isWritable } from "../../replica/replica.ts";
+import { isDiskError } from "../../replica/write.ts";
+import { HEDGE_DELAY_MS } from "../key_read.ts";
 
 /** Sends an entry to every replica, and waits until one node, ideally this one, has stored it. */
 export async function sloppyWrite(

@@ -1,5 +1,5 @@
-// Counting a quorum, as a pure function of the responses so far. quorum.ts collects them.
-import type { ReplicaResponse } from "../replica/replica.ts";
+// Counting a quorum, as a pure function of the responses so far. call.ts collects them.
+import type { ReplicaResponse } from "../../replica/replica.ts";
 
 /** What is known of one request to the replicas of a partition. Members are named by their ids. */
 export interface Tally {
@@ -11,7 +11,7 @@ export interface Tally {
   /** The members for which it is pointless to wait. */
   failed: readonly string[];
   /**
-   * Whether the request concerns one key, so that `isKeyQuorum` applies. It does not apply to a
+   * Whether the request concerns one key, so that `isQuorumOfAll` applies. It does not apply to a
    * page, because a replica lists no keys of a partition for which it is out of sync.
    */
   isForOneKey: boolean;
@@ -22,16 +22,18 @@ export function countQuorum(
   { registered, assigned, responses, failed, isForOneKey }: Tally,
   required: number,
 ): "won" | "lost" | "pending" {
-  const isWon = isForOneKey ? isKeyQuorum : isQuorum;
-  if (isWon(responses, registered, required)) {
+  if (
+    isQuorum(countReplicas(responses, registered), required) ||
+    (isForOneKey && isQuorumOfAll(responses, registered, required))
+  ) {
     return "won";
   }
   if (failed.length === 0) {
     return "pending";
   }
 
-  // If half of the replicas that may be in sync have failed, waiting for a new replica does not
-  // help: its bootstrap has to sync with a majority of the same replicas.
+  // Give up if half of the replicas that may be in sync have failed. Waiting for a new replica
+  // would not help, because its bootstrap has to sync with a majority of the same replicas.
   const possiblyInSync = registered.filter((id) => responses.get(id)?.isInSync !== false);
   const lost = possiblyInSync.filter((id) => failed.includes(id));
   const isMajorityLost = lost.length > 0 && lost.length >= possiblyInSync.length / 2;
@@ -39,47 +41,48 @@ export function countQuorum(
   return isMajorityLost || remainingCount < required ? "lost" : "pending";
 }
 
-/**
- * Whether at least `required` responses are in sync, and are a majority of the replicas that may be
- * in sync. Those include every replica that has not responded. A response from a member that has
- * since released the partition is ignored.
- */
-export function isQuorum(
+export interface ReplicaCounts {
+  /** The replicas that have responded that they are in sync. */
+  inSync: number;
+  /** Those, and every replica that has not responded. */
+  possiblyInSync: number;
+}
+
+/** Counts a partition's replicas. Ignores a response from a member that has since released it. */
+export function countReplicas(
   responses: ReadonlyMap<string, ReplicaResponse>,
   replicaIds: readonly string[],
-  required: number,
-): boolean {
-  if (responses.size < required) {
-    return false;
-  }
-
-  let inSync = 0;
-  let possiblyInSync = 0;
+): ReplicaCounts {
+  const counts = { inSync: 0, possiblyInSync: 0 };
   for (const id of replicaIds) {
     const isInSync = responses.get(id)?.isInSync;
-    inSync += Number(isInSync === true);
-    possiblyInSync += Number(isInSync !== false);
+    counts.inSync += Number(isInSync === true);
+    counts.possiblyInSync += Number(isInSync !== false);
   }
+  return counts;
+}
+
+/** Whether at least `required` replicas are in sync, and are a majority of those that may be. */
+export function isQuorum({ inSync, possiblyInSync }: ReplicaCounts, required: number): boolean {
   return inSync >= required && inSync > possiblyInSync / 2;
 }
 
 /**
- * Like {@linkcode isQuorum}, but if every replica has responded, those that are bootstrapping count
- * towards the required number too. A node that gains its first peers would otherwise have no quorum
- * until they had copied its data.
+ * Whether every replica has responded, in which case those that are bootstrapping count towards the
+ * required number too. A node that gains its first peers would otherwise have no quorum until they
+ * had copied its data.
  *
  * All replicas together intersect every other quorum, and a write is on as many disks as usual. One
  * of them must be in sync, or none may have the earlier writes.
  */
-function isKeyQuorum(
+function isQuorumOfAll(
   responses: ReadonlyMap<string, ReplicaResponse>,
   replicaIds: readonly string[],
   required: number,
 ): boolean {
   return (
-    isQuorum(responses, replicaIds, required) ||
-    (replicaIds.length >= required &&
-      replicaIds.every((id) => responses.has(id)) &&
-      replicaIds.some((id) => responses.get(id)?.isInSync === true))
+    replicaIds.length >= required &&
+    replicaIds.every((id) => responses.has(id)) &&
+    replicaIds.some((id) => responses.get(id)?.isInSync === true)
   );
 }

@@ -3,15 +3,15 @@
 // Unlike Dynamo's sloppy quorums, these are strict: no fallback counts in them, so any two quorums
 // of a partition intersect. That also holds during rebalancing, because a quorum is a majority of
 // all members that the routing table lists for the partition, old and new. rebalance/transfer.ts
-// has the other half of the argument. While too few replicas are in sync, all replicas together are
-// a quorum for one key as well (tally.ts).
+// explains how a handoff preserves this. While too few replicas are in sync, all replicas together
+// are a quorum for one key as well (tally.ts).
 //
 // A quorum shrinks when a replica releases the partition, so reads and votes from before a release
 // are requested again. See `RoutingTable.wasReleasedSince`.
 //
 // A coordinator waits only while a quorum may still form: for a response, for a transfer, or to
 // learn the state of a member. Once too many replicas are known to have failed, it gives up.
-import { type ConsistencyLevel, DndError, hasCode } from "@dnd/api";
+import { hasCode } from "@dnd/api";
 import {
   clearInterval,
   clearTimeout,
@@ -22,14 +22,15 @@ import {
   setTimeout,
 } from "@dnd/async";
 import { assertInvariant } from "@dnd/store/replica";
-import { type NodeContext, type Replica, replicaOf } from "../context.ts";
-import { SILENCE_THRESHOLD_MS } from "../link/circuit_breaker.ts";
-import { displayName } from "../peer.ts";
-import type { PartitionSet } from "../placement/partition_set.ts";
-import type { Placement } from "../placement/placement.ts";
-import type { ReplicaResponse } from "../replica/replica.ts";
-import { isOverload, isRpcError } from "../rpc/transport.ts";
-import { countQuorum, isQuorum } from "./tally.ts";
+import { type NodeContext, type Replica, replicaOf } from "../../context.ts";
+import { SILENCE_THRESHOLD_MS } from "../../link/circuit_breaker.ts";
+import { displayName } from "../../peer.ts";
+import type { PartitionSet } from "../../placement/partition_set.ts";
+import type { Placement } from "../../placement/placement.ts";
+import type { ReplicaResponse } from "../../replica/replica.ts";
+import { isOverload, isRpcError } from "../../rpc/transport.ts";
+import { majorityOf } from "../levels.ts";
+import { countQuorum, countReplicas, isQuorum, type ReplicaCounts } from "./tally.ts";
 
 export interface QuorumResult<T = ReplicaResponse> {
   responses: T[];
@@ -63,60 +64,13 @@ export interface QuorumRequest<T = ReplicaResponse> {
    * (Dean and Barroso, "The Tail at Scale", 2013). Default: all of them at once.
    */
   hedgeDelayMs?: number;
-  /** Selects replicas to wait for once there is a quorum: up to 250 ms, while responsive. */
+  /** Selects replicas to await even after a quorum, for up to 250 ms while they are responsive. */
   alsoAwaits?: ((memberId: string) => boolean) | undefined;
 }
-
-/**
- * The fewest lagging replicas that may answer a read at `r=one` together if none is caught up, as
- * when all disks are full. They must also be a majority. A single lagging replica is never enough,
- * even if it is the only one, because a fallback may have accepted writes while it was away.
- */
-export const MIN_LAGGING_REPLICAS = 2;
 
 const RETRY_DELAY_MS = 200;
 
 const NOT_CONTACTED = new Error("down");
-
-/**
- * Whether a level needs a quorum. `quorum` does so even with a replication factor of one, because
- * previous replicas may not have handed the partition off yet.
- */
-export function needsQuorum(level: ConsistencyLevel): boolean {
-  return level !== "one" && level !== 1;
-}
-
-export function majorityOf(replicaCount: number): number {
-  return Math.floor(replicaCount / 2) + 1;
-}
-
-/**
- * Converts a consistency level to a number of replicas. The node must have joined its cluster.
- *
- * @throws {DndError} `invalid-argument` if the partition has fewer replicas
- */
-export function requiredResponses(
-  placement: Placement,
-  level: ConsistencyLevel,
-  partition: number,
-): number {
-  if (!needsQuorum(level)) {
-    return 1;
-  }
-
-  const replicaCount = placement.preferenceList(partition).length;
-  if (level === "all") {
-    return replicaCount;
-  }
-  if (level === "quorum") {
-    return majorityOf(replicaCount);
-  }
-  if (Number(level) > replicaCount) {
-    const message = `Cannot require ${level} replicas: the key has only ${replicaCount}`;
-    throw new DndError("invalid-argument", message);
-  }
-  return Number(level);
-}
 
 /**
  * Sends a request to the replicas of a partition, and waits until a quorum has responded, a quorum
@@ -132,7 +86,7 @@ export function awaitQuorum<T extends ReplicaResponse>(
   );
 }
 
-/** Feeds {@linkcode countQuorum} with the responses to one request. */
+/** Sends one request to the replicas, and passes their responses to {@linkcode countQuorum}. */
 class QuorumCall<T extends ReplicaResponse> implements Outcomes {
   readonly responses = new Map<string, T>();
   readonly errors = new Map<string, Error>();
@@ -289,7 +243,7 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
         alsoAwaits(id) &&
         !this.responses.has(id) &&
         !this.errors.has(id) &&
-        isResponsive(this.#context, id),
+        replicaOf(this.#context, id)?.isResponsive === true,
     );
   }
 
@@ -368,20 +322,6 @@ function chooseQuorum(
   return chosen.length < size ? undefined : chosen;
 }
 
-/** Whether a member, which may be this node, can be expected to respond promptly. */
-function isResponsive(context: NodeContext, id: string): boolean {
-  return replicaOf(context, id)?.isResponsive === true;
-}
-
-/** Whether enough replicas for a quorum can be expected to respond promptly. */
-export function hasResponsiveMajority(context: NodeContext, partition: number): boolean {
-  const { placement } = context;
-  const replicaIds = placement.routingTable.replicasOf(partition);
-  const responsiveCount = replicaIds.filter((id) => isResponsive(context, id)).length;
-  const replicaCount = Math.max(replicaIds.length, placement.preferenceList(partition).length);
-  return responsiveCount >= majorityOf(replicaCount);
-}
-
 export function countInSync(responses: readonly ReplicaResponse[]): number {
   return responses.filter(({ isInSync }) => isInSync).length;
 }
@@ -396,17 +336,26 @@ export interface PageResponse {
 
 /** Like {@linkcode isQuorum}, for the pages of a list or a scan, which cover many partitions. */
 export function isCoveredByQuorum(
-  { routingTable }: Placement,
+  placement: Placement,
   pages: ReadonlyMap<string, PageResponse>,
   partition: number,
   required: number,
 ): boolean {
+  return isQuorum(countCovering(placement, pages, partition), required);
+}
+
+/** Counts the replicas of a partition by their pages, except those requested before a release. */
+export function countCovering(
+  { routingTable }: Placement,
+  pages: ReadonlyMap<string, PageResponse>,
+  partition: number,
+): ReplicaCounts {
   const responses = new Map(
     [...pages]
       .filter(([, { askedAt }]) => !routingTable.wasReleasedSince(partition, askedAt))
       .map(([id, { covered }]) => [id, { isInSync: covered.has(partition) }]),
   );
-  return isQuorum(responses, routingTable.replicasOf(partition), required);
+  return countReplicas(responses, routingTable.replicasOf(partition));
 }
 
 /**

@@ -13,21 +13,22 @@ import { DndError } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { type ListedEntry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import { compareKeys } from "@dnd/store/replica";
-import type { NodeContext } from "../context.ts";
-import type { CallOptions } from "../link/link.ts";
-import type { Peer } from "../peer.ts";
-import { inSyncPartitionsOf } from "../peers/remote_replica.ts";
-import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
+import type { NodeContext } from "../../context.ts";
+import type { CallOptions } from "../../link/link.ts";
+import type { Peer } from "../../peer.ts";
+import { inSyncPartitionsOf } from "../../peers/remote_replica.ts";
+import { ALL_PARTITIONS, PartitionSet } from "../../placement/partition_set.ts";
 import {
   listLocal,
   type ListRequest,
   type ListResult,
   lowerCursor,
   type PartialList,
-} from "../replica/list_page.ts";
-import { toClientEntry, toEntry, valueSizeOf } from "../replica/replica.ts";
-import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
-import { awaitQuorum, isCoveredByQuorum, type PageResponse, requiredResponses } from "./quorum.ts";
+} from "../../replica/list_page.ts";
+import { toClientEntry, toEntry, valueSizeOf } from "../../replica/replica.ts";
+import { MAX_MESSAGE_BYTES } from "../../rpc/transport.ts";
+import { requiredResponses } from "../levels.ts";
+import { awaitQuorum, isCoveredByQuorum, type PageResponse } from "./call.ts";
 import { readDisputed } from "./read.ts";
 
 /**
@@ -275,6 +276,7 @@ async function readNewest(
   );
 }
 
+/** Asks a peer for a page, after the writes that this node has sent to it. */
 export async function listRemote(
   { rpc }: NodeContext,
   peer: Peer,

@@ -13,9 +13,9 @@ import {
   StaticCluster,
   type TestNode,
   textEntry,
-} from "../_test_utils.ts";
-import { update } from "../atomic/update.ts";
-import type { ScanRequest } from "../replica/scan_page.ts";
+} from "../../_test_utils.ts";
+import { update } from "../../atomic/update.ts";
+import type { ScanRequest } from "../../replica/scan_page.ts";
 import { scan, type ScanResult } from "./scan.ts";
 
 function numbered(prefix: string, count: number): string[] {

@@ -7,9 +7,9 @@
 // read repair. It makes quorum operations linearizable per key.
 import { type ConsistencyLevel, DndError } from "@dnd/api";
 import { type Entry, partitionOf } from "@dnd/protocol";
-import type { NodeContext } from "../context.ts";
-import { requiredResponses } from "./quorum.ts";
-import { type ReplicateOptions, replicateToQuorum } from "./replicate.ts";
+import type { NodeContext } from "../../context.ts";
+import { requiredResponses } from "../levels.ts";
+import { type ReplicateOptions, replicateToQuorum } from "./write.ts";
 
 /**
  * Writes the newest entry or tombstone of a quorum read back to a majority of the replicas, or to
