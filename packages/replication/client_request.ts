@@ -152,12 +152,14 @@ export class ClientRequest<T extends RequestTrace = RequestTrace> {
   /**
    * Call this before the request joins an overloaded queue.
    *
-   * @throws {DndError} `too-many-requests` if its client can retry instead of waiting
+   * @throws {DndError} `too-many-requests` if its client can retry instead of waiting, or if
+   *   {@linkcode start} would refuse it already
    */
   shedIfRetryable(): void {
     if (this.client?.hasBackpressure === false) {
       throw REJECTIONS.overloaded;
     }
+    this.start();
   }
 
   /**

@@ -29,7 +29,7 @@ type Case = [
 const CASES: Record<string, Case> = {
   "an HTTP request":                [{ client: http },                "ok",     "ok",            "overloaded"],
   "a Redis command":                [{ client: redis },               "ok",     "ok",            "ok"],
-  "a request that is too late":     [{ client: redis, timeoutMs: -1 }, "ok",    "queue-timeout", "ok"],
+  "a request that is too late":     [{ client: redis, timeoutMs: -1 }, "ok",    "queue-timeout", "queue-timeout"],
   "an embedded call that is late":  [{ timeoutMs: -1 },               "ok",     "ok",            "ok"],
   "a request whose client is gone": [{ client: gone },                "ok",     "queue-timeout", "overloaded"],
   "a patch without room":           [{ client: withoutRoom },         "memory", "memory",        "overloaded"],

@@ -18,9 +18,6 @@ import { type NodeMetadata, readMetadata } from "../core/membership/metadata.ts"
 
 const REFRESH_INTERVAL_MS = 200;
 
-/** A moment without a quorum, as in a rolling restart, must not close any connection. */
-const QUORUM_LOSS_CONFIRMATION_MS = OUTAGE_CONFIRMATION_MS;
-
 /**
  * After a pause of this length, the sockets hold commands that their clients have given up or sent
  * elsewhere. They are refused, or they would be applied late, and perhaps for the second time.
@@ -145,7 +142,7 @@ export class Topology {
       this.#quorumSeenAt = now;
     } else if (
       this.#hasQuorum &&
-      now - this.#quorumSeenAt >= QUORUM_LOSS_CONFIRMATION_MS &&
+      now - this.#quorumSeenAt >= OUTAGE_CONFIRMATION_MS &&
       !this.#seesQuorum({ includesNewPeers: true })
     ) {
       this.#hasQuorum = false;

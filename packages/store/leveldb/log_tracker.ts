@@ -84,7 +84,10 @@ export class LogTracker {
     await syncDirectory(this.#directory.handle);
   }
 
-  /** Checks the log's start and size, also in a write. If false, call `verify`. Never rejects. */
+  /**
+   * Checks only the log's start and size, so it may run during a write. Never rejects. If the
+   * result is false, the caller must run `verify`.
+   */
   async isIntact(): Promise<boolean> {
     const log = this.#knownLog;
     if (log === undefined || log.bytes === 0) {

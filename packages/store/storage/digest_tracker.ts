@@ -24,7 +24,7 @@ export interface DigestTrackerOptions {
   betweenCommits: (run: () => Promise<void>) => Promise<void>;
   /** Checks every key, and resolves when the inconsistent ones have been repaired. */
   scrubAll: () => Promise<void>;
-  /** Checks rebuilt digests, whose scan may have missed rows. It advances the epoch if so. */
+  /** Checks rebuilt digests, and advances the epoch if their scan has missed rows. */
   verify: (digests: Digests) => Promise<void>;
   /** Receives the exact number of records when the digests become available. */
   onRebuilt: (counts: RecordCounts) => void;

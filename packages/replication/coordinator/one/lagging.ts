@@ -11,14 +11,11 @@ import { isQuorum, type ReplicaCounts } from "../quorum/tally.ts";
  */
 export const MIN_LAGGING_REPLICAS = 2;
 
-/** Decides from the replicas that have responded for one partition. An omitted count is 0. */
-export function whoMayAnswer({
+/** Whether the replicas that have responded for a partition suffice. An omitted count is 0. */
+export function mayAnswer({
   caughtUp = 0,
   inSync = 0,
   possiblyInSync = 0,
-}: Partial<ReplicaCounts & { caughtUp: number }>): "quorum" | "caught-up" | "nobody" {
-  if (isQuorum({ inSync, possiblyInSync }, MIN_LAGGING_REPLICAS)) {
-    return "quorum";
-  }
-  return caughtUp > 0 ? "caught-up" : "nobody";
+}: Partial<ReplicaCounts & { caughtUp: number }>): boolean {
+  return caughtUp > 0 || isQuorum({ inSync, possiblyInSync }, MIN_LAGGING_REPLICAS);
 }

@@ -17,7 +17,7 @@ import {
 } from "../../replica/list_page.ts";
 import { MAX_MESSAGE_BYTES } from "../../rpc/transport.ts";
 import { LIST_HEDGE_DELAY_MS, listQuorum, listRemote } from "../quorum/list.ts";
-import { MIN_LAGGING_REPLICAS, whoMayAnswer } from "./lagging.ts";
+import { mayAnswer, MIN_LAGGING_REPLICAS } from "./lagging.ts";
 
 /**
  * Lists one page of the cluster's keys.
@@ -108,10 +108,11 @@ export async function list(
 function mayHaveQuorum(context: NodeContext, partition: number): boolean {
   const replicaIds = context.placement.routingTable.replicasOf(partition);
   const assignedCount = context.placement.preferenceList(partition).length;
-  const inSync = replicaIds.filter((id) => replicaOf(context, id)?.isResponsive === true).length;
+  const responsive = replicaIds.filter((id) => replicaOf(context, id)?.isResponsive === true);
   const possiblyInSync = Math.max(replicaIds.length, assignedCount);
   return (
-    assignedCount >= MIN_LAGGING_REPLICAS && whoMayAnswer({ inSync, possiblyInSync }) === "quorum"
+    assignedCount >= MIN_LAGGING_REPLICAS &&
+    mayAnswer({ inSync: responsive.length, possiblyInSync })
   );
 }
 

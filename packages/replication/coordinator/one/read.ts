@@ -18,7 +18,7 @@ import {
 import { HEDGE_DELAY_MS, KeyRead, newestResponse } from "../key_read.ts";
 import { needsQuorum } from "../levels.ts";
 import { countReplicas } from "../quorum/tally.ts";
-import { whoMayAnswer } from "./lagging.ts";
+import { mayAnswer } from "./lagging.ts";
 
 /**
  * While the local disk is stalled, the coordinator asks other replicas after this shorter delay.
@@ -77,8 +77,7 @@ async function lookUpLagging(
   const { key, partition } = keyRead;
   const responses = new Map<string, ReadResponse>();
   const hasQuorum = () =>
-    whoMayAnswer(countReplicas(responses, placement.routingTable.replicasOf(partition))) ===
-    "quorum";
+    mayAnswer(countReplicas(responses, placement.routingTable.replicasOf(partition)));
   const peers = placement.liveReplicas(partition).filter((peer) => rpc.to(peer).isResponsive);
   const requests = [placement.self, ...peers].map(async (member) => {
     const replica = placement.isPeer(member) ? rpc.to(member) : context.localReplica;

@@ -278,7 +278,7 @@ async function readNewest(
 
 /** Asks a peer for a page, after the writes that this node has sent to it. */
 export async function listRemote(
-  { rpc }: NodeContext,
+  { rpc, priority }: NodeContext,
   peer: Peer,
   request: ListRequest,
   partitions: PartitionSet,
@@ -288,7 +288,7 @@ export async function listRemote(
   await replica.awaitPendingWrites();
   const response = await replica.call(
     "List",
-    { ...request, partitions: partitions.toBytes() },
+    { ...request, priority, partitions: partitions.toBytes() },
     options,
   );
 

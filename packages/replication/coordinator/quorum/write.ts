@@ -1,4 +1,5 @@
-// The second phase of a quorum write: sends an entry to the replicas of its partition.
+// The second phase of a quorum write: sends an entry to the replicas of its partition. The
+// first phase, which finds the current version, is `queryQuorum` in read.ts.
 import { DndError } from "@dnd/api";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../../context.ts";

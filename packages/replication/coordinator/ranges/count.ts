@@ -23,7 +23,7 @@ import { countLocal, type KeyCount } from "../../replica/count_page.ts";
 import { bucketsIn } from "../../replica/version_pages.ts";
 import { MAX_BUCKETS_PER_PAGE, publicReason } from "../../rpc/transport.ts";
 import { requiredResponses } from "../levels.ts";
-import { whoMayAnswer } from "../one/lagging.ts";
+import { mayAnswer } from "../one/lagging.ts";
 import { countCovering, isCoveredByQuorum, type PageResponse } from "../quorum/call.ts";
 
 const PARTITIONS_PER_CHUNK = MAX_BUCKETS_PER_PAGE / BUCKETS_PER_PARTITION;
@@ -182,7 +182,7 @@ class Count {
     const caughtUp = isPlain ? responders.filter((source) => source.caughtUp.has(partition)) : [];
     const required = requiredResponses(placement, this.#request.r, partition);
     const hasQuorum = isPlain
-      ? whoMayAnswer(countCovering(placement, surveyed, partition)) === "quorum"
+      ? mayAnswer(countCovering(placement, surveyed, partition))
       : isCoveredByQuorum(placement, surveyed, partition, required);
     const eligible = hasQuorum
       ? responders.filter(({ covered }) => covered.has(partition))

@@ -23,7 +23,7 @@ import {
   type ScanRequest,
 } from "../../replica/scan_page.ts";
 import { needsQuorum, requiredResponses } from "../levels.ts";
-import { whoMayAnswer } from "../one/lagging.ts";
+import { mayAnswer } from "../one/lagging.ts";
 import {
   awaitQuorum,
   countCovering,
@@ -69,7 +69,7 @@ interface Coverage {
 export async function scan(
   context: NodeContext,
   { prefix, position, count, substring, priority, repairsDeletes }: ScanRequest,
-  { r = "one", signal }: CoordinatorReadOptions & { signal: AbortSignal },
+  { r = "one", signal }: CoordinatorReadOptions,
 ): Promise<ScanResult> {
   if (!isWellFormed(prefix) || !Number.isSafeInteger(position) || Number.isNaN(count)) {
     const expected = "a well-formed prefix, a safe integer as the position, and a count";
@@ -187,11 +187,11 @@ function coverageOf(
     const covering = [...pages.values()].filter(({ covered }) => covered.has(partition));
     const isDecided = needsQuorum(r)
       ? isCoveredByQuorum(placement, pages, partition, required)
-      : whoMayAnswer(
+      : mayAnswer(
           request.requireCaughtUp
             ? { caughtUp: covering.length }
             : countCovering(placement, pages, partition),
-        ) !== "nobody";
+        );
     if (!isDecided) {
       return { pagesByPartition, end: startOf(partition), isCutShort: true };
     }

@@ -28,9 +28,6 @@ const EVENT_OVERHEAD_BYTES = 400;
 /** How many watchers a node serves, over HTTP and embedded together. */
 export const MAX_WATCHERS = 10_000;
 
-/** The interval of heartbeats, and of renewing the subscription to the change feed. */
-export const HEARTBEAT_INTERVAL_MS = WATCH_HEARTBEAT_INTERVAL_MS;
-
 /** The cost of skipping an event, in steps of the run queue. Delivering an event costs one. */
 const SKIP_STEPS = 1 / 32;
 
@@ -111,7 +108,7 @@ export class ChangeLog {
     const position = after === undefined ? this.#end : this.#parseId(after);
     const watcher = this.#watchers.add(selector, { position, end: this.#end });
     this.#advance(watcher, position);
-    this.#heartbeatTimer ??= setInterval(() => this.#heartbeat(), HEARTBEAT_INTERVAL_MS);
+    this.#heartbeatTimer ??= setInterval(() => this.#heartbeat(), WATCH_HEARTBEAT_INTERVAL_MS);
 
     // An abort frees the watcher's slot even if the consumer never resumes this generator.
     const remove = () => this.#remove(selector, watcher);

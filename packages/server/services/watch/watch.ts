@@ -1,7 +1,7 @@
-import { checkPrefix } from "@dnd/api";
+import { checkPrefix, WATCH_HEARTBEAT_INTERVAL_MS } from "@dnd/api";
 import type { WatchOptions } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
-import { type ChangeLog, HEARTBEAT_INTERVAL_MS, type HeartbeatEvent } from "./change_log.ts";
+import type { ChangeLog, HeartbeatEvent } from "./change_log.ts";
 import type { WatchEvent } from "./watch_event.ts";
 import type { EventHolder, SharedEvent } from "./event_cache.ts";
 
@@ -69,7 +69,7 @@ export async function* watchEvents(
       if (options.values === true && type === "put" && event.value === undefined) {
         // A fetch over a narrow link can take so long that the watcher would give up on this node.
         while (shared.fetching !== undefined) {
-          await resultWithin(shared.fetching, HEARTBEAT_INTERVAL_MS);
+          await resultWithin(shared.fetching, WATCH_HEARTBEAT_INTERVAL_MS);
           if (shared.fetching !== undefined) {
             yield { event: { type: "heartbeat", id: previousId } };
           }

@@ -234,7 +234,7 @@ export class ItemLog {
     this.#head = segment;
   }
 
-  /** Clears an item's `used` flag, or else evicts its value or all of it. Returns if it stays. */
+  /** Clears the `used` flag, or else evicts the value or the item. Returns whether it stays. */
   #age(segment: Segment, start: number, pressure: Pressure, sparesUsed: boolean): boolean {
     const { buffer } = segment;
     const flags = flagsOf(buffer, start);
