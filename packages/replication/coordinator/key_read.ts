@@ -61,13 +61,13 @@ export class KeyRead {
     if (replica === this.#context.localReplica) {
       this.#localRead = response;
     }
-    return this.#failed?.has(replica) === true ? withValue(replica, response, options) : response;
+    return this.#withValueIfFailed(replica, response, options);
   }
 
   /** Like {@linkcode ask}, for a peer that may answer alone if it is caught up. */
   askPlain(peer: RemoteReplica, options: ReplicaReadOptions): Promise<PlainResponse> {
     const response = peer.readPlain(this.key, this.detail, options);
-    return this.#failed?.has(peer) === true ? withValue(peer, response, options) : response;
+    return this.#withValueIfFailed(peer, response, options);
   }
 
   /** Looks the key up on a replica whose value is needed only if it is newer than another's. */
@@ -133,6 +133,15 @@ export class KeyRead {
       (this.#failed ??= new Set()).add(source);
     }
     return entry;
+  }
+
+  /** Requires the value from a replica that has failed a fetch, or it would be chosen again. */
+  #withValueIfFailed<T extends FoundRecord>(
+    replica: Replica,
+    response: Promise<T>,
+    options: ReplicaReadOptions,
+  ): Promise<T> {
+    return this.#failed?.has(replica) === true ? withValue(replica, response, options) : response;
   }
 
   async #fetchFrom(
