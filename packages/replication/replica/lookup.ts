@@ -77,6 +77,9 @@ export async function lookUp(
   for (const form of ["entry", "header"] as const) {
     if (keysToRead[form].length > 0) {
       const found = await reader.readAll(keysToRead[form], form, onUnreadable);
+      if (form === "header" && found.includes(undefined)) {
+        await fillFromValueRows(reader, keysToRead.header, found, onUnreadable);
+      }
       records.push(...found.filter((record) => record !== undefined));
     }
   }
@@ -109,7 +112,13 @@ async function readWhileSmall(
   let bytes = 0;
   for (let count = FIRST_CHUNK_KEYS; unread.length > 0; count = CHUNK_KEYS) {
     const form = bytes > MAX_INLINE_BYTES ? "header" : "entry";
-    for (const record of await reader.readAll(unread.splice(0, count), form, onUnreadable)) {
+    const chunk = unread.splice(0, count);
+    const found = await reader.readAll(chunk, form, onUnreadable);
+    if (form === "header" && found.includes(undefined)) {
+      await fillFromValueRows(reader, chunk, found, onUnreadable);
+    }
+
+    for (const record of found) {
       if (record !== undefined) {
         bytes += chargeOf(record);
         records.push(record);
@@ -117,6 +126,18 @@ async function readWhileSmall(
     }
   }
   return records;
+}
+
+/** Adds the header of each key that has a value row, although damage hides its index row. */
+async function fillFromValueRows(
+  reader: Reader,
+  keys: readonly string[],
+  headers: (KeyRecord | undefined)[],
+  onUnreadable: OnUnreadable,
+): Promise<void> {
+  const missing = keys.filter((_, position) => headers[position] === undefined);
+  const entries = await reader.readAll(missing, "entry", onUnreadable);
+  headers.push(...entries.map((entry) => entry && headerOf(entry)));
 }
 
 function chargeOf(record: KeyRecord): number {
