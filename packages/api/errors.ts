@@ -17,6 +17,8 @@ export const HTTP_STATUS_BY_CODE = {
   "last-replica": 409,
   "wrong-type": 409,
   overflow: 409,
+  outdated: 409,
+  superseded: 409,
   "precondition-failed": 412,
   "value-too-large": 413,
   "body-too-large": 413,
@@ -81,12 +83,13 @@ export type DndErrorCode =
   | PeerErrorCode;
 
 /**
- * The effect of a failed write:
+ * The effect of a failed write. The HTTP client may send several copies of a write, and reports
+ * what holds for all of them. Calling a method again makes a new write.
  *
- * - `not-applied`: nothing was stored, so the write is safe to retry.
+ * - `not-applied`: nothing was stored, or still can be, so the write is safe to retry.
  * - `partial`: the write is stored and will be replicated, but fewer replicas acknowledged it than
  *   the consistency level requires.
- * - `unknown`: the write may or may not have been stored.
+ * - `unknown`: the write may have been stored, or may still be.
  */
 export type WriteOutcome = "not-applied" | "partial" | "unknown";
 

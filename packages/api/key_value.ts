@@ -36,6 +36,9 @@ export type Updater<T> = (current: T | undefined) => T | Promise<T>;
  * A key is 1 to 2,048 bytes of UTF-8, and keys sort in byte order. There are no transactions. A
  * method that fails rejects with a {@linkcode DndError}. An unknown option, or one of the wrong
  * type, gets the code `invalid-argument`.
+ *
+ * If a node fails or is slow, the HTTP client repeats a call on another, and a write still takes
+ * effect only once. It does not repeat the deletes of `deletePrefix` if they may have been applied.
  */
 export interface KeyValue {
   /** Stores a string as text, a `Uint8Array` as bytes, and any other value as JSON. */
@@ -114,6 +117,8 @@ export interface KeyValue {
 
   /**
    * Runs up to 1,000 operations and returns a result for each, in the same order. Not atomic.
+   * To repeat the operations of a key in order, the HTTP client may use up to eight requests. A
+   * batch that would need more is sent in one piece, and only once.
    *
    * @throws {DndError} `invalid-argument` for a malformed level, or a field that is unknown or has
    * the wrong type. The HTTP client also throws, and runs nothing, for a negative TTL.

@@ -19,7 +19,7 @@ export const PACED_TIMEOUT_MS = 30_000;
 /** The `Priority` header (RFC 9218) that gives a batch of deletes the priority `paced`. */
 export const PACED_PRIORITY = "u=7";
 
-/** Ends the message of a call that has timed out, since a transfer does not extend a timeout. */
+/** Ends the message of a call that has timed out during a transfer, which does not extend it. */
 export const TIMEOUT_ADVICE = "Large values or a slow link need a longer timeout";
 
 /** The request header that makes each get of a batch fail if its value has more bytes. */

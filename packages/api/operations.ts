@@ -2,6 +2,7 @@
 // here, and for each step that differs between operations: encoding, validation and the effect.
 import type { BatchOperation, KeyValue } from "./key_value.ts";
 import type { Preconditions } from "./options.ts";
+import type { RepeatTag } from "./repeats.ts";
 
 /** An operation that clients can send. Each is also a method of `KeyValue`. */
 export type OperationName = BatchOperation["op"] & keyof KeyValue;
@@ -34,10 +35,13 @@ export type OperationWith<Pattern> = {
   [Name in OperationName]: (typeof OPERATIONS)[Name] extends Pattern ? Name : never;
 }[OperationName];
 
-/** Returns the kind of an operation. A precondition turns a write into an update. */
-export function kindOf(operation: { op: OperationName | "modify" } & Preconditions): OperationKind {
+/** Returns the kind of an operation. A precondition or an idempotency key makes it an update. */
+export function kindOf(
+  operation: { op: OperationName | "modify" } & Preconditions & RepeatTag,
+): OperationKind {
   // An untyped caller can pass any name, which validation rejects later with a clear error.
   const kind = (OPERATIONS[operation.op] satisfies Description)?.kind ?? "update";
-  const isConditional = operation.ifMatch !== undefined || operation.ifNoneMatch !== undefined;
-  return kind === "write" && isConditional ? "update" : kind;
+  const { ifMatch, ifNoneMatch, idempotencyKey } = operation;
+  const needsConsensus = (ifMatch ?? ifNoneMatch ?? idempotencyKey) !== undefined;
+  return kind === "write" && needsConsensus ? "update" : kind;
 }

@@ -11,7 +11,7 @@ export interface CallOptions {
   signal?: AbortSignal;
   /**
    * Milliseconds after which the call rejects with the code `timeout`. This is its total time,
-   * including retries and the transfer of its values. Default: 10,000.
+   * including repeats on other nodes and the transfer of its values. Default: 10,000.
    */
   timeoutMs?: number;
 }

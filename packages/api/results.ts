@@ -15,7 +15,7 @@ export interface WriteResult {
 
 /** The result of a successful delete. `version` is the version of the tombstone. */
 export interface DeleteResult extends WriteResult {
-  /** Whether the key had a value before the delete. */
+  /** Whether the key had a value. It can be false if an unconditional delete was repeated. */
   existed: boolean;
 }
 

@@ -11,7 +11,6 @@ import {
   type Item,
   type KeyValue,
   type PutOptions,
-  TIMEOUT_ADVICE,
   type UpdateOptions,
   type Updater,
   type UpdateResult,
@@ -154,7 +153,7 @@ async function attemptUpdate<T>(
   const callOptions = () => {
     const remainingMs = Math.ceil(deadline - performance.now());
     if (remainingMs <= 0) {
-      throw timeoutError(key, `timed out after ${timeoutMs} ms. ${TIMEOUT_ADVICE}`);
+      throw timeoutError(key, `timed out after ${timeoutMs} ms. Use a longer timeout`);
     }
     return { signal, timeoutMs: remainingMs };
   };

@@ -16,7 +16,7 @@ import { lockClosedError, type LockRecord } from "./lock_record.ts";
 const RENEWAL_SHARE = 1 / 6;
 const LEASE_SHARE = 2 / 3;
 
-/** A renewal that hangs must leave time for two more, through other nodes. */
+/** A renewal that hangs must leave time for two more. */
 const REQUEST_TIMEOUT_SHARE = 1 / 5;
 const MIN_REQUEST_TIMEOUT_MS = 300;
 const MAX_REQUEST_TIMEOUT_MS = 10_000;

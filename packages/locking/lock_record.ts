@@ -2,10 +2,10 @@
 import { type CallOptions, DndError, hasCode, type KeyValue, type WriteOutcome } from "@dnd/api";
 import { performance } from "@dnd/async";
 
-/** Shorter than the default timeout, so that a node that hangs is soon replaced by another. */
+/** Shorter than the default timeout, so that a call that hangs does not use up the lease. */
 const REQUEST_TIMEOUT_MS = 3_000;
 
-/** One attempt may go to a node that hangs, and another may lose to a renewal still in flight. */
+/** One attempt may end with an unknown outcome, and another may lose to a renewal in flight. */
 const MAX_REMOVE_ATTEMPTS = 3;
 
 /** The key that {@linkcode acquireLock} locks. */
@@ -128,9 +128,11 @@ export class LockRecord {
 
 /** Whether a later attempt, or one through another node, may succeed. */
 export function isTransient(error: unknown): boolean {
-  return (
-    error instanceof DndError && (error.status === 0 || error.status === 429 || error.status >= 500)
-  );
+  if (!(error instanceof DndError)) {
+    return false;
+  }
+  const { status, outcome } = error;
+  return status === 0 || status === 429 || status >= 500 || outcome === "unknown";
 }
 
 export function lockClosedError(key: string, outcome?: WriteOutcome): DndError {

@@ -71,6 +71,11 @@ export interface ClientRequestOptions<T extends RequestTrace = RequestTrace> {
   deadline?: Deadline | undefined;
   /** Default: the caller is in this process. Its request is then never refused for waiting. */
   client?: NetworkClient | undefined;
+  /**
+   * Which sending of the request this is, from 1, if the client counts them. A client that marks
+   * its first attempt must ignore its answer that nothing changed, once it has sent another.
+   */
+  attempt?: number | undefined;
   trace?: T | undefined;
 }
 
@@ -94,6 +99,7 @@ export class ClientRequest<T extends RequestTrace = RequestTrace> {
   readonly priority: Priority;
   readonly isBatched: boolean;
   readonly client: NetworkClient | undefined;
+  readonly attempt: number | undefined;
   readonly trace: T | undefined;
   /** After this time, by `performance.now()`, a network client's request leaves no queue. */
   readonly startBy: number;
@@ -107,6 +113,7 @@ export class ClientRequest<T extends RequestTrace = RequestTrace> {
     this.priority = options.priority ?? "client";
     this.isBatched = options.isBatched ?? false;
     this.client = options.client;
+    this.attempt = options.attempt;
     this.trace = options.trace;
     this.#deadline = options.deadline;
 
@@ -119,14 +126,19 @@ export class ClientRequest<T extends RequestTrace = RequestTrace> {
     return Math.ceil(this.arrivedAt + this.timeoutMs - performance.now());
   }
 
+  get elapsedMs(): number {
+    return performance.now() - this.arrivedAt;
+  }
+
   get isAbandoned(): boolean {
     return this.client?.hasLeft() === true;
   }
 
   /** Returns the request for a part of this one, whose time in the queues begins now. */
   part(options: Pick<ClientRequestOptions, "signal" | "isBatched" | "deadline">): ClientRequest<T> {
-    const { arrivedAt, timeoutMs, signal, priority, client, trace } = this;
-    return new ClientRequest({ arrivedAt, timeoutMs, signal, priority, client, trace, ...options });
+    const { arrivedAt, timeoutMs, signal, priority, client, attempt, trace } = this;
+    const inherited = { arrivedAt, timeoutMs, signal, priority, client, attempt, trace };
+    return new ClientRequest(Object.assign(inherited, options));
   }
 
   /**

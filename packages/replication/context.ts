@@ -1,6 +1,7 @@
 import type { ConcurrencyLimits } from "./concurrency_limits.ts";
 import type { ReplicationEmitter } from "./events.ts";
 import type { HintStore } from "./hints/hint_store.ts";
+import type { ReceiptBounds } from "./paxos/receipts.ts";
 import type { PeerTable } from "./peers/peer_table.ts";
 import type { RemoteReplica } from "./peers/remote_replica.ts";
 import type { ReportTable } from "./peers/report_table.ts";
@@ -19,6 +20,7 @@ export interface NodeContext extends ReplicaContext {
   readonly hints: HintStore;
   readonly events: ReplicationEmitter;
   readonly limits: ConcurrencyLimits;
+  readonly receiptBounds?: ReceiptBounds | undefined;
 }
 
 /** What a coordinator can ask of a member. Every request is idempotent. */

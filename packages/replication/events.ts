@@ -41,6 +41,8 @@ export interface ReplicationEvents {
   rejection: [reason: RejectionReason];
   /** A client request has failed with `quorum-unavailable`. */
   quorumFailure: [operation: "read" | "write"];
+  /** This node has received operations that their client may have sent before. */
+  repeat: [count: number];
   /** A quorum read has found outdated replicas, and is repairing them. */
   readRepair: [];
   /** Hints have been sent to their peer, or were given up and left to anti-entropy. */

@@ -24,6 +24,7 @@ import { list } from "./coordinator/one/list.ts";
 import { isCached } from "./coordinator/one/read.ts";
 import {
   checkOperation,
+  continuesRun,
   type ExecuteOptions,
   type Operation,
   type ResultOf,
@@ -36,6 +37,7 @@ import { count, type CountRequest } from "./coordinator/ranges/count.ts";
 import { scan, type ScanResult } from "./coordinator/ranges/scan.ts";
 import { type HeaderReadOptions, read, readHeader } from "./coordinator/read.ts";
 import type { StartupGate } from "./coordinator/startup_gate.ts";
+import { timeForTags } from "./coordinator/tags.ts";
 import { write } from "./coordinator/write.ts";
 import type { KeyCount } from "./replica/count_page.ts";
 import { estimateCount } from "./replica/index_walk.ts";
@@ -91,23 +93,24 @@ export class RequestCoordinator {
    * needs a majority of the replicas at every level.
    *
    * @throws {DndError} `invalid-key`, `key-too-large`, `invalid-value`, `value-too-large` or
-   * `invalid-argument` before any I/O; `precondition-failed`, `quorum-unavailable`, `not-ready`,
-   * `timeout`, `storage-full` or `storage-failed`, each with the `outcome` of a write
+   * `invalid-argument` before any I/O; `precondition-failed`, `outdated`, `superseded`,
+   * `quorum-unavailable`, `not-ready`, `timeout`, `storage-full` or `storage-failed`, each with the
+   * `outcome` of a write
    */
   execute<T extends Operation>(operation: T, options?: ExecuteOptions): Promise<ResultOf<T>> {
     return this.executeRun([operation], options).then(soleResult);
   }
 
   /**
-   * Executes a *run* in order: operations of one kind on one key. Reads share a read, unconditional
-   * writes share both phases, and updates share a round.
+   * Executes a *run* in order: operations of one kind on one key, whose timestamps, if any, ascend.
+   * Reads share a read, unconditional writes share both phases, and updates share a round.
    *
    * @returns the result or the error of each operation
    * @throws {DndError} as {@linkcode execute}, if the run fails as a whole
    */
   async executeRun<T extends Operation>(
     run: readonly T[],
-    { r, w, maxValueBytes, request = new ClientRequest() }: ExecuteOptions = {},
+    { r, w, maxValueBytes, isFollowed, request = new ClientRequest() }: ExecuteOptions = {},
   ): Promise<PromiseSettledResult<ResultOf<T>>[]> {
     const [first] = run;
     if (first === undefined) {
@@ -119,10 +122,10 @@ export class RequestCoordinator {
     checkLevel(r);
     checkLevel(w);
     const operationClass = { key, kind, level: kind === "read" ? r : w, bytes: 0 };
-    for (const operation of run) {
+    for (const [position, operation] of run.entries()) {
       checkOperation(operation, maxValueBytes);
-      if (operation.key !== key || kindOf(operation) !== kind) {
-        throw invalidArgument("Cannot execute a run with different keys or kinds of operations");
+      if (position > 0 && !continuesRun(run[position - 1] as T, operation)) {
+        throw invalidArgument("Cannot execute a run whose keys, kinds or timestamps do not fit");
       }
       (kind === "read" ? this.#readRate : this.#writeRate).record();
       operationClass.bytes += valueBytesOf(operation);
@@ -143,12 +146,13 @@ export class RequestCoordinator {
     const results = await (kind === "write"
       ? this.#coordinate(
           request,
-          (signal) => write(context, key, writes as UnconditionalWrite[], { w, signal }),
+          (signal) => write(context, key, writes as UnconditionalWrite[], { w, request, signal }),
           { operationClass, writesTo },
         )
       : this.#coordinate(
           request,
-          (signal) => update(context, key, writes, { w, maxValueBytes, request, signal }),
+          (signal) =>
+            update(context, key, writes, { w, maxValueBytes, request, isFollowed, signal }),
           { writesTo },
         ));
     return results as PromiseSettledResult<ResultOf<T>>[];
@@ -261,6 +265,14 @@ export class RequestCoordinator {
     }
   }
 
+  /**
+   * The time from which clients derive idempotency keys and timestamps, in milliseconds since the
+   * Unix epoch. Undefined while this node's clock is in doubt, or a member drops receipts.
+   */
+  get timeForTags(): number | undefined {
+    return timeForTags(this.#context);
+  }
+
   /** How many operations are waiting for others to end, not counting those on the same key. */
   get queuedCount(): number {
     return this.#context.limits.queuedCount;
@@ -276,7 +288,10 @@ export class RequestCoordinator {
     return { readsPerSecond: this.#readRate.perSecond, writesPerSecond: this.#writeRate.perSecond };
   }
 
-  #countOperations(key: string, count: number, { priority }: ClientRequest): void {
+  #countOperations(key: string, count: number, { priority, attempt = 1 }: ClientRequest): void {
+    if (attempt > 1) {
+      this.#context.events.emit("repeat", count);
+    }
     if (priority === "client") {
       const isReplica = this.#context.placement.states.isInSync(partitionOf(key));
       this.operationCounts[isReplica ? "replica" : "non-replica"] += count;

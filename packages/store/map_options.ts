@@ -74,6 +74,8 @@ export interface MapEntriesOptions {
 
 /** Options for `VersionedMap.merge`. */
 export interface MergeOptions {
+  /** Receives each entry of this merge that the event `change` has reported. */
+  onChange?: ((entry: Entry) => void) | undefined;
   /** Receives each entry that a full disk refuses. Default: the merge fails with `storage-full`. */
   onRefused?: ((entry: Entry) => void) | undefined;
   /**
@@ -112,6 +114,7 @@ export const ENTRIES_OPTION_TYPES: OptionTypes<MapEntriesOptions> = {
 };
 
 export const MERGE_OPTION_TYPES: OptionTypes<MergeOptions> = {
+  onChange: "a function",
   onRefused: "a function",
   onUnreadable: "a function",
 };

@@ -51,6 +51,7 @@ export {
   ballotOf,
   baseTime,
   derivedVersion,
+  firstStamp,
   nextVersion,
   resetWriterId,
   secondStamp,

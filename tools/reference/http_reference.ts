@@ -4,10 +4,21 @@ import { isDeepStrictEqual } from "node:util";
 import { codeBlock, inlineCode, joinBlocks, table } from "./markdown.ts";
 
 /** Every response has these headers, so the page mentions them only once. */
-const COMMON_HEADERS = ["Dnd-Node", "X-Request-Id"];
+const COMMON_HEADERS = ["Dnd-Node", "Dnd-Time", "X-Request-Id"];
 
 /** Many operations have these parameters, so the page describes them only once. */
-const COMMON_PARAMETERS = ["w", "r", "timeout", "ttl", "prefix", "if-match", "if-none-match"];
+const COMMON_PARAMETERS = [
+  "w",
+  "r",
+  "timeout",
+  "ttl",
+  "prefix",
+  "attempt",
+  "timestamp",
+  "if-match",
+  "if-none-match",
+  "idempotency-key",
+];
 
 /** An object type with more fields is shown only once. */
 const MAX_REPEATED_FIELDS = 2;
@@ -71,8 +82,10 @@ export function renderHttpApi({ paths, components }: OpenApiDocument): string {
   return joinBlocks([
     "## HTTP API",
     "Every node also serves this API as an OpenAPI document at `/openapi.json`. All responses " +
-      "identify the node in `Dnd-Node` and the request in `X-Request-Id`. Roles apply only if " +
-      "the node has a token file.",
+      "identify the node in `Dnd-Node` and the request in `X-Request-Id`. `Dnd-Time` has the " +
+      "cluster's time in milliseconds since the Unix epoch, for [repeating a write]" +
+      "(languages.md#repeating-a-write-safely). It is absent while the node cannot confirm its " +
+      "time, or a member runs an older release. Roles apply only if the node has a token file.",
     "### Common parameters",
     renderParameters(common),
     ...Object.entries(inlinedPaths).flatMap(([path, operations]) =>

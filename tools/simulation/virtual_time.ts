@@ -126,9 +126,9 @@ export function abortAfter(delayMs: number): AbortSignal {
 }
 
 /** Returns a request that times out after exactly this long, and shares no deadline with others. */
-export function requestWithin(timeoutMs: number): ClientRequest {
+export function requestWithin(timeoutMs: number, attempt?: number): ClientRequest {
   const deadline = new Deadline({ timeoutMs, graceMs: DEADLINE_GRACE_MS });
-  return new ClientRequest({ timeoutMs, deadline });
+  return new ClientRequest({ timeoutMs, deadline, attempt });
 }
 
 /** Polls a condition. Resolves to whether it became true before the timeout. */

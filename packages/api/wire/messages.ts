@@ -2,6 +2,7 @@
 // in following HTTP conventions: versions are entity tags, and times are RFC 3339 strings.
 import { DndError, type DndErrorCode, type WriteOutcome } from "../errors.ts";
 import type { OperationName } from "../operations.ts";
+import type { RepeatTag } from "../repeats.ts";
 
 /** How `value` is represented: as the JSON value itself, as UTF-8 text, or in base64. */
 export type WireEncoding = "json" | "utf8" | "base64";
@@ -29,7 +30,7 @@ export interface WirePartitions {
 }
 
 /** One operation in the body of `POST /batch`. */
-export interface WireOperation {
+export interface WireOperation extends RepeatTag {
   op: OperationName;
   key: string;
   by?: number;

@@ -9170,6 +9170,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             Proposal.prototype.entry = null;
             Proposal.prototype.attempts = $util.emptyArray;
             Proposal.prototype.hasStoredBase = null;
+            Proposal.prototype.receipts = null;
 
             let $oneOfFields;
 
@@ -9182,6 +9183,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(Proposal.prototype, "_hasStoredBase", {
                 get: $util.oneOfGetter($oneOfFields = ["hasStoredBase"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Proposal.prototype, "_receipts", {
+                get: $util.oneOfGetter($oneOfFields = ["receipts"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -9199,6 +9206,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         $root.dnd.v1.Attempt.encode(message.attempts[i], writer.uint32(18).fork(), _depth + 1).ldelim();
                 if (message.hasStoredBase != null && $Object.hasOwnProperty.call(message, "hasStoredBase"))
                     writer.uint32(24).bool(message.hasStoredBase);
+                if (message.receipts != null && $Object.hasOwnProperty.call(message, "receipts"))
+                    writer.uint32(34).bytes(message.receipts);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -9254,6 +9263,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._hasStoredBase = "hasStoredBase";
                             continue;
                         }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            message.receipts = reader.bytes();
+                            message._receipts = "receipts";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -9298,6 +9314,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 }
                 if (object.hasStoredBase != null)
                     message.hasStoredBase = $Boolean(object.hasStoredBase);
+                if (object.receipts != null)
+                    if (typeof object.receipts === "string")
+                        $util.base64.decode(object.receipts, message.receipts = $util.newBuffer($util.base64.length(object.receipts)), 0);
+                    else if (object.receipts.length >= 0)
+                        message.receipts = object.receipts;
                 return message;
             };
 
@@ -9320,6 +9341,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 }
                 if (message.hasStoredBase != null && $Object.hasOwnProperty.call(message, "hasStoredBase"))
                     object.hasStoredBase = message.hasStoredBase;
+                if (message.receipts != null && $Object.hasOwnProperty.call(message, "receipts"))
+                    object.receipts = options.bytes === $String ? $util.base64.encode(message.receipts, 0, message.receipts.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.receipts) : message.receipts;
                 return object;
             };
 
@@ -9328,6 +9351,623 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             };
 
             return Proposal;
+        })();
+
+        v1.Receipts = (function() {
+
+            const Receipts = function (properties) {
+                this.receipts = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            Receipts.prototype.receipts = $util.emptyArray;
+            Receipts.prototype.watermark = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            Receipts.prototype.unmarkedWatermark = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+            Receipts.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.receipts != null && message.receipts.length)
+                    for (let i = 0; i < message.receipts.length; ++i)
+                        $root.dnd.v1.Receipt.encode(message.receipts[i], writer.uint32(10).fork(), _depth + 1).ldelim();
+                if (message.watermark != null && $Object.hasOwnProperty.call(message, "watermark") && (typeof message.watermark === "object" ? message.watermark.low || message.watermark.high : message.watermark !== 0))
+                    writer.uint32(16).uint64(message.watermark);
+                if (message.unmarkedWatermark != null && $Object.hasOwnProperty.call(message, "unmarkedWatermark") && (typeof message.unmarkedWatermark === "object" ? message.unmarkedWatermark.low || message.unmarkedWatermark.high : message.unmarkedWatermark !== 0))
+                    writer.uint32(24).uint64(message.unmarkedWatermark);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            Receipts.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.Receipts();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.receipts && message.receipts.length))
+                                message.receipts = [];
+                            message.receipts.push($root.dnd.v1.Receipt.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.watermark = value;
+                            else
+                                delete message.watermark;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.unmarkedWatermark = value;
+                            else
+                                delete message.unmarkedWatermark;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            Receipts.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.Receipts)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.Receipts: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.Receipts();
+                if (object.receipts) {
+                    if (!$Array.isArray(object.receipts))
+                        throw $TypeError(".dnd.v1.Receipts.receipts: array expected");
+                    message.receipts = $Array(object.receipts.length);
+                    for (let i = 0; i < object.receipts.length; ++i) {
+                        if (!$util.isObject(object.receipts[i]))
+                            throw $TypeError(".dnd.v1.Receipts.receipts: object expected");
+                        message.receipts[i] = $root.dnd.v1.Receipt.fromObject(object.receipts[i], _depth + 1);
+                    }
+                }
+                if (object.watermark != null)
+                    if (typeof object.watermark === "object" ? object.watermark.low || object.watermark.high : $Number(object.watermark) !== 0)
+                        if ($util.Long)
+                            message.watermark = $util.Long.fromValue(object.watermark, true);
+                        else if (typeof object.watermark === "string")
+                            message.watermark = $parseInt(object.watermark, 10);
+                        else if (typeof object.watermark === "number")
+                            message.watermark = object.watermark;
+                        else if (typeof object.watermark === "object")
+                            message.watermark = new $util.LongBits(object.watermark.low >>> 0, object.watermark.high >>> 0).toNumber(true);
+                if (object.unmarkedWatermark != null)
+                    if (typeof object.unmarkedWatermark === "object" ? object.unmarkedWatermark.low || object.unmarkedWatermark.high : $Number(object.unmarkedWatermark) !== 0)
+                        if ($util.Long)
+                            message.unmarkedWatermark = $util.Long.fromValue(object.unmarkedWatermark, true);
+                        else if (typeof object.unmarkedWatermark === "string")
+                            message.unmarkedWatermark = $parseInt(object.unmarkedWatermark, 10);
+                        else if (typeof object.unmarkedWatermark === "number")
+                            message.unmarkedWatermark = object.unmarkedWatermark;
+                        else if (typeof object.unmarkedWatermark === "object")
+                            message.unmarkedWatermark = new $util.LongBits(object.unmarkedWatermark.low >>> 0, object.unmarkedWatermark.high >>> 0).toNumber(true);
+                return message;
+            };
+
+            Receipts.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults)
+                    object.receipts = [];
+                if (options.defaults) {
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.watermark = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.watermark = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.unmarkedWatermark = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.unmarkedWatermark = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                }
+                if (message.receipts && message.receipts.length) {
+                    object.receipts = $Array(message.receipts.length);
+                    for (let j = 0; j < message.receipts.length; ++j)
+                        object.receipts[j] = $root.dnd.v1.Receipt.toObject(message.receipts[j], options, _depth + 1);
+                }
+                if (message.watermark != null && $Object.hasOwnProperty.call(message, "watermark"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.watermark = typeof message.watermark === "number" ? $BigInt(message.watermark) : $util.Long.fromBits(message.watermark.low >>> 0, message.watermark.high >>> 0, true).toBigInt();
+                    else if (typeof message.watermark === "number")
+                        object.watermark = options.longs === $String ? $String(message.watermark) : message.watermark;
+                    else
+                        object.watermark = options.longs === $String ? $util.Long.prototype.toString.call(message.watermark) : options.longs === $Number ? new $util.LongBits(message.watermark.low >>> 0, message.watermark.high >>> 0).toNumber(true) : message.watermark;
+                if (message.unmarkedWatermark != null && $Object.hasOwnProperty.call(message, "unmarkedWatermark"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.unmarkedWatermark = typeof message.unmarkedWatermark === "number" ? $BigInt(message.unmarkedWatermark) : $util.Long.fromBits(message.unmarkedWatermark.low >>> 0, message.unmarkedWatermark.high >>> 0, true).toBigInt();
+                    else if (typeof message.unmarkedWatermark === "number")
+                        object.unmarkedWatermark = options.longs === $String ? $String(message.unmarkedWatermark) : message.unmarkedWatermark;
+                    else
+                        object.unmarkedWatermark = options.longs === $String ? $util.Long.prototype.toString.call(message.unmarkedWatermark) : options.longs === $Number ? new $util.LongBits(message.unmarkedWatermark.low >>> 0, message.unmarkedWatermark.high >>> 0).toNumber(true) : message.unmarkedWatermark;
+                return object;
+            };
+
+            Receipts.prototype.toJSON = function() {
+                return Receipts.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return Receipts;
+        })();
+
+        v1.Receipt = (function() {
+
+            const Receipt = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            Receipt.prototype.idempotencyKey = $util.newBuffer([]);
+            Receipt.prototype.isFirst = false;
+            Receipt.prototype.response = $util.newBuffer([]);
+
+            Receipt.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.idempotencyKey != null && $Object.hasOwnProperty.call(message, "idempotencyKey") && message.idempotencyKey.length)
+                    writer.uint32(10).bytes(message.idempotencyKey);
+                if (message.isFirst != null && $Object.hasOwnProperty.call(message, "isFirst") && message.isFirst !== false)
+                    writer.uint32(16).bool(message.isFirst);
+                if (message.response != null && $Object.hasOwnProperty.call(message, "response") && message.response.length)
+                    writer.uint32(26).bytes(message.response);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            Receipt.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.Receipt();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.bytes()).length)
+                                message.idempotencyKey = value;
+                            else
+                                delete message.idempotencyKey;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.isFirst = value;
+                            else
+                                delete message.isFirst;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.bytes()).length)
+                                message.response = value;
+                            else
+                                delete message.response;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            Receipt.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.Receipt)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.Receipt: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.Receipt();
+                if (object.idempotencyKey != null)
+                    if (object.idempotencyKey.length)
+                        if (typeof object.idempotencyKey === "string")
+                            $util.base64.decode(object.idempotencyKey, message.idempotencyKey = $util.newBuffer($util.base64.length(object.idempotencyKey)), 0);
+                        else if (object.idempotencyKey.length >= 0)
+                            message.idempotencyKey = object.idempotencyKey;
+                if (object.isFirst != null)
+                    if (object.isFirst)
+                        message.isFirst = $Boolean(object.isFirst);
+                if (object.response != null)
+                    if (object.response.length)
+                        if (typeof object.response === "string")
+                            $util.base64.decode(object.response, message.response = $util.newBuffer($util.base64.length(object.response)), 0);
+                        else if (object.response.length >= 0)
+                            message.response = object.response;
+                return message;
+            };
+
+            Receipt.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults) {
+                    if (options.bytes === $String)
+                        object.idempotencyKey = "";
+                    else {
+                        object.idempotencyKey = [];
+                        if (options.bytes !== $Array)
+                            object.idempotencyKey = $util.newBuffer(object.idempotencyKey);
+                    }
+                    object.isFirst = false;
+                    if (options.bytes === $String)
+                        object.response = "";
+                    else {
+                        object.response = [];
+                        if (options.bytes !== $Array)
+                            object.response = $util.newBuffer(object.response);
+                    }
+                }
+                if (message.idempotencyKey != null && $Object.hasOwnProperty.call(message, "idempotencyKey"))
+                    object.idempotencyKey = options.bytes === $String ? $util.base64.encode(message.idempotencyKey, 0, message.idempotencyKey.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.idempotencyKey) : message.idempotencyKey;
+                if (message.isFirst != null && $Object.hasOwnProperty.call(message, "isFirst"))
+                    object.isFirst = message.isFirst;
+                if (message.response != null && $Object.hasOwnProperty.call(message, "response"))
+                    object.response = options.bytes === $String ? $util.base64.encode(message.response, 0, message.response.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.response) : message.response;
+                return object;
+            };
+
+            Receipt.prototype.toJSON = function() {
+                return Receipt.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return Receipt;
+        })();
+
+        v1.RecordedResponse = (function() {
+
+            const RecordedResponse = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            RecordedResponse.prototype.fingerprint = 0;
+            RecordedResponse.prototype.version = "";
+            RecordedResponse.prototype.existed = false;
+            RecordedResponse.prototype.value = null;
+            RecordedResponse.prototype.expiresAt = null;
+            RecordedResponse.prototype.errorCode = "";
+            RecordedResponse.prototype.errorReason = "";
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(RecordedResponse.prototype, "_value", {
+                get: $util.oneOfGetter($oneOfFields = ["value"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(RecordedResponse.prototype, "_expiresAt", {
+                get: $util.oneOfGetter($oneOfFields = ["expiresAt"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            RecordedResponse.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.fingerprint != null && $Object.hasOwnProperty.call(message, "fingerprint") && message.fingerprint !== 0)
+                    writer.uint32(8).uint32(message.fingerprint);
+                if (message.version != null && $Object.hasOwnProperty.call(message, "version") && message.version !== "")
+                    writer.uint32(18).string(message.version);
+                if (message.existed != null && $Object.hasOwnProperty.call(message, "existed") && message.existed !== false)
+                    writer.uint32(24).bool(message.existed);
+                if (message.value != null && $Object.hasOwnProperty.call(message, "value"))
+                    writer.uint32(34).bytes(message.value);
+                if (message.expiresAt != null && $Object.hasOwnProperty.call(message, "expiresAt"))
+                    writer.uint32(40).uint64(message.expiresAt);
+                if (message.errorCode != null && $Object.hasOwnProperty.call(message, "errorCode") && message.errorCode !== "")
+                    writer.uint32(50).string(message.errorCode);
+                if (message.errorReason != null && $Object.hasOwnProperty.call(message, "errorReason") && message.errorReason !== "")
+                    writer.uint32(58).string(message.errorReason);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            RecordedResponse.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.RecordedResponse();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.fingerprint = value;
+                            else
+                                delete message.fingerprint;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.version = value;
+                            else
+                                delete message.version;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.existed = value;
+                            else
+                                delete message.existed;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            message.value = reader.bytes();
+                            message._value = "value";
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            message.expiresAt = reader.uint64();
+                            message._expiresAt = "expiresAt";
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.errorCode = value;
+                            else
+                                delete message.errorCode;
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.errorReason = value;
+                            else
+                                delete message.errorReason;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            RecordedResponse.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.RecordedResponse)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.RecordedResponse: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.RecordedResponse();
+                if (object.fingerprint != null)
+                    if ($Number(object.fingerprint) !== 0)
+                        message.fingerprint = object.fingerprint >>> 0;
+                if (object.version != null)
+                    if (typeof object.version !== "string" || object.version.length)
+                        message.version = $String(object.version);
+                if (object.existed != null)
+                    if (object.existed)
+                        message.existed = $Boolean(object.existed);
+                if (object.value != null)
+                    if (typeof object.value === "string")
+                        $util.base64.decode(object.value, message.value = $util.newBuffer($util.base64.length(object.value)), 0);
+                    else if (object.value.length >= 0)
+                        message.value = object.value;
+                if (object.expiresAt != null)
+                    if ($util.Long)
+                        message.expiresAt = $util.Long.fromValue(object.expiresAt, true);
+                    else if (typeof object.expiresAt === "string")
+                        message.expiresAt = $parseInt(object.expiresAt, 10);
+                    else if (typeof object.expiresAt === "number")
+                        message.expiresAt = object.expiresAt;
+                    else if (typeof object.expiresAt === "object")
+                        message.expiresAt = new $util.LongBits(object.expiresAt.low >>> 0, object.expiresAt.high >>> 0).toNumber(true);
+                if (object.errorCode != null)
+                    if (typeof object.errorCode !== "string" || object.errorCode.length)
+                        message.errorCode = $String(object.errorCode);
+                if (object.errorReason != null)
+                    if (typeof object.errorReason !== "string" || object.errorReason.length)
+                        message.errorReason = $String(object.errorReason);
+                return message;
+            };
+
+            RecordedResponse.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults) {
+                    object.fingerprint = 0;
+                    object.version = "";
+                    object.existed = false;
+                    object.errorCode = "";
+                    object.errorReason = "";
+                }
+                if (message.fingerprint != null && $Object.hasOwnProperty.call(message, "fingerprint"))
+                    object.fingerprint = message.fingerprint;
+                if (message.version != null && $Object.hasOwnProperty.call(message, "version"))
+                    object.version = message.version;
+                if (message.existed != null && $Object.hasOwnProperty.call(message, "existed"))
+                    object.existed = message.existed;
+                if (message.value != null && $Object.hasOwnProperty.call(message, "value"))
+                    object.value = options.bytes === $String ? $util.base64.encode(message.value, 0, message.value.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.value) : message.value;
+                if (message.expiresAt != null && $Object.hasOwnProperty.call(message, "expiresAt"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.expiresAt = typeof message.expiresAt === "number" ? $BigInt(message.expiresAt) : $util.Long.fromBits(message.expiresAt.low >>> 0, message.expiresAt.high >>> 0, true).toBigInt();
+                    else if (typeof message.expiresAt === "number")
+                        object.expiresAt = options.longs === $String ? $String(message.expiresAt) : message.expiresAt;
+                    else
+                        object.expiresAt = options.longs === $String ? $util.Long.prototype.toString.call(message.expiresAt) : options.longs === $Number ? new $util.LongBits(message.expiresAt.low >>> 0, message.expiresAt.high >>> 0).toNumber(true) : message.expiresAt;
+                if (message.errorCode != null && $Object.hasOwnProperty.call(message, "errorCode"))
+                    object.errorCode = message.errorCode;
+                if (message.errorReason != null && $Object.hasOwnProperty.call(message, "errorReason"))
+                    object.errorReason = message.errorReason;
+                return object;
+            };
+
+            RecordedResponse.prototype.toJSON = function() {
+                return RecordedResponse.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return RecordedResponse;
         })();
 
         v1.Attempt = (function() {

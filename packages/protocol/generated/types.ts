@@ -3024,6 +3024,9 @@ export declare namespace dnd {
 
             /** Whether the state derives from an entry that a quorum has stored, and not from an absent key. */
             hasStoredBase: (boolean|null);
+
+            /** An encoded Receipts message, which only proposers need to decode. */
+            receipts: (Uint8Array|null);
         }
 
         namespace Proposal {
@@ -3040,12 +3043,192 @@ export declare namespace dnd {
                 /** Whether the state derives from an entry that a quorum has stored, and not from an absent key. */
                 hasStoredBase?: (boolean|null);
 
+                /** An encoded Receipts message, which only proposers need to decode. */
+                receipts?: (Uint8Array|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a Proposal. */
             type $Shape = dnd.v1.Proposal.$Properties;
+        }
+
+        /**
+         * Properties of a Receipts.
+         * @deprecated Use dnd.v1.Receipts.$Properties instead.
+         */
+        interface IReceipts extends dnd.v1.Receipts.$Properties {
+        }
+
+        /** The recent updates of a key that had an idempotency key. */
+        class Receipts {
+
+            /**
+             * Constructs a new Receipts.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.Receipts.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** In ascending order of the times in their idempotency keys. */
+            receipts: dnd.v1.Receipt[];
+
+            /** The latest time of any receipt that has been dropped from the list. */
+            watermark: number;
+
+            /** The same, among the receipts without `is_first`. */
+            unmarkedWatermark: number;
+        }
+
+        namespace Receipts {
+
+            /** Properties of a Receipts. */
+            interface $Properties {
+
+                /** In ascending order of the times in their idempotency keys. */
+                receipts?: dnd.v1.Receipt.$Properties[];
+
+                /** The latest time of any receipt that has been dropped from the list. */
+                watermark?: number;
+
+                /** The same, among the receipts without `is_first`. */
+                unmarkedWatermark?: number;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a Receipts. */
+            type $Shape = dnd.v1.Receipts.$Properties;
+        }
+
+        /**
+         * Properties of a Receipt.
+         * @deprecated Use dnd.v1.Receipt.$Properties instead.
+         */
+        interface IReceipt extends dnd.v1.Receipt.$Properties {
+        }
+
+        /** The record that an update has been evaluated. */
+        class Receipt {
+
+            /**
+             * Constructs a new Receipt.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.Receipt.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The 16 bytes of a UUIDv7, of which the first six are its time. */
+            idempotencyKey: Uint8Array;
+
+            /** Whether the client had marked the evaluated request as its first attempt. */
+            isFirst: boolean;
+
+            /** An encoded RecordedResponse. */
+            response: Uint8Array;
+        }
+
+        namespace Receipt {
+
+            /** Properties of a Receipt. */
+            interface $Properties {
+
+                /** The 16 bytes of a UUIDv7, of which the first six are its time. */
+                idempotencyKey?: Uint8Array;
+
+                /** Whether the client had marked the evaluated request as its first attempt. */
+                isFirst?: boolean;
+
+                /** An encoded RecordedResponse. */
+                response?: Uint8Array;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a Receipt. */
+            type $Shape = dnd.v1.Receipt.$Properties;
+        }
+
+        /**
+         * Properties of a RecordedResponse.
+         * @deprecated Use dnd.v1.RecordedResponse.$Properties instead.
+         */
+        interface IRecordedResponse extends dnd.v1.RecordedResponse.$Properties {
+        }
+
+        /** What a repeat of an update needs for its response. */
+        class RecordedResponse {
+
+            /**
+             * Constructs a new RecordedResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.RecordedResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** A checksum of the operation. A repeat with another one is refused. */
+            fingerprint: number;
+
+            /** The version of the result, without its ballot. Empty if the update has failed. */
+            version: string;
+
+            /** Whether the key had a value before. */
+            existed: boolean;
+
+            /** The result of an increment or a patch, if it has at most 64 bytes. */
+            value: (Uint8Array|null);
+
+            /** See Entry.expires_at. */
+            expiresAt: (number|null);
+
+            /** If the update has failed: a code of the HTTP API, such as "precondition-failed". */
+            errorCode: string;
+
+            /** If the update has failed: the reason, for people. */
+            errorReason: string;
+        }
+
+        namespace RecordedResponse {
+
+            /** Properties of a RecordedResponse. */
+            interface $Properties {
+
+                /** A checksum of the operation. A repeat with another one is refused. */
+                fingerprint?: number;
+
+                /** The version of the result, without its ballot. Empty if the update has failed. */
+                version?: string;
+
+                /** Whether the key had a value before. */
+                existed?: boolean;
+
+                /** The result of an increment or a patch, if it has at most 64 bytes. */
+                value?: (Uint8Array|null);
+
+                /** See Entry.expires_at. */
+                expiresAt?: (number|null);
+
+                /** If the update has failed: a code of the HTTP API, such as "precondition-failed". */
+                errorCode?: string;
+
+                /** If the update has failed: the reason, for people. */
+                errorReason?: string;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a RecordedResponse. */
+            type $Shape = dnd.v1.RecordedResponse.$Properties;
         }
 
         /**

@@ -4,6 +4,7 @@ import { type Changed, DndError, type LikelyEffect, type StoredValue } from "@dn
 import type { Entry } from "@dnd/protocol";
 import { checkContent, checkTtl, withoutBallot } from "@dnd/store/replica";
 import type { JsonDraft } from "./merge_patch.ts";
+import type { KeyedCopy } from "./recorded_response.ts";
 
 /** A key and the function to apply to it. */
 export interface UpdateRequest {
@@ -21,6 +22,8 @@ export interface UpdateRequest {
   likelyEffect?: LikelyEffect | undefined;
   /** Whether the result may be purged an hour after it expires. Default: false. */
   mayLeaveShortTombstone?: boolean;
+  /** Set if the update has an idempotency key. */
+  copy?: KeyedCopy | undefined;
 }
 
 /** What one call of a change has returned or thrown. */

@@ -14,9 +14,11 @@ import {
   withBallot,
 } from "@dnd/store/replica";
 import { absentVersion } from "../coordinator/absent_key.ts";
+import type { Receipts } from "../paxos/receipts.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
 import { type ChangeOutcome, runChange, type UpdateRequest } from "./change.ts";
 import { JsonDraft } from "./merge_patch.ts";
+import { needsReceipt, recordResponse, refusalOf, replayResponse } from "./recorded_response.ts";
 
 /** How long an evaluation may block the event loop before it defers the remaining commands. */
 const TIME_SLICE_MS = 50;
@@ -32,7 +34,14 @@ export interface PendingUpdate {
 
 /** What a command has returned, and the state of the key directly after it. */
 export interface CommandResult {
-  status: "applied" | "unchanged";
+  /**
+   * - `applied`: it has changed the key.
+   * - `unchanged`: it has not, for example because its precondition has failed.
+   * - `recorded`: it has not, and has left a receipt, so that no other copy of it will.
+   * - `repeated`: it has found its receipt, and has the response of an earlier copy.
+   * - `refused`: it was not evaluated, because an earlier copy may have been.
+   */
+  status: "applied" | "unchanged" | "recorded" | "repeated" | "refused";
   outcome: ChangeOutcome;
   /** After a patch that returns no document, the value may be a `JsonDraft` placeholder. */
   entry: Entry;
@@ -51,18 +60,21 @@ export interface Decided extends Evaluated {
   acked: number;
 }
 
-/**
- * Evaluates commands one after the other. Each that is applied gets a version of its own.
- *
- * @param options.stopsAtChange defers the commands after the first that is applied
- */
+interface EvaluateOptions {
+  /** Gets the new receipts. Default: idempotency keys are ignored. */
+  receipts?: Receipts;
+  /** Defers the commands after the first that is applied. Default: false. */
+  stopsAtChange?: boolean;
+}
+
+/** Evaluates commands one after the other. Each that is applied gets a version of its own. */
 export function evaluateAll(
   key: string,
   current: Entry | undefined,
   commands: readonly PendingUpdate[],
   ballot: string,
   clock: Clock,
-  { stopsAtChange = false }: { stopsAtChange?: boolean } = {},
+  { receipts, stopsAtChange = false }: EvaluateOptions = {},
 ): Evaluated {
   let entry = underBallot(current ?? { key, version: absentVersion(clock) }, ballot);
   assertInvariant(entry.version >= (current?.version ?? ""), "a ballot never lowers a version");
@@ -73,17 +85,7 @@ export function evaluateAll(
   let startedAt = performance.now();
   const draft = new JsonDraft();
 
-  const results = commands.map(({ request, signal }): Evaluated["results"][number] => {
-    // Skip a command whose client has given up: the state may include that client's later writes,
-    // which the command would overwrite. Also defer commands beyond the round's size or time limit.
-    if (signal.aborted || processedBytes > MAX_MESSAGE_BYTES || elapsedMs > TIME_SLICE_MS) {
-      return { status: "deferred" };
-    }
-    const hasChanged = replaced !== current;
-    if (stopsAtChange && hasChanged) {
-      return { status: "deferred" };
-    }
-
+  function evaluate(request: UpdateRequest): CommandResult {
     // If two clocks disagree, start a TTL at the later time. The value, which may be a lock, then
     // lasts for its whole TTL by either clock.
     now = Math.max(now, Math.floor(clock.latest()));
@@ -109,6 +111,51 @@ export function evaluateAll(
     entry = { key, version, ...next, shortTombstone };
     replaced = entry;
     return { status: "applied", outcome, entry };
+  }
+
+  function evaluateAtMostOnce(request: UpdateRequest): CommandResult {
+    const { copy } = request;
+    if (copy === undefined || receipts === undefined) {
+      return evaluate(request);
+    }
+
+    const lookup = receipts.lookUp(copy);
+    if (lookup.kind === "repeat") {
+      return { status: "repeated", ...replayResponse(copy, lookup.response, entry) };
+    }
+    if (lookup.kind !== "new") {
+      const reason = refusalOf(key, copy, lookup, clock.now());
+      return { status: "refused", outcome: { status: "rejected", reason }, entry };
+    }
+
+    const result = evaluate(request);
+    if (result.status === "unchanged" && !needsReceipt(copy)) {
+      return result;
+    }
+    receipts.add(copy, recordResponse(copy, result));
+    return result.status === "unchanged" ? { ...result, status: "recorded" } : result;
+  }
+
+  // The signals of the runs in which a command was refused. Its client will send it again, and the
+  // rest of its run must not take effect before that (update.ts withdraws it).
+  const interrupted = new Set<AbortSignal>();
+
+  const results = commands.map(({ request, signal }): Evaluated["results"][number] => {
+    // Skip a command whose client has given up: the state may include that client's later writes,
+    // which the command would overwrite. Also defer commands beyond the round's size or time limit.
+    if (signal.aborted || processedBytes > MAX_MESSAGE_BYTES || elapsedMs > TIME_SLICE_MS) {
+      return { status: "deferred" };
+    }
+    const hasChanged = replaced !== current;
+    if ((stopsAtChange && hasChanged) || interrupted.has(signal)) {
+      return { status: "deferred" };
+    }
+
+    const result = evaluateAtMostOnce(request);
+    if (result.status === "refused" && request.copy?.isFollowed === true) {
+      interrupted.add(signal);
+    }
+    return result;
   });
   return { entry: entry.value ? { ...entry, value: draft.encode(entry.value) } : entry, results };
 }
@@ -130,12 +177,23 @@ export function isApplied(result: Evaluated["results"][number] | undefined): boo
   return result?.status === "applied";
 }
 
+/** Whether a result is final only once a majority has accepted it. */
+export function needsDecision({ status }: Evaluated["results"][number]): boolean {
+  return status === "applied" || status === "recorded" || status === "repeated";
+}
+
+/** Whether a result reports a write, which is an earlier copy's if it is `repeated`. */
+export function reportsWrite(result: Evaluated["results"][number] | undefined): boolean {
+  const isRepeatedWrite = result?.status === "repeated" && result.outcome.status === "fulfilled";
+  return isApplied(result) || isRepeatedWrite;
+}
+
 export function markProposed(
   commands: readonly PendingUpdate[],
   results: Evaluated["results"],
 ): void {
   for (const [position, command] of commands.entries()) {
-    command.wasProposed ||= isApplied(results[position]);
+    command.wasProposed ||= reportsWrite(results[position]);
   }
 }
 

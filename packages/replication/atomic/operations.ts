@@ -13,6 +13,7 @@ import {
 import { valueBytesOf, type WriteOperation } from "../coordinator/operation.ts";
 import type { UpdateRequest } from "./change.ts";
 import type { JsonDraft } from "./merge_patch.ts";
+import { errorPrefix } from "./recorded_response.ts";
 
 /** A JSON number (RFC 8259, section 6), with optional whitespace around it. */
 const JSON_NUMBER = /^[ \t\r\n]*(-?)((?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)[ \t\r\n]*$/;
@@ -159,5 +160,5 @@ function patched(
 }
 
 function refusal(code: DndErrorCode, key: string, reason: string): DndError {
-  return new DndError(code, `Cannot update ${JSON.stringify(key)}: ${reason}`);
+  return new DndError(code, errorPrefix(key) + reason);
 }

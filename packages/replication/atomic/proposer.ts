@@ -2,14 +2,14 @@
 // the argument for them.
 import { DndError, hasCode } from "@dnd/api";
 import { partitionOf, type PaxosMessage } from "@dnd/protocol";
-import { diskFullError } from "@dnd/store/replica";
+import { diskFullError, versionTime } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import { requiredResponses } from "../coordinator/levels.ts";
 import { readRepair } from "../coordinator/quorum/read_repair.ts";
-import { commitToQuorum } from "../coordinator/quorum/write.ts";
-import { countAcks } from "../coordinator/quorum/write.ts";
+import { commitToQuorum, countAcks } from "../coordinator/quorum/write.ts";
 import { findCurrentState } from "../paxos/current_state.ts";
 import { adoptedResults, mayPrepare, needsAccept, proposalFor } from "../paxos/proposer.ts";
+import { RECEIPT_BOUNDS, Receipts } from "../paxos/receipts.ts";
 import { expiryHorizon } from "../replica/register_expiry.ts";
 import { purgeHorizonOf } from "../replica/replica.ts";
 import { Ballots } from "./ballots.ts";
@@ -19,6 +19,7 @@ import {
   evaluateAll,
   isApplied,
   markProposed,
+  needsDecision,
 } from "./evaluate.ts";
 import { type PollOptions, pollQuorum } from "./poll.ts";
 
@@ -77,7 +78,10 @@ export async function propose(
     // proposed.
     const earlierResults = adoptedResults(round, current);
     const pending = earlierResults === undefined ? commands : [];
-    const { entry, results } = evaluateAll(key, current.entry, pending, ballot, map.clock);
+    const receipts = new Receipts(current.receipts, versionTime(ballot));
+    const { entry, results } = evaluateAll(key, current.entry, pending, ballot, map.clock, {
+      receipts,
+    });
     const hasChanges = results.some(isApplied);
 
     // A failed write-back ends the round, unless the disks are full and the result is a delete.
@@ -87,7 +91,7 @@ export async function propose(
       throw writeBackError;
     }
 
-    if (!needsAccept(round, current, hasChanges)) {
+    if (!needsAccept(round, current, results.some(needsDecision))) {
       if (kind === "committed") {
         await writeBack();
       }
@@ -106,10 +110,11 @@ export async function propose(
     }
 
     // 3. Accept.
-    const proposal = proposalFor(round, current, entry, hasChanges);
+    const next = { entry, receipts: receipts.encode(context.receiptBounds ?? RECEIPT_BOUNDS) };
+    const proposal = proposalFor(round, current, next, hasChanges);
+    markProposed(pending, results);
     if (hasChanges) {
       ownAttempts.set(ballot, results);
-      markProposed(commands, results);
     }
     if (await ballots.backOffIfOutbid(await poll({ key, ballot, proposal }))) {
       // Do not retry a delete whose write-back has failed. The next Prepare could miss the value,

@@ -15,13 +15,17 @@ import { needsQuorum, requiredResponses } from "../coordinator/levels.ts";
 import type { ExecuteOptions, WriteAck, WriteOperation } from "../coordinator/operation.ts";
 import { queryQuorum } from "../coordinator/quorum/read.ts";
 import { countAcks, replicateToQuorum } from "../coordinator/quorum/write.ts";
+import { checkKeepsReceipts } from "../coordinator/tags.ts";
 import { toClientEntry } from "../replica/replica.ts";
+import { reportsWrite } from "./evaluate.ts";
 import { toUpdateRequest } from "./operations.ts";
+import { keyedCopyOf } from "./recorded_response.ts";
 import type { UpdateQueue } from "./update_queue.ts";
 
 type UpdateContext = NodeContext & { updates: UpdateQueue };
 type UpdateOptions = ExecuteOptions & { signal: AbortSignal };
 type Result = PromiseSettledResult<unknown>;
+type Apply = (operation: WriteOperation, position: number, signal: AbortSignal) => Promise<Result>;
 
 /** Applies a run of updates of one key, in order and each at most once. They share rounds. */
 export async function update(
@@ -30,11 +34,16 @@ export async function update(
   run: readonly WriteOperation[],
   options: UpdateOptions,
 ): Promise<Result[]> {
-  const { placement, updates } = context;
+  const { map, placement, updates, events } = context;
   const { w, maxValueBytes = Infinity, request: clientRequest } = options;
   const isLevelOne = w !== undefined && !needsQuorum(w);
   const awaitsAllReplicas = w === undefined || isLevelOne;
   const level = awaitsAllReplicas ? "quorum" : w;
+  const hasKeys = run.some((operation) => operation.op !== "modify" && operation.idempotencyKey);
+  if (hasKeys) {
+    checkKeepsReceipts(context, key);
+  }
+  const arrivalTime = hasKeys ? map.clock.now() - (clientRequest?.elapsedMs ?? 0) : 0;
   const required = await awaitReplicas(context, key, level, options.signal);
 
   // A round commits only to a majority, because updates of all consistency levels share it. If `w`
@@ -49,19 +58,31 @@ export async function update(
     return countAcks(key, await acks, required);
   };
 
-  const apply = async (operation: WriteOperation, signal: AbortSignal): Promise<Result> => {
+  const apply: Apply = async (operation, position, signal) => {
     const request = toUpdateRequest(operation, maxValueBytes);
+    request.copy = keyedCopyOf(operation, {
+      attempt: clientRequest?.attempt,
+      arrivalTime,
+      isFollowed: position < run.length - 1 || options.isFollowed === true,
+    });
     // Allow a short-lived tombstone only for an increment at `w=one`, since rate limiters create
     // many such keys. Any other key may be a lock, whose fencing token could go down if its newest
     // tombstone were purged while an absent replica kept an older one.
     request.mayLeaveShortTombstone = operation.op === "increment" && isLevelOne;
 
     const result = await updates.submit(request, { signal, awaitsAllReplicas, clientRequest });
+    const { status, outcome, entry } = result;
+    if (status === "refused") {
+      throw (outcome as PromiseRejectedResult).reason;
+    }
+    if (status === "repeated" && clientRequest?.attempt === undefined) {
+      events.emit("repeat", 1);
+    }
+
     // An update that changed nothing, such as the delete of an absent key, has no write to confirm.
-    const isConfirmed = result.status !== "applied" || result.acked >= required;
+    const isConfirmed = !reportsWrite(result) || result.acked >= required;
     const acked = isConfirmed ? Math.max(result.acked, required) : await confirm(result.committed);
 
-    const { outcome, entry } = result;
     if (outcome.status === "rejected" || operation.op === "modify") {
       return outcome;
     }
@@ -103,11 +124,11 @@ async function awaitReplicas(
  */
 async function applyUntilFailure(
   run: readonly WriteOperation[],
-  apply: (operation: WriteOperation, signal: AbortSignal) => Promise<Result>,
+  apply: Apply,
   signal: AbortSignal,
 ): Promise<Result[]> {
   if (run.length === 1 || signal.aborted) {
-    return Promise.all(run.map((operation) => apply(operation, signal)));
+    return Promise.all(run.map((operation, position) => apply(operation, position, signal)));
   }
 
   const rest = new AbortController();
@@ -128,7 +149,7 @@ async function applyUntilFailure(
 
   onAbort(signal, withdraw);
   const results = await Promise.all(
-    run.map((operation) => apply(operation, rest.signal).catch(fail)),
+    run.map((operation, position) => apply(operation, position, rest.signal).catch(fail)),
   );
   offAbort(signal, withdraw);
 

@@ -27,6 +27,7 @@ import type { UpdateRequest } from "./change.ts";
 import type { PendingUpdate, CommandResult, Decided } from "./evaluate.ts";
 import { propose } from "./proposer.ts";
 import { tryReadOnly } from "./read_only_update.ts";
+import { needsReceipt } from "./recorded_response.ts";
 
 /** More than a server buffers for all its clients, so that only an embedded caller can reach it. */
 const MAX_QUEUED_BYTES = 256 * 1024 * 1024;
@@ -199,9 +200,11 @@ export class UpdateQueue {
   ): Promise<Decided> {
     // Try to decide the batch with a quorum read, unless an update waits for all replicas. Such an
     // update must see a write at `w=one` that only a minority has, which the read could miss.
+    // A read can neither find nor leave a receipt.
     const awaitsAllReplicas = commands.some((command) => command.awaitsAllReplicas);
     const isLikelyWrite = commands.some(({ request }) => request.likelyEffect === "write");
-    if (!awaitsAllReplicas && !isLikelyWrite) {
+    const needsReceipts = commands.some(({ request }) => needsReceipt(request.copy));
+    if (!awaitsAllReplicas && !isLikelyWrite && !needsReceipts) {
       const decided = await tryReadOnly(this.#context, key, commands, signal);
       if (decided !== undefined) {
         return decided;

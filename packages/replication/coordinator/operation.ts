@@ -12,14 +12,16 @@ import {
   OPERATIONS,
   type OperationWith,
   type Preconditions,
+  type RepeatTag,
   type StoredValue,
 } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import { checkContent, checkKey, checkTtl } from "@dnd/store/replica";
 import type { ClientRequest } from "../client_request.ts";
+import { checkTag } from "./tags.ts";
 
 /** `ifMatch` and `ifNoneMatch` may list several versions, separated by commas. */
-interface WriteFields extends Preconditions {
+interface WriteFields extends Preconditions, RepeatTag {
   key: string;
   /** Time to live in milliseconds. An increment uses it only if it creates the key. */
   ttlMs?: number;
@@ -80,11 +82,16 @@ export interface ExecuteOptions {
   maxValueBytes?: number;
   /** The deadline and the priority. Default: those of a new request, with a timeout of 10 s. */
   request?: ClientRequest | undefined;
+  /** Whether the request has further writes of the key after this run. Default: false. */
+  isFollowed?: boolean;
 }
 
 /** An acknowledged write. */
 export interface WriteAck {
-  /** The stored entry or tombstone, with its new version. `touch` may omit the value. */
+  /**
+   * The stored entry or tombstone, with its new version. `touch` may omit the value, and so may the
+   * repeat of an update, if the key has changed since.
+   */
   entry: Entry;
   /** Whether the key had a value before. */
   existed: boolean;
@@ -150,6 +157,7 @@ export function checkOperation(operation: Operation, maxValueBytes: number = Inf
     checkTtl(operation.ttlMs);
   }
   checkPreconditions(operation);
+  checkTag(operation);
   if (operation.op === "put" && operation.keepTtl === true && kindOf(operation) === "write") {
     throw invalidArgument("Invalid keepTtl: it requires ifMatch or ifNoneMatch");
   }
@@ -161,4 +169,15 @@ export function checkValueSize(bytes: Uint8Array, maxValueBytes: number): void {
     const message = `Cannot store a value of ${bytes.length} bytes: the limit is ${maxValueBytes} bytes`;
     throw new DndError("value-too-large", message);
   }
+}
+
+/**
+ * Whether an operation may directly follow another in a run. Timestamps must ascend, because a run
+ * of writes is judged by its last one.
+ */
+export function continuesRun(previous: Operation, next: Operation): boolean {
+  const [earlier, later] = [previous, next].map((each) => (each as RepeatTag).timestamp);
+  const isInOrder =
+    earlier === undefined || later === undefined ? earlier === later : earlier < later;
+  return previous.key === next.key && kindOf(previous) === kindOf(next) && isInOrder;
 }

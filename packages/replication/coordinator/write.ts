@@ -3,10 +3,16 @@
 //
 // The version is fixed before the entry is sent to any replica. A request that is delayed in the
 // network is therefore still the same, old write when it arrives.
+//
+// A client that wants to repeat a write fixes the version even earlier, with a timestamp. All its
+// copies then create the same entry. A copy that finds a newer unconditional write is refused, and
+// never gets a greater version: another copy may have been applied before that write, which this
+// one would undo.
 import { DndError } from "@dnd/api";
 import { type Entry, partitionOf } from "@dnd/protocol";
-import { createEntry, isLive } from "@dnd/store/replica";
+import { createEntry, firstStamp, isLive } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
+import { isWithinWindow } from "../paxos/receipts.ts";
 import type { KeyRecord } from "../replica/replica.ts";
 import { awaitSecondClock, firstVersion } from "./absent_key.ts";
 import { needsQuorum, requiredResponses } from "./levels.ts";
@@ -15,6 +21,7 @@ import { sloppyWrite } from "./one/write.ts";
 import type { ExecuteOptions, WriteAck, WriteOperation } from "./operation.ts";
 import { queryQuorum } from "./quorum/read.ts";
 import { commitToQuorum, countAcks } from "./quorum/write.ts";
+import { outdatedError, outOfWindowError } from "./tags.ts";
 
 type UnconditionalWrite = WriteOperation & { op: "put" | "delete" };
 
@@ -25,7 +32,7 @@ export async function write(
   context: NodeContext,
   key: string,
   run: readonly UnconditionalWrite[],
-  { w = "one", signal }: ExecuteOptions & { signal: AbortSignal },
+  { w = "one", request, signal }: ExecuteOptions & { signal: AbortSignal },
 ): Promise<PromiseFulfilledResult<WriteAck>[]> {
   const { map, placement } = context;
   const requestedAt = map.clock.now();
@@ -48,12 +55,16 @@ export async function write(
 
   const entries: Entry[] = [];
   for (const operation of run) {
+    checkTimestamp(context, operation);
     const replaces = entries.at(-1) ?? stored;
     const entry = entryFor(operation, requestedAt, replaces);
-    if (isFirstQuorumWrite && replaces === undefined) {
+    if (isFirstQuorumWrite && replaces === undefined && operation.timestamp === undefined) {
       entry.version = firstVersion(map.clock, requestedAt);
     }
     entries.push(entry);
+  }
+  if (stored !== undefined && run[0]?.timestamp !== undefined) {
+    checkNotSuperseded(context, entries, stored, request?.attempt);
   }
 
   // Send every entry, although the last one supersedes the others, so that watchers see them all.
@@ -73,18 +84,64 @@ export async function write(
   });
 }
 
+/** @throws {DndError} `outdated` unless this node can tell that the timestamp is recent */
+function checkTimestamp({ map: { clock } }: NodeContext, operation: UnconditionalWrite): void {
+  const { key, timestamp } = operation;
+  if (timestamp === undefined) {
+    return;
+  }
+  if (clock.isInDoubt) {
+    const remedy = "Use another node, or send the write once without a timestamp";
+    throw outdatedError(key, `this node cannot confirm its time. ${remedy}`);
+  }
+  const leadMs = timestamp / 1000 - clock.now();
+  if (!isWithinWindow(leadMs)) {
+    throw outOfWindowError(key, "timestamp", leadMs);
+  }
+}
+
+/**
+ * Judges a run with timestamps by its last entry, which overwrites the others anyway.
+ *
+ * @throws {DndError} `superseded` if the stored record derives from a newer write
+ */
+function checkNotSuperseded(
+  { events }: NodeContext,
+  entries: readonly Entry[],
+  stored: KeyRecord,
+  attempt: number | undefined,
+): void {
+  const { key, version } = entries.at(-1) as Entry;
+  const storedStamp = firstStamp(stored.version);
+  const isRepeat = storedStamp === version;
+
+  // A repeat goes on, because the earlier copy may have reached too few replicas. A first attempt
+  // has no earlier copy, so the same version may be another client's, and updated since.
+  if (storedStamp > version || (isRepeat && attempt === 1)) {
+    throw new DndError(
+      "superseded",
+      `Cannot write ${JSON.stringify(key)}: it has a newer version than the timestamp. If the ` +
+        "write was sent before, it may have been applied then. Otherwise send it without one",
+    );
+  }
+  if (isRepeat && attempt === undefined) {
+    events.emit("repeat", entries.length);
+  }
+}
+
 function entryFor(
   operation: UnconditionalWrite,
   requestedAt: number,
   replaces: KeyRecord | undefined,
 ): Entry {
+  const { key, timestamp } = operation;
   // Store a value that has already expired as a delete. The grace period of its tombstone would
   // otherwise start at the expiry time, and could end before the other replicas have received it.
   if (operation.op === "delete" || (operation.absoluteExpiry ?? Infinity) <= requestedAt) {
-    return createEntry({ key: operation.key }, requestedAt, { replaces });
+    return createEntry({ key }, requestedAt, { replaces, timestamp });
   }
   const { ttlMs, absoluteExpiry: expiresAt } = operation;
-  return createEntry(operation, requestedAt, { ttlMs, expiresAt, replaces });
+  return createEntry(operation, requestedAt, { ttlMs, expiresAt, replaces, timestamp });
 }
 
 /**

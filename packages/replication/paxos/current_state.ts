@@ -27,6 +27,8 @@ export interface CurrentState {
   hasStoredBase: boolean;
   /** The attempts whose changes are included in the proposal with the highest ballot. */
   attempts: Attempt[];
+  /** The encoded receipts of that proposal. They count even if the newest entry overrules it. */
+  receipts: Uint8Array | undefined;
   /** The newest entry, if some of the voters lack it. */
   partialWrite: Entry | undefined;
 }
@@ -54,8 +56,9 @@ export function findCurrentState(
   const { accepted, acceptedBallot } = votes.reduce((a, b) =>
     b.acceptedBallot > a.acceptedBallot ? b : a,
   );
-  const { entry: proposed, attempts = [], hasStoredBase = false } = accepted ?? {};
-  const found = { entry: newest, attempts, partialWrite: isPartial ? newest : undefined };
+  const { entry: proposed, attempts = [], receipts, hasStoredBase = false } = accepted ?? {};
+  const partialWrite = isPartial ? newest : undefined;
+  const found = { entry: newest, attempts, receipts, partialWrite };
 
   // Treat a tombstone that is due for purging as already purged. A replica that was down may still
   // have it, although the other replicas have purged it, and possibly later writes too.

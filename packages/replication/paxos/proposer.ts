@@ -26,6 +26,7 @@
 // Why an operation is applied at most once: a proposal that was refused may still be adopted by
 // another proposer. Each proposal therefore lists the attempts that its state includes. A proposer
 // that finds one of its own there reports that attempt's results instead of evaluating again.
+// Receipts do the same for a client that sends the operation to several nodes (see receipts.ts).
 //
 // Why a late request cannot recreate a key that its client has deleted since: a request is never
 // forwarded, so it is evaluated only where its timeout is known, and only before that has passed.
@@ -62,27 +63,33 @@ export function adoptedResults<Results>(
   return ownAttempt && ownAttempts.get(ownAttempt.ballot);
 }
 
-/** Whether the results are final only after phase 2. If not, the Prepare has served as a read. */
+/**
+ * Whether the results are final only after phase 2. If not, the Prepare has served as a read.
+ *
+ * @param needsDecision whether an operation has changed the key, or has left or found a receipt. A
+ *   receipt that was found may be on a minority, where a later round would miss it.
+ */
 export function needsAccept(
   { ownAttempts }: Round,
   { kind }: CurrentState,
-  hasChanges: boolean,
+  needsDecision: boolean,
 ): boolean {
   const hasOpenProposal = kind === "unfinished" || kind === "orphaned";
-  return hasChanges || hasOpenProposal || ownAttempts.size > 0;
+  return needsDecision || hasOpenProposal || ownAttempts.size > 0;
 }
 
 /**
  * Phase 2a: returns the proposal for the Accept.
  *
- * @param entry the result of evaluating the change functions on the current state
+ * @param next the result of evaluating the change functions on the current state
  */
 export function proposalFor(
   round: Round,
   current: CurrentState,
-  entry: Entry,
+  next: { entry: Entry; receipts: Uint8Array | undefined },
   hasChanges: boolean,
 ): Proposal {
+  const { entry, receipts } = next;
   const { selfId, ballot, ownAttempts } = round;
   assertInvariant(!ownAttempts.has(ballot), "a ballot has at most one proposal");
   assertInvariant(secondStamp(entry.version) === ballot, "a proposed entry carries its ballot");
@@ -100,7 +107,7 @@ export function proposalFor(
     attempts = attempts.filter(({ memberId }) => memberId !== selfId);
     attempts.push({ memberId: selfId, ballot });
   }
-  return { entry, attempts, hasStoredBase: current.hasStoredBase };
+  return { entry, attempts, receipts, hasStoredBase: current.hasStoredBase };
 }
 
 /**

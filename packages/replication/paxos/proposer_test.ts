@@ -14,6 +14,7 @@ const STATE: CurrentState = {
   entry,
   hasStoredBase: true,
   attempts: [],
+  receipts: undefined,
   partialWrite: undefined,
 };
 
@@ -70,9 +71,14 @@ describe("A proposer", () => {
   ] as const) {
     it(name, () => {
       const current = { ...STATE, attempts: [attempt] };
-      const proposal = proposalFor(roundAfter(), current, entry, hasChanges);
+      const proposal = proposalFor(
+        roundAfter(),
+        current,
+        { entry, receipts: undefined },
+        hasChanges,
+      );
 
-      expect(proposal).to.deep.equal({ entry, attempts, hasStoredBase: true });
+      expect(proposal).to.deep.equal({ entry, attempts, receipts: undefined, hasStoredBase: true });
     });
   }
 });

@@ -46,7 +46,9 @@ export async function mergeWhatFits(
   try {
     const hasRegisters = entries.some(({ key }) => isInternalKey(key));
     const needed = hasRegisters ? await withoutObsoleteRegisters(map, entries) : entries;
+    const changed: Entry[] = [];
     const stored = await map.merge(needed, {
+      onChange: (entry) => changed.push(entry),
       onRefused: (entry) => refused.push(entry),
       onUnreadable: (entry) => unreadable.push(entry),
     });
@@ -55,7 +57,7 @@ export async function mergeWhatFits(
       placement.markMissed(refused);
     }
     if (origin === "write") {
-      publish(stored);
+      publish(changed);
     }
     return { stored, refused, unreadable, dropped };
   } catch (error) {

@@ -24,6 +24,9 @@ const API_DESCRIPTION =
 
 const COMMON_RESPONSE_HEADERS = {
   "Dnd-Node": "Id of the node that handled the request",
+  "Dnd-Time":
+    "The cluster's time in milliseconds since the Unix epoch, for idempotency keys and " +
+    "timestamps. Absent while the node cannot confirm it, or a member runs an older release",
   "X-Request-Id": "Id of the request in the node's log; a client may supply its own",
 };
 

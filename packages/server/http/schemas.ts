@@ -1,12 +1,19 @@
 // Schemas that several routes share. Their descriptions appear in the OpenAPI document.
 //
 // `z.toZod<T>()` makes the compiler check that a schema matches the client's type `T` exactly.
-import { type DndErrorCode, type Issue, ISSUE_CODES, parseDuration, type WireItem } from "@dnd/api";
+import {
+  type DndErrorCode,
+  type Issue,
+  ISSUE_CODES,
+  parseDuration,
+  UUID_V7_PATTERN,
+  type WireItem,
+} from "@dnd/api";
 import { MAX_TIMEOUT_MS } from "@dnd/async";
 import { z } from "zod";
 
-/** A decimal without leading zeros, short enough to be a safe integer. */
-const INTEGER_PATTERN = /^(0|[1-9]\d{0,14})$/;
+/** A decimal without leading zeros, and with no more digits than a safe integer can have. */
+const INTEGER_PATTERN = /^(0|[1-9]\d{0,15})$/;
 
 /** A positive number with a unit (default: seconds). The digit limits allow about 300 years. */
 const DURATION_PATTERN =
@@ -91,6 +98,53 @@ export const writeConsistencyParam = consistencyLevel
 export const readConsistencyParam = consistencyLevel
   .optional()
   .describe("Read consistency level: how many replicas must respond. Default: one");
+
+const IDEMPOTENCY_KEY_ERROR = "expected a UUID of version 7. Generate a new one for each write";
+const TIMESTAMP_ERROR = "expected whole microseconds since the Unix epoch";
+
+export const idempotencyKeyField = z
+  .string()
+  .regex(UUID_V7_PATTERN, { error: IDEMPOTENCY_KEY_ERROR })
+  .optional()
+  .describe(
+    "A new UUIDv7, which makes the write an atomic update that is applied at most once, through " +
+      "whichever nodes it is sent. A repeat gets the first response. It results in 409 `outdated` " +
+      "if the UUID's time is over 2 minutes behind `Dnd-Time` or 10 s ahead, or if the key has had " +
+      "too many updates since",
+  );
+
+/** Also accepts the quotes of draft-ietf-httpapi-idempotency-key-header. */
+export const idempotencyKeyHeader = z
+  .preprocess(
+    (text) => (typeof text === "string" ? text.replace(/^"(.*)"$/, "$1") : text),
+    idempotencyKeyField.unwrap(),
+  )
+  .optional()
+  .describe(idempotencyKeyField.description ?? "");
+
+export const timestampField = z
+  .int({ error: TIMESTAMP_ERROR })
+  .min(0, { error: TIMESTAMP_ERROR })
+  .optional()
+  .describe(
+    "The time of the write in microseconds since the Unix epoch, which decides its version and " +
+      "starts its TTL, so that a repeat undoes nothing. It results in 409 `superseded` if the key " +
+      "has a newer unconditional write, and in 409 `outdated` if it is over 2 minutes behind `Dnd-Time` or " +
+      "10 s ahead. It cannot be combined with a precondition or an idempotency key",
+  );
+
+export const timestampParam = z
+  .preprocess(coerceQueryValue, timestampField.unwrap())
+  .optional()
+  .describe(timestampField.description ?? "");
+
+export const attemptParam = integerParam(1, Number.MAX_SAFE_INTEGER)
+  .optional()
+  .describe(
+    "Which sending of the request this is, from 1. It is optional, and spares a first attempt the " +
+      "cost of an idempotency key. Never send attempt 1 twice. Once you have sent another attempt, ignore the first one's " +
+      "answer if that changed nothing, such as a 412",
+  );
 
 export const prefixParam = z.string().default("").describe("Include only keys with this prefix");
 

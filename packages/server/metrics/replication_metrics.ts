@@ -69,6 +69,15 @@ function registerQuorumMetrics(registry: Registry, { replicator }: Core): void {
     },
   });
 
+  const repeats = new Counter({
+    name: "dnd_repeated_operations_total",
+    help:
+      "Number of operations on single keys that this node has received as a repeat, because " +
+      "another node was slow or had failed",
+    registers: [registry],
+  });
+  replicator.events.on("repeat", (count) => repeats.inc(count));
+
   const quorumFailures = registerLabelledCounter(registry, {
     name: "dnd_quorum_failures_total",
     help: "Number of requests coordinated by this node that reached too few replicas",

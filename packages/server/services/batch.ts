@@ -18,6 +18,7 @@ import type { Entry } from "@dnd/protocol";
 import {
   checkOperation,
   type ClientRequest,
+  continuesRun,
   type Operation,
   REJECTIONS,
   valueBytesOf,
@@ -197,9 +198,10 @@ class Batch {
 
       const run = takeRun(steps);
       const operations = run.map(({ operation }) => operation);
+      const isFollowed = steps.some(({ operation }) => kindOf(operation) !== "read");
       let results: OperationResult[];
       try {
-        results = await this.#limitLoading(operations);
+        results = await this.#limitLoading(operations, isFollowed);
       } catch (error) {
         this.#options.limits?.onFailure?.(error);
         const failure = withTimeoutAdvice(toDndError(error));
@@ -210,7 +212,7 @@ class Batch {
         this.#results[index] = results[position] as OperationResult;
       });
 
-      const failure = results.find(({ status }) => status === 429 || status >= 500)?.error;
+      const failure = results.find(invitesRetry)?.error;
       if (failure !== undefined) {
         this.#skip(steps, failure);
         return;
@@ -226,15 +228,18 @@ class Batch {
     }
 
     const message = `An earlier operation on the key failed: ${failure.message}`;
-    const error = new DndError(failure.code, message, { outcome: "not-applied" });
+    // `superseded` would tell the client that these writes have lost to a newer one.
+    const code = failure.code === "superseded" ? "outdated" : failure.code;
+    const error = new DndError(code, message, { outcome: "not-applied" });
     for (const { operation, index } of steps) {
       this.#results[index] = toFailedResult(operation, error);
     }
   }
 
-  #limitLoading(run: Operation[]): Promise<OperationResult[]> {
+  /** @param isFollowed whether the batch has later writes of the key */
+  #limitLoading(run: Operation[], isFollowed: boolean): Promise<OperationResult[]> {
     const { maxValueBytes } = this.#core.settings;
-    const admit = () => this.#admit(run);
+    const admit = () => this.#admit(run, isFollowed);
 
     switch (kindOf(run[0] as Operation)) {
       case "write":
@@ -249,11 +254,11 @@ class Batch {
     }
   }
 
-  #admit(run: Operation[]): Promise<OperationResult[]> {
+  #admit(run: Operation[], isFollowed: boolean): Promise<OperationResult[]> {
     const kind = kindOf(run[0] as Operation);
     const deadline = kind === "read" ? this.#readDeadline : this.#deadline;
     const request = this.#options.request.part({ isBatched: true, deadline });
-    const execute = () => this.#execute(run, request, deadline);
+    const execute = () => this.#execute(run, { request, isFollowed }, deadline);
 
     const { limits } = this.#options;
     if (limits === undefined) {
@@ -270,7 +275,7 @@ class Batch {
 
   async #execute(
     run: Operation[],
-    request: ClientRequest,
+    { request, isFollowed }: { request: ClientRequest; isFollowed: boolean },
     { signal }: Deadline,
   ): Promise<OperationResult[]> {
     const { coordinator } = this.#core.replicator;
@@ -286,7 +291,8 @@ class Batch {
     }
 
     const operations = limitDocuments(run, MAX_RESPONSE_BYTES - this.#responseBytes);
-    const outcomes = await coordinator.executeRun(operations, { r, w, maxValueBytes, request });
+    const options = { r, w, maxValueBytes, request, isFollowed };
+    const outcomes = await coordinator.executeRun(operations, options);
     return outcomes.map((outcome, position) => {
       const operation = run[position] as Operation;
       if (outcome.status === "rejected") {
@@ -352,13 +358,21 @@ class Batch {
   }
 }
 
+function invitesRetry({ status, error }: OperationResult): boolean {
+  return status === 429 || status >= 500 || hasCode(error, "outdated", "superseded");
+}
+
 /** Removes the next run. */
 function takeRun(steps: Step[]): Step[] {
   const kind = kindOf((steps[0] as Step).operation);
   let bytes = 0;
   const end = steps.findIndex(({ operation }, position) => {
     bytes += kind === "update" ? valueBytesOf(operation) : 0;
-    return kindOf(operation) !== kind || (position > 0 && bytes > MAX_UPDATE_BYTES_PER_RUN);
+    const previous = steps[position - 1]?.operation;
+    return (
+      previous !== undefined &&
+      (!continuesRun(previous, operation) || bytes > MAX_UPDATE_BYTES_PER_RUN)
+    );
   });
   return steps.splice(0, end === -1 ? steps.length : end);
 }

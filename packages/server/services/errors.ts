@@ -4,7 +4,6 @@ import {
   type DndErrorOptions,
   hasCode,
   invalidArgument,
-  TIMEOUT_ADVICE,
 } from "@dnd/api";
 
 export function keyNotFoundError(key: string): DndError {
@@ -16,7 +15,8 @@ export function withTimeoutAdvice(error: DndError): DndError {
   if (error.code !== "timeout") {
     return error;
   }
-  return frequentError("timeout", `${error.message}. ${TIMEOUT_ADVICE}`, error);
+  const advice = "Check the nodes with `dnd status`, or use a longer timeout";
+  return frequentError("timeout", `${error.message}. ${advice}`, error);
 }
 
 /** Misses are ordinary and timeouts come in bursts, so they save the cost of a stack trace. */

@@ -1,4 +1,5 @@
 // How entries are created, and how a conflict between two entries of one key is resolved.
+import { crc32 } from "node:zlib";
 import type { StoredValue } from "@dnd/api";
 import type { Entry, EntryHeader } from "@dnd/protocol";
 import type { Clock } from "./clock.ts";
@@ -10,7 +11,7 @@ import {
   restartGraceIfLate,
 } from "./tombstone.ts";
 import { checkContent, checkTtl } from "./validation.ts";
-import { nextVersion } from "./version.ts";
+import { ballotOf, firstStamp, nextVersion, versionAt, withoutBallot } from "./version.ts";
 
 /** An entry that is neither deleted nor expired. */
 export type LiveEntry = Entry & StoredValue;
@@ -23,6 +24,12 @@ export interface NewEntryOptions {
   expiresAt?: number;
   /** The entry or tombstone that the new entry must supersede. */
   replaces?: Entry | EntryHeader;
+  /**
+   * The time of the write in microseconds since the Unix epoch, if its client has chosen one. The
+   * version and the expiry time then depend only on this and the content, so the entry need not
+   * supersede `replaces`.
+   */
+  timestamp?: number | undefined;
 }
 
 /**
@@ -34,23 +41,32 @@ export interface NewEntryOptions {
 export function createEntry(
   content: Omit<Entry, "version">,
   requestedAt: number,
-  { ttlMs, expiresAt, replaces }: NewEntryOptions = {},
+  { ttlMs, expiresAt, replaces, timestamp }: NewEntryOptions = {},
 ): Entry {
   const { key, value, contentType } = content;
   checkContent(content);
 
-  const version = nextVersion(requestedAt, replaces?.version);
-
   if (ttlMs !== undefined) {
     checkTtl(ttlMs);
-    expiresAt = Math.ceil(requestedAt + ttlMs);
+    expiresAt = Math.ceil((timestamp === undefined ? requestedAt : timestamp / 1000) + ttlMs);
   }
+
+  const version =
+    timestamp === undefined
+      ? nextVersion(requestedAt, replaces?.version)
+      : versionAt(timestamp, checksumOf({ value, contentType, expiresAt }));
   if (expiresAt === undefined) {
     return { key, version, value, contentType };
   }
 
   const shortTombstone = allowsShortTombstone(expiresAt, replaces);
   return { key, version, value, contentType, expiresAt, shortTombstone };
+}
+
+function checksumOf({ value, contentType, expiresAt }: Partial<StoredValue>): number {
+  const fields = crc32([expiresAt, contentType, value?.length].join(" "));
+  // Skip an empty value, for which `crc32` may return 0 instead of its second argument.
+  return value === undefined || value.length === 0 ? fields : crc32(value, fields);
 }
 
 /**
@@ -96,4 +112,19 @@ export function supersedes(
     return hasValue(entry) && !hasValue(other);
   }
   return other === undefined || entry.version > other.version;
+}
+
+/**
+ * Whether storing an entry changes nothing that a client can see. A round of consensus that applies
+ * no update may still have to commit the key's state, or its absence, under a new ballot.
+ */
+export function isRestatement(entry: Entry, replaced: EntryHeader | undefined): boolean {
+  const hadValue = replaced !== undefined && hasValue(replaced);
+  if (ballotOf(entry.version) === "" || hasValue(entry) !== hadValue) {
+    return false;
+  }
+
+  const version = withoutBallot(entry.version);
+  const isAbsence = !hadValue && entry.expiresAt === undefined && version === firstStamp(version);
+  return isAbsence || version === withoutBallot(replaced?.version ?? "");
 }

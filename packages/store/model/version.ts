@@ -55,6 +55,20 @@ export function nextVersion(now: number, replaced?: string): string {
 }
 
 /**
+ * Returns the version for an unconditional write whose client has chosen its time. Unlike the other
+ * versions, it is the same on every node that creates it.
+ *
+ * @param timestamp whole microseconds since the Unix epoch
+ * @param checksum of the content, so that two different writes do not share a version
+ */
+export function versionAt(timestamp: number, checksum: number): string {
+  // Convert the fraction separately, because the whole product would not be a safe integer.
+  const fraction = ((timestamp % 1000) * TICKS_PER_MS) / 1000;
+  const ticks = Math.floor(timestamp / 1000) * TICKS_PER_MS + Math.floor(fraction);
+  return toSortableDigits(ticks, TIME_DIGITS) + toSortableDigits(checksum, WRITER_DIGITS);
+}
+
+/**
  * Returns the version for a read-modify-write. It is greater than `base`, and less than every
  * unconditional write that is greater than `base`. It inherits the ballot of `base`, if there is
  * one.
@@ -131,7 +145,8 @@ function hasBallot(version: string): boolean {
   return version.length === 3 * STAMP_LENGTH;
 }
 
-function firstStamp(version: string): string {
+/** Returns the version of the unconditional write from which a version derives. */
+export function firstStamp(version: string): string {
   return version.slice(0, STAMP_LENGTH);
 }
 

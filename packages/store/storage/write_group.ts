@@ -1,6 +1,7 @@
 // The in-memory half of a group commit: deciding what a sequence of mutations changes. No I/O
 // happens here, so no other write can come between a mutation's decision and its effect.
 import type { Entry, EntryHeader } from "@dnd/protocol";
+import { isRestatement } from "../model/entry.ts";
 import { headerOf, isCounted } from "../model/header.ts";
 import { applyExpiry, isDueForGc } from "../model/tombstone.ts";
 import { diskFullError } from "../store_error.ts";
@@ -48,7 +49,7 @@ export interface WriteGroupOptions {
 
 /** Accumulates the effects of the mutations that are committed together. */
 export class WriteGroup {
-  /** The entries and tombstones that were accepted, in order. */
+  /** The entries and tombstones that were accepted, in order, except mere restatements. */
   readonly accepted: Entry[] = [];
   readonly #options: WriteGroupOptions;
   readonly #changes = new Map<string, KeyChange>();
@@ -113,7 +114,9 @@ export class WriteGroup {
     }
 
     this.#recordChange(key, isObsoleteTombstone ? undefined : entry);
-    this.accepted.push(entry);
+    if (!isRestatement(entry, current)) {
+      this.accepted.push(entry);
+    }
     return entry;
   }
 

@@ -1,6 +1,11 @@
 import { Pacer, TaskList, type WorkContext } from "@dnd/async";
 import { BUCKETS_PER_PARTITION, type EntryHeader, PARTITION_COUNT } from "@dnd/protocol";
-import { type Peer, type ReplicationFactor, Replicator } from "@dnd/replication";
+import {
+  type Peer,
+  type ReceiptBounds,
+  type ReplicationFactor,
+  Replicator,
+} from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
 import { Clock } from "@dnd/store/replica";
 import { randomInt } from "../prng.ts";
@@ -27,6 +32,7 @@ interface NodeOptions {
   isEphemeral: boolean | undefined;
   /** Undefined for a random size at every start. */
   cacheBytes: number | undefined;
+  receiptBounds: ReceiptBounds | undefined;
   /** Called when this node decides to replace a member. */
   onReplace: (id: string) => void;
   /** Called before this node deletes a record without a tombstone, except for a quarantine. */
@@ -64,6 +70,8 @@ export class SimulatedNode {
   isMoving = false;
   /** Whether the peers are told that this node is being decommissioned. */
   isLeaving = false;
+  /** Whether the peers are told that this node runs a release without receipts. */
+  dropsReceipts = false;
   /** How far the node's wall clock is ahead of the virtual time. A change is a step. */
   clockOffsetMs: number;
   /** The store and the saved placement. A fault may replace them while the node is down. */
@@ -134,7 +142,8 @@ export class SimulatedNode {
 
   /** Starts a new process on the node's disk. */
   async start(): Promise<void> {
-    const { network, replicationFactor, replaceAfterMs, isEphemeral } = this.#options;
+    const { network, replicationFactor, replaceAfterMs, isEphemeral, receiptBounds } =
+      this.#options;
     const clock = new Clock({ wallClock: () => Date.now() + this.clockOffsetMs });
     const work = { pacer: new Pacer(), tasks: new TaskList() };
     const { witness } = this.disk;
@@ -189,6 +198,7 @@ export class SimulatedNode {
       replacement:
         replaceAfterMs === undefined ? undefined : { afterMs: replaceAfterMs, removeMember },
       isEphemeral,
+      receiptBounds,
       onInitialize: ({ lost }) => {
         this.lostPartitionCount += lost;
         return Promise.resolve();

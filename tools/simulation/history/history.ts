@@ -8,6 +8,10 @@ import { invariant } from "../invariant_violation.ts";
 import { putOrDelete } from "../scenarios/fixtures.ts";
 import { requestWithin } from "../virtual_time.ts";
 import { type Call, isLinearizable, type Operation, type Outcome } from "./linearizability.ts";
+import type { RepeatableWrite, RepeatingClient } from "./repeating_client.ts";
+
+/** An operation that a client can repeat. */
+export type Write = Exclude<Operation, { kind: "read" | "modify" }>;
 
 /** Sends quorum operations on one key, which starts out absent, and records their outcomes. */
 export class History {
@@ -33,9 +37,7 @@ export class History {
   async call(node: SimulatedNode, operation: Operation, timeoutMs?: number): Promise<Outcome> {
     const { replicator } = node;
     const request = timeoutMs === undefined ? undefined : requestWithin(timeoutMs);
-    const outcome: Outcome = { status: operation.kind === "read" ? "not-applied" : "unknown" };
-    const call: Call = { operation, outcome, start: this.#eventCount++, end: Infinity };
-    this.#calls.push(call);
+    const call = this.#begin(operation);
 
     const [result] = await Promise.allSettled([this.#send(replicator, operation, request)]);
     if (result.status === "rejected") {
@@ -45,20 +47,25 @@ export class History {
       // The process has ended, so its response never reaches the client.
       return call.outcome;
     }
+    return this.#end(call, result);
+  }
 
-    call.end = this.#eventCount++;
-    if (result.status === "rejected") {
-      call.outcome = outcomeOfError(result.reason) ?? call.outcome;
-    } else if (result.value === undefined) {
-      call.outcome = { status: "ok" };
-    } else if (typeof result.value === "number") {
-      call.outcome = { status: "ok", value: result.value };
-    } else {
-      const { value, version } = assertFitForClients(result.value);
-      call.outcome = { status: "ok", value: value && Number(Buffer.from(value)), version };
-      this.lastVersion = version;
+  /** Sends a write through a client that repeats it. All its copies count as one call. */
+  async callRepeatedly(
+    client: RepeatingClient,
+    operation: Write,
+    timeoutMs?: number,
+  ): Promise<Outcome> {
+    const call = this.#begin(operation);
+    const options = { w: this.#levelOf(operation), timeoutMs };
+    const write = client.write(toWriteOperation(this.key, operation), options);
+    const [result] = await Promise.allSettled([write.then(({ entry }) => entry)]);
+
+    const outcome = this.#end(call, result);
+    if (outcome.status === "ok" && operation.kind !== "increment") {
+      outcome.omitsValue = outcome.value === undefined;
     }
-    return call.outcome;
+    return outcome;
   }
 
   /**
@@ -74,43 +81,64 @@ export class History {
     invariant(isLinearizable(this.#calls), `"${this.key}" is not linearizable:\n${calls}`);
   }
 
+  #begin(operation: Operation): Call {
+    const outcome: Outcome = { status: operation.kind === "read" ? "not-applied" : "unknown" };
+    const call: Call = { operation, outcome, start: this.#eventCount++, end: Infinity };
+    this.#calls.push(call);
+    return call;
+  }
+
+  #end(call: Call, result: PromiseSettledResult<Entry | number | undefined>): Outcome {
+    call.end = this.#eventCount++;
+    if (result.status === "rejected") {
+      call.outcome = outcomeOfError(result.reason) ?? call.outcome;
+    } else if (result.value === undefined) {
+      call.outcome = { status: "ok" };
+    } else if (typeof result.value === "number") {
+      call.outcome = { status: "ok", value: result.value };
+    } else {
+      const { value, version } = assertFitForClients(result.value);
+      call.outcome = { status: "ok", value: value && Number(Buffer.from(value)), version };
+      this.lastVersion = version;
+    }
+    return call.outcome;
+  }
+
   async #send(
-    replicator: Replicator,
+    { coordinator }: Replicator,
     operation: Operation,
     request: ClientRequest | undefined,
   ): Promise<Entry | number | undefined> {
     const { key } = this;
-    const isUnconditionalWrite =
-      operation.kind === "write" && (operation.ifMatch ?? operation.ifNoneMatch) === undefined;
-    const options = {
-      w: isUnconditionalWrite ? "quorum" : this.#chooseUpdateLevel(),
-      request,
-    } as const;
+    const options = { w: this.#levelOf(operation), request };
 
     switch (operation.kind) {
       case "read":
-        return replicator.coordinator.execute({ op: "get", key }, { r: "quorum", request });
-      case "touch":
-        return (await replicator.coordinator.execute({ op: "touch", key }, options)).entry;
-      case "increment":
-        return (
-          await replicator.coordinator.execute({ op: "increment", key, by: operation.by }, options)
-        ).entry;
+        return coordinator.execute({ op: "get", key }, { r: "quorum", request });
       case "modify":
-        return replicator.coordinator.execute(
-          { op: "modify", key, change: changeFor(operation) },
-          options,
-        );
-      case "write": {
-        const { ifMatch, ifNoneMatch } = operation;
-        const value = operation.value === undefined ? undefined : Buffer.from(`${operation.value}`);
-        return (
-          await replicator.coordinator.execute(
-            { ...putOrDelete(key, value), ifMatch, ifNoneMatch },
-            options,
-          )
-        ).entry;
-      }
+        return coordinator.execute({ op: "modify", key, change: changeFor(operation) }, options);
+      default:
+        return (await coordinator.execute(toWriteOperation(key, operation), options)).entry;
+    }
+  }
+
+  #levelOf(operation: Operation): "quorum" | undefined {
+    const isUnconditionalWrite =
+      operation.kind === "write" && (operation.ifMatch ?? operation.ifNoneMatch) === undefined;
+    return isUnconditionalWrite ? "quorum" : this.#chooseUpdateLevel();
+  }
+}
+
+function toWriteOperation(key: string, operation: Write): RepeatableWrite {
+  switch (operation.kind) {
+    case "touch":
+      return { op: "touch", key };
+    case "increment":
+      return { op: "increment", key, by: operation.by };
+    case "write": {
+      const { ifMatch, ifNoneMatch } = operation;
+      const value = operation.value === undefined ? undefined : Buffer.from(`${operation.value}`);
+      return { ...putOrDelete(key, value), ifMatch, ifNoneMatch };
     }
   }
 }

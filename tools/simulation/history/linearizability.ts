@@ -15,8 +15,11 @@ export type Operation =
   | { kind: "modify"; effect: "none" | "delete" | { add: number } };
 
 export type Outcome =
-  /** The state that was read or written. A read of an absent key has neither field. */
-  | { status: "ok"; value?: number; version?: string }
+  /**
+   * The state that was read or written. A read of an absent key has neither a value nor a version.
+   * The response to a repeated put or touch may omit the value.
+   */
+  | { status: "ok"; value?: number; version?: string; omitsValue?: boolean }
   /** A precondition has failed, or a touch has found no value. */
   | { status: "refused" }
   | { status: "not-applied" }
@@ -84,7 +87,7 @@ function step(state: State, { operation, outcome }: Call): State | undefined {
   if (outcome.status === "unknown") {
     return { value, version: state.version, isVersionHidden: true };
   }
-  if (outcome.status !== "ok" || outcome.value !== value) {
+  if (outcome.status !== "ok" || (outcome.value !== value && outcome.omitsValue !== true)) {
     return undefined;
   }
 

@@ -2,6 +2,7 @@ import type { SimulatedNode } from "../cluster/node.ts";
 import { chance, pick, randomInt } from "../prng.ts";
 import { History } from "./history.ts";
 import type { Operation, Outcome } from "./linearizability.ts";
+import type { RepeatingClient } from "./repeating_client.ts";
 
 // A key is retired at these limits. That keeps the search short, and makes absent keys common.
 const MAX_COMPLETED_CALLS = 30;
@@ -11,6 +12,7 @@ const MAX_UNKNOWN_CALLS = 8;
 export class Race {
   readonly #prefix: string;
   readonly #histories: History[] = [];
+  readonly #clients = new Set<RepeatingClient>();
   #current: History;
 
   constructor(prefix = "race") {
@@ -23,17 +25,32 @@ export class Race {
     return this.#histories.reduce((sum, history) => sum + history.count(status), 0);
   }
 
-  /** Sends one operation through a node that is up. */
-  call(node: SimulatedNode, timeoutMs?: number): Promise<Outcome> {
+  /**
+   * Sends one operation through a node that is up.
+   *
+   * @param client sends the operation instead, if it is a write that can be repeated
+   */
+  call(node: SimulatedNode, timeoutMs?: number, client?: RepeatingClient): Promise<Outcome> {
     const completed = this.#current.count("ok") + this.#current.count("refused");
     if (completed >= MAX_COMPLETED_CALLS || this.#current.count("unknown") >= MAX_UNKNOWN_CALLS) {
       this.#current = this.#addHistory();
     }
-    return this.#current.call(node, randomOperation(this.#current), timeoutMs);
+
+    const operation = randomOperation(this.#current);
+    if (client === undefined || operation.kind === "read" || operation.kind === "modify") {
+      return this.#current.call(node, operation, timeoutMs);
+    }
+    this.#clients.add(client);
+    return this.#current.callRepeatedly(client, operation, timeoutMs);
   }
 
-  /** @throws {InvariantViolation} unless the history of every key is linearizable */
+  /**
+   * Delivers the copies that are still on their way, and checks the histories.
+   *
+   * @throws {InvariantViolation} unless the history of every key is linearizable
+   */
   async verify(node: SimulatedNode): Promise<void> {
+    await Promise.all([...this.#clients].map((client) => client.deliverLateCopies()));
     await Promise.all(this.#histories.map((history) => history.verify(node)));
   }
 

@@ -124,8 +124,8 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a refusal is reported without an Accept": {
     file: "replication/paxos/proposer.ts",
-    original: "hasChanges || hasOpenProposal",
-    replacement: "hasChanges",
+    original: "needsDecision || hasOpenProposal",
+    replacement: "needsDecision",
     caughtBy: "unfinished-proposal",
   },
   "consensus: a retry that changes nothing returns without an Accept": {
@@ -199,7 +199,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a proposed command is reported as not applied": {
     file: "replication/atomic/proposer.ts",
-    original: "markProposed(commands, results);",
+    original: "markProposed(pending, results);",
     replacement: "",
     caughtBy: "timeout-after-accept",
   },

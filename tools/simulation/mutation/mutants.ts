@@ -17,6 +17,7 @@ import { LONG_WORK_MUTANTS } from "./long_work_mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { QUORUM_MUTANTS } from "./quorum_mutants.ts";
 import { READ_MUTANTS } from "./read_mutants.ts";
+import { REPEAT_MUTANTS } from "./repeat_mutants.ts";
 import { STORAGE_MUTANTS } from "./storage_mutants.ts";
 
 /** All mutants, keyed by the faulty behaviour that they introduce. */
@@ -517,6 +518,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
 
   ...CONSENSUS_MUTANTS,
+  ...REPEAT_MUTANTS,
   ...FOUNDING_MUTANTS,
   ...GROUP_MUTANTS,
   ...BACKUP_MUTANTS,

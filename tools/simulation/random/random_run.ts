@@ -1,9 +1,10 @@
 import { createHash } from "node:crypto";
+import type { ReceiptBounds } from "@dnd/replication";
 import { SimulatedCluster } from "../cluster/cluster.ts";
 import { randomGroup } from "../cluster/groups.ts";
 import type { CopyMethod } from "../cluster/snapshots.ts";
 import { chance, pick, randomInt } from "../prng.ts";
-import { inVirtualTime, MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
+import { inVirtualTime, MINUTE_MS, pickSetting, SECOND_MS, sleep } from "../virtual_time.ts";
 import { Checker } from "./checker.ts";
 import { Nemesis, randomClockOffsetMs } from "./nemesis.ts";
 import { Workload } from "./workload.ts";
@@ -14,6 +15,13 @@ const FAULT_PHASE_MS = MINUTE_MS;
 
 /** Far shorter than in production, so that members are replaced in the middle of other faults. */
 const REPLACEMENT_DELAYS_MS = [SECOND_MS, 5 * SECOND_MS, 15 * SECOND_MS];
+
+/** From a single receipt for each key to the bounds of production. */
+const RECEIPT_BOUNDS: readonly (ReceiptBounds | undefined)[] = [
+  { ageMs: 0, minCount: 1, maxCount: 1 },
+  { ageMs: 200, minCount: 2, maxCount: 4 },
+  undefined,
+];
 
 /** A summary of a successful run. Two runs with the same seed have equal summaries. */
 export interface RunSummary {
@@ -55,6 +63,7 @@ export function randomRun(seed: number, copyMethod: CopyMethod = "keys"): Promis
       replicationFactor: 3,
       copyMethod,
       replaceAfterMs: pick(REPLACEMENT_DELAYS_MS),
+      receiptBounds: pickSetting(RECEIPT_BOUNDS),
     });
     const checker = new Checker(cluster);
     const workload = new Workload(cluster, checker);

@@ -5,11 +5,14 @@
 //     race/*       quorum operations of every kind, in competition: they are linearizable
 //     session/*    touched and saved concurrently: a read-modify-write never undoes a later write
 //     expiring/*   counters whose TTL outlasts the run: no clock makes them start over
+//
+// Half of the writes of race/* and expiring/* come from clients that repeat them on other nodes.
 import type { RequestCoordinator, ScanRequest } from "@dnd/replication";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { tolerateFault } from "../cluster/errors.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { assertFitForClients } from "../cluster/registers.ts";
+import { randomClient, type RepeatingClient } from "../history/repeating_client.ts";
 import { invariant } from "../invariant_violation.ts";
 import { chance, pick, randomInt } from "../prng.ts";
 import { putOrDelete } from "../scenarios/fixtures.ts";
@@ -28,6 +31,7 @@ const RACE_TIMEOUTS_MS = [60, 150, 1_000, 1_000, 1_000, 7_000];
 /** Above the usual MTU, and up to more than the narrowest link carries within an RPC timeout. */
 const LARGE_VALUE_SIZES = [3_000, 3_000, 3_000, 20_000, 200_000];
 
+const REPEATING_CLIENT_COUNT = 8;
 const MAX_THINK_TIME_MS = 100;
 const HOT_KEY_INTERVAL_MS = 10;
 const REBALANCE_TIMEOUT_MS = 5 * MINUTE_MS;
@@ -35,11 +39,15 @@ const REBALANCE_TIMEOUT_MS = 5 * MINUTE_MS;
 export class Workload {
   readonly #cluster: SimulatedCluster;
   readonly #checker: Checker;
+  readonly #repeatingClients: readonly RepeatingClient[];
   #hasCreatedPermanentKeys = false;
 
   constructor(cluster: SimulatedCluster, checker: Checker) {
     this.#cluster = cluster;
     this.#checker = checker;
+    this.#repeatingClients = Array.from({ length: REPEATING_CLIENT_COUNT }, () =>
+      randomClient(() => cluster.nodes),
+    );
   }
 
   /** Writes the permanent keys to all replicas. From then on, every read must find them. */
@@ -130,7 +138,9 @@ export class Workload {
     const nodes = [node, pick([node, ...this.#cluster.nodes]), pick(this.#cluster.nodes)];
     const calls = nodes
       .filter(({ isUp }) => isUp)
-      .map((coordinator) => this.#checker.race.call(coordinator, pick(RACE_TIMEOUTS_MS)));
+      .map((coordinator) =>
+        this.#checker.race.call(coordinator, pick(RACE_TIMEOUTS_MS), this.#drawRepeatingClient()),
+      );
     await Promise.all(calls);
   }
 
@@ -160,10 +170,11 @@ export class Workload {
 
   async #increment({ replicator }: SimulatedNode): Promise<void> {
     const key = pick(EXPIRING_KEYS);
-    const { entry } = await replicator.coordinator.execute(
-      { op: "increment", key, by: 1 },
-      { w: "quorum" },
-    );
+    const increment = { op: "increment", key, by: 1 } as const;
+    const client = this.#drawRepeatingClient();
+    const { entry } = await (client === undefined
+      ? replicator.coordinator.execute(increment, { w: "quorum" })
+      : client.write(increment, { w: "quorum", timeoutMs: pick(RACE_TIMEOUTS_MS) }));
 
     const count = Number(Buffer.from(entry.value ?? []).toString());
     invariant(count > INITIAL_COUNT, `"${key}" expired early: an increment returned ${count}`);
@@ -194,6 +205,11 @@ export class Workload {
     const finalValue = isLogout ? undefined : randomValue();
     await write(finalValue);
     this.#checker.recordFinalValue(key, finalValue);
+  }
+
+  /** Returns undefined for a call that is to be sent only once. */
+  #drawRepeatingClient(): RepeatingClient | undefined {
+    return chance(1 / 2) ? pick(this.#repeatingClients) : undefined;
   }
 
   /** @throws {Error} if the chosen node is down */

@@ -3,7 +3,7 @@ import { decode, encode, type PaxosMessage, type PaxosResponse } from "@dnd/prot
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { Rpc } from "../cluster/network.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
-import { History } from "../history/history.ts";
+import { History, type Write } from "../history/history.ts";
 import type { Operation, Outcome } from "../history/linearizability.ts";
 import { invariant } from "../invariant_violation.ts";
 import { endSimulation, sleep } from "../virtual_time.ts";
@@ -14,11 +14,11 @@ import type { Nodes, Scenario } from "./scenario.ts";
 export const STEP_MS = 300;
 
 export const READ: Operation = { kind: "read" };
-export const INCREMENT: Operation = { kind: "increment", by: 1 };
+export const INCREMENT: Write = { kind: "increment", by: 1 };
 
 type Step = "prepare" | "accept" | "write";
 
-export function create(value: number): Operation {
+export function create(value: number): Write {
   return { kind: "write", value, ifNoneMatch: "*" };
 }
 

@@ -29,6 +29,7 @@ import { QUORUM_LIST_SCENARIOS } from "./quorum_lists.ts";
 import { READ_ONLY_UPDATE_SCENARIOS } from "./read_only_updates.ts";
 import { REBALANCING_SCENARIOS } from "./rebalancing.ts";
 import { REGISTER_SCENARIOS } from "./registers.ts";
+import { REPEAT_SCENARIOS } from "./repeats.ts";
 import { REPLACEMENT_SCENARIOS } from "./replacement.ts";
 import { REVEALED_VALUE_SCENARIOS } from "./revealed_values.ts";
 import { RUN_SCENARIOS } from "./runs.ts";
@@ -52,6 +53,7 @@ const TOPIC_SCENARIOS: readonly Scenario[] = [
   ...CONSENSUS_SCENARIOS,
   ...READ_ONLY_UPDATE_SCENARIOS,
   ...REGISTER_SCENARIOS,
+  ...REPEAT_SCENARIOS,
   ...FOUNDING_SCENARIOS,
   ...STARTUP_SCENARIOS,
   ...REBALANCING_SCENARIOS,

@@ -97,12 +97,12 @@ export class ResourceLimits {
     ctx.state.op = op;
     ctx.state.routePath = route.path;
     const head = parseHead(route, ctx);
-    const query = head.query as BatchOptions & { timeout?: number };
+    const query = head.query as BatchOptions & { timeout?: number; attempt?: number };
     const isSmallBatch = op === "batch" && ctx.request.length <= LARGE_REQUEST_BYTES;
     const lease = this.budget.lease(isSmallBatch ? SMALL_BATCH_LEASE_BYTES : undefined);
 
     const { arrivedAt } = ctx.state;
-    const timeoutMs = query.timeout ?? DEFAULT_TIMEOUT_MS;
+    const { timeout: timeoutMs = DEFAULT_TIMEOUT_MS, attempt } = query;
 
     try {
       // The body is read before admission, so that a slow client cannot hold up a queue.
@@ -111,7 +111,7 @@ export class ResourceLimits {
       trace.sizeBytes = bytes.length;
       ctx.state.trace = trace;
       const client = this.#clientOf(ctx, op);
-      const request = new ClientRequest({ arrivedAt, timeoutMs, client, trace });
+      const request = new ClientRequest({ arrivedAt, timeoutMs, client, attempt, trace });
 
       const lines = () => readLines(ctx, lease);
       const tryReserve = (extraBytes: number) => lease.tryResize(lease.bytes + extraBytes);
@@ -175,7 +175,9 @@ function classOfRequest(
 }
 
 function kindOfRequest(op: Operation["op"], { req: { headers } }: RequestContext): OperationKind {
-  return kindOf({ op, ifMatch: headers["if-match"], ifNoneMatch: headers["if-none-match"] });
+  const { "if-match": ifMatch, "if-none-match": ifNoneMatch } = headers;
+  const idempotencyKey = headers["idempotency-key"]?.toString();
+  return kindOf({ op, ifMatch, ifNoneMatch, idempotencyKey });
 }
 
 /** Reads the levels from a query that has not been validated. A malformed one counts as `all`. */

@@ -15,11 +15,12 @@ import {
   keyRoute,
   type Route,
 } from "../route.ts";
-import { amountField, timeoutParam, ttlParam, writeConsistencyParam } from "../schemas.ts";
+import { amountField, ttlParam } from "../schemas.ts";
 import {
-  preconditionsSchema,
+  writeHeadersSchema,
   setWriteResultHeaders,
-  toPreconditions,
+  toSafeguards,
+  WRITE_PARAMS,
   WRITE_RESULT_HEADERS,
 } from "./kv.ts";
 
@@ -47,16 +48,15 @@ export function incrementRoute(core: Core): Route {
     summary: "Increment a counter",
     description:
       "Atomically adds to a JSON integer. An absent key starts at 0. Any other value results in " +
-      "409 `wrong-type`, and a number beyond the safe integers in 409 `overflow`. Do not resend " +
-      "a request that failed, unless its `outcome` is `not-applied`.",
+      "409 `wrong-type`, and a number beyond the safe integers in 409 `overflow`. Send an " +
+      "`Idempotency-Key` if you may have to repeat the request.",
     maxValueBytes: core.settings.maxValueBytes,
     query: z.strictObject({
       by: amountParam.optional().describe("The amount to add, which may be negative. Default: 1"),
       ttl: ttlParam.describe("Time to live, if the increment creates the key. Default: no expiry"),
-      w: writeConsistencyParam,
-      timeout: timeoutParam,
+      ...WRITE_PARAMS,
     }),
-    headers: preconditionsSchema,
+    headers: writeHeadersSchema,
     responses: { 200: { ...jsonResponse("The new number", z.int()), headers: UPDATE_HEADERS } },
     async handle(ctx, { query, headers, bytes, request }) {
       const key = keyFromPath(ctx);
@@ -67,7 +67,7 @@ export function incrementRoute(core: Core): Route {
 
       const result = await execute(
         core,
-        { op: "increment", key, by: query.by, ttlMs: query.ttl, ...toPreconditions(headers) },
+        { op: "increment", key, by: query.by, ttlMs: query.ttl, ...toSafeguards(headers) },
         { w: query.w, request },
       );
       respondWithValue(ctx, result);
@@ -87,10 +87,9 @@ export function patchRoute(core: Core): Route {
     maxValueBytes: core.settings.maxValueBytes,
     query: z.strictObject({
       ttl: ttlParam.describe("A new time to live. Default: the key keeps its expiry time"),
-      w: writeConsistencyParam,
-      timeout: timeoutParam,
+      ...WRITE_PARAMS,
     }),
-    headers: preconditionsSchema,
+    headers: writeHeadersSchema,
     rawBody: {
       description: "The merge patch, which may also be sent as `application/json`",
       required: true,
@@ -98,6 +97,12 @@ export function patchRoute(core: Core): Route {
     },
     responses: {
       200: { ...jsonResponse("The new document", z.unknown()), headers: UPDATE_HEADERS },
+      204: {
+        description:
+          "An earlier request with this `Idempotency-Key` has applied the patch. Its document " +
+          "has more than 64 bytes, and has changed since",
+        headers: UPDATE_HEADERS,
+      },
     },
     async handle(ctx, { query, headers, bytes, request }) {
       const key = keyFromPath(ctx);
@@ -106,7 +111,7 @@ export function patchRoute(core: Core): Route {
 
       const result = await execute(
         core,
-        { op: "patch", key, value, ttlMs: query.ttl, ...toPreconditions(headers) },
+        { op: "patch", key, value, ttlMs: query.ttl, ...toSafeguards(headers) },
         { w: query.w, request },
       );
       respondWithValue(ctx, result);
@@ -124,11 +129,15 @@ function checkPatchType(ctx: RequestContext): void {
 }
 
 function respondWithValue(ctx: RequestContext, result: WriteAck): void {
-  const { value = new Uint8Array(), expiresAt } = result.entry;
+  const { value, expiresAt } = result.entry;
 
   setWriteResultHeaders(ctx, result);
   if (expiresAt !== undefined) {
     ctx.set("Dnd-Expires", new Date(expiresAt).toISOString());
+  }
+  if (value === undefined || value.length === 0) {
+    ctx.status = 204;
+    return;
   }
   ctx.set("Content-Type", "application/json");
   ctx.body = asBuffer(value);

@@ -33,13 +33,16 @@ import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
   ackedSchema,
   amountField,
+  attemptParam,
   errorCodeSchema,
+  idempotencyKeyField,
   itemSchema,
   nameSchemas,
   outcomeSchema,
   readConsistencyParam,
   requiredSchema,
   timeoutParam,
+  timestampField,
   ttlField,
   writeConsistencyParam,
 } from "../schemas.ts";
@@ -56,9 +59,10 @@ const MAX_BUFFERED_VALUE_BYTES = 4 * 1024 * 1024;
 
 const DEFAULT_CONTENT_TYPE = { json: JSON_TYPE, utf8: TEXT_TYPE, base64: BINARY_TYPE };
 
-const preconditionFields = {
+const safeguardFields = {
   ifMatch: z.string().optional().describe("Like If-Match, but without quotes: a version or `*`"),
   ifNoneMatch: z.string().optional().describe("Like If-None-Match, but without quotes"),
+  idempotencyKey: idempotencyKeyField,
 };
 
 const putSchema = z.strictObject({
@@ -75,10 +79,11 @@ const putSchema = z.strictObject({
     .boolean()
     .optional()
     .describe("Keep the key's expiry time if there is no `ttl`. Requires a precondition"),
-  ...preconditionFields,
+  timestamp: timestampField,
+  ...safeguardFields,
 });
 
-const patchSchema = putSchema.omit({ contentType: true, keepTtl: true }).extend({
+const patchSchema = putSchema.omit({ contentType: true, keepTtl: true, timestamp: true }).extend({
   op: z.literal("patch"),
   value: z.unknown().describe("The JSON Merge Patch"),
   ttl: ttlField.describe("A new time to live. Default: the key keeps its expiry time"),
@@ -89,7 +94,7 @@ const incrementSchema = z.strictObject({
   key: z.string(),
   by: amountField.optional().describe("The amount to add, which may be negative. Default: 1"),
   ttl: ttlField.describe("Time to live, if the increment creates the key. Default: no expiry"),
-  ...preconditionFields,
+  ...safeguardFields,
 });
 
 const getSchema = z.strictObject({
@@ -101,14 +106,15 @@ const getSchema = z.strictObject({
 const deleteSchema = z.strictObject({
   op: z.literal("delete"),
   key: z.string(),
-  ...preconditionFields,
+  timestamp: timestampField,
+  ...safeguardFields,
 });
 
 const touchSchema = z.strictObject({
   op: z.literal("touch"),
   key: z.string(),
   ttl: ttlField,
-  ...preconditionFields,
+  ...safeguardFields,
 });
 
 const operationSchema = z.discriminatedUnion("op", [
@@ -176,8 +182,8 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
       "`value`, but a patched document is left out if the response would exceed 16 MiB or the " +
       "node is short of memory. A batch " +
       "with any operation other than `get` also needs the `write` role. " +
-      "If an operation fails with status 429 or 5xx, the later ones on its key that have not " +
-      "started fail as `not-applied`, so that a retry keeps their order. Operations that have " +
+      "If an operation fails with status 429 or 5xx, or as `outdated` or `superseded`, the later " +
+      "ones on its key that have not started fail as `not-applied`, so that a retry keeps their order. Operations that have " +
       "not started when the client disconnects are skipped. With the header `Priority: u=7`, " +
       "a batch of unconditional deletes instead yields to other requests, like a prefix delete. " +
       "With the header `Dnd-Max-Value-Bytes`, a `get` of a larger value fails with `body-too-large`.",
@@ -189,6 +195,7 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
       w: writeConsistencyParam,
       r: readConsistencyParam,
       timeout: timeoutParam,
+      attempt: attemptParam,
     }),
     body: batchSchema,
     responses: {
@@ -260,7 +267,9 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
 function isUnconditionalDelete(
   operation: WireOperation,
 ): operation is z.output<typeof deleteSchema> {
-  return operation.op === "delete" && kindOf(operation) === "write";
+  return (
+    operation.op === "delete" && kindOf(operation) === "write" && operation.timestamp === undefined
+  );
 }
 
 function embedsJson(operation: WireOperation): boolean {
@@ -281,9 +290,20 @@ function toOperation(core: Core, operation: WireOperation, sourceText?: string):
       return { ...operation, ttlMs: operation.ttl, value };
     }
     case "put": {
-      const { key, ttl: ttlMs, keepTtl, ifMatch, ifNoneMatch } = operation;
+      const { key, ttl, keepTtl, ifMatch, ifNoneMatch, idempotencyKey, timestamp } = operation;
       const { value, contentType } = encodePutValue(core, operation, sourceText);
-      return { op: "put", key, value, contentType, ttlMs, keepTtl, ifMatch, ifNoneMatch };
+      return {
+        op: "put",
+        key,
+        value,
+        contentType,
+        ttlMs: ttl,
+        keepTtl,
+        ifMatch,
+        ifNoneMatch,
+        idempotencyKey,
+        timestamp,
+      };
     }
   }
 }

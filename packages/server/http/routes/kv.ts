@@ -1,6 +1,6 @@
 // `/kv/{key}`: reads, writes and deletes of a single key. A handler receives validated input, and
 // executes an operation, as the embedded node does.
-import { encodeValue, type Preconditions, writeEtag } from "@dnd/api";
+import { encodeValue, type Preconditions, type RepeatTag, writeEtag } from "@dnd/api";
 import type { Entry, EntryHeader } from "@dnd/protocol";
 import type { WriteAck } from "@dnd/replication";
 import { z } from "zod";
@@ -12,21 +12,32 @@ import type { RequestContext } from "../request_context.ts";
 import { withoutCopy } from "../limits/request_body.ts";
 import { bodyContentType, defineRoute, keyFromPath, keyRoute, type Route } from "../route.ts";
 import {
+  attemptParam,
+  idempotencyKeyHeader,
   preconditionHeader,
   readConsistencyParam,
   timeoutParam,
+  timestampParam,
   ttlParam,
   writeConsistencyParam,
 } from "../schemas.ts";
 
-export const preconditionsSchema = z.object({
+export const writeHeadersSchema = z.object({
   "if-match": preconditionHeader.describe(
     "Write only if the key has one of these ETags, even weak ones, or, with `*`, if it exists",
   ),
   "if-none-match": preconditionHeader.describe(
     "Write only if the key has none of these ETags or, with `*`, if it does not exist",
   ),
+  "idempotency-key": idempotencyKeyHeader,
 });
+
+/** The query parameters of every write of a key. */
+export const WRITE_PARAMS = {
+  w: writeConsistencyParam,
+  timeout: timeoutParam,
+  attempt: attemptParam,
+};
 
 export const WRITE_RESULT_HEADERS = {
   ETag: "The version that was written",
@@ -57,8 +68,8 @@ export function putRoute(core: Core, method: keyof typeof PUT_VARIANTS): Route {
       "value and TTL. PUT and POST are equivalent, and both accept any media type. A failed " +
       "precondition results in 412.",
     maxValueBytes: core.settings.maxValueBytes,
-    query: z.strictObject({ ttl: ttlParam, w: writeConsistencyParam, timeout: timeoutParam }),
-    headers: preconditionsSchema,
+    query: z.strictObject({ ttl: ttlParam, timestamp: timestampParam, ...WRITE_PARAMS }),
+    headers: writeHeadersSchema,
     rawBody: {
       description: "The value. Without a `Content-Type`, or with a form type, it must be JSON",
       required: true,
@@ -76,10 +87,11 @@ export function putRoute(core: Core, method: keyof typeof PUT_VARIANTS): Route {
       const contentType = bodyContentType(ctx);
       const value = withoutCopy(bytes, encodeValue(bytes, contentType).value);
 
+      const { ttl: ttlMs, timestamp, w } = query;
       const result = await execute(
         core,
-        { op: "put", key, value, contentType, ttlMs: query.ttl, ...toPreconditions(headers) },
-        { w: query.w, request },
+        { op: "put", key, value, contentType, ttlMs, timestamp, ...toSafeguards(headers) },
+        { w, request },
       );
 
       setWriteResultHeaders(ctx, result);
@@ -97,7 +109,11 @@ export function getRoute(core: Core): Route {
     description:
       "Returns the newest version among the replicas that respond, or 404 if the key is absent, " +
       "deleted or expired. Supports `HEAD` and `If-None-Match`.",
-    query: z.strictObject({ r: readConsistencyParam, timeout: timeoutParam }),
+    query: z.strictObject({
+      r: readConsistencyParam,
+      timeout: timeoutParam,
+      attempt: attemptParam,
+    }),
     responses: {
       200: {
         description: "The stored bytes, with their original Content-Type",
@@ -149,8 +165,8 @@ export function deleteRoute(core: Core): Route {
     summary: "Delete a key",
     description:
       "Writes a tombstone, whether or not the key exists. A failed precondition results in 412.",
-    query: z.strictObject({ w: writeConsistencyParam, timeout: timeoutParam }),
-    headers: preconditionsSchema,
+    query: z.strictObject({ timestamp: timestampParam, ...WRITE_PARAMS }),
+    headers: writeHeadersSchema,
     responses: {
       204: {
         description: "The required replicas have persisted the tombstone",
@@ -161,7 +177,7 @@ export function deleteRoute(core: Core): Route {
       const key = keyFromPath(ctx);
       const result = await execute(
         core,
-        { op: "delete", key, ...toPreconditions(headers) },
+        { op: "delete", key, timestamp: query.timestamp, ...toSafeguards(headers) },
         { w: query.w, request },
       );
 
@@ -172,8 +188,14 @@ export function deleteRoute(core: Core): Route {
   });
 }
 
-export function toPreconditions(headers: z.output<typeof preconditionsSchema>): Preconditions {
-  return { ifMatch: headers["if-match"], ifNoneMatch: headers["if-none-match"] };
+export function toSafeguards(
+  headers: z.output<typeof writeHeadersSchema>,
+): Preconditions & RepeatTag {
+  return {
+    ifMatch: headers["if-match"],
+    ifNoneMatch: headers["if-none-match"],
+    idempotencyKey: headers["idempotency-key"],
+  };
 }
 
 export function setWriteResultHeaders({ res }: RequestContext, result: WriteAck): void {

@@ -1,0 +1,150 @@
+// What a receipt records of an update's result, so that a repeat gets the same response.
+import { crc32 } from "node:zlib";
+import { contentTypeOf, DndError, type DndErrorCode, invalidArgument, OPERATIONS } from "@dnd/api";
+import { decode, encodeUnchecked, type Entry } from "@dnd/protocol";
+import { withoutBallot } from "@dnd/store/replica";
+import type { WriteOperation } from "../coordinator/operation.ts";
+import { outdatedError, outOfWindowError } from "../coordinator/tags.ts";
+import {
+  type Copy,
+  isWithinWindow,
+  RECEIPT_BOUNDS,
+  type ReceiptLookup,
+  timeOf,
+} from "../paxos/receipts.ts";
+
+/** Enough for every counter. Each round of the key carries all its receipts. */
+const MAX_VALUE_BYTES = 64;
+
+/** Matches `errorPrefix`, even if the message of a long key has been shortened. */
+const ERROR_PREFIX_PATTERN = /^Cannot update ".*": /s;
+
+/** A copy of an update that has an idempotency key. */
+export interface KeyedCopy extends Copy {
+  /** Whether a later write of the key in the same request depends on this one's order. */
+  isFollowed: boolean;
+  /** A checksum of the operation, which reveals an idempotency key that was used for another. */
+  fingerprint: number;
+  returnsValue: boolean;
+}
+
+/** An update's outcome, which is whether the key existed, and the state directly after it. */
+interface Response {
+  outcome: PromiseSettledResult<unknown>;
+  entry: Entry;
+}
+
+/**
+ * Returns undefined for an operation without an idempotency key.
+ *
+ * @param request.arrivalTime in milliseconds since the Unix epoch
+ */
+export function keyedCopyOf(
+  operation: WriteOperation,
+  request: { attempt: number | undefined; arrivalTime: number; isFollowed: boolean },
+): KeyedCopy | undefined {
+  if (operation.op === "modify" || operation.idempotencyKey === undefined) {
+    return undefined;
+  }
+
+  const { op, ttlMs, ifMatch, ifNoneMatch } = operation;
+  const by = op === "increment" ? (operation.by ?? 1) : undefined;
+  const storage = op === "put" ? [contentTypeOf(operation), operation.keepTtl === true] : [];
+  const fields = crc32([op, by, ttlMs, ifMatch, ifNoneMatch, ...storage].join(" "));
+  const hasValue = (op === "put" || op === "patch") && operation.value.length > 0;
+  const { returns } = OPERATIONS[op];
+
+  // Believe the mark of a first copy only while a receipt of it would normally still be listed. An
+  // older one may have been sent before, by a proxy that retries requests.
+  const idempotencyKey = Buffer.from(operation.idempotencyKey.replaceAll("-", ""), "hex");
+  const isRecent = request.arrivalTime - timeOf(idempotencyKey) < RECEIPT_BOUNDS.ageMs;
+  return {
+    idempotencyKey,
+    isFirst: request.attempt === 1 && isRecent,
+    isFollowed: request.isFollowed,
+    fingerprint: hasValue ? crc32(operation.value, fields) : fields,
+    returnsValue: returns === "number" || returns === "document",
+  };
+}
+
+/**
+ * Whether a copy must leave a receipt even if it changes nothing. Otherwise a late copy could take
+ * a lock after its caller was told that it had not. A first copy is exempt, because its client
+ * ignores that answer once it has sent another copy. It cannot ignore the effect of a later write.
+ */
+export function needsReceipt(copy: KeyedCopy | undefined): boolean {
+  return copy !== undefined && (!copy.isFirst || copy.isFollowed);
+}
+
+export function recordResponse(copy: KeyedCopy, { outcome, entry }: Response): Uint8Array {
+  const { fingerprint, returnsValue } = copy;
+  if (outcome.status === "rejected") {
+    const { code = "internal", message } = outcome.reason as Partial<DndError>;
+    const errorReason = message?.replace(ERROR_PREFIX_PATTERN, "");
+    return encodeUnchecked("RecordedResponse", { fingerprint, errorCode: code, errorReason });
+  }
+
+  // An empty value is the placeholder of a document that its batch has no room to return.
+  const { value, expiresAt } = entry;
+  const size = value?.length ?? 0;
+  return encodeUnchecked("RecordedResponse", {
+    fingerprint,
+    version: withoutBallot(entry.version),
+    existed: outcome.value === true,
+    value: returnsValue && size > 0 && size <= MAX_VALUE_BYTES ? value : undefined,
+    expiresAt,
+  });
+}
+
+/**
+ * Returns the response that a receipt has recorded. Its entry lacks a value that was too large for
+ * the receipt, unless that is still the key's current value.
+ */
+export function replayResponse(copy: KeyedCopy, recorded: Uint8Array, current: Entry): Response {
+  const { key } = current;
+  const response = decode("RecordedResponse", recorded);
+  const { fingerprint, errorCode, errorReason, version, existed, expiresAt } = response;
+  if (fingerprint !== copy.fingerprint) {
+    const problem = "its idempotency key belongs to a different write. Use a new one for each";
+    const reason = invalidArgument(errorPrefix(key) + problem);
+    return { outcome: { status: "rejected", reason }, entry: current };
+  }
+  if (errorCode !== "") {
+    const reason = new DndError(errorCode as DndErrorCode, errorPrefix(key) + errorReason);
+    return { outcome: { status: "rejected", reason }, entry: current };
+  }
+
+  const isCurrent = withoutBallot(current.version) === version;
+  const value = response.value ?? (isCurrent ? current.value : undefined);
+  const entry = { key, version, value, expiresAt };
+  return { outcome: { status: "fulfilled", value: existed }, entry };
+}
+
+/**
+ * Returns the error for a copy that may or may not be a repeat.
+ *
+ * @param now this node's time, in milliseconds since the Unix epoch
+ */
+export function refusalOf(
+  key: string,
+  copy: KeyedCopy,
+  { kind }: ReceiptLookup,
+  now: number,
+): DndError {
+  const leadMs = timeOf(copy.idempotencyKey) - now;
+  if (kind === "out-of-window" && !isWithinWindow(leadMs)) {
+    return outOfWindowError(key, "idempotency key", leadMs);
+  }
+
+  const [problem, remedy] =
+    kind === "forgotten"
+      ? ["it has had too many updates with later idempotency keys", "with a new idempotency key"]
+      : ["a wrong clock has dated an earlier update of it ahead", "without an idempotency key"];
+  const caveat = "If the write was sent before, it may have been applied then";
+  return outdatedError(key, `${problem}. ${caveat}. Otherwise send it ${remedy}`);
+}
+
+/** The start of the messages of an update's errors, which a receipt need not store. */
+export function errorPrefix(key: string): string {
+  return `Cannot update ${JSON.stringify(key)}: `;
+}

@@ -1,0 +1,80 @@
+// The checks that idempotency keys and timestamps share. Both make a write safe to repeat, the
+// former through receipts (paxos/receipts.ts), and the latter by fixing its version (write.ts).
+import {
+  DndError,
+  invalidArgument,
+  kindOf,
+  MAX_TAG_AGE_MS,
+  MAX_TAG_LEAD_MS,
+  type RepeatTag,
+  UUID_V7_PATTERN,
+} from "@dnd/api";
+import type { NodeContext } from "../context.ts";
+import { displayName } from "../peer.ts";
+
+const MAX_QUOTED_LENGTH = 80;
+
+type Tagged = Parameters<typeof kindOf>[0] & RepeatTag;
+
+/** @throws {DndError} `invalid-argument` if a tag is malformed, or does not suit its operation */
+export function checkTag(operation: Tagged): void {
+  const { idempotencyKey, timestamp } = operation;
+  if (idempotencyKey !== undefined && !UUID_V7_PATTERN.test(idempotencyKey)) {
+    const quoted = JSON.stringify(idempotencyKey).slice(0, MAX_QUOTED_LENGTH);
+    throw invalidArgument(`Invalid idempotency key ${quoted}: generate a new UUID of version 7`);
+  }
+  if (timestamp === undefined) {
+    return;
+  }
+
+  if (!Number.isSafeInteger(timestamp) || timestamp < 0) {
+    const expected = "whole microseconds since the Unix epoch";
+    throw invalidArgument(`Invalid timestamp ${timestamp}: expected ${expected}`);
+  }
+  if (kindOf(operation) !== "write") {
+    throw invalidArgument(
+      "Cannot combine a timestamp with a precondition or an idempotency key: " +
+        "use only an idempotency key for such a write",
+    );
+  }
+}
+
+/**
+ * Returns the time from which clients derive their tags, in milliseconds since the Unix epoch.
+ * Undefined while they should use none, because this node's time or a member could undermine them.
+ */
+export function timeForTags({ map: { clock }, placement }: NodeContext): number | undefined {
+  const isReliable = placement.hasJoined && !clock.isInDoubt && !clock.isAlone;
+  const keepsReceipts = !placement.peers.some(({ dropsReceipts }) => dropsReceipts);
+  return isReliable && keepsReceipts ? Math.floor(clock.now()) : undefined;
+}
+
+/** @throws {DndError} `outdated` if a member runs a release that would drop a receipt */
+export function checkKeepsReceipts({ placement }: NodeContext, key: string): void {
+  const peer = placement.peers.find(({ dropsReceipts }) => dropsReceipts);
+  if (peer !== undefined) {
+    const reason = `${displayName(peer)} runs a release without idempotency keys`;
+    throw outdatedError(key, `${reason}. Upgrade it, or send the write once without such a key`);
+  }
+}
+
+/** @param leadMs how far the tag's time is ahead of the cluster's */
+export function outOfWindowError(
+  key: string,
+  tag: "idempotency key" | "timestamp",
+  leadMs: number,
+): DndError {
+  const [direction, limitMs] =
+    leadMs > 0 ? ["ahead of", MAX_TAG_LEAD_MS] : ["behind", MAX_TAG_AGE_MS];
+  const unit = tag === "timestamp" ? ", in microseconds" : "";
+  return outdatedError(
+    key,
+    `its ${tag} is ${Math.ceil(Math.abs(leadMs) / 1000)} s ${direction} the cluster's time, and ` +
+      `the limit is ${limitMs / 1000} s. Correct the client's clock, or take the time from the ` +
+      `header Dnd-Time${unit}. If the write was sent before, it may have been applied then`,
+  );
+}
+
+export function outdatedError(key: string, reason: string): DndError {
+  return new DndError("outdated", `Cannot write ${JSON.stringify(key)}: ${reason}`);
+}

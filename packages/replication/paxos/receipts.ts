@@ -1,0 +1,157 @@
+// Receipts let a client send one update to several nodes, and have it applied at most once
+// (Liskov, Shrira and Wroclawski, "Efficient At-Most-Once Messages Based on Synchronized Clocks",
+// 1991). Each sending is a *copy*, and all copies carry the same idempotency key.
+//
+// A proposal lists the key's recent idempotency keys, each with its response. Every proposal takes
+// that list over from the highest accepted one, even if an unconditional write has overruled its
+// entry. Consensus thus decides a change and its receipt together, and a copy that finds its
+// receipt gets the recorded response instead of being evaluated.
+//
+// The list is bounded, and disappears with the register, so a missing receipt proves nothing by
+// itself. An idempotency key therefore contains a time. A copy without a receipt is refused unless
+// it is younger than every receipt that may have been forgotten, which a *watermark* records. A
+// wrong clock thus causes refusals, and never a duplicate.
+//
+// A client may mark one copy as its *first*. That copy cannot have left a receipt itself, so only
+// the forgotten receipts of unmarked copies count against it. A busy key, which forgets receipts
+// within milliseconds, then refuses nothing as long as no call has to be repeated.
+import { MAX_TAG_AGE_MS, MAX_TAG_LEAD_MS } from "@dnd/api";
+import { decode, encodeUnchecked, type Messages } from "@dnd/protocol";
+
+/** Which receipts a proposal keeps: those of the last `ageMs`, within the two counts. */
+export interface ReceiptBounds {
+  ageMs: number;
+  minCount: number;
+  maxCount: number;
+}
+
+export const RECEIPT_BOUNDS: ReceiptBounds = { ageMs: 3_000, minCount: 16, maxCount: 512 };
+
+/** A UUIDv7 starts with its time in milliseconds. */
+const TIME_BYTES = 6;
+
+/** One copy of an update. */
+export interface Copy {
+  /** The 16 bytes of the UUID. */
+  idempotencyKey: Uint8Array;
+  isFirst: boolean;
+}
+
+export type ReceiptLookup =
+  | { kind: "new" }
+  | { kind: "repeat"; response: Uint8Array }
+  /** The time of the idempotency key is too far from the ballot's. */
+  | { kind: "out-of-window" }
+  /** Another copy may have left a receipt that is no longer listed. */
+  | { kind: "forgotten" };
+
+/** The receipts of a key during one round. Times are in milliseconds since the Unix epoch. */
+export class Receipts {
+  readonly #ballotTime: number;
+  /** The receipts are sorted by their time. */
+  readonly #state: Messages["Receipts"];
+
+  /** @param encoded the field `receipts` of the highest accepted proposal, if any */
+  constructor(encoded: Uint8Array | undefined, ballotTime: number) {
+    this.#ballotTime = ballotTime;
+    this.#state = decodeReceipts(encoded, ballotTime);
+  }
+
+  lookUp({ idempotencyKey, isFirst }: Copy): ReceiptLookup {
+    const { receipts, watermark, unmarkedWatermark } = this.#state;
+    const time = timeOf(idempotencyKey);
+
+    // Check the time before the list. The receipts of an older copy may have expired with their
+    // register, and a replica that was down can then bring back one that was never decided.
+    const leadMs = time - this.#ballotTime;
+    if (!isWithinWindow(leadMs)) {
+      return { kind: "out-of-window" };
+    }
+
+    for (let position = this.#countBefore(time); position < receipts.length; position++) {
+      const receipt = receipts[position] as Messages["Receipt"];
+      if (timeOf(receipt.idempotencyKey) > time) {
+        break;
+      }
+      if (idempotencyKey.findLastIndex((byte, at) => byte !== receipt.idempotencyKey[at]) < 0) {
+        return { kind: "repeat", response: receipt.response };
+      }
+    }
+    return time > (isFirst ? unmarkedWatermark : watermark)
+      ? { kind: "new" }
+      : { kind: "forgotten" };
+  }
+
+  add({ idempotencyKey, isFirst }: Copy, response: Uint8Array): void {
+    const position = this.#countBefore(timeOf(idempotencyKey) + 1);
+    this.#state.receipts.splice(position, 0, { idempotencyKey, isFirst, response });
+  }
+
+  /** Forgets the oldest receipts, and encodes the rest for a proposal. Undefined if it is empty. */
+  encode({ ageMs, minCount, maxCount }: ReceiptBounds): Uint8Array | undefined {
+    const state = this.#state;
+    const { receipts } = state;
+    const forgottenCount = Math.max(
+      receipts.length - maxCount,
+      Math.min(receipts.length - minCount, this.#countBefore(this.#ballotTime - ageMs)),
+      this.#countBefore(this.#ballotTime - MAX_TAG_AGE_MS),
+    );
+
+    for (const { idempotencyKey, isFirst } of receipts.splice(0, forgottenCount)) {
+      const time = timeOf(idempotencyKey);
+      state.watermark = Math.max(state.watermark, time);
+      if (!isFirst) {
+        state.unmarkedWatermark = Math.max(state.unmarkedWatermark, time);
+      }
+    }
+    const isEmpty = receipts.length === 0 && state.watermark === 0;
+    return isEmpty ? undefined : encodeUnchecked("Receipts", state);
+  }
+
+  /** Counts the receipts from before a time, by binary search. */
+  #countBefore(time: number): number {
+    const { receipts } = this.#state;
+    let [low, high] = [0, receipts.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (timeOf((receipts[middle] as Messages["Receipt"]).idempotencyKey) < time) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return low;
+  }
+}
+
+/**
+ * Whether a client's time is acceptable. The limit on its age is what lets registers expire and
+ * tombstones be purged, since both last far longer.
+ *
+ * @param leadMs how far it is ahead of the cluster's time
+ */
+export function isWithinWindow(leadMs: number): boolean {
+  return leadMs >= -MAX_TAG_AGE_MS && leadMs <= MAX_TAG_LEAD_MS;
+}
+
+/** Returns the time in a UUIDv7, in milliseconds since the Unix epoch. */
+export function timeOf(idempotencyKey: Uint8Array): number {
+  let time = 0;
+  for (let position = 0; position < TIME_BYTES; position++) {
+    time = time * 256 + (idempotencyKey[position] ?? 0);
+  }
+  return time;
+}
+
+function decodeReceipts(encoded: Uint8Array | undefined, ballotTime: number): Messages["Receipts"] {
+  if (encoded === undefined) {
+    return { receipts: [], watermark: 0, unmarkedWatermark: 0 };
+  }
+  try {
+    return decode("Receipts", encoded);
+  } catch {
+    // Treat a malformed list as forgotten. An error would block every later update of the key.
+    const watermark = Math.ceil(ballotTime + MAX_TAG_LEAD_MS);
+    return { receipts: [], watermark, unmarkedWatermark: watermark };
+  }
+}

@@ -1,0 +1,287 @@
+// A client that sends a write to further nodes until one of them has a final answer. Each sending
+// is a *copy*, and the copies of a call carry the same *tag*: an idempotency key or a timestamp.
+//
+// It has the rules on which "exactly once" depends, and none of those by which a real client picks
+// a node or limits its load. The caller decides where each copy goes, and how late it is.
+import { DndError, kindOf, MAX_TAG_LEAD_MS, type RepeatTag } from "@dnd/api";
+import type { WriteAck, WriteOperation } from "@dnd/replication";
+import { baseTime } from "@dnd/store/replica";
+import { tolerateFault } from "../cluster/errors.ts";
+import type { SimulatedNode } from "../cluster/node.ts";
+import { chance, pick, randomInt } from "../prng.ts";
+import { MINUTE_MS, requestWithin, SECOND_MS, sleep } from "../virtual_time.ts";
+
+const MAX_COPIES_PER_TAG = 5;
+const MAX_TAGS_PER_CALL = 3;
+
+/** How long a call still waits for its open copies after one has been refused. */
+const WAIT_AFTER_REFUSAL_MS = 2 * SECOND_MS;
+
+/** The errors that the state of the key causes. */
+const STATE_ERRORS = ["precondition-failed", "not-found", "wrong-type", "overflow"];
+
+/** The limits of a random delay: a slow node, a paused one, and a copy beyond the age limit. */
+const DELAY_LIMITS_MS = [300, 300, 2 * SECOND_MS, 20 * SECOND_MS, 5 * MINUTE_MS];
+
+export type RepeatableWrite = Exclude<WriteOperation, { op: "modify" }>;
+
+/** The way of one copy. A delay of `Infinity` loses the message. */
+export interface Route {
+  node: SimulatedNode;
+  /** Default: 0. */
+  requestDelayMs?: number;
+  /** Default: 0. */
+  responseDelayMs?: number;
+}
+
+interface ClientOptions {
+  nextRoute: () => Route;
+  /** How far the client's time is ahead of the time that the nodes report. Default: 0. */
+  clockErrorMs?: number;
+  /** Default: 100 ms. */
+  hedgeDelayMs?: number;
+  /** Whether it tells the nodes which copy is the first. Default: true. */
+  countsAttempts?: boolean;
+  /** Whether an unconditional put gets an idempotency key, and no timestamp. Default: false. */
+  hasKeysForPuts?: boolean;
+}
+
+interface WriteOptions {
+  w: "quorum" | undefined;
+  /** Applies to the call, and to each copy from its arrival. Default: 10 s. */
+  timeoutMs?: number | undefined;
+}
+
+interface Call {
+  operation: RepeatableWrite;
+  w: "quorum" | undefined;
+  timeoutMs: number;
+  endsAt: number;
+}
+
+/** What the client knows about one copy, or about all copies with one tag. */
+type Answer =
+  /** `unchanged` is a first copy's report that it has changed nothing, and left no receipt. */
+  | { kind: "final" | "unchanged"; result: WriteAck | DndError }
+  /** Neither has had an effect. `refused` stands for `outdated` and `superseded`. */
+  | { kind: "refused" | "not-applied"; result: DndError }
+  | { kind: "open" | "unknown" };
+
+export class RepeatingClient {
+  readonly #options: ClientOptions;
+  /** For each copy that is on its way to a node, the function that delivers it. */
+  readonly #inTransit = new Set<() => Promise<void>>();
+  /** The nodes' time minus the virtual time. Undefined while they advise against tags. */
+  #timeOffsetMs: number | undefined;
+  #lastTimestamp = 0;
+
+  constructor(options: ClientOptions) {
+    this.#options = options;
+  }
+
+  /** @throws {DndError} whose outcome is `not-applied` only if no copy can have an effect */
+  async write(
+    operation: RepeatableWrite,
+    { w, timeoutMs = 10 * SECOND_MS }: WriteOptions,
+  ): Promise<WriteAck> {
+    const call = { operation, w, timeoutMs, endsAt: Date.now() + timeoutMs };
+
+    // While no copy can have had an effect, start over with a new tag and a new first copy.
+    let answer = await this.#sendCopies(call);
+    for (let count = 1; count < MAX_TAGS_PER_CALL; count++) {
+      if (answer.kind === "not-applied" && Date.now() < call.endsAt) {
+        answer = await this.#sendCopies(call);
+      }
+    }
+    if (answer.kind === "refused") {
+      answer = await this.#sendWithoutTag(call, this.#options.nextRoute());
+    }
+
+    if (!("result" in answer)) {
+      throw new DndError("timeout", "No copy has a final answer", { outcome: "unknown" });
+    }
+    if (answer.result instanceof DndError) {
+      throw answer.result;
+    }
+    return answer.result;
+  }
+
+  /** Delivers the copies that are late or lost, and waits until the nodes have executed them. */
+  async deliverLateCopies(): Promise<void> {
+    await Promise.all([...this.#inTransit].map((deliver) => deliver()));
+  }
+
+  /** Sends copies with one new tag, until their answers decide the call or its time is up. */
+  async #sendCopies(call: Call): Promise<Answer> {
+    const { nextRoute, hedgeDelayMs = 100, countsAttempts = true } = this.#options;
+    const firstRoute = nextRoute();
+    const tag = this.#newTag(call.operation, firstRoute.node);
+    if (tag === undefined) {
+      return this.#sendWithoutTag(call, firstRoute);
+    }
+
+    const tagged = { ...call, operation: { ...call.operation, ...tag } };
+    const answers: Answer[] = [];
+    let { endsAt } = call;
+    let hedgeAt = 0;
+    let onAnswer = () => {};
+
+    while (true) {
+      const isRefused = answers.some(({ kind }) => kind === "refused");
+      const isWaiting = answers.some(({ kind }) => kind === "open");
+      const maySend = !isRefused && answers.length < MAX_COPIES_PER_TAG;
+      if (isRefused) {
+        endsAt = Math.min(endsAt, Date.now() + WAIT_AFTER_REFUSAL_MS);
+      }
+      if (Date.now() >= endsAt || !(isWaiting || maySend)) {
+        return { kind: "unknown" };
+      }
+
+      if (maySend && (!isWaiting || Date.now() >= hedgeAt)) {
+        const attempt = answers.push({ kind: "open" });
+        const route = attempt === 1 ? firstRoute : nextRoute();
+        hedgeAt = Date.now() + attempt * hedgeDelayMs;
+        void this.#send(tagged, route, countsAttempts ? attempt : undefined).then((answer) => {
+          answers[attempt - 1] = answer;
+          onAnswer();
+        });
+      }
+
+      await new Promise<void>((resolve) => {
+        onAnswer = resolve;
+        setTimeout(resolve, Math.min(maySend ? hedgeAt : Infinity, endsAt) - Date.now());
+      });
+      const verdict = verdictOf(answers);
+      if (verdict !== undefined) {
+        return verdict;
+      }
+    }
+  }
+
+  /** Sends the only copy of a write that a second one could apply again. */
+  async #sendWithoutTag(call: Call, route: Route): Promise<Answer> {
+    const timeout = sleep(call.endsAt - Date.now()).then((): Answer => ({ kind: "unknown" }));
+    const answer = await Promise.race([this.#send(call, route), timeout]);
+
+    // Let later timestamps exceed this version, unless the nodes would refuse them for that.
+    if (answer.kind === "final" && !(answer.result instanceof DndError)) {
+      const versionMs = Math.ceil(baseTime(answer.result.entry.version));
+      if (versionMs < Date.now() + (this.#timeOffsetMs ?? 0) + MAX_TAG_LEAD_MS) {
+        this.#lastTimestamp = Math.max(this.#lastTimestamp, versionMs * 1000);
+      }
+    }
+    return answer;
+  }
+
+  #send(call: Call, route: Route, attempt?: number): Promise<Answer> {
+    const { node, requestDelayMs = 0, responseDelayMs = 0 } = route;
+    return new Promise((resolve) => {
+      const deliver = async () => {
+        if (this.#inTransit.delete(deliver)) {
+          const answer = await executeCopy(node, call, attempt);
+          runAfter(responseDelayMs, () => resolve(answer));
+        }
+      };
+      this.#inTransit.add(deliver);
+      runAfter(requestDelayMs, () => void deliver());
+    });
+  }
+
+  /** Takes the time from a node if that is up. Returns undefined if there is no time for tags. */
+  #newTag(operation: RepeatableWrite, node: SimulatedNode): RepeatTag | undefined {
+    const { clockErrorMs = 0, hasKeysForPuts = false } = this.#options;
+    if (node.isUp) {
+      const time = node.replicator.coordinator.timeForTags;
+      this.#timeOffsetMs = time === undefined ? undefined : time - Date.now();
+    }
+    if (this.#timeOffsetMs === undefined) {
+      return undefined;
+    }
+
+    const now = Date.now() + this.#timeOffsetMs + clockErrorMs;
+    if (kindOf(operation) === "update" || (hasKeysForPuts && operation.op === "put")) {
+      return { idempotencyKey: idempotencyKeyAt(now) };
+    }
+    this.#lastTimestamp = Math.max(this.#lastTimestamp + 1, now * 1000 + randomInt(1000));
+    return { timestamp: this.#lastTimestamp };
+  }
+}
+
+/** Returns a client with random habits and a clock that may be wrong, whose copies may be late. */
+export function randomClient(nodes: () => readonly SimulatedNode[]): RepeatingClient {
+  const randomDelayMs = () => randomInt(chance(1 / 5) ? pick(DELAY_LIMITS_MS) : 3);
+  return new RepeatingClient({
+    nextRoute: () => ({
+      node: pick(nodes()),
+      requestDelayMs: randomDelayMs(),
+      responseDelayMs: randomDelayMs(),
+    }),
+    // The larger errors are at the edges of the window in which the nodes accept a tag.
+    clockErrorMs: pick([0, 0, 0, 0, -500, 500, -119 * SECOND_MS, MAX_TAG_LEAD_MS]) + randomInt(50),
+    countsAttempts: chance(3 / 4),
+    hasKeysForPuts: chance(1 / 4),
+  });
+}
+
+/** Returns a UUIDv7 with this time, in milliseconds since the Unix epoch. */
+export function idempotencyKeyAt(timeMs: number): string {
+  const hex = (value: number, length: number) => value.toString(16).padStart(length, "0");
+  const time = hex(Math.floor(timeMs), 12);
+  return `${time.slice(0, 8)}-${time.slice(8)}-7000-8000-${hex(randomInt(2 ** 32), 12)}`;
+}
+
+/** Returns what the answers to the copies with one tag prove, or undefined if nothing yet. */
+function verdictOf(answers: readonly Answer[]): Answer | undefined {
+  const find = (wanted: Answer["kind"]) => answers.find(({ kind }) => kind === wanted);
+  const mayHaveEffect = (find("open") ?? find("unknown")) !== undefined;
+  if (mayHaveEffect) {
+    // Every other answer describes only its own copy, and may be due to the effect of another.
+    return find("final");
+  }
+  return find("final") ?? find("unchanged") ?? find("refused") ?? find("not-applied");
+}
+
+async function executeCopy(
+  node: SimulatedNode,
+  { operation, w, timeoutMs }: Call,
+  attempt: number | undefined,
+): Promise<Answer> {
+  if (!node.isUp) {
+    const result = new DndError("unavailable", `${node.id} is down`, { outcome: "not-applied" });
+    return { kind: "not-applied", result };
+  }
+
+  const { replicator } = node;
+  const request = requestWithin(timeoutMs, attempt);
+  const result = await replicator.coordinator
+    .execute(operation, { w, request })
+    .catch((error: unknown) => {
+      tolerateFault(error);
+      return error instanceof DndError ? error : undefined;
+    });
+  const hasProcessEnded = !node.isUp || node.replicator !== replicator;
+  if (result === undefined || hasProcessEnded) {
+    return { kind: "unknown" };
+  }
+
+  const kindIfUnchanged = attempt === 1 ? "unchanged" : "final";
+  if (!(result instanceof DndError)) {
+    const isIdleDelete = operation.op === "delete" && !result.existed;
+    const isUnchanged = isIdleDelete && kindOf(operation) === "update";
+    return { kind: isUnchanged ? kindIfUnchanged : "final", result };
+  }
+  if (STATE_ERRORS.includes(result.code)) {
+    return { kind: kindIfUnchanged, result };
+  }
+  if (result.outcome !== "not-applied") {
+    return { kind: "unknown" };
+  }
+  const isRefused = ["outdated", "superseded"].includes(result.code);
+  return { kind: isRefused ? "refused" : "not-applied", result };
+}
+
+function runAfter(delayMs: number, action: () => void): void {
+  if (delayMs < Infinity) {
+    setTimeout(action, delayMs);
+  }
+}
