@@ -9,15 +9,22 @@ import type { FetchResponse } from "./http/http_client.ts";
 /**
  * An HTTP server that responds as a test tells it to. It stores nothing: by default, every read
  * finds no key and every write succeeds. Tests that need stored data use real nodes, in
- * `@dnd/server` and `tools/e2e`.
+ * `@dnd/server` and `tools/e2e`. It sends no `Dnd-Time`, so a client sends each write once.
  */
 export class ScriptedNode {
-  /** The method and URL of every request so far, such as `GET /kv/a`. */
+  /** The method and URL of every request so far, such as `GET /kv/a`, except `GET /health`. */
   readonly requests: string[] = [];
   readonly #handlers = new Map<string | undefined, RequestListener>();
+  #isHanging = false;
   readonly #server = createServer((request, response) => {
-    this.requests.push(`${request.method} ${request.url}`);
     response.setHeader("dnd-node", "scripted");
+    if (request.url === "/health") {
+      if (!this.#isHanging) {
+        sendJson(response, {});
+      }
+      return;
+    }
+    this.requests.push(`${request.method} ${request.url}`);
     const handler = this.#handlers.get(request.method) ?? this.#handlers.get(undefined);
     (handler ?? respondByDefault)(request, response);
   });
@@ -37,6 +44,12 @@ export class ScriptedNode {
   /** Passes later requests to `handler`, optionally for one method only. */
   respond(handler: RequestListener, { method }: { method?: string } = {}): void {
     this.#handlers.set(method, handler);
+  }
+
+  /** Stops responding, even to `GET /health`, which no handler receives. */
+  hang(): void {
+    this.#isHanging = true;
+    this.respond(() => {});
   }
 
   /** Drops all connections and stops listening. Safe to call twice. */
@@ -93,6 +106,9 @@ export function useScriptedNode(): { readonly node: ScriptedNode; readonly clien
   beforeEach(async () => {
     fixture.node = await ScriptedNode.start();
     fixture.client = createClient({ urls: [fixture.node.url] });
+    // Otherwise the first write would wait for the time, which can shorten its parameter `timeout`.
+    await fixture.client.get("warm-up");
+    fixture.node.requests.length = 0;
   });
 
   afterEach(async () => {

@@ -20,10 +20,14 @@ import {
 } from "./http/node_http_client.ts";
 import { spreadOrder } from "./http/failover/node_selector.ts";
 import { withQuery } from "./http/paths.ts";
+import { streamBytes } from "./http/stream.ts";
 import { Transport } from "./http/transport.ts";
 
 /** The default port of a node's HTTP API. The Fetch standard blocks it because X11 uses it. */
 const BLOCKED_PORT = "6000";
+
+/** An administrative call should reach its own node even if that is busy. */
+const ADMIN_HEDGE_DELAY_MS = 1_000;
 
 /** Options for {@linkcode createClient}. */
 export interface ClientOptions extends TlsOptions {
@@ -83,8 +87,8 @@ export interface Client extends KeyValue, AdminApi {}
  * Creates a client for a cluster. No connection is opened until the first call.
  *
  * Each client picks one of the URLs as its home, and sends its reads and writes there, so it reads
- * its own writes. If that node fails or hangs, the client uses another until it has recovered.
- * Reads are retried. A write is retried only if it is known not to have been applied.
+ * its own writes. If that node fails or is slow to respond, the client repeats its calls on
+ * another, and stays there until the home has recovered. A repeated write takes effect only once.
  * With `consistency: "quorum"`, a call on a single key goes to a replica instead of the home.
  * Administrative calls, such as `metrics` and `join`, go to the first URL that works.
  *
@@ -137,7 +141,7 @@ export function createClient(options: ClientOptions): Client {
     urls: options.inOrder ? urls : spreadOrder(urls),
   });
   // What an administrative call reports or does depends on its node, so that is not left to chance.
-  const adminTransport = new Transport({ ...shared, urls });
+  const adminTransport = new Transport({ ...shared, urls, minHedgeDelayMs: ADMIN_HEDGE_DELAY_MS });
   const close = async (): Promise<void> => {
     transport.close();
     adminTransport.close();
@@ -175,7 +179,8 @@ export async function* downloadSnapshot(
   });
   const path = withQuery("/snapshot", query);
   try {
-    yield* transport.streamBytes(
+    yield* streamBytes(
+      transport,
       { action: "save a snapshot", method: "GET", path, isWrite: false },
       timeoutMs,
     );

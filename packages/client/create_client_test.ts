@@ -67,7 +67,9 @@ describe("Client", () => {
     const items = ["k1", "k2"].map((key) => ({ key, etag: '"1"', modified: new Date() }));
     node.respond((_, response) => sendJson(response, { items }), { method: "GET" });
     const results = [{ status: 503, code: "not-ready", outcome: "not-applied" }, { status: 204 }];
-    node.respond((_, response) => sendJson(response, { results }), { method: "POST" });
+    // A repeat contains only the failed operation.
+    const answer = () => ({ results: node.requests.length > 2 ? results.slice(0, 1) : results });
+    node.respond((_, response) => sendJson(response, answer()), { method: "POST" });
 
     const error = await rejectionOf(client.deletePrefix("k"));
 

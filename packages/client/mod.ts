@@ -1,6 +1,7 @@
 /**
  * The HTTP client for dnd, a leaderless replicated key-value store. It runs wherever `fetch` is
- * available: Node.js, Deno, Bun and browsers.
+ * available: Node.js, Deno, Bun and browsers. If a node fails or is slow, the client repeats its
+ * calls on another, and a write takes effect only once.
  *
  * @example
  * ```ts

@@ -2,22 +2,32 @@ import {
   type AdminApi,
   type CallOptions,
   DndError,
-  HTTP_STATUS_BY_CODE,
+  hasCode,
   type InitOptions,
   type InitResult,
   invalidArgument,
   type Readiness,
   type RemovalResult,
 } from "@dnd/api";
-import { MAX_TIMEOUT_MS, performance, withTimeout } from "@dnd/async";
+import { MAX_TIMEOUT_MS, performance } from "@dnd/async";
 import { exportEntries, importEntries } from "./backup.ts";
 import { decodeObject } from "./decode.ts";
+import type { Copy } from "./failover/delivery.ts";
 import { isUnsafeInPath, keyPath, withQuery } from "./paths.ts";
-import type { ApiRequest } from "./request.ts";
-import { responseError } from "./request_errors.ts";
+import type { ApiRequest, ApiResponse } from "./request.ts";
 import type { Transport } from "./transport.ts";
 
 const READINESS_POLL_INTERVAL_MS = 100;
+
+/** A node that is not ready responds with 503, and lists its issues in the body. */
+const READINESS: ApiRequest = {
+  action: "check readiness",
+  method: "GET",
+  path: "/health/ready",
+  isWrite: false,
+  isCheap: true,
+  acceptedStatuses: [503],
+};
 
 /** How long `init` waits beyond its timeout for the node's error, which names the silent nodes. */
 const INIT_GRACE_MS = 5_000;
@@ -43,7 +53,7 @@ export function createAdminApi(transport: Transport, dataTransport: Transport): 
     history: (options) =>
       getJson(transport, { path: "/cluster/history", fields: ["traffic"] }, options),
     top: (options) => getJson(transport, { path: "/top", fields: ["slowOperations"] }, options),
-    readiness: (options) => getReadiness(transport, options),
+    readiness: (options) => transport.send({ ...READINESS, ...options }).then(decodeReadiness),
     init: (options) => initCluster(transport, options),
     export: (options = {}) => exportEntries(dataTransport, options),
     import: (lines, options) => importEntries(dataTransport, lines, options),
@@ -96,27 +106,26 @@ export async function waitUntilReady(
   transport: Transport,
   { signal, timeoutMs = transport.defaultTimeoutMs }: CallOptions = {},
 ): Promise<void> {
-  const { nodes } = transport;
-  const deadline = performance.now() + timeoutMs;
-
-  while (true) {
-    const remainingMs = deadline - performance.now();
-    const polledUrl = nodes.currentUrl;
-    const { ready, issues } = await getReadiness(transport, { signal, timeoutMs: remainingMs });
-    if (ready) {
-      return;
-    }
-    const checkTimeoutMs = (deadline - performance.now()) / 2;
-    const move = nodes.leaveForHealthier(polledUrl, "unready", checkTimeoutMs);
-    if ((await withTimeout(move, { signal })) === nodes.currentUrl) {
-      return;
-    }
-
-    // Another poll needs time for its own request, or it would fail with `timeout` instead.
-    if (deadline - performance.now() < 2 * READINESS_POLL_INTERVAL_MS) {
+  const endsAt = performance.now() + timeoutMs;
+  const poll = async (copy: Copy) => {
+    const { ready, issues } = decodeReadiness(await transport.exchange(READINESS, copy));
+    if (!ready) {
       const details =
         issues?.map(({ message }) => message).join("; ") ?? "it is starting or stopping";
       throw new DndError("not-ready", `The node is not ready: ${details}`, { status: 503 });
+    }
+  };
+
+  while (true) {
+    try {
+      const remainingMs = endsAt - performance.now();
+      return await transport.retry({ ...READINESS, signal, timeoutMs: remainingMs }, poll);
+    } catch (error) {
+      // Another poll needs time for its own request, or it would fail with `timeout` instead.
+      const hasTime = endsAt - performance.now() >= 2 * READINESS_POLL_INTERVAL_MS;
+      if (!hasCode(error, "not-ready") || !hasTime) {
+        throw error;
+      }
     }
     await transport.sleep(READINESS_POLL_INTERVAL_MS, signal);
   }
@@ -126,6 +135,7 @@ async function initCluster(
   transport: Transport,
   { expect, signal, timeoutMs = transport.defaultTimeoutMs }: InitOptions = {},
 ): Promise<InitResult> {
+  const endsAt = performance.now() + timeoutMs;
   const request = {
     action: "found a cluster",
     method: "POST",
@@ -133,18 +143,18 @@ async function initCluster(
     isWrite: true,
     signal,
     timeoutMs: Math.min(timeoutMs + INIT_GRACE_MS, MAX_TIMEOUT_MS),
-    // The transport would retry a timeout that had no effect, although no time is left for that.
-    acceptedStatus: HTTP_STATUS_BY_CODE.timeout,
   };
 
-  const result = await transport.retry(request, async (attempt) => {
-    const remainingMs = Math.max(1, Math.ceil(attempt.timeoutMs - INIT_GRACE_MS));
+  const result = await transport.retry(request, (copy) => {
+    const remainingMs = Math.max(1, Math.ceil(endsAt - performance.now()));
     const path = withQuery(request.path, { expect, timeout: `${remainingMs}ms` });
-    const response = await transport.open({ ...request, path }, attempt);
-    if (response.status === request.acceptedStatus) {
-      return responseError(request, { url: String(attempt.url), response });
-    }
-    return { headers: response.headers, body: await response.bytes() };
+    // The transport would retry a timeout that had no effect, although no time is left for that.
+    return transport.exchange({ ...request, path }, copy).catch((error: unknown) => {
+      if (!hasCode(error, "timeout")) {
+        throw error;
+      }
+      return error as DndError;
+    });
   });
 
   if (result instanceof DndError) {
@@ -153,19 +163,16 @@ async function initCluster(
   return decodeObject<InitResult>(result, "founded");
 }
 
-async function getReadiness(transport: Transport, options?: CallOptions): Promise<Readiness> {
-  // A node that is not ready responds with 503 and lists its issues in the body. While it starts
-  // or stops, it responds to every request with a problem document instead.
-  const request = { ...options, acceptedStatus: 503 };
-  const resource = { path: "/health/ready", fields: ["ready", "code"] };
-  const body = await getJson<Readiness | { code: string }>(transport, resource, request);
+/** While a node starts or stops, it responds to every request with a problem document instead. */
+function decodeReadiness(response: ApiResponse): Readiness {
+  const body = decodeObject<Readiness | { code: string }>(response, "ready", "code");
   return "ready" in body ? body : { ready: false };
 }
 
 async function getJson<T>(
   transport: Transport,
   { path, fields }: { path: string; fields: string[] },
-  options?: CallOptions & Pick<ApiRequest, "acceptedStatus">,
+  options?: CallOptions,
 ): Promise<T> {
   const request = { action: `read ${path}`, method: "GET", isWrite: false, path, ...options };
   return decodeObject<T>(await transport.send(request), ...fields);

@@ -18,7 +18,7 @@ describe("readiness", () => {
     setTimerSource(globalThis);
     const clock = FakeTimers.install({ toFake: ["performance"] });
     const fetch = async () => {
-      clock.tick(59_950);
+      clock.tick(59_950 - clock.now);
       return nodeResponse({ ready: false }, { status: 503 });
     };
     await using client = createClient({ urls: ["http://node"], fetch });
@@ -51,8 +51,8 @@ describe("init", () => {
 
   it("tries no other node after a lost response", async () => {
     let requestCount = 0;
-    const fetch = () => {
-      requestCount++;
+    const fetch = (url: string) => {
+      requestCount += url.endsWith("/health") ? 0 : 1;
       return Promise.reject(new Error("Connection reset"));
     };
 

@@ -1,29 +1,20 @@
 // Automatic batching: calls that are made in the same turn of the event loop share a `POST /batch`,
 // as with auto-pipelining in Redis clients. A request costs far more than an operation in it.
 //
-// Batching happens below retries. Every call runs the transport's retry loop with its own signal
-// and deadline, and only its *attempts* share requests. Each key has a queue, in which a call keeps
-// its place until it settles, so a call waits for the earlier writes of its key, and a write also
-// for the earlier reads.
+// Each key has a queue, in which a call keeps its place until it settles, so a call waits for the
+// earlier writes of its key, and a write also for the earlier reads.
 //
 // The requests in flight are limited by a window, and excess calls wait in the client. A call that
 // times out while it waits here is known not to have been applied, whereas one that times out in
 // the queues of a node has an unknown outcome.
-import {
-  type ConsistencyLevel,
-  DEADLINE_GRACE_MS,
-  DndError,
-  MAX_VALUE_BYTES_HEADER,
-  type WireOperation,
-  type WireResult,
-} from "@dnd/api";
-import { Deadline, InFlightMap, performance, setImmediate } from "@dnd/async";
-import { batchRequest } from "./batch.ts";
-import { decodeResults } from "./decode.ts";
-import type { RequestAttempt } from "./failover/attempt.ts";
-import type { HttpResponse } from "./http_client.ts";
-import { type KeyCall, sendAlone } from "./key_call.ts";
-import { errorFor, resultError } from "./request_errors.ts";
+import { type ConsistencyLevel, DndError, MAX_VALUE_BYTES_HEADER } from "@dnd/api";
+import { InFlightMap, performance, setImmediate } from "@dnd/async";
+import { needsSeveralReplicas } from "./consistency.ts";
+import { Call } from "./failover/call.ts";
+import { isTransient } from "./failover/decide.ts";
+import type { KeyCall } from "./key_call.ts";
+import { sendKeyCalls } from "./key_request.ts";
+import { TimeLimit } from "./time_limit.ts";
 import type { Transport } from "./transport.ts";
 
 /** A larger call would delay the others while it is uploaded, and gains little from a batch. */
@@ -43,9 +34,6 @@ const BYTES_PER_UNIT = 4 * 1024;
 const REQUEST_WEIGHT = 3;
 const MAX_WINDOW_WEIGHT = 1_000;
 
-/** For each operation of an explicit batch, so that four batches of 1,000 fill a window. */
-const OPERATION_WEIGHT = 1 / 4;
-
 /**
  * A write that has waited for its turn is sent only if this share of its timeout is left. With
  * less, it would probably time out in flight, with the outcome `unknown` instead of `not-applied`.
@@ -58,12 +46,6 @@ const MIN_REMAINING_SHARE = 0.2;
  */
 const MAX_TIMEOUT_RATIO = 1.2;
 
-/** After a timeout, a node gives a stalled operation its grace, and then needs time to respond. */
-const NODE_GRACE_MS = DEADLINE_GRACE_MS + 50;
-
-/** A write with less time left skips the pause before a return, which could make it time out. */
-const MIN_PAUSABLE_MS = 500;
-
 interface BatcherOptions {
   /** If false, each call is a request of its own, and does not wait for others on its key. */
   autoBatch: boolean;
@@ -75,55 +57,49 @@ type KeyQueue = Set<QueuedCall>;
 
 /**
  * Limits the requests in flight. Reads and writes have separate windows for each consistency level.
- * A hung replica therefore blocks only the calls that wait for it, and reads can still detect a
- * hung node and fail over while writes are stuck on it. Large calls have their own windows too.
+ * A hung replica therefore blocks only the calls that wait for it. Large calls have their own
+ * windows too.
  */
 interface Window {
+  name: string;
   /** Identifies the consistency level. The calls of one group may share a batch. */
   group: string;
   /** The consistency level of its batches. Undefined for the node's default. */
   level: ConsistencyLevel | undefined;
-  /** The weight of the requests in flight, by URL. After a failover, the old ones do not count. */
+  /** The weight of the requests in flight, by the URL to which they were first sent. */
   weights: Map<string, number>;
   /**
-   * The queues that wait for room, the oldest first, each with the attempt that did not fit. They
-   * are kept by the URL that was full, so that a slow node holds up no call for another.
+   * The queues that wait for room, the oldest first, each with the call that did not fit. They are
+   * kept by the URL that was full, so that a slow node holds up no call for another.
    */
-  blocked: Map<string, Map<KeyQueue, PendingAttempt>>;
+  blocked: Map<string, Map<KeyQueue, QueuedCall>>;
 }
 
 interface QueuedCall {
-  call: KeyCall<unknown>;
+  call: Call<KeyCall>;
   queue: KeyQueue;
   window: Window;
   weight: number;
+  partition: number | undefined;
   /** Whether the call needs a request of its own. */
   isAlone: boolean;
-  isSettled: boolean;
   /** Whether the call is a write that has waited directly behind reads. */
   hasAwaitedReads: boolean;
-  /** Whether the call is a write that a batch may still run, even if its caller has given up. */
-  mayStillRun: boolean;
-  /** The current attempt, if it has not been sent yet. */
-  unsent?: PendingAttempt | undefined;
-  /** Tells the batch that carries the call, if any, that its result is no longer awaited. */
-  leaveBatch?: (() => void) | undefined;
+  /** Undefined until the call is sent. */
+  batch: Batch | undefined;
+  /** Sends a batch in the asynchronous context of this call, for the sake of a custom `fetch`. */
+  lead: (batch: Batch) => void;
 }
 
-/** An attempt keeps the window and the weight that it was sent with, even if its call changes. */
-interface PendingAttempt extends Pick<QueuedCall, "window" | "weight"> {
-  queued: QueuedCall;
-  attempt: RequestAttempt;
-  resolve: (result: unknown) => void;
-  reject: (error: unknown) => void;
-}
-
-/** Attempts that share a request. */
+/** Calls that share a request. */
 interface Batch {
-  /** The preferred node of these calls, unless that has just failed them. */
   url: string;
-  members: [PendingAttempt, ...PendingAttempt[]];
+  members: [QueuedCall, ...QueuedCall[]];
   bytes: number;
+  /** Whether a node has refused it as a whole, which a single invalid or forbidden call can cause. */
+  isRefused: boolean;
+  /** Resolves when all members have settled. */
+  ended?: Promise<void>;
 }
 
 /** Sends the calls on single keys, in as few requests as their order and their options allow. */
@@ -145,19 +121,23 @@ export class AutoBatcher {
     transport.nodes.onChange(() => this.#schedule(new Set()));
   }
 
-  /** Sends a call after the earlier calls on its key, and retries it like any other request. */
-  async send<T>(call: KeyCall<T>): Promise<T> {
-    const { key, request, toOperation, sizeBytes } = call;
+  /** Sends a call after the earlier calls on its key. */
+  async send<T>(description: KeyCall<T>): Promise<T> {
+    const { key, level, sizeBytes, options, isShareable } = description;
+    const { nodes, closing } = this.#transport;
+    const limit = new TimeLimit(options, closing);
     const queue = this.#queues.get(key) ?? new Set();
     const queued: QueuedCall = {
-      call,
+      call: new Call(description, limit),
       queue,
-      window: this.#windowOf(call, sizeBytes),
-      weight: weightOf(call, sizeBytes),
-      isAlone: !this.#autoBatch || toOperation === undefined || sizeBytes > MAX_CALL_BYTES,
-      isSettled: false,
+      window: this.#windowOf(description, sizeBytes),
+      weight: weightOf(sizeBytes),
+      // Only the coordinator of a write at `w=one` is sure to see it, so such calls stay at home.
+      partition: needsSeveralReplicas(level) ? nodes.route(key) : undefined,
+      isAlone: !this.#autoBatch || !isShareable || sizeBytes > MAX_CALL_BYTES,
       hasAwaitedReads: false,
-      mayStillRun: false,
+      batch: undefined,
+      lead: () => {},
     };
     queue.add(queued);
     if (this.#autoBatch) {
@@ -165,35 +145,49 @@ export class AutoBatcher {
     }
 
     try {
-      return await this.#transport.retry(request, async (attempt) => {
-        const { window, weight } = queued;
-        const result = await new Promise((resolve, reject) =>
-          this.#enqueue({ queued, window, weight, attempt, resolve, reject }),
-        );
-        if (!(result instanceof OwnRequest)) {
-          return result as T;
-        }
-        // The request starts here, so that a custom `fetch` sees the context of its caller.
-        const response = sendAlone(this.#transport, call, attempt);
-        return attempt.deadline.wait(response).finally(result.end);
-      });
+      return await this.#awaitResult<T>(queued);
+    } catch (error) {
+      const aloneBytes = sizeIfResentAlone(queued, error);
+      if (aloneBytes === undefined) {
+        throw error;
+      }
+      queued.call = new Call(description, limit);
+      queued.window = this.#windowOf(description, aloneBytes);
+      queued.weight = weightOf(aloneBytes);
+      queued.isAlone = true;
+      queued.batch = undefined;
+      return await this.#awaitResult<T>(queued);
     } finally {
-      queued.leaveBatch?.();
-      queued.isSettled = true;
-      this.#dequeueIfDone(queued);
+      limit.deadline.release();
+      // If the caller of a write has given up, its batch may still run it.
+      const { call, batch } = queued;
+      if (call.isWrite && limit.isOver && batch?.ended !== undefined) {
+        void batch.ended.then(() => this.#dequeue(queued));
+      } else {
+        this.#dequeue(queued);
+      }
     }
   }
 
-  #windowOf({ level, request }: KeyCall<unknown>, sizeBytes: number): Window {
-    const { isUpdate = false } = request;
+  #awaitResult<T>(queued: QueuedCall): Promise<T> {
+    void new Promise<Batch>((resolve) => (queued.lead = resolve)).then((batch) =>
+      this.#send(batch),
+    );
+    this.#schedule(queued.queue);
+    return queued.call.wait<T>();
+  }
+
+  #windowOf({ level, kind }: KeyCall, sizeBytes: number): Window {
+    const isUpdate = kind === "update";
     // An explicit `one` is the default for a read or an unconditional write, so it is dropped to
     // let those calls share batches. An update keeps it, because the level decides how long the
     // tombstone of a counter stays.
     const sentLevel = level === "one" && !isUpdate ? undefined : level;
     const group = sentLevel === undefined ? `default ${isUpdate}` : `level ${sentLevel}`;
     const isLarge = sizeBytes > MAX_CALL_BYTES;
-    const name = `${isLarge ? "large" : "small"} ${request.isWrite ? "write" : "read"} ${group}`;
+    const name = `${isLarge ? "large" : "small"} ${kind === "read" ? "read" : "write"} ${group}`;
     const window = this.#windows.get(name) ?? {
+      name,
       group,
       level: sentLevel,
       weights: new Map(),
@@ -207,20 +201,11 @@ export class AutoBatcher {
     return (weights.get(url) ?? 0) >= this.#maxWindowWeight;
   }
 
-  #enqueue(pending: PendingAttempt): void {
-    pending.queued.leaveBatch?.();
-    pending.attempt.markUnsent();
-    pending.queued.unsent = pending;
-    this.#schedule(pending.queued.queue);
-  }
-
-  #dequeueIfDone(queued: QueuedCall): void {
+  #dequeue(queued: QueuedCall): void {
     const { call, queue, window } = queued;
-    if (!queued.isSettled || queued.mayStillRun || !queue.delete(queued)) {
-      return;
-    }
+    queue.delete(queued);
     if (queue.size === 0) {
-      this.#queues.delete(call.key);
+      this.#queues.delete(call.description.key);
       window.blocked.forEach((queues) => queues.delete(queue));
     } else {
       this.#schedule(queue);
@@ -237,41 +222,18 @@ export class AutoBatcher {
   #flush(): void {
     const changed = this.#changed;
     this.#changed = new Set();
-    // The calls of a closed client are about to fail, and must not be sent after all.
-    if (this.#transport.isClosed) {
-      return;
-    }
-
     const batches: Batch[] = [];
     this.#windows.forEach((window) => this.#unblock(window, batches));
     changed.forEach((queue) => this.#take(queue, batches));
-
-    for (const batch of batches) {
-      const { url, members } = batch;
-      const [{ queued, resolve }] = members;
-      const { window, queue } = queued;
-      const end = () => {
-        addWeight(window, url, -REQUEST_WEIGHT);
-        members.forEach(({ window, weight }) => addWeight(window, url, -weight));
-        if (members.some(({ window }) => window.blocked.size > 0)) {
-          this.#schedule(queue);
-        }
-      };
-      if (members.length === 1) {
-        resolve(new OwnRequest(end));
-      } else {
-        void this.#sendBatch(batch, window.level).then(end);
-      }
-    }
+    batches.forEach((batch) => batch.members[0].lead(batch));
   }
 
   /** Takes the queues for which a window has room again, or that would use another node by now. */
   #unblock(window: Window, batches: Batch[]): void {
     const { nodes } = this.#transport;
     for (const [fullUrl, queues] of window.blocked) {
-      for (const [queue, { attempt, queued }] of queues) {
-        const url = nodes.nextUrl(attempt.failedUrls, queued.call.request.partition);
-        if (url === fullUrl && this.#isFull(window, url)) {
+      for (const [queue, { partition }] of queues) {
+        if (nodes.preferredUrl(partition) === fullUrl && this.#isFull(window, fullUrl)) {
           break;
         }
         queues.delete(queue);
@@ -284,220 +246,137 @@ export class AutoBatcher {
   }
 
   /**
-   * Moves the attempts that may be sent now from the queue of a key into batches. To keep the key's
-   * order, a call after a write is sent only in that write's batch. A write waits until the reads
-   * before it have settled, because a read that is retried must not see the later write.
+   * Moves the calls that may be sent now from the queue of a key into batches. To keep the key's
+   * order, a call after a write is sent only in that write's batch. A write waits for earlier reads
+   * and for writes of another kind, because a repeat could otherwise reorder them.
    */
   #take(queue: KeyQueue, batches: Batch[]): void {
     const now = performance.now();
-    const { nodes } = this.#transport;
     let batchOfWrite: Batch | undefined;
-    let followsRead = false;
+    let previousKind: KeyCall["kind"] | undefined;
 
     for (const queued of queue) {
-      const { call, window, unsent } = queued;
-      const { isWrite, partition } = call.request;
-      const isReady = unsent !== undefined && isWorthSending(unsent, now);
-      if (isWrite && unsent !== undefined && !isReady) {
-        // This write will never be sent. If it held up the next one until its own timeout, that one
-        // would be too late as well, and so on for as long as the key is written.
+      const { call, window } = queued;
+      const { kind, sizeBytes } = call.description;
+      const isSent = queued.batch !== undefined;
+      if (!isSent && !isWorthSending(queued, now)) {
+        // This call will never be sent. If a write held up the next one until its own timeout, that
+        // one would be too late as well, and so on for as long as the key is written.
         continue;
       }
-      if (isWrite && (followsRead || !isReady)) {
-        queued.hasAwaitedReads ||= followsRead;
+      if (call.isWrite && (isSent || (previousKind ?? kind) !== kind)) {
+        queued.hasAwaitedReads ||= previousKind === "read";
         return;
       }
-      followsRead = !isWrite;
-      if (!isReady) {
+      previousKind = kind;
+      if (isSent) {
         continue;
       }
-      const { attempt } = unsent;
-      const url = nodes.nextUrl(attempt.failedUrls, partition);
+
+      const url = this.#transport.nodes.preferredUrl(queued.partition);
       if (this.#isFull(window, url)) {
-        const queues = window.blocked.get(url) ?? new Map<KeyQueue, PendingAttempt>();
-        window.blocked.set(url, queues.set(queue, unsent));
-        return;
-      }
-      if (isWrite && nodes.writePause !== undefined && attempt.endsAt - now > MIN_PAUSABLE_MS) {
-        void nodes.writePause.then(() => this.#schedule(queue));
+        const queues = window.blocked.get(url) ?? new Map<KeyQueue, QueuedCall>();
+        window.blocked.set(url, queues.set(queue, queued));
         return;
       }
 
       const followsWrite: boolean = batchOfWrite !== undefined;
       const candidates: Batch[] = batchOfWrite === undefined ? batches : [batchOfWrite];
       const accepts = (each: Batch) =>
-        each.url === url && mayJoin(each, unsent, { now, followsWrite });
+        each.url === url && mayJoin(each, queued, { now, followsWrite });
       let batch = queued.isAlone ? undefined : candidates.findLast(accepts);
       if (batch !== undefined) {
-        batch.members.push(unsent);
+        batch.members.push(queued);
       } else if (!followsWrite) {
-        batch = { url, members: [unsent], bytes: 0 };
+        batch = { url, members: [queued], bytes: 0, isRefused: false };
         batches.push(batch);
         addWeight(window, url, REQUEST_WEIGHT);
       } else {
         return;
       }
 
-      batch.bytes += call.sizeBytes;
-      addWeight(window, url, unsent.weight);
-      queued.unsent = undefined;
-      if (isWrite) {
+      batch.bytes += sizeBytes;
+      addWeight(window, url, queued.weight);
+      queued.batch = batch;
+      if (call.isWrite) {
         batchOfWrite = batch;
       }
     }
   }
 
-  /** Sends one attempt of each member. It never rejects, since the members get the errors. */
-  async #sendBatch({ url, members }: Batch, level: ConsistencyLevel | undefined): Promise<void> {
-    const transport = this.#transport;
-    const deadline = new Deadline({ signal: transport.closing });
+  #send(batch: Batch): void {
+    const { url, members } = batch;
+    const [{ call, window, queue, partition }] = members;
+    const isShared = members.length > 1;
+    const { r, w } = isShared ? { r: window.level, w: window.level } : call.description.options;
+    // A write takes longer than the reads in its batch, so it decides the hedge delay.
+    const group = (members.find((member) => member.call.isWrite) ?? members[0]).window.name;
+    const onBatchResponse = (error: DndError | undefined) => {
+      batch.isRefused = isShared && error !== undefined && !isTransient(error);
+    };
+    const headers = isShared ? BATCH_HEADERS : undefined;
+    const request = { r, w, group, partition, headers, isShared, onBatchResponse };
 
-    // The request is aborted once every call has given up.
-    let awaitedCount = members.length;
-    for (const { queued, attempt } of members) {
-      attempt.markSent(url);
-      queued.mayStillRun = queued.call.request.isWrite;
-      queued.leaveBatch = () => {
-        queued.leaveBatch = undefined;
-        if (--awaitedCount === 0) {
-          deadline.abort(attempt.deadline.signal.reason);
+    // A member's window and weight change if it is sent again alone.
+    const charges = members.map(({ window, weight }) => ({ window, weight }));
+    batch.ended = new Promise((resolve) => {
+      const calls = members.map((member) => member.call);
+      sendKeyCalls(this.#transport, calls, request, () => {
+        addWeight(window, url, -REQUEST_WEIGHT);
+        charges.forEach((charge) => addWeight(charge.window, url, -charge.weight));
+        if (charges.some((charge) => charge.window.blocked.size > 0)) {
+          this.#schedule(queue);
         }
-      };
-    }
-
-    try {
-      // Give the node a shorter timeout than the calls have, so that it reports a result for each
-      // operation in time. Otherwise one hung key would leave the outcome of every write unknown.
-      const attempts = members.map(({ attempt }) => attempt);
-      const remainingMs = Math.min(...attempts.map(({ endsAt }) => endsAt)) - performance.now();
-      const timeoutMs = Math.max(remainingMs - NODE_GRACE_MS, remainingMs * 0.75, 1);
-      const operations = members.map(({ queued }) => queued.call.toOperation?.() as WireOperation);
-      const request = batchRequest(
-        operations,
-        { r: level, w: level, headers: BATCH_HEADERS },
-        timeoutMs,
-      );
-
-      const response = await deadline.wait(
-        transport.open(request, members[0].attempt, deadline.signal),
-      );
-      attempts.forEach((attempt) => (attempt.hasResponse = true));
-      const body = await deadline.wait(response.bytes());
-      // The response is complete, so keep `leaveBatch` from aborting the request, which would close
-      // a connection that can be reused.
-      awaitedCount = Infinity;
-      const results = decodeResults({ headers: response.headers, body });
-      if (results.length !== members.length) {
-        throw new DndError("invalid-response", "Invalid response: the batch lacks some results");
-      }
-      members.forEach((member, index) =>
-        this.#deliver(member, results[index] as WireResult, response),
-      );
-    } catch (error) {
-      // After an abort, each member fails by its own deadline, which has the precise reason.
-      if (!deadline.signal.aborted) {
-        members.forEach((member) => this.#fail(member, error));
-      }
-    } finally {
-      deadline.release();
-      for (const { queued } of members) {
-        queued.mayStillRun = false;
-        this.#dequeueIfDone(queued);
-      }
-    }
-  }
-
-  #deliver(member: PendingAttempt, result: WireResult, { headers }: HttpResponse): void {
-    try {
-      if (result.code === undefined) {
-        member.resolve(member.queued.call.decodeResult(result));
-      } else if (result.code === "body-too-large") {
-        // The value that was read did not fit into the response.
-        this.#resendAlone(member, MAX_RESULT_BYTES);
-      } else {
-        member.reject(resultError(result, headers));
-      }
-    } catch (error) {
-      member.reject(error);
-    }
-  }
-
-  /**
-   * Handles the failure of a whole batch for one of its calls. A single invalid or forbidden call
-   * can get the batch refused, so after a refusal each call is sent again as a request of its own.
-   */
-  #fail(member: PendingAttempt, cause: unknown): void {
-    if (!(cause instanceof DndError)) {
-      member.reject(cause);
-      return;
-    }
-
-    const { request } = member.queued.call;
-    const error = errorFor(request, cause);
-    const isRefused = error.status < 500 && error.status !== 429;
-    const hadNoEffect = !request.isWrite || error.outcome === "not-applied";
-    // A proxy that refuses the size of a body has not forwarded all of it, so no call has run.
-    const isTooLargeForProxy = error.code === "invalid-response" && error.status === 413;
-    if (isTooLargeForProxy || (isRefused && hadNoEffect)) {
-      this.#resendAlone(member);
-    } else {
-      member.reject(error);
-    }
-  }
-
-  #resendAlone(member: PendingAttempt, sizeBytes = member.queued.call.sizeBytes): void {
-    // A read may have given up this attempt and begun another in the meantime.
-    if (!member.attempt.deadline.signal.aborted) {
-      const { queued } = member;
-      queued.isAlone = true;
-      queued.window = this.#windowOf(queued.call, sizeBytes);
-      queued.weight = weightOf(queued.call, sizeBytes);
-      this.#enqueue({ ...member, window: queued.window, weight: queued.weight });
-    }
+        resolve();
+      });
+    });
   }
 }
 
-/** Lets an attempt send its own request. It must call `end` afterwards. */
-class OwnRequest {
-  readonly end: () => void;
-
-  constructor(end: () => void) {
-    this.end = end;
+/** If a call has failed only because it shared a batch, returns its size as a request of its own. */
+function sizeIfResentAlone({ call, batch }: QueuedCall, error: unknown): number | undefined {
+  const isShared = batch !== undefined && batch.members.length > 1;
+  if (!isShared || !(error instanceof DndError) || call.limit.isOver) {
+    return undefined;
   }
+  if (batch.isRefused) {
+    const hadNoEffect = !call.isWrite || error.outcome === "not-applied";
+    return hadNoEffect ? call.description.sizeBytes : undefined;
+  }
+  return !call.isWrite && error.code === "body-too-large" ? MAX_RESULT_BYTES : undefined;
 }
 
-function weightOf({ operationCount = 0 }: KeyCall<unknown>, sizeBytes: number): number {
-  return 1 + Math.floor(sizeBytes / BYTES_PER_UNIT + operationCount * OPERATION_WEIGHT);
+function weightOf(sizeBytes: number): number {
+  return 1 + Math.floor(sizeBytes / BYTES_PER_UNIT);
 }
 
 function addWeight({ weights }: Window, url: string, weight: number): void {
   weights.set(url, (weights.get(url) ?? 0) + weight);
 }
 
-function isWorthSending(pending: PendingAttempt, now: number): boolean {
-  const { queued, attempt } = pending;
-  const { signal, isWrite } = queued.call.request;
+function isWorthSending({ call, hasAwaitedReads }: QueuedCall, now: number): boolean {
+  const { limit, isWrite } = call;
   // On an overloaded key, the next write is always close to the limit. With the same limit after
   // the reads before it have run, no write would ever be sent.
-  const minShare = queued.hasAwaitedReads ? MIN_REMAINING_SHARE / 2 : MIN_REMAINING_SHARE;
-  const isTooLate = isWrite && attempt.endsAt - now < attempt.timeoutMs * minShare;
-  return signal?.aborted !== true && !attempt.deadline.hasExpired && !isTooLate;
+  const minShare = hasAwaitedReads ? MIN_REMAINING_SHARE / 2 : MIN_REMAINING_SHARE;
+  const isTooLate = isWrite && limit.endsAt - now < limit.timeoutMs * minShare;
+  return !limit.isOver && !isTooLate;
 }
 
 function mayJoin(
   { members, bytes }: Batch,
-  next: PendingAttempt,
+  next: QueuedCall,
   { now, followsWrite }: { now: number; followsWrite: boolean },
 ): boolean {
-  const [first] = members;
+  const [{ call, isAlone, window }] = members;
+  const [first, other] = [call.limit, next.call.limit];
   const hasRoom = members.length < MAX_BATCH_CALLS && bytes < MAX_BATCH_BYTES;
   // The batches of one key are sent one at a time. If its backlog were split by age, they would
   // shrink as the calls get older, and the key might never catch up.
   const hasSimilarTimeout =
-    areSimilar(first.attempt.endsAt - now, next.attempt.endsAt - now) ||
-    (followsWrite && areSimilar(first.attempt.timeoutMs, next.attempt.timeoutMs));
-  const { isAlone, window } = first.queued;
-  return !isAlone && window.group === next.queued.window.group && hasSimilarTimeout && hasRoom;
+    areSimilar(first.endsAt - now, other.endsAt - now) ||
+    (followsWrite && areSimilar(first.timeoutMs, other.timeoutMs));
+  return !isAlone && window.group === next.window.group && hasSimilarTimeout && hasRoom;
 }
 
 function areSimilar(aMs: number, bMs: number): boolean {

@@ -209,16 +209,18 @@ describe("AutoBatcher", () => {
     expect(requestsOf(node)).to.have.length(1);
   });
 
-  it("retries the reads of an interrupted batch, but not its writes", async () => {
+  it("retries the reads of an interrupted batch, but not its untagged writes", async () => {
     const { node, client } = fixture;
     const write = rejectionOf(client.put("a", 1));
     const read = client.get("b");
 
     (await nextBatch(node)).response.destroy();
+    const repeat = await nextBatch(node);
+    repeat.answerAll({ status: 404, code: "not-found" });
 
     expect(await write).to.include({ code: "unreachable", outcome: "unknown" });
     expect(await read).to.equal(undefined);
-    expect(requestsOf(node)).to.deep.equal(["POST /batch", "GET /kv/b"]);
+    expect(repeat.keys).to.deep.equal(["b"]);
   });
 
   it("fails rejected operations over to the next node, in order", async () => {
@@ -297,7 +299,8 @@ describe("AutoBatcher", () => {
     const { node } = fixture;
     const second = await ScriptedNode.start();
     await using client = createClient({ urls: [node.url, second.url], inOrder: true });
-    node.respond(() => {});
+    await client.get("a");
+    node.hang();
 
     const write = rejectionOf(client.put("a", 1, { timeoutMs: 200 }));
     await client.get("a", { timeoutMs: 60_000 }).finally(() => second.stop());
@@ -309,7 +312,8 @@ describe("AutoBatcher", () => {
     const { node } = fixture;
     const second = await ScriptedNode.start();
     await using client = createClient({ urls: [node.url, second.url], inOrder: true });
-    node.respond(() => {});
+    await client.get("a");
+    node.hang();
     void Promise.allSettled([client.put("large", new Uint8Array(9e6), { timeoutMs: 60_000 })]);
 
     try {

@@ -1,119 +1,152 @@
+// A batch that the caller has formed. Each operation is a call of its own, so that only the failed
+// ones are repeated.
+//
+// A repeat must not reorder the operations of a key. A read could see a later write of an earlier
+// copy, and a timestamp says nothing about an idempotency key. The batch is therefore split into
+// *phases*, in each of which a key has at most one kind of write, and no write after a read.
 import {
-  type BatchOperation,
   type BatchOptions,
-  bytesToText,
-  checkAmount,
-  checkKeyText,
   checkLevel,
   DndError,
-  encodePatch,
-  encodeValue,
-  formatDuration,
   kindOf,
+  type OperationKind,
   type WireOperation,
   type WireResult,
 } from "@dnd/api";
-import { Backoff, performance } from "@dnd/async";
-import { consistencyQuery } from "./consistency.ts";
-import { decodeResults } from "./decode.ts";
-import { withQuery } from "./paths.ts";
-import type { ApiRequest, BulkOptions } from "./request.ts";
+import { Semaphore } from "@dnd/async";
+import { strictestOf } from "./consistency.ts";
+import { Call } from "./failover/call.ts";
+import { type KeyCall, operationCall } from "./key_call.ts";
+import { sendKeyCalls } from "./key_request.ts";
+import type { BulkOptions } from "./request.ts";
+import { TimeLimit } from "./time_limit.ts";
 import type { Transport } from "./transport.ts";
 
-type PostBatch = (
-  operations: readonly WireOperation[],
-  options: BatchOptions & BulkOptions,
-) => Promise<WireResult[]>;
+/** A batch that would need more phases is sent in one piece, and is not repeated. */
+const MAX_PHASES = 8;
+
+/** A node refuses a larger batch, which splitting must not hide. */
+const MAX_OPERATIONS = 1_000;
+
+// Limits the batches in flight for each level: to four of the largest, or to about 4 MiB. The rest
+// wait in the client, where a timeout leaves no doubt about their outcome.
+const MAX_WINDOW_WEIGHT = 4_096;
+const REQUEST_WEIGHT = 16;
+const BYTES_PER_UNIT = 1_024;
+
+const windowsByTransport = new WeakMap<Transport, Map<string, Semaphore>>();
+
+interface Options extends BatchOptions, BulkOptions {
+  /** Sends the writes without tags. Default: only if the batch would need too many phases. */
+  isSentOnce?: boolean;
+}
 
 /**
- * Sends `POST /batch`. A failed operation is reported in its result and does not throw. Operations
- * that an overloaded node has rejected are sent again. The node has run no later one on their keys.
+ * Sends `POST /batch`. A failed operation is reported in its result.
  *
- * @param post sends one request. Default: at once, whatever else is in flight.
+ * @throws {DndError} if no node has answered any operation
  */
 export async function sendBatch(
   transport: Transport,
   operations: readonly WireOperation[],
-  options: BatchOptions & BulkOptions = {},
-  post: PostBatch = (operations, options) => postBatch(transport, operations, options),
+  options: Options = {},
 ): Promise<WireResult[]> {
-  checkLevel(options.r);
-  checkLevel(options.w);
-  if (operations.length === 0) {
-    return [];
-  }
+  const { r, w, signal, headers, timeoutMs = transport.defaultTimeoutMs } = options;
+  checkLevel(r);
+  checkLevel(w);
 
-  const { signal, timeoutMs = transport.defaultTimeoutMs, overloadTimeoutMs } = options;
-  const deadline = performance.now() + timeoutMs;
-  const backoff = new Backoff(Math.max(timeoutMs, overloadTimeoutMs ?? 0));
-  const results = await post(operations, options);
-
-  while (true) {
-    const retries = new Map(
-      [...operations.entries()].filter(([index]) => isRejected(results[index])),
+  const phaseNumbers = assignPhases(operations);
+  const { isSentOnce = operations.length > MAX_OPERATIONS || phaseNumbers.includes(MAX_PHASES) } =
+    options;
+  const limit = new TimeLimit({ ...options, timeoutMs }, transport.closing);
+  const phases: Call<KeyCall>[][] = [];
+  const latestByKey = new Map<string, Call>();
+  const calls = operations.map((operation, position) => {
+    const description = operationCall(operation, { r, w, timeoutMs }, (result) => result);
+    const call = new Call<KeyCall>(
+      isSentOnce ? { ...description, kind: "once" } : description,
+      limit,
     );
-    const delayMs = retries.size === 0 ? undefined : backoff.nextDelayMs();
-    if (delayMs === undefined) {
-      return results;
+    call.previous = latestByKey.get(operation.key);
+    latestByKey.set(operation.key, call);
+    (phases[isSentOnce ? 0 : (phaseNumbers[position] as number)] ??= []).push(call);
+    return call;
+  });
+
+  let isAnswered = false;
+  const onBatchResponse = (error: unknown) => (isAnswered ||= error === undefined);
+  const level = strictestOf(calls.map(({ description }) => description.level));
+  const group = `batch ${calls.some(({ isWrite }) => isWrite) ? "write" : "read"} ${level}`;
+  const outcomes = new Map(calls.map((call) => [call, settled(call.wait<WireResult>())]));
+
+  const sendPhases = async () => {
+    for (const phase of phases) {
+      sendKeyCalls(transport, phase, { r, w, headers, group, onBatchResponse });
+      const [first] = await Promise.all(phase.map(async (call) => outcomes.get(call)));
+      // A batch that was refused as a whole must not be applied in part.
+      if (!isAnswered && first instanceof DndError) {
+        calls.forEach((call) => call.fail(first));
+      }
     }
-    await transport.sleep(delayMs, signal);
-
-    const remainingMs = overloadTimeoutMs === undefined ? deadline - performance.now() : timeoutMs;
-    if (remainingMs <= 0) {
-      return results;
-    }
-
-    const retryOptions = { ...options, timeoutMs: remainingMs };
-    const retried = await post([...retries.values()], retryOptions).catch((error: unknown) =>
-      [...retries.values()].map(({ op }) => toFailedResult(op, error)),
-    );
-    for (const [position, index] of [...retries.keys()].entries()) {
-      results[index] = retried[position] as WireResult;
-    }
-  }
-}
-
-function isRejected(result: WireResult | undefined): boolean {
-  return result?.status === 429 && (result.outcome ?? "not-applied") === "not-applied";
-}
-
-/** Reports a failed retry per operation, since throwing would hide the results of the others. */
-function toFailedResult(op: WireOperation["op"], error: unknown): WireResult {
-  if (!(error instanceof DndError)) {
-    throw error;
-  }
-
-  const { status, code, message: detail, outcome } = error;
-  return kindOf({ op }) === "read" ? { status, code, detail } : { status, code, detail, outcome };
-}
-
-async function postBatch(
-  transport: Transport,
-  operations: readonly WireOperation[],
-  options: BatchOptions & BulkOptions,
-): Promise<WireResult[]> {
-  const request = batchRequest(operations, options, transport.defaultTimeoutMs);
-  return decodeResults(await transport.send(request));
-}
-
-/** Builds a `POST /batch`. */
-export function batchRequest(
-  operations: readonly WireOperation[],
-  options: BatchOptions & BulkOptions,
-  defaultTimeoutMs: number,
-): ApiRequest & { body: string } {
-  return {
-    action: `send a batch of ${operations.length}`,
-    method: "POST",
-    path: withQuery("/batch", consistencyQuery(options, defaultTimeoutMs)),
-    headers: { "content-type": "application/json", ...options.headers },
-    body: JSON.stringify({ ops: operations }),
-    isWrite: operations.some((operation) => kindOf(operation) !== "read"),
-    isUpdate: operations.some((operation) => kindOf(operation) === "update"),
-    signal: options.signal,
-    timeoutMs: options.timeoutMs,
-    overloadTimeoutMs: options.overloadTimeoutMs,
   };
+  const weight = weightOf(calls);
+  // The wait ends early only with the time limit, which each call reports for itself.
+  await windowOf(transport, group)
+    .run(sendPhases, { weight, signal: limit.deadline.signal })
+    .catch(() => {});
+  const results = await Promise.all(outcomes.values()).finally(() => limit.deadline.release());
+
+  signal?.throwIfAborted();
+  if (!isAnswered && results.length > 0) {
+    const errors = results as DndError[];
+    const writeErrors = errors.filter(({ outcome }) => outcome !== undefined);
+    throw (
+      writeErrors.find(({ outcome }) => outcome !== "not-applied") ??
+      writeErrors[0] ??
+      (errors[0] as DndError)
+    );
+  }
+  return results.map((result, position) =>
+    result instanceof DndError
+      ? toFailedResult(operations[position] as WireOperation, result)
+      : result,
+  );
+}
+
+/** Returns the phase of each operation, from 0. */
+function assignPhases(operations: readonly WireOperation[]): number[] {
+  const latest = new Map<string, { phase: number; kind: OperationKind }>();
+  return operations.map((operation) => {
+    const kind = kindOf(operation);
+    const previous = latest.get(operation.key) ?? { phase: 0, kind };
+    const phase = previous.phase + (kind === "read" || kind === previous.kind ? 0 : 1);
+    latest.set(operation.key, { phase, kind });
+    return phase;
+  });
+}
+
+function settled(result: Promise<WireResult>): Promise<WireResult | DndError> {
+  // Any other error is the reason of the caller's signal, which `sendBatch` throws itself.
+  return result.catch((error: DndError) => error);
+}
+
+function windowOf(transport: Transport, group: string): Semaphore {
+  const windows = windowsByTransport.get(transport) ?? new Map<string, Semaphore>();
+  const window = windows.get(group) ?? new Semaphore(MAX_WINDOW_WEIGHT);
+  windowsByTransport.set(transport, windows.set(group, window));
+  return window;
+}
+
+function weightOf(calls: readonly Call<KeyCall>[]): number {
+  const bytes = calls.reduce((sum, { description }) => sum + description.sizeBytes, 0);
+  return Math.floor(REQUEST_WEIGHT + Math.max(calls.length, bytes / BYTES_PER_UNIT));
+}
+
+function toFailedResult({ op }: WireOperation, error: DndError): WireResult {
+  const { status, code, message: detail, outcome, acked, required } = error;
+  return op === "get"
+    ? { status, code, detail }
+    : { status, code, detail, outcome, acked, required };
 }
 
 /** Throws the error that a failed operation's result describes. */
@@ -121,37 +154,4 @@ export function throwIfFailed(result: WireResult): void {
   if (result.code !== undefined) {
     throw new DndError(result.code, result.detail ?? "", result);
   }
-}
-
-/** Converts an operation to its wire format. */
-export function encodeOperation(operation: BatchOperation): WireOperation {
-  const { op, key } = operation;
-  // A key that is not a string would make the node refuse the whole batch, so it is rejected here.
-  // Any other invalid key is left to the node, which fails only that operation.
-  if (typeof key !== "string") {
-    checkKeyText(key);
-  }
-  if (operation.op === "get") {
-    return { op, key };
-  }
-
-  // A delete has no TTL. If a caller passes one anyway, the node refuses it.
-  const { ttlMs } = operation as { ttlMs?: number };
-  const ttl = ttlMs === undefined ? undefined : formatDuration(ttlMs);
-  const { ifMatch, ifNoneMatch } = operation;
-  const write = { op, key, ifMatch, ifNoneMatch, ttl };
-  if (operation.op === "increment") {
-    // Check the amount here, because JSON would turn NaN into null before the node sees it.
-    checkAmount(operation.by);
-    return { ...write, by: operation.by };
-  }
-  if (operation.op === "patch") {
-    return { ...write, ...bytesToText(encodePatch(operation.value)) };
-  }
-  if (operation.op === "put") {
-    const { value: bytes, contentType } = encodeValue(operation.value, operation.contentType);
-    return { ...write, contentType, ...bytesToText(bytes) };
-  }
-  operation.op satisfies "delete" | "touch";
-  return write;
 }

@@ -7,7 +7,6 @@ import {
   type WriteOptions,
 } from "@dnd/api";
 import type { Query } from "./paths.ts";
-import type { ApiRequest } from "./request.ts";
 
 const MAX_NODE_TIMEOUT_MS = 86_400_000;
 
@@ -32,29 +31,6 @@ export function consistencyQuery(options: ConsistencyOptions, defaultTimeoutMs: 
   }
 
   return { w, r, timeout: nodeTimeout(timeoutMs) };
-}
-
-/** Replaces the parameter `timeout` in the path of a request that has less time left by now. */
-export function withNodeTimeout(path: string, remainingMs: number): string {
-  const [route, query] = path.split("?");
-  const parameters = new URLSearchParams(query);
-  parameters.set("timeout", nodeTimeout(Math.max(remainingMs, 1)));
-  return `${route}?${parameters.toString()}`;
-}
-
-/** Whether a single hung replica can make the request with this path time out on every node. */
-export function mayNeedAllReplicas(path: string): boolean {
-  return levelsOf(path).some((level) => level === "all" || Number(level) > 1);
-}
-
-/** Whether a node that is cut off from its peers cannot serve a request. */
-export function needsPeers({ path, isUpdate = false }: ApiRequest): boolean {
-  return isUpdate || levelsOf(path).some((level) => level !== "one" && level !== "1");
-}
-
-function levelsOf(path: string): string[] {
-  const parameters = new URLSearchParams(path.split("?")[1]);
-  return [...parameters.getAll("r"), ...parameters.getAll("w")];
 }
 
 /** Returns the level that may wait for the most replicas. A number may mean all of them. */

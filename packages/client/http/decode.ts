@@ -66,7 +66,7 @@ export function decodeEntry<T>(
     version,
     contentType,
     size: body.length,
-    modifiedAt: versionTime(version),
+    modifiedAt: Math.floor(versionTime(version)),
     value: (raw ? body : decodeValue(body, contentType)) as T,
     ...decodeExpiry(headers.get("dnd-expires") ?? undefined),
   };
@@ -86,7 +86,7 @@ export function decodeRawResult<T>(
     version,
     contentType,
     size: bytes.length,
-    modifiedAt: versionTime(version),
+    modifiedAt: Math.floor(versionTime(version)),
     value: (raw ? bytes : decodeValue(bytes, contentType)) as T,
     ...decodeExpiry(expires),
   };
@@ -182,6 +182,9 @@ export function decodeUpdateResponse<T>(
   response: ApiResponse,
   { raw = false }: { raw?: boolean } = {},
 ): UpdateResult<T> {
+  if (response.body.length === 0) {
+    throw lostDocumentError();
+  }
   return {
     ...decodeWriteResult(parseWriteHeaders(response)),
     value: raw ? (response.body as T) : decodeJson<T>(response),
@@ -195,6 +198,9 @@ export function decodeUpdateResult<T>(
   { raw = false }: { raw?: boolean } = {},
 ): UpdateResult<T> {
   const { encoding = "json", value } = result;
+  if (value === undefined) {
+    throw lostDocumentError();
+  }
   const bytes =
     encoding === "json"
       ? new TextEncoder().encode(JSON.stringify(value))
@@ -205,6 +211,12 @@ export function decodeUpdateResult<T>(
     value: (raw ? bytes : decodeValue(bytes, "application/json")) as T,
     ...decodeExpiry(result.expires),
   };
+}
+
+/** A node keeps no large document for the repeat of a patch, so the call has no result. */
+function lostDocumentError(): DndError {
+  const message = "it was applied, but the resulting document has changed since. Read the key";
+  return new DndError("outdated", message, { outcome: "unknown" });
 }
 
 /** Converts an RFC 3339 time to the property `expiresAt`, which is absent without a TTL. */
@@ -228,8 +240,14 @@ function decodeItemValue({
  * Returns when a version was written, in milliseconds since the Unix epoch. `Last-Modified` is
  * accurate only to the second, but the version's last stamp starts with the exact time in base 36.
  */
-function versionTime(version: string): number {
+export function versionTime(version: string): number {
   const lastStamp = version.slice(-STAMP_LENGTH);
   const ticks = parseInt(lastStamp.slice(0, TIME_DIGITS), 36);
-  return Math.floor(ticks / TICKS_PER_MS);
+  return ticks / TICKS_PER_MS;
+}
+
+/** Returns the lowest version that a write with a timestamp, in microseconds, can have. */
+export function versionAt(timestamp: number): string {
+  const ticks = Math.floor((timestamp / 1000) * TICKS_PER_MS);
+  return ticks.toString(36).padStart(TIME_DIGITS, "0").padEnd(STAMP_LENGTH, "0");
 }

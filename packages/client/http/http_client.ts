@@ -7,7 +7,14 @@ export interface HttpRequest {
   signal: AbortSignal;
   /** Fails the request as unsent if it has no connection by then. `fetch` cannot tell. */
   connectTimeoutMs?: number | undefined;
+  /** A proxy keeps the requests of one channel on one node. `fetch` ignores it. Default: 0. */
+  channel?: number;
+  /** Avoids the open connections. `fetch` avoids only those in use. Default: false. */
+  needsNewConnection?: boolean;
 }
+
+/** Sends one GET to a full URL. */
+export type Get = (url: string, signal: AbortSignal) => Promise<HttpResponse>;
 
 /** A response whose body can be read once, either whole or in chunks. */
 export interface HttpResponse {

@@ -1,14 +1,14 @@
-// A call on a single key can be sent in two ways: as a request of its own, or as an operation in a
-// batch. This file describes both for each method, so that they give the same result.
+// A call on a single key can be sent in two ways: to the route of its operation, or in a batch.
+// This file describes both for each method, so that they give the same result.
 //
-// A request of its own normally goes to `/kv/{key}`. It is a batch of one where that route cannot
-// express the call: for `touch` and `update`, for keys unsafe in a path, and for form types.
+// A call has no route where that cannot express it: for `touch` and `update`, for keys that are
+// unsafe in a path, and for form types. A request of its own is then a batch of one.
 import {
   type BatchOptions,
   bytesToText,
+  checkLevel,
   checkPreconditions,
   type ConsistencyLevel,
-  DndError,
   encodePatch,
   encodeValue,
   formatDuration,
@@ -16,6 +16,8 @@ import {
   isFormType,
   type Item,
   kindOf,
+  type OperationKind,
+  type OperationName,
   OPERATIONS,
   type OperationWith,
   type PatchOptions,
@@ -27,23 +29,20 @@ import {
   writeEtag,
   type WriteOptions,
 } from "@dnd/api";
-import { performance } from "@dnd/async";
-import { batchRequest, encodeOperation } from "./batch.ts";
-import { consistencyQuery, strictestOf, withNodeTimeout } from "./consistency.ts";
+import { needsSeveralReplicas } from "./consistency.ts";
 import {
   decodeEntry,
   decodeRawResult,
-  decodeResults,
   decodeUpdateResponse,
   decodeUpdateResult,
   parseWriteHeaders,
+  versionAt,
   type WireWriteResult,
 } from "./decode.ts";
-import type { RequestAttempt } from "./failover/attempt.ts";
-import { isUnsafeInPath, keyPath, type Query, withQuery } from "./paths.ts";
-import type { ApiRequest, ApiResponse } from "./request.ts";
-import { resultError } from "./request_errors.ts";
-import type { Transport } from "./transport.ts";
+import { encodeOperation } from "./encode.ts";
+import type { CallDescription } from "./failover/call.ts";
+import { isUnsafeInPath, keyPath, type Query } from "./paths.ts";
+import type { ApiResponse, RequestMessage } from "./request.ts";
 
 /**
  * A precondition that means the same in a batch as in a header: `*` or a single version. A call
@@ -51,62 +50,47 @@ import type { Transport } from "./transport.ts";
  */
 const BATCHABLE_PRECONDITION = /^(\*|\w{1,64})$/;
 
-/**
- * A request tells the node to give up at 90% of the call's timeout. If less than this share is left
- * when the call is sent, that parameter is recomputed, or the client could time out first.
- */
-const HELD_BACK_THRESHOLD_SHARE = 0.95;
-
 /** One call on one key. */
-export interface KeyCall<T> {
+export interface KeyCall<T = unknown> extends CallDescription {
+  op: OperationName;
   key: string;
+  options: BatchOptions & { timeoutMs: number };
   /** `r` of a read, or `w` of a write. */
   level: ConsistencyLevel | undefined;
   /** The approximate size of the key and the value. */
   sizeBytes: number;
-  /** Set for an explicit batch. */
-  operationCount?: number;
-  /** The call as a request of its own. */
-  request: ApiRequest;
-  decodeResponse(response: ApiResponse): T;
-  /** Encodes the call for a batch. Undefined if it must not share one. */
-  toOperation: (() => WireOperation) | undefined;
+  /** Whether it may share a batch with other calls. */
+  isShareable: boolean;
+  route: Route<T> | undefined;
+  toOperation: () => WireOperation;
+  /** Gets the result of a success, or of a read of an absent key. */
   decodeResult(result: WireResult): T;
+}
+
+/** A request whose path lacks the query. */
+interface Route<T> extends RequestMessage {
+  query: Query;
+  decodeResponse(response: ApiResponse): T;
 }
 
 /** The options of any call, with the client's default timeout filled in. */
 type Options = ReadOptions & PutOptions & { timeoutMs: number };
 
-/** Makes one attempt to send a call as a request of its own. */
-export async function sendAlone<T>(
-  transport: Transport,
-  call: KeyCall<T>,
-  attempt: RequestAttempt,
-): Promise<T> {
-  // The node must still give up before the client does, or it could not report the outcome.
-  const { request } = call;
-  const remainingMs = attempt.endsAt - performance.now();
-  const wasHeldBack = remainingMs < attempt.timeoutMs * HELD_BACK_THRESHOLD_SHARE;
-  const path = wasHeldBack ? withNodeTimeout(request.path, remainingMs) : request.path;
-
-  const response = await transport.open({ ...request, path }, attempt);
-  return call.decodeResponse({ headers: response.headers, body: await response.bytes() });
-}
-
-/** Reads a key. The call fails with `not-found` if the key is absent. */
-export function getCall<T>(key: string, options: Options): KeyCall<Item<T>> {
-  const { raw } = options;
+/** Reads a key. If that is absent, the call may also fail with `not-found`. */
+export function getCall<T>(key: string, options: Options): KeyCall<Item<T> | undefined> {
+  const { raw, w, ttlMs } = options;
   const toOperation = (): WireOperation => ({ op: "get", key, raw: true });
-  const decodeResult = (result: WireResult) => decodeRawResult<T>(result, { key, raw });
+  const decodeResult = (result: WireResult) =>
+    result.code === undefined ? decodeRawResult<T>(result, { key, raw }) : undefined;
   if (isUnsafeInPath(key)) {
     return operationCall(toOperation(), options, decodeResult);
   }
 
-  const { w, ttlMs } = options;
   return routeCall("get", key, options, {
     decodeResponse: (response) => decodeEntry<T>(response, { key, raw }),
     // The route rejects the options of a write, which a batch would ignore.
-    toOperation: w === undefined && ttlMs === undefined ? toOperation : undefined,
+    isShareable: w === undefined && ttlMs === undefined,
+    toOperation,
     decodeResult,
   });
 }
@@ -127,25 +111,24 @@ export function putCall(key: string, value: unknown, options: Options): KeyCall<
   return routeCall("put", key, options, {
     body: { bytes, contentType },
     decodeResponse: parseWriteHeaders,
-    toOperation: hasBatchableOptions(options) ? toOperation : undefined,
+    isShareable: hasBatchableOptions(options),
+    toOperation,
     decodeResult: (result) => result,
   });
 }
 
 export function deleteCall(key: string, options: Options): KeyCall<WireWriteResult> {
+  const { ifMatch, ifNoneMatch } = options;
+  const ttl = formatTtl(options);
+  const toOperation = (): WireOperation => ({ op: "delete", key, ttl, ifMatch, ifNoneMatch });
   if (isUnsafeInPath(key)) {
-    return operationCall(
-      { op: "delete", key, ttl: formatTtl(options) },
-      options,
-      (result) => result,
-    );
+    return operationCall(toOperation(), options, (result) => result);
   }
 
-  const { ttlMs, ifMatch, ifNoneMatch } = options;
-  const toOperation = (): WireOperation => ({ op: "delete", key, ifMatch, ifNoneMatch });
   return routeCall("delete", key, options, {
     decodeResponse: parseWriteHeaders,
-    toOperation: hasBatchableOptions(options) && ttlMs === undefined ? toOperation : undefined,
+    isShareable: hasBatchableOptions(options) && ttl === undefined,
+    toOperation,
     decodeResult: (result) => result,
   });
 }
@@ -163,81 +146,49 @@ export function incrementCall(
   return routeCall("increment", key, options, {
     query: { by: options.by },
     decodeResponse: (response) => decodeUpdateResponse(response),
-    toOperation: hasBatchableOptions(options) ? () => operation : undefined,
+    isShareable: hasBatchableOptions(options),
+    toOperation: () => operation,
     decodeResult,
   });
 }
 
+/** A patch shares no batch, because that omits the patched document if its response is full. */
 export function patchCall<T>(
   key: string,
   patch: unknown,
   options: PatchOptions & Options,
 ): KeyCall<UpdateResult<T>> {
-  const { raw, ttlMs } = options;
+  const { raw, ttlMs, ifMatch, ifNoneMatch } = options;
+  const toOperation = () =>
+    encodeOperation({ op: "patch", key, value: patch, ttlMs, ifMatch, ifNoneMatch });
   const decodeResult = (result: WireResult) => decodeUpdateResult<T>(result, { raw });
   if (isUnsafeInPath(key)) {
-    const operation = encodeOperation({ op: "patch", key, value: patch, ttlMs });
-    return { ...operationCall(operation, options, decodeResult), toOperation: undefined };
+    return { ...operationCall(toOperation(), options, decodeResult), isShareable: false };
   }
 
   return routeCall("patch", key, options, {
     body: { bytes: encodePatch(patch), contentType: "application/merge-patch+json" },
     decodeResponse: (response) => decodeUpdateResponse<T>(response, { raw }),
-    // A patch never shares a batch, because a batch omits the patched document from the result if
-    // its response is full.
-    toOperation: undefined,
+    isShareable: false,
+    toOperation,
     decodeResult,
   });
 }
 
-/** Describes a call whose own request is a batch of one. */
+/** Describes a call that has no route. */
 export function operationCall<T>(
-  fields: WireOperation,
-  options: Options,
+  operation: WireOperation,
+  options: KeyCall["options"],
   decodeResult: (result: WireResult) => T,
 ): KeyCall<T> {
-  const { r, w, ifMatch, ifNoneMatch, timeoutMs } = options;
-  const operation = { ...fields, ifMatch, ifNoneMatch };
-  const request = batchRequest([operation], options, timeoutMs);
-
-  return {
-    key: operation.key,
-    level: kindOf(operation) === "read" ? r : w,
-    sizeBytes: request.body.length,
-    request,
-    decodeResponse(response) {
-      const [result] = decodeResults(response);
-      if (result === undefined) {
-        throw new DndError("invalid-response", "Invalid response: the batch returned no result");
-      }
-      if (result.code !== undefined) {
-        throw resultError(result, response.headers);
-      }
-      return decodeResult(result);
-    },
+  const { op, key, value } = operation;
+  return describeCall(op, key, kindOf(operation), options, {
+    sizeBytes: key.length + (typeof value === "string" ? value.length : 0),
+    isShareable: true,
+    route: undefined,
     toOperation: () => operation,
     decodeResult,
-  };
-}
-
-/** Describes a batch that the caller has formed, so that it can wait its turn like other calls. */
-export function batchCall(
-  operations: readonly WireOperation[],
-  options: BatchOptions & { timeoutMs: number },
-): KeyCall<WireResult[]> {
-  const request = batchRequest(operations, options, options.timeoutMs);
-  const kinds = operations.map(kindOf);
-
-  return {
-    key: "",
-    level: strictestOf(kinds.map((kind) => (kind === "read" ? options.r : options.w))),
-    sizeBytes: request.body.length,
-    operationCount: operations.length,
-    request,
-    decodeResponse: decodeResults,
-    toOperation: undefined,
-    decodeResult: (result) => [result],
-  };
+  });
 }
 
 /** Describes a call whose own request goes to the route of its operation. */
@@ -245,44 +196,54 @@ function routeCall<T>(
   op: OperationWith<{ route: object }>,
   key: string,
   options: Options,
-  parts: Pick<KeyCall<T>, "decodeResponse" | "toOperation" | "decodeResult"> & {
+  parts: Pick<KeyCall<T>, "isShareable" | "toOperation" | "decodeResult"> & {
     query?: Query;
     body?: { bytes: Uint8Array<ArrayBuffer>; contentType: string };
+    decodeResponse: Route<T>["decodeResponse"];
   },
 ): KeyCall<T> {
-  const { r, w, ifMatch, ifNoneMatch, signal, timeoutMs } = options;
-  const { query, body, decodeResponse, toOperation, decodeResult } = parts;
-  const [method, route] = OPERATIONS[op].route;
-  const kind = kindOf({ op, ifMatch, ifNoneMatch });
-  const isWrite = kind !== "read";
-
-  const action = `${method === "POST" ? op : method} ${JSON.stringify(key)}`;
-  const parameters = { ...query, ttl: formatTtl(options), ...consistencyQuery(options, timeoutMs) };
-  const path = withQuery(keyPath(route, key), parameters);
+  const { ifMatch, ifNoneMatch } = options;
+  const { body, decodeResponse, isShareable, toOperation, decodeResult } = parts;
+  const [method, prefix] = OPERATIONS[op].route;
+  const path = keyPath(prefix, key);
+  const query = { ...parts.query, ttl: formatTtl(options) };
   const headers = preconditionHeaders(options);
   if (body !== undefined) {
     headers["content-type"] = body.contentType;
   }
 
-  return {
-    key,
-    level: isWrite ? w : r,
+  return describeCall(op, key, kindOf({ op, ifMatch, ifNoneMatch }), options, {
     sizeBytes: key.length + (body?.bytes.length ?? 0),
-    request: {
-      action,
-      method,
-      path,
-      headers,
-      body: body?.bytes,
-      isWrite,
-      isUpdate: kind === "update",
-      signal,
-      timeoutMs,
-    },
-    decodeResponse,
+    isShareable,
+    route: { method, path, query, headers, body: body?.bytes, decodeResponse },
     toOperation,
     decodeResult,
-  };
+  });
+}
+
+function describeCall<T>(
+  op: OperationName,
+  key: string,
+  kind: OperationKind,
+  options: KeyCall["options"],
+  parts: Pick<KeyCall<T>, "sizeBytes" | "isShareable" | "route" | "toOperation" | "decodeResult">,
+): KeyCall<T> {
+  const { r, w } = options;
+  checkLevel(r);
+  checkLevel(w);
+  const level = kind === "read" ? r : w;
+  const action = `${op} ${JSON.stringify(key)}`;
+
+  // No node has reported the version of an overwritten write, but nobody can read it any more.
+  const ifOverwritten =
+    kind === "write" && !needsSeveralReplicas(level)
+      ? (timestamp: number) => {
+          const etag = writeEtag(versionAt(timestamp));
+          const isDelete = op === "delete";
+          return parts.decodeResult({ status: isDelete ? 204 : 200, etag, existed: false });
+        }
+      : undefined;
+  return { op, key, kind, action, options, level, ifOverwritten, ...parts };
 }
 
 function formatTtl({ ttlMs }: PutOptions): string | undefined {

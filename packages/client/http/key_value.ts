@@ -12,15 +12,13 @@ import {
 } from "@dnd/api";
 import { acquireLock, runUpdate } from "@dnd/locking";
 import { AutoBatcher } from "./auto_batcher.ts";
-import { encodeOperation, sendBatch } from "./batch.ts";
-import { needsSeveralReplicas } from "./consistency.ts";
+import { sendBatch } from "./batch.ts";
 import { decodeBatchResult, decodeExpiry, decodeWriteResult } from "./decode.ts";
+import { encodeOperation } from "./encode.ts";
 import {
-  batchCall,
   deleteCall,
   getCall,
   incrementCall,
-  type KeyCall,
   operationCall,
   patchCall,
   putCall,
@@ -36,22 +34,15 @@ export function createKeyValueApi(
   transport: Transport,
   { autoBatch }: { autoBatch: boolean },
 ): KeyValueApi {
-  // Explicit batches have windows of their own, so that a bulk load does not hold up single calls.
-  const forBatches = new AutoBatcher(transport, { autoBatch: false, isBounded: true });
   // Locks use a batcher without a window, so that a renewal never waits behind other calls until
   // the lock has expired.
   const forLocks = createMethods(
     transport,
     new AutoBatcher(transport, { autoBatch, isBounded: false }),
-    forBatches,
   );
 
   return {
-    ...createMethods(
-      transport,
-      new AutoBatcher(transport, { autoBatch, isBounded: true }),
-      forBatches,
-    ),
+    ...createMethods(transport, new AutoBatcher(transport, { autoBatch, isBounded: true })),
     lock: (key, options) => {
       const { closing, defaultTimeoutMs: timeoutMs } = transport;
       return acquireLock({ key, store: forLocks, closing, timeoutMs }, options);
@@ -59,19 +50,7 @@ export function createKeyValueApi(
   };
 }
 
-function createMethods(
-  transport: Transport,
-  batcher: AutoBatcher,
-  forBatches: AutoBatcher,
-): Omit<KeyValueApi, "lock"> {
-  function send<T>(call: KeyCall<T>): Promise<T> {
-    // Only the coordinator of a write at `w=one` is sure to see it, so such calls stay at the home.
-    if (needsSeveralReplicas(call.level)) {
-      call.request.partition = transport.nodes.route(call.key);
-    }
-    return batcher.send(call);
-  }
-
+function createMethods(transport: Transport, batcher: AutoBatcher): Omit<KeyValueApi, "lock"> {
   /** @param levels those that the call takes. A node refuses the other. */
   function withDefaults<Options extends BatchOptions>(options: Options, ...levels: ("r" | "w")[]) {
     // A spread with an added property would give each call a hidden class of its own in V8.
@@ -91,40 +70,42 @@ function createMethods(
     },
 
     async entry<T>(key: string, options: ReadOptions = {}) {
-      return send(getCall<T>(key, withDefaults(options, "r"))).catch(ignoreNotFound);
+      return batcher.send(getCall<T>(key, withDefaults(options, "r"))).catch(ignoreNotFound);
     },
 
     async put(key, value, options = {}) {
-      return decodeWriteResult(await send(putCall(key, value, withDefaults(options, "w"))));
+      return decodeWriteResult(await batcher.send(putCall(key, value, withDefaults(options, "w"))));
     },
 
     async delete(key, options = {}) {
-      const result = await send(deleteCall(key, withDefaults(options, "w")));
+      const result = await batcher.send(deleteCall(key, withDefaults(options, "w")));
       return { ...decodeWriteResult(result), existed: result.existed === true };
     },
 
     async touch(key, options = {}) {
-      const operation = encodeOperation({ op: "touch", key, ttlMs: options.ttlMs });
+      const { ttlMs, ifMatch, ifNoneMatch } = options;
+      const operation = encodeOperation({ op: "touch", key, ttlMs, ifMatch, ifNoneMatch });
       const call = operationCall(operation, withDefaults(options, "w"), decodeWriteResult);
-      return send(call).catch(ignoreNotFound);
+      return batcher.send(call).catch(ignoreNotFound);
     },
 
     async increment(key, options = {}) {
-      return send(incrementCall(key, withDefaults(options, "w")));
+      return batcher.send(incrementCall(key, withDefaults(options, "w")));
     },
 
     async patch<T>(key: string, patch: unknown, options: PatchOptions = {}) {
-      return send(patchCall<T>(key, patch, withDefaults(options, "w")));
+      return batcher.send(patchCall<T>(key, patch, withDefaults(options, "w")));
     },
 
     update<T>(key: string, fn: Updater<T>, options: UpdateOptions = {}) {
       const write = async (value: unknown, writeOptions: PutOptions) => {
         const operation = encodeOperation({ op: "put", key, value, ...writeOptions });
-        return send(
-          operationCall({ ...operation, keepTtl: true }, withDefaults(writeOptions), (result) => {
-            return { ...decodeWriteResult(result), ...decodeExpiry(result.expires) };
-          }),
+        const call = operationCall(
+          { ...operation, keepTtl: true },
+          withDefaults(writeOptions),
+          (result) => ({ ...decodeWriteResult(result), ...decodeExpiry(result.expires) }),
         );
+        return batcher.send({ ...call, action: `update ${JSON.stringify(key)}` });
       };
 
       return runUpdate({ key, store: api, write }, fn, withDefaults(options, "w"));
@@ -140,13 +121,9 @@ function createMethods(
       }
     },
 
-    async batch<T>(operations: readonly BatchOperation[], options?: BatchOptions) {
-      const results = await sendBatch(
-        transport,
-        operations.map(encodeOperation),
-        options,
-        (pending, limits) => forBatches.send(batchCall(pending, withDefaults(limits, "r", "w"))),
-      );
+    async batch<T>(operations: readonly BatchOperation[], options: BatchOptions = {}) {
+      const encoded = operations.map(encodeOperation);
+      const results = await sendBatch(transport, encoded, withDefaults(options, "r", "w"));
       return results.map((result, index) => {
         return decodeBatchResult<T>(result, operations[index]?.key ?? "");
       });

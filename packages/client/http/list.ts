@@ -35,6 +35,7 @@ export async function listPage<T>(
     action: "list keys",
     method: "GET",
     isWrite: false,
+    isCheap: values !== true,
     path: withQuery("/kv", { prefix, limit, cursor, values, delimiter, watch, r, timeout }),
     signal,
     timeoutMs,
@@ -80,7 +81,7 @@ export async function deletePrefix(
   try {
     for await (const page of listAllPages(transport, { ...stepOptions, prefix, r: w })) {
       const deletes = page.items.map(({ key }): WireOperation => ({ op: "delete", key }));
-      const results = await sendBatch(transport, deletes, batchOptions);
+      const results = await sendBatch(transport, deletes, { ...batchOptions, isSentOnce: true });
       bulkWrite.record(results);
       results.forEach(throwIfFailed);
 

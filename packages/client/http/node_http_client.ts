@@ -75,20 +75,21 @@ export function createNodeHttpClient(options: TlsOptions & { inOrder?: boolean }
   let resuming: Promise<void> | undefined;
 
   function send(url: string, httpRequest: HttpRequest): Promise<HttpResponse> {
-    const { method, headers, body, signal } = httpRequest;
+    const { method, headers, body, signal, channel = 0, needsNewConnection } = httpRequest;
     const startedAt = performance.now();
     const moduleName = url.startsWith("https:") ? "node:https" : "node:http";
     const http = process.getBuiltinModule(moduleName as "node:https");
     // Each node has its own agent, so that failed checks of one close no connections to another.
     const origin = url.slice(0, url.indexOf("/", "https://".length));
-    const agent = agents.get(origin) ?? discardUnsolicited(new http.Agent(agentOptions));
-    agents.set(origin, agent);
+    const pool = agents.get(origin) ?? discardUnsolicited(new http.Agent(agentOptions));
+    agents.set(origin, pool);
+    const agent = needsNewConnection ? new http.Agent({ ...agentOptions, keepAlive: false }) : pool;
 
     return new Promise((resolve, reject) => {
       signal.throwIfAborted();
       const request = http.request(url, { method, headers, agent });
       if (inOrder !== true) {
-        request.setHeader(CLIENT_HEADER, clientId);
+        request.setHeader(CLIENT_HEADER, `${clientId}-${channel}`);
       }
       // The option `signal` does the same, at the cost of several more listeners.
       const abort = () => {
@@ -112,7 +113,7 @@ export function createNodeHttpClient(options: TlsOptions & { inOrder?: boolean }
         if (!signal.aborted) {
           closeIdleConnections(agent);
         }
-        // From `syscall`, the transport knows that nothing was sent, so it may retry a write.
+        // From `syscall`, the transport knows that nothing was sent.
         reject(isConnected ? error : Object.assign(error, { syscall: "connect" }));
       });
       request.end(body);
@@ -121,7 +122,7 @@ export function createNodeHttpClient(options: TlsOptions & { inOrder?: boolean }
 
   /**
    * A process that was blocked has not noticed which connections the nodes have closed meanwhile. A
-   * write on one of them would fail with an unknown outcome, although the cluster is healthy.
+   * request on one of them would fail, and make the client leave a healthy node.
    */
   async function discardStaleConnections(pauseMs: number): Promise<void> {
     if (pauseMs > IDLE_TIMEOUT_MS) {
@@ -229,7 +230,7 @@ function limitConnectTime(
 
 /**
  * A stopping node writes `503 not-applied` to its idle connections, for a request that may be on
- * its way. An agent would drop that response and reuse the connection, and the next write would
+ * its way. An agent would drop that response and reuse the connection, and the next request would
  * fail with an unknown outcome. This closes such a connection instead, and one that the node has
  * half closed, which an agent would offer until its own half is closed too.
  */

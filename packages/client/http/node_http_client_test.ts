@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { brotliCompressSync, deflateSync, gzipSync } from "node:zlib";
+import { sleep } from "@dnd/async";
 import { expect } from "chai";
 import { rejectionOf, useScriptedNode } from "../_test_utils.ts";
 import { createNodeHttpClient } from "./node_http_client.ts";
@@ -51,9 +52,10 @@ describe("The HTTP client on Node.js", () => {
     });
 
     // This imitates a busy machine, on which the setup of TLS blocks the process for a while.
+    const blockedMs = [200];
     const headers = {
       get slow() {
-        return Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
+        return Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, blockedMs.pop() ?? 0);
       },
     };
     const write = transport.send({
@@ -89,6 +91,8 @@ describe("The HTTP client on Node.js", () => {
         fixture.node.respond(() => controller.abort(new DOMException("Aborted", name)));
         await Promise.allSettled(keys.map((key) => fixture.client.get(key, { signal })));
 
+        // The abort causes a stand-in read, which occupies a connection for a moment.
+        await sleep(300);
         const later = recordSockets();
         await fixture.client.put("k", 1);
         expect(later.every((socket) => earlier.includes(socket))).to.equal(keepsIdle);

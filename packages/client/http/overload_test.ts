@@ -16,7 +16,10 @@ function scriptedClient(
   timeoutMs?: number,
 ): { client: Client; bodies: string[] } {
   const bodies: string[] = [];
-  const fetch = (_url: string, { body }: RequestInit): Promise<Response> => {
+  const fetch = (url: string, { body }: RequestInit): Promise<Response> => {
+    if (url.endsWith("/health")) {
+      return Promise.resolve(nodeResponse({}));
+    }
     bodies.push(body as string);
     return Promise.resolve(responses.shift() ?? rejection("60"));
   };

@@ -1,27 +1,29 @@
 import type { CallOptions } from "@dnd/api";
 
 /** A request to the HTTP API, independent of the node that it is sent to. */
-export interface ApiRequest extends CallOptions {
-  /** Completes the phrase "Cannot ..." in error messages, for example `PUT "user/1"`. */
-  action: string;
+export interface RequestMessage {
   method: string;
   /** The path, including the query string. */
   path: string;
   headers?: Record<string, string>;
   body?: Uint8Array<ArrayBuffer> | string | undefined;
-  /** A write is retried only if it is known not to have been applied. */
+  /** Statuses outside the 2xx range that count as success. */
+  acceptedStatuses?: readonly number[] | undefined;
+}
+
+/** A request that is a call by itself, and addresses no single key. */
+export interface ApiRequest extends RequestMessage, CallOptions {
+  /** Completes the phrase "Cannot ..." in error messages, for example `list keys`. */
+  action: string;
+  /** Such a write has no tag, so it is retried only if it is known not to have been applied. */
   isWrite: boolean;
-  /** Whether it has an atomic update, which needs a majority at every level. */
-  isUpdate?: boolean;
-  /** Routes the request to a replica of this partition. Default: it goes to the current node. */
-  partition?: number | undefined;
+  /** Whether a read costs a node so little that it may be hedged. Default: false. */
+  isCheap?: boolean;
   /**
    * Retries 429 for at least this long, in milliseconds. `timeoutMs` then starts again after every
    * wait. By default, all retries share `timeoutMs`.
    */
   overloadTimeoutMs?: number | undefined;
-  /** A status outside the 2xx range that counts as success for this request. */
-  acceptedStatus?: number;
 }
 
 /** How long a step of an import, an export or a prefix delete waits for an overloaded cluster. */

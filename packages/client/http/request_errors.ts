@@ -1,10 +1,8 @@
-// Converts failed requests into `DndError`s. The important part is the outcome of a write, because
-// the transport retries only writes that were `not-applied`. Retrying a write that did succeed
-// would give it a new version, which could overwrite a later write by another client. Whenever
-// there is doubt, the outcome is therefore `unknown`.
+// Converts failed requests into `DndError`s. The important part is the outcome of a write: a call
+// is reported as `not-applied` only if every copy of it was. Whenever there is doubt, the outcome
+// is therefore `unknown`.
 import { DndError, type DndErrorCode, isError, type WireResult, type WriteOutcome } from "@dnd/api";
 import { type HttpResponse, isFromNode } from "./http_client.ts";
-import type { ApiRequest } from "./request.ts";
 
 /** Node.js and Bun use these codes only before a connection is established. */
 const CONNECT_ERROR_CODES = new Set([
@@ -34,31 +32,42 @@ interface ProblemDocument {
   required?: number;
 }
 
-interface Failure {
-  code: DndErrorCode;
-  reason: string;
-  /** Reported only if the request is a write. */
-  outcome: WriteOutcome;
-  cause?: unknown;
-}
+/** The action of the request for the nodes' time. Calls that it fails name their own instead. */
+export const GET_TIME_ACTION = "get the time";
 
-/** Creates the error for a request that ended without a complete response. */
-export function requestError(request: ApiRequest, failure: Failure): DndError {
-  return new DndError(failure.code, `Cannot ${request.action}: ${failure.reason}`, {
-    status: 0,
-    outcome: request.isWrite ? failure.outcome : undefined,
-    cause: failure.cause,
-  });
-}
+/** The start of a message that says no more than a call's own action would. */
+const REDUNDANT_PREFIX = new RegExp(String.raw`^Cannot (${GET_TIME_ACTION}|\w+ "([^"\\]|\\.)*"): `);
 
-/** Creates the error for a `fetch` that rejected, or a response body that was interrupted. */
-export function unreachableError(
-  request: ApiRequest,
-  { url, cause }: { url: string; cause: unknown },
+/** Creates the error that a caller gets. It names the call's action, and a read has no outcome. */
+export function errorOfCall(
+  error: DndError,
+  action: string,
+  outcome: WriteOutcome | undefined,
 ): DndError {
+  const { code, status, acked, required, requestId, retryAfterMs, cause } = error;
+  const reason = error.message.replace(REDUNDANT_PREFIX, "");
+  const message = reason.startsWith(`Cannot ${action}`) ? reason : `Cannot ${action}: ${reason}`;
+  const details = { status, outcome, acked, required, requestId, retryAfterMs, cause };
+  return new DndError(code, message, details);
+}
+
+/** Returns the error of a copy that has failed as a whole, given what it was rejected with. */
+export function copyError(
+  cause: unknown,
+  { url, isSilent }: { url: string; isSilent: boolean },
+): DndError {
+  if (isSilent) {
+    return new DndError("timeout", `${url} has stopped responding`, {
+      status: 0,
+      outcome: "unknown",
+    });
+  }
+  if (cause instanceof DndError) {
+    return cause;
+  }
+
   let rootCause = String(cause);
   let outcome: WriteOutcome = "unknown";
-
   // `fetch` wraps the system error, sometimes in several layers.
   for (let error = cause; isError(error); error = error.cause) {
     const { code = "" } = error as { code?: unknown };
@@ -67,16 +76,11 @@ export function unreachableError(
       outcome = "not-applied";
     }
   }
-
-  const reason = `${url} is unreachable (${rootCause})`;
-  return requestError(request, { code: "unreachable", reason, outcome, cause });
+  return new DndError("unreachable", `${url} is unreachable (${rootCause})`, { outcome, cause });
 }
 
 /** Reads the body of a failed or foreign response, and creates the error that it describes. */
-export async function responseError(
-  request: ApiRequest,
-  { url, response }: { url: string; response: HttpResponse },
-): Promise<DndError> {
+export async function responseError(url: string, response: HttpResponse): Promise<DndError> {
   const { status, headers } = response;
   const body = new TextDecoder().decode(await response.bytes());
   const parsed = parseProblem(body);
@@ -86,26 +90,25 @@ export async function responseError(
   const details = {
     // An error must not have the status of a success, because a batch reports it as a result.
     status: status < 300 ? BAD_GATEWAY : status,
-    outcome: request.isWrite ? outcomeOf(status, problem) : undefined,
+    outcome: outcomeOf(status, problem),
     requestId: headers.get("x-request-id") ?? undefined,
     retryAfterMs: parseRetryAfter(headers.get("retry-after")),
   };
 
   if (headers.get("content-type") === PEER_CONTENT_TYPE) {
     const reason = `${url} is the port between nodes. Use the HTTP port (--server-port or --web-port)`;
-    return requestError(request, { code: "unreachable", reason, outcome: "not-applied" });
+    return new DndError("unreachable", reason, { outcome: "not-applied" });
   }
   if (problem === undefined) {
     const text = body.slice(0, MAX_EXCERPT_LENGTH).replace(/[\p{Cc}\s\ufffd]+/gu, " ");
     const excerpt = text.trim() || "empty body";
     const missing = isOurs ? "a dnd error document" : "a dnd node's header Dnd-Node";
     const reason = `${url} returned status ${status} without ${missing} (${excerpt})`;
-    return new DndError("invalid-response", `Cannot ${request.action}: ${reason}`, details);
+    return new DndError("invalid-response", reason, details);
   }
 
-  const { code, acked, required } = problem;
-  const message = problem.detail ?? `Cannot ${request.action}: ${code}`;
-  return new DndError(code, message, { ...details, acked, required });
+  const { code, detail = code, acked, required } = problem;
+  return new DndError(code, detail, { ...details, acked, required });
 }
 
 /** Creates the error that the result of a failed operation in a batch describes. */
@@ -113,13 +116,6 @@ export function resultError(result: WireResult, headers: HttpResponse["headers"]
   const { code = "internal", detail = "", status, outcome, acked, required, retryAfterMs } = result;
   const requestId = headers.get("x-request-id") ?? undefined;
   return new DndError(code, detail, { status, outcome, acked, required, requestId, retryAfterMs });
-}
-
-/** Copies the error of a whole batch for one of its calls. A read has no outcome. */
-export function errorFor({ isWrite }: ApiRequest, error: DndError): DndError {
-  const { code, message, status, requestId, retryAfterMs } = error;
-  const outcome = isWrite ? (error.outcome ?? "unknown") : undefined;
-  return new DndError(code, message, { status, outcome, requestId, retryAfterMs });
 }
 
 /**

@@ -1,22 +1,27 @@
-// Any node can coordinate any request, so a request that one node fails is tried on the next. All
-// attempts of a request share one deadline. This file carries out what failover/decide.ts decides,
-// and failover/node_selector.ts moves the whole client.
-import type { DndError } from "@dnd/api";
-import { Backoff, performance, sleep, withTimeout } from "@dnd/async";
-import { RequestAttempt } from "./failover/attempt.ts";
-import { type Decision, decideRetry, FIRST_ATTEMPT, type RetryState } from "./failover/decide.ts";
-import { HealthProber } from "./failover/health_prober.ts";
+// Any node can coordinate any request, so a request that one node fails is sent to the next.
+// failover/delivery.ts decides when and where. This file sends each copy, and holds what all the
+// requests of a client share: the nodes, the cluster's time and the hedge delays.
+import { DndError, hasCode } from "@dnd/api";
+import { sleep } from "@dnd/async";
+import { ClusterClock } from "./cluster_clock.ts";
+import { Call } from "./failover/call.ts";
+import { type Copy, Delivery, type DeliveryPlan } from "./failover/delivery.ts";
+import type { Endpoint } from "./failover/endpoint.ts";
+import { HedgeDelay } from "./failover/hedge_delay.ts";
 import { NodeSelector } from "./failover/node_selector.ts";
-import { PartitionMap } from "./failover/partition_map.ts";
-import { type HttpClient, type HttpResponse, isFromNode } from "./http_client.ts";
-import type { ApiRequest, ApiResponse } from "./request.ts";
-import { requestError, responseError } from "./request_errors.ts";
+import { type Get, type HttpClient, type HttpResponse, isFromNode } from "./http_client.ts";
+import type { ApiRequest, ApiResponse, RequestMessage } from "./request.ts";
+import { GET_TIME_ACTION, responseError } from "./request_errors.ts";
+import { TimeLimit } from "./time_limit.ts";
 
-/** An attempt that cannot connect ends this early, so that it is known to have had no effect. */
-const MAX_CONNECT_SHARE = 0.9;
+/** A copy that cannot connect ends this early, so that it is known to have had no effect. */
+const MAX_CONNECT_SHARE = 0.5;
 
-/** How long the first node of a rotation may take to connect. It allows for one lost packet. */
-const FIRST_CONNECT_MS = 2_000;
+/** How long a stand-in waits after its hedge delay. */
+const STAND_IN_TIMEOUT_MS = 2_000;
+
+/** The cheapest request that a node answers. */
+export const LIVENESS: RequestMessage = { method: "GET", path: "/health" };
 
 export interface TransportOptions {
   /** At least one base URL, without a trailing slash. The first is preferred. */
@@ -27,219 +32,167 @@ export interface TransportOptions {
   http: HttpClient;
   /** The level of a call that does not set its own. It also enables routing. Default: none. */
   consistency?: "quorum" | undefined;
+  /** Default: 100 ms. */
+  minHedgeDelayMs?: number;
 }
 
 /** Sends requests to the nodes of a cluster. */
 export class Transport {
-  readonly #options: TransportOptions;
-  readonly #closing = new AbortController();
+  readonly urls: readonly string[];
+  readonly defaultTimeoutMs: number;
+  readonly defaultLevel: "quorum" | undefined;
+  /** Aborts when the transport closes. */
+  readonly closing: AbortSignal;
   readonly nodes: NodeSelector;
+  readonly #options: TransportOptions;
+  readonly #closer = new AbortController();
+  readonly #clock = new ClusterClock();
+  readonly #delays = new Map<string, HedgeDelay>();
+  #clockSync: Promise<void> | undefined;
 
   constructor(options: TransportOptions) {
+    const { urls, http, consistency } = options;
     this.#options = options;
-    const get = (url: string, signal: AbortSignal) =>
-      options.http.request(url, {
-        method: "GET",
-        headers: this.#headers(),
-        body: undefined,
-        signal,
-      });
-    const { urls, closing } = this;
-    const isRouting = options.consistency !== undefined && urls.length > 1;
-    this.nodes = new NodeSelector(urls, {
-      closing,
-      prober: new HealthProber(get, closing),
-      partitions: isRouting ? new PartitionMap(urls, get, closing) : undefined,
-    });
-  }
+    this.urls = urls;
+    this.defaultTimeoutMs = options.timeoutMs;
+    this.defaultLevel = consistency;
+    this.closing = this.#closer.signal;
 
-  get urls(): readonly string[] {
-    return this.#options.urls;
-  }
-
-  get defaultTimeoutMs(): number {
-    return this.#options.timeoutMs;
-  }
-
-  get defaultLevel(): "quorum" | undefined {
-    return this.#options.consistency;
-  }
-
-  /** Aborts when the transport closes. */
-  get closing(): AbortSignal {
-    return this.#closing.signal;
-  }
-
-  get isClosed(): boolean {
-    return this.#closing.signal.aborted;
+    const get: Get = (url, signal) =>
+      http.request(url, { method: "GET", headers: this.#headers(), body: undefined, signal });
+    const isRouting = consistency !== undefined && urls.length > 1;
+    this.nodes = new NodeSelector(urls, { get, closing: this.closing, isRouting });
   }
 
   /** Aborts all pending requests. Later requests fail with the code `closed`. */
   close(): void {
-    this.#closing.abort();
+    this.#closer.abort();
     this.#options.http.close();
-  }
-
-  /** Sends a request and reads the whole response. */
-  send(request: ApiRequest): Promise<ApiResponse> {
-    return this.retry(request, async (attempt) => {
-      const response = await this.open(request, attempt);
-      return { headers: response.headers, body: await response.bytes() };
-    });
-  }
-
-  /**
-   * Sends a request and yields the response text as it arrives. The request's timeout covers the
-   * response headers, and `idleTimeoutMs` covers each wait for more of the body. An interrupted
-   * body is not retried.
-   */
-  async *stream(request: ApiRequest, idleTimeoutMs: number): AsyncGenerator<string, void> {
-    const decoder = new TextDecoder();
-    for await (const chunk of this.streamBytes(request, idleTimeoutMs)) {
-      yield decoder.decode(chunk, { stream: true });
-    }
-  }
-
-  /** Like {@linkcode stream}, without decoding. */
-  async *streamBytes(request: ApiRequest, idleTimeoutMs: number): AsyncGenerator<Uint8Array, void> {
-    const { attempt, chunks } = await this.retry(request, async (attempt) => {
-      return { attempt, chunks: (await this.open(request, attempt)).chunks() };
-    });
-    const { deadline } = attempt;
-    deadline.abortWith(request.signal);
-    deadline.abortWith(this.#closing.signal);
-
-    try {
-      while (true) {
-        deadline.restart(idleTimeoutMs);
-        const chunk = await deadline.wait(chunks.next());
-        // The time that the consumer spends on a chunk must not count against the node.
-        deadline.restart(undefined);
-
-        if (chunk.done === true) {
-          return;
-        }
-        yield chunk.value;
-      }
-    } catch (error) {
-      if (deadline.hasExpired) {
-        attempt.end("failed");
-      }
-      request.signal?.throwIfAborted();
-      throw attempt.toError(error);
-    } finally {
-      deadline.abort();
-    }
   }
 
   /** Waits for `delayMs`. Resolves early if the transport closes or the signal aborts. */
   sleep(delayMs: number, signal?: AbortSignal): Promise<void> {
-    return sleep(delayMs, signal, this.#closing.signal);
+    return sleep(delayMs, signal, this.closing);
   }
 
-  /** Calls `run` for each attempt of a request, until one succeeds or a retry is not possible. */
-  async retry<T>(request: ApiRequest, run: (attempt: RequestAttempt) => Promise<T>): Promise<T> {
-    const { timeoutMs = this.defaultTimeoutMs, overloadTimeoutMs, signal } = request;
-    const backoff = new Backoff(Math.max(timeoutMs, overloadTimeoutMs ?? 0));
-    let endsAt = performance.now() + timeoutMs;
-    let state = FIRST_ATTEMPT;
-
-    while (true) {
-      signal?.throwIfAborted();
-      if (this.isClosed) {
-        const reason = "the client is closed";
-        throw requestError(request, { code: "closed", reason, outcome: "not-applied" });
-      }
-
-      const attempt = new RequestAttempt(request, this.nodes, {
-        endsAt,
-        failedUrls: state.failedUrls,
-      });
-      let decision;
-      try {
-        const result = await attempt.deadline.wait(run(attempt));
-        attempt.end("served");
-        return result;
-      } catch (cause) {
-        decision = await this.#decide(request, state, attempt, attempt.fail(cause));
-      }
-
-      if (decision.action === "fail") {
-        throw decision.error;
-      }
-      if (decision.action === "back-off") {
-        const delayMs = backoff.nextDelayMs(decision.retryAfterMs) ?? Infinity;
-        if (decision.error.status === 429 && overloadTimeoutMs !== undefined) {
-          endsAt = performance.now() + delayMs + timeoutMs;
-        }
-        if (performance.now() + delayMs >= endsAt) {
-          throw decision.error;
-        }
-        await this.sleep(delayMs, signal);
-      }
-      state = decision.state;
-    }
+  /** Sends a request and reads the whole response. */
+  send(request: ApiRequest): Promise<ApiResponse> {
+    return this.retry(request, (copy) => this.exchange(request, copy));
   }
 
-  async #decide(
-    { isWrite, signal, partition }: ApiRequest,
-    state: RetryState,
-    { url = this.nodes.currentUrl, deadline: { hasExpired }, endsAt }: RequestAttempt,
-    error: DndError,
-  ): Promise<Exclude<Decision, { action: "probe" }>> {
-    const outcome = { url, error, isWrite, hasExpired, urlCount: this.urls.length };
-    let decision = decideRetry(state, outcome);
-    while (decision.action === "probe") {
-      const urls = this.nodes.urlsExcept(decision.exceptUrls, partition);
-      const search = this.nodes.prober.findSilent(urls, (endsAt - performance.now()) / 2);
-      const silentUrls = await withTimeout(search, { signal });
-      decision = decideRetry(state, { ...outcome, silentUrls });
-    }
-    return decision;
+  /** Calls `run` for each copy of a request, and returns the result of the one that wins. */
+  retry<T>(request: ApiRequest, run: (copy: Copy) => Promise<T>): Promise<T> {
+    const group = request.isCheap === true ? request.action : "other";
+    const sendStandIn =
+      this.urls.length > 1
+        ? (suspect: Endpoint) => this.sendStandIn({ suspect, group })
+        : undefined;
+    return this.#call(request, run, { group, sendStandIn });
   }
 
-  /**
-   * Sends a request once, and throws if the response has an error status or is not from a node.
-   *
-   * @param attempt for a batch, that of its first call
-   * @param signal aborts the request. Default: that of the attempt.
-   */
-  async open(
+  /** Gets calls answered. `onEnd` is called when all have settled. */
+  deliver<C extends Call>(plan: DeliveryPlan<C>, onEnd?: () => void): void {
+    const delay = this.#delays.get(plan.group) ?? new HedgeDelay(this.#options.minHedgeDelayMs);
+    this.#delays.set(plan.group, delay);
+    const syncClock = (timeoutMs: number) => this.#syncClock(timeoutMs);
+    new Delivery(plan, { nodes: this.nodes, clock: this.#clock, delay, syncClock }, onEnd);
+  }
+
+  /** Hedges a small read. If another node answers it first, the client leaves the suspect. */
+  sendStandIn(
+    plan: { suspect: Endpoint; group: string },
+    message: RequestMessage = LIVENESS,
+  ): void {
+    const request: ApiRequest = {
+      ...message,
+      action: "check a node",
+      isWrite: false,
+      isCheap: true,
+      acceptedStatuses: [403, 404],
+      timeoutMs: STAND_IN_TIMEOUT_MS + 2 * (this.#delays.get(plan.group)?.ms ?? 0),
+    };
+    // If no node answers, the calls that are waiting report that.
+    this.#call(request, (copy) => this.exchange(request, copy), plan).catch(() => {});
+  }
+
+  /** Sends one copy. Throws if the response has an error status, or is not from a node. */
+  async exchange(message: RequestMessage, copy: Copy): Promise<ApiResponse> {
+    const response = await this.open(message, copy);
+    return { headers: response.headers, body: await response.bytes() };
+  }
+
+  async #call<T>(
     request: ApiRequest,
-    attempt: RequestAttempt,
-    signal: AbortSignal = attempt.deadline.signal,
-  ): Promise<HttpResponse> {
-    const { method, path, body, acceptedStatus } = request;
-    const url = attempt.url ?? this.nodes.nextUrl(attempt.failedUrls, request.partition);
+    run: (copy: Copy) => Promise<T>,
+    plan: Pick<DeliveryPlan<Call>, "group" | "sendStandIn" | "suspect">,
+  ): Promise<T> {
+    const { action, isWrite, isCheap = false, timeoutMs = this.defaultTimeoutMs } = request;
+    const limit = new TimeLimit({ ...request, timeoutMs }, this.closing);
+    const call = new Call({ action, kind: isWrite ? "once" : "read" }, limit);
+    const send = async (copy: Copy) => [{ value: await run(copy) }];
 
-    // An attempt that has ended while it waited for its turn must not start checking its node.
-    signal.throwIfAborted();
-    attempt.markSent(url);
+    try {
+      this.deliver({ ...plan, calls: [call], send, isCheap });
+      return await call.wait<T>();
+    } finally {
+      limit.deadline.release();
+    }
+  }
+
+  /** Like {@linkcode exchange}, but leaves the body to the caller. */
+  async open(message: RequestMessage, copy: Copy): Promise<HttpResponse> {
+    const { method, path, body, acceptedStatuses } = message;
+    const { url, channel, needsNewConnection } = copy.endpoint;
+    const { signal } = copy.deadline;
+
+    copy.uploadBytes = body?.length ?? 0;
     const response = await this.#options.http.request(url + path, {
       method,
-      headers: this.#headers(request.headers),
+      headers: this.#headers(message.headers),
       body,
       signal,
-      connectTimeoutMs: this.#connectTimeoutMs(attempt),
+      connectTimeoutMs: (copy.calls[0] as Call).limit.remainingMs * MAX_CONNECT_SHARE,
+      channel,
+      needsNewConnection,
     });
     signal.throwIfAborted();
-    attempt.hasResponse = true;
+    copy.hasResponse = true;
 
-    const isSuccess = response.status >= 200 && response.status < 300;
-    if ((!isSuccess && response.status !== acceptedStatus) || !isFromNode(response)) {
-      throw await responseError(request, { url, response });
+    const { status, headers } = response;
+    if (!isFromNode(response)) {
+      throw await responseError(url, response);
     }
-    return response;
+    // A node that is starting or stopping sends no time, which says nothing about the others.
+    if (status < 500) {
+      this.#clock.addSample(headers.get("dnd-time"), copy.sentAt);
+    }
+    if (status < 300 || acceptedStatuses?.includes(status) === true) {
+      return response;
+    }
+
+    // A node of an older release refuses the parameter `attempt`, which accompanies every tag.
+    const error = await responseError(url, response);
+    const isOlder = status === 400 && copy.attempt !== undefined && !headers.get("dnd-time");
+    throw isOlder ? new DndError("outdated", `${url} accepts no repeats`) : error;
   }
 
-  /** Unlike a write that was sent, one that has no connection yet can still go to another node. */
-  #connectTimeoutMs({ endsAt, failedUrls }: RequestAttempt): number {
-    const remainingMs = endsAt - performance.now();
-    if (this.urls.length === 1) {
-      return remainingMs * MAX_CONNECT_SHARE;
-    }
-    // Later nodes get more time, in case every connection is slow, for example because of DNS.
-    return Math.min(remainingMs / 2, failedUrls.length === 0 ? FIRST_CONNECT_MS : Infinity);
+  /** Asks for the time. Concurrent callers share one request, which also finds a working node. */
+  #syncClock(timeoutMs: number): Promise<void> {
+    const request = { ...LIVENESS, action: GET_TIME_ACTION, isWrite: false, isCheap: true };
+    const onError = (error: DndError) => {
+      if (!this.#clock.isStale) {
+        return;
+      }
+      if (hasCode(error, "invalid-response")) {
+        // A proxy may answer this path itself. The response to the write will then bring the time.
+        this.#clock.addSample(null, 0);
+      } else if (!hasCode(error, "timeout")) {
+        throw error;
+      }
+    };
+    return (this.#clockSync ??= this.send({ ...request, timeoutMs })
+      .then(() => {}, onError)
+      .finally(() => (this.#clockSync = undefined)));
   }
 
   #headers(headers: Record<string, string> = {}): Record<string, string> {

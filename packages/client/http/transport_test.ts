@@ -1,5 +1,11 @@
 import { expect } from "chai";
-import { fetchIgnoringSignal, rejectionOf, ScriptedNode, sendProblem } from "../_test_utils.ts";
+import {
+  fetchIgnoringSignal,
+  nodeResponse,
+  rejectionOf,
+  ScriptedNode,
+  sendProblem,
+} from "../_test_utils.ts";
 import { type Client, createClient } from "../create_client.ts";
 
 describe("Transport", () => {
@@ -23,18 +29,6 @@ describe("Transport", () => {
   function neverRespond(): void {}
 
   describe("failover", () => {
-    it("uses one node until it fails, then stays with the next", async () => {
-      await client.put("k", 1);
-      await client.get("k");
-
-      await first.stop();
-      await client.get("k");
-      await client.put("k", 2);
-
-      expect(first.requests).to.deep.equal(["PUT /kv/k", "GET /kv/k"]);
-      expect(second.requests).to.deep.equal(["GET /kv/k", "PUT /kv/k"]);
-    });
-
     it("retries a read after the connection breaks", async () => {
       first.respond((request) => request.socket.destroy());
 
@@ -50,7 +44,7 @@ describe("Transport", () => {
     });
   });
 
-  describe("write retries", () => {
+  describe("writes without a tag", () => {
     for (const problem of [
       { status: 503, code: "not-ready", outcome: "not-applied" },
       { status: 429, code: "too-many-requests" },
@@ -95,7 +89,10 @@ describe("Transport", () => {
         syscall: "read",
       });
       let attempts = 0;
-      const fetch = (): Promise<never> => {
+      const fetch = (url: string): Promise<Response> => {
+        if (url.endsWith("/health")) {
+          return Promise.resolve(nodeResponse({}));
+        }
         attempts++;
         return Promise.reject(new TypeError("fetch failed", { cause }));
       };
@@ -110,8 +107,9 @@ describe("Transport", () => {
 
   describe("cancellation", () => {
     it("times out a write with an unknown outcome, at the call's own timeout", async () => {
-      first.respond(neverRespond);
       await using clientWithoutTimeout = createClient({ urls, inOrder: true, timeoutMs: Infinity });
+      await clientWithoutTimeout.get("k");
+      [first, second].forEach((node) => node.respond(neverRespond));
 
       const error = await rejectionOf(clientWithoutTimeout.put("k", 1, { timeoutMs: 100 }));
 

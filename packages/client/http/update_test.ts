@@ -12,7 +12,7 @@ describe("atomic updates over HTTP", () => {
   const fixture = useScriptedNode();
 
   for (const [name, send] of Object.entries(UPDATES)) {
-    it(`does not resend ${name}() after the connection is lost`, async () => {
+    it(`does not resend ${name}() without a tag after the connection is lost`, async () => {
       const { node, client } = fixture;
       const method = name === "patch" ? "PATCH" : "POST";
       node.respond((request) => request.socket.destroy(), { method });

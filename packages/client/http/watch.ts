@@ -12,6 +12,7 @@ import { decodeItem, foreignResponseError } from "./decode.ts";
 import { withQuery } from "./paths.ts";
 import type { ApiRequest } from "./request.ts";
 import { parseEventStream, type ServerSentEvent } from "./sse.ts";
+import { streamText } from "./stream.ts";
 import type { Transport } from "./transport.ts";
 
 /** A node is presumed dead once it has missed two heartbeats, with a margin for their delay. */
@@ -34,7 +35,7 @@ export async function* watchChanges<T>(
 ): AsyncGenerator<Change<T>, void> {
   const { signal } = options;
   checkPrefix(options.prefix);
-  const isStopped = (): boolean => transport.isClosed || signal?.aborted === true;
+  const isStopped = (): boolean => transport.closing.aborted || signal?.aborted === true;
   // As in the HTML Standard, the last event id is empty until the server sets one.
   let lastEventId = options.after ?? "";
   let reconnectDelayMs = DEFAULT_RECONNECT_DELAY_MS;
@@ -46,7 +47,7 @@ export async function* watchChanges<T>(
     let needsReset = hasConnected && lastEventId === "";
 
     try {
-      const lines = splitLines(transport.stream(request, idleTimeoutMs));
+      const lines = splitLines(streamText(transport, request, idleTimeoutMs));
       for await (const event of parseEventStream(lines)) {
         hasConnected = true;
         lastEventId = event.id ?? lastEventId;

@@ -100,7 +100,10 @@ describe("watchChanges()", () => {
   });
 
   it("fails over when a stream goes idle, and forwards the new node's reset", async () => {
-    serveEvents(first, (response) => response.write(FAST_RETRY + deleteEvent("a")));
+    serveEvents(first, (response) => {
+      response.write(FAST_RETRY + deleteEvent("a"));
+      first.hang();
+    });
     serveEvents(second, (response, lastEventId) => {
       response.write(`event: reset\nid: b\ndata: {"reason":"unknown id ${lastEventId}"}\n\n`);
     });

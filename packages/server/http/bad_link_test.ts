@@ -86,12 +86,12 @@ for (const [name, options] of Object.entries({ "node:http": {}, fetch: { fetch }
 
     // `fetch` does not reveal its connections.
     if (name === "node:http") {
-      it("times out once when its idle connections have died", async () => {
+      it("repeats a write on a new connection when its idle connections have died", async () => {
         await Promise.all(Array.from({ length: 6 }, () => client.list({ prefix: "small" })));
         await setTimeout(50);
         link.dropConnections();
         const put = () => codeOf(client.put("small", 2));
-        expect([await put(), await put(), await put()]).to.deep.equal(["timeout", "ok", "ok"]);
+        expect([await put(), await put(), await put()]).to.deep.equal(["ok", "ok", "ok"]);
       });
     }
   });

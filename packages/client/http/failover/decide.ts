@@ -1,169 +1,105 @@
-// The decisions of failover, without timers or I/O. They follow five rules:
-//
-// - A node that has stopped answering is left, whatever ended the calls.
-// - A request that no node can have received is tried elsewhere, within its time.
-// - The failure of one key is not the failure of its node.
-// - The caller gets the most informative error.
-// - A healthy cluster fails no call, whatever the application did between its calls.
-//
-// A call tries the URLs in *rotations*, with a backoff between them. Failures end it after a few
-// rotations. Overload (429) is expected to pass, so only the deadline ends that.
-import type { DndError } from "@dnd/api";
-import { mayNeedAllReplicas } from "../consistency.ts";
-import type { ApiRequest } from "../request.ts";
-import { SILENCE_MS } from "./health_prober.ts";
+// What the answer to one copy means for its call, without timers or I/O. An error describes only
+// that copy: another may still take effect, or may have done so without an answer.
+import type { DndError, DndErrorCode } from "@dnd/api";
 
-const MAX_FAILED_ROTATIONS = 3;
+/** These report the state of a key. The receipt of a repeat makes them hold for all its copies. */
+const STATE_CODES: readonly DndErrorCode[] = [
+  "not-found",
+  "precondition-failed",
+  "wrong-type",
+  "overflow",
+];
 
-/** The timeout of a larger write may be due to its transfer, and says little about the node. */
-const SMALL_BODY_BYTES = 16 * 1024;
+/** What a node has answered for one call. */
+export type Answer =
+  | { value: unknown; etag?: string | undefined; isUnchanged?: boolean; error?: undefined }
+  | { error: DndError };
 
-/** With these, a proxy refuses the size of one request, although its node may be working. */
-const TOO_LARGE_STATUSES = new Set([413, 414, 431]);
-
-/**
- * What an attempt has shown about its node:
- *
- * - `served`: it has answered as any healthy node would.
- * - `unanswered`: it has not answered yet. It is left if a check finds it silent.
- * - `suspect`: it or another replica may be at fault. It is left unless a check finds it ready.
- * - `failed-key`: it or the key is at fault. It is suspect, and is left after a few such keys.
- * - `failed`: it is left at once.
- */
-export type Verdict = "served" | "unanswered" | "suspect" | "failed-key" | "failed";
-
-/** How an attempt that was sent to a node has failed. */
-export interface Failure {
-  /** Absent if the caller has given up. */
-  error: DndError | undefined;
-  waitedMs: number;
-  /** Whether the response had begun. */
-  hasResponse: boolean;
-}
-
-export function judgeNode(
-  { isWrite, path, body = "" }: ApiRequest,
-  { error, waitedMs, hasResponse }: Failure,
-): Verdict {
-  const hasWaited = waitedMs >= SILENCE_MS;
-  if (error === undefined ? !hasWaited : error.code === "closed") {
-    return "unanswered";
-  }
-  if (error !== undefined && isFinal(error)) {
-    return "served";
-  }
-  if (error !== undefined && TOO_LARGE_STATUSES.has(error.status)) {
-    return "suspect";
-  }
-  if (error !== undefined && isNodeDown(error)) {
-    return "failed";
-  }
-  if (error?.code === "quorum-unavailable" || mayNeedAllReplicas(path)) {
-    return "suspect";
-  }
-
-  // A working node responds before the client's timeout, if only to report its own. A check would
-  // take too long for the renewal of a short lease, and may pass although no call is answered.
-  const hasTimedOut = error?.code === "timeout" && !hasResponse;
-  const owedResponse = isWrite ? body.length <= SMALL_BODY_BYTES : hasWaited;
-  return hasTimedOut && owedResponse ? "failed" : "failed-key";
-}
-
-/** What the failed attempts of a call have shown. */
-export interface RetryState {
-  failedRotations: number;
-  /** The nodes that this rotation is done with. */
-  failedUrls: readonly string[];
-  /** The nodes that have not answered a check, and that all further rotations skip. */
-  silentUrls: readonly string[];
-  /** The error to report, if no attempt succeeds and none may have had an effect. */
-  bestError?: DndError;
-  /** The last 429 of this rotation. */
-  overload?: DndError | undefined;
-}
-
-export const FIRST_ATTEMPT: RetryState = { failedRotations: 0, failedUrls: [], silentUrls: [] };
-
-export interface Outcome {
-  url: string;
-  error: DndError;
-  isWrite: boolean;
-  /** Whether the call's time is up. */
-  hasExpired: boolean;
-  urlCount: number;
-  /** The answer to the decision `probe`. */
-  silentUrls?: readonly string[];
+export interface Situation {
+  /**
+   * - `read`, `tagged`: the call may be repeated.
+   * - `untagged`: the write is sent again only if it is known not to have been applied.
+   */
+  mode: "read" | "tagged" | "untagged";
+  /** Whether the copy was marked as the first, and so may have left no receipt. */
+  isFirst: boolean;
+  /** Whether any copy is unanswered, or has failed without showing that it had no effect. */
+  isInDoubt: boolean;
+  /** Whether it is an unconditional write at the level `one`. */
+  isPlainWrite: boolean;
 }
 
 export type Decision =
-  | { action: "fail"; error: DndError }
-  /** Find the silent ones among the other nodes, and decide again. */
-  | { action: "probe"; exceptUrls: readonly string[] }
-  | { action: "next-node"; state: RetryState }
-  /** Back off and begin a rotation, or fail with the error if there is no time for that. */
-  | { action: "back-off"; state: RetryState; error: DndError; retryAfterMs: number | undefined };
+  /** The answer ends the call. */
+  | "settle"
+  /** The node has failed the call, which goes to the next one. */
+  | "fail-over"
+  /** The answer does not count, although the node works. */
+  | "ask-again"
+  /** No copy can take effect, so the write is sent once more, without its tag. */
+  | "fall-back"
+  /** A repeat cannot tell what has happened, so only an earlier copy can end the call. */
+  | "await-earlier"
+  /** The write has lost to a newer one, whether or not a copy was applied before. */
+  | "overwritten";
 
-/** Decides how a call goes on after a failed attempt. */
-export function decideRetry(state: RetryState, outcome: Outcome): Decision {
-  const { url, error, isWrite, hasExpired, urlCount } = outcome;
-  if (isFinal(error) || (isWrite && error.outcome !== "not-applied")) {
-    return { action: "fail", error };
+export function decide(answer: Answer, situation: Situation): Decision {
+  const { mode, isFirst, isInDoubt, isPlainWrite } = situation;
+  const { error } = answer;
+
+  if (error === undefined || STATE_CODES.includes(error.code)) {
+    // A first copy that changes nothing leaves no receipt, so another copy could still be applied.
+    const isUnchanged = error !== undefined || answer.isUnchanged === true;
+    return mode === "tagged" && isFirst && isUnchanged && isInDoubt ? "ask-again" : "settle";
   }
 
-  const { bestError: earlier = error } = state;
-  const bestError = informativeness(earlier) > informativeness(error) ? earlier : error;
-  if (hasExpired) {
-    return { action: "fail", error: bestError };
+  if (error.code === "outdated" || error.code === "superseded") {
+    if (mode === "read") {
+      // The node has skipped the read, because it has refused a write in the same request.
+      return "ask-again";
+    }
+    if (!isInDoubt) {
+      return "fall-back";
+    }
+    return error.code === "superseded" && isPlainWrite ? "overwritten" : "await-earlier";
   }
 
-  // Without a quorum, some nodes are out of reach. If they hang, a write that is sent there ends
-  // with an unknown outcome.
-  const failedUrls = [...state.failedUrls, url, ...(outcome.silentUrls ?? [])];
-  if (error.code === "quorum-unavailable" && outcome.silentUrls === undefined) {
-    return { action: "probe", exceptUrls: failedUrls };
+  if (isTransient(error)) {
+    return mode === "untagged" && isInDoubt ? "settle" : "fail-over";
   }
-
-  const silentUrls = [...state.silentUrls, ...(outcome.silentUrls ?? [])];
-  const overload = error.status === 429 ? error : state.overload;
-  if (failedUrls.length < urlCount) {
-    return {
-      action: "next-node",
-      state: { ...state, failedUrls, silentUrls, bestError, overload },
-    };
-  }
-
-  const failedRotations = state.failedRotations + (overload === undefined ? 1 : 0);
-  if (failedRotations >= MAX_FAILED_ROTATIONS) {
-    return { action: "fail", error: bestError };
-  }
-  return {
-    action: "back-off",
-    state: { failedRotations, failedUrls: silentUrls, silentUrls, bestError },
-    error: overload ?? bestError,
-    retryAfterMs: (overload ?? error).retryAfterMs,
-  };
+  // Any other error, such as a refused token, may be peculiar to this node.
+  const isValueTooLarge = mode === "read" && error.code === "body-too-large";
+  return isInDoubt && mode !== "untagged" && !isValueTooLarge ? "await-earlier" : "settle";
 }
 
-/** Whether another attempt would fail in the same way. */
-function isFinal({ code, status }: DndError): boolean {
-  // The status of a proxy's own response says nothing about what a node would answer.
-  const isNodeAnswer = status > 0 && code !== "invalid-response";
-  return code === "closed" || (isNodeAnswer && status < 500 && status !== 429);
+/** Whether another node, or a later attempt, may succeed. */
+export function isTransient(error: DndError): boolean {
+  return !isNodeAnswer(error) || error.status === 429 || error.status >= 500;
 }
 
-/** Whether no dnd node is listening at a URL, even if a proxy is. */
-function isNodeDown({ code, status }: DndError): boolean {
-  return code === "unreachable" || (code === "invalid-response" && status !== 429);
+/** The status of a proxy's own response says nothing about what a node would answer. */
+function isNodeAnswer({ code, status }: DndError): boolean {
+  return status > 0 && code !== "invalid-response";
+}
+
+/** Returns the error that says more, or else the later one. */
+export function moreInformative(earlier: DndError | undefined, later: DndError): DndError {
+  return earlier !== undefined && rankOf(earlier) > rankOf(later) ? earlier : later;
 }
 
 /** A node's own answer describes the cluster, while a failed connection concerns only one node. */
-function informativeness({ code, status }: DndError): number {
-  if (code === "unreachable") {
+function rankOf(error: DndError): number {
+  const { code } = error;
+  // A refused tag is not the cause of a failure. That is whatever happened to the earlier copy.
+  if (code === "outdated" || code === "superseded") {
     return 0;
   }
-  if (status === 0 || code === "invalid-response") {
+  if (code === "unreachable") {
     return 1;
   }
+  if (!isNodeAnswer(error)) {
+    return 2;
+  }
   // A node that is starting or stopping knows less than one that has tried the key's replicas.
-  return code === "not-ready" ? 2 : 3;
+  return code === "not-ready" ? 3 : 4;
 }

@@ -1,7 +1,10 @@
 // A node that has failed is *ejected*, as in the outlier detection of a load balancer: calls avoid
 // it, and checks in the background decide when they may return.
-import { performance, setTimeout } from "@dnd/async";
-import type { HealthProber } from "./health_prober.ts";
+import { performance, setTimeout, withTimeout } from "@dnd/async";
+import { type Get, isFromNode } from "../http_client.ts";
+
+/** Without `quorum`, a node that is cut off from its peers would count as ready. */
+const READINESS_PATH = "/health/ready?quorum=true";
 
 /** How many checks in a row a node must pass. It doubles with a failure soon after a return. */
 const MIN_PASSED_CHECKS = 2;
@@ -9,73 +12,69 @@ const MAX_PASSED_CHECKS = 64;
 const RELAPSE_MS = 60_000;
 
 const CHECK_INTERVAL_MS = 2_000;
+const CHECK_TIMEOUT_MS = 1_500;
 
 /** Failing checks stop this long after the last call, so that an unused client can be collected. */
 const IDLE_MS = 60_000;
 
+type Health = "ready" | "unready" | "silent";
+
 interface Ejection {
-  requiredChecks: number;
+  readonly requiredChecks: number;
+  /** As of the latest check, or else of the ejection. */
+  isSilent: boolean;
   isChecking: boolean;
-  /** Whether the latest check has failed. */
-  isFailing: boolean;
 }
 
 /** The nodes that a client avoids. */
 export class Ejections {
-  readonly #prober: HealthProber;
+  readonly #get: Get;
   readonly #closing: AbortSignal;
-  readonly #onRecovery: (url: string) => void;
+  readonly #onReturn: () => void;
   readonly #ejections = new Map<string, Ejection>();
   /** When each node has last returned, and after how many checks. */
   readonly #returns = new Map<string, { at: number; requiredChecks: number }>();
   /** When the latest call ended, by the monotonic clock. */
   #usedAt = 0;
 
-  /** @param onRecovery called when a node has passed its checks, and may be readmitted */
-  constructor(prober: HealthProber, closing: AbortSignal, onRecovery: (url: string) => void) {
-    this.#prober = prober;
+  /** @param onReturn called when a node has passed its checks */
+  constructor(get: Get, closing: AbortSignal, onReturn: () => void) {
+    this.#get = get;
     this.#closing = closing;
-    this.#onRecovery = onRecovery;
+    this.#onReturn = onReturn;
   }
 
-  has(url: string): boolean {
-    return this.#ejections.has(url);
+  get size(): number {
+    return this.#ejections.size;
   }
 
-  /** Whether a node is ejected, although its latest check, if any, has found it ready. */
-  seemsReady(url: string): boolean {
-    return this.#ejections.get(url)?.isFailing === false;
+  of(url: string): { readonly isSilent: boolean } | undefined {
+    return this.#ejections.get(url);
   }
 
-  eject(url: string): void {
-    if (this.has(url)) {
+  eject(url: string, { isSilent }: { isSilent: boolean }): void {
+    const ejection = this.#ejections.get(url);
+    if (ejection !== undefined) {
+      ejection.isSilent ||= isSilent;
       return;
     }
 
-    // A node can pass its checks and still fail calls. Each return would then cost a timeout.
+    // A node can pass its checks and still fail calls. Each return would then delay some.
     const lastReturn = this.#returns.get(url);
     const isRelapse = lastReturn !== undefined && performance.now() - lastReturn.at < RELAPSE_MS;
     const requiredChecks = isRelapse
       ? Math.min(lastReturn.requiredChecks * 2, MAX_PASSED_CHECKS)
       : MIN_PASSED_CHECKS;
     this.#returns.delete(url);
-    this.#ejections.set(url, { requiredChecks, isChecking: false, isFailing: false });
-    this.keepChecking();
+    this.#ejections.set(url, { isSilent, requiredChecks, isChecking: false });
   }
 
-  /**
-   * Ends an ejection. While all nodes are down, the client tries each again and again, although
-   * none has recovered. Those failures are no relapses.
-   */
-  readmit(url: string, { hasRecovered }: { hasRecovered: boolean }): void {
-    const ejection = this.#ejections.get(url);
+  /** Ends an ejection without checks, because the node has done better than the others. */
+  readmit(url: string): void {
     this.#ejections.delete(url);
-    if (ejection !== undefined && hasRecovered) {
-      this.#returns.set(url, { at: performance.now(), requiredChecks: ejection.requiredChecks });
-    }
   }
 
-  /** Records that the client is in use, and resumes the checks that have stopped. */
+  /** Records that the client is in use, and starts the checks that are not running. */
   keepChecking(): void {
     for (const [url, ejection] of this.#ejections) {
       this.#usedAt = performance.now();
@@ -86,24 +85,42 @@ export class Ejections {
   }
 
   async #awaitRecovery(url: string, ejection: Ejection): Promise<void> {
+    const { requiredChecks } = ejection;
     const isCurrent = () => this.#ejections.get(url) === ejection;
     let passedCount = 0;
     ejection.isChecking = true;
 
-    while (passedCount < ejection.requiredChecks) {
+    while (passedCount < requiredChecks) {
       await nextCheck();
       const isUnused = passedCount === 0 && performance.now() - this.#usedAt > IDLE_MS;
       if (this.#closing.aborted || !isCurrent() || isUnused) {
         ejection.isChecking = false;
         return;
       }
-      ejection.isFailing = (await this.#prober.check(url)) !== "ready";
-      passedCount = ejection.isFailing ? 0 : passedCount + 1;
+      const health = await this.#check(url);
+      ejection.isSilent = health === "silent";
+      passedCount = health === "ready" ? passedCount + 1 : 0;
     }
 
     if (isCurrent()) {
-      this.#onRecovery(url);
+      this.#ejections.delete(url);
+      this.#returns.set(url, { at: performance.now(), requiredChecks });
+      this.#onReturn();
     }
+  }
+
+  #check(url: string): Promise<Health> {
+    const ask = async (signal: AbortSignal): Promise<Health> => {
+      const response = await this.#get(url + READINESS_PATH, signal);
+      await response.bytes();
+      if (!isFromNode(response)) {
+        return "silent";
+      }
+      return response.status === 200 ? "ready" : "unready";
+    };
+    // The reason does not matter here. Calls to the node report it, if no other node serves them.
+    const limits = { timeoutMs: CHECK_TIMEOUT_MS, signal: this.#closing };
+    return withTimeout(ask, limits).catch(() => "silent");
   }
 }
 

@@ -6,7 +6,7 @@
 import { PARTITION_COUNT, type WirePartitions } from "@dnd/api";
 import { performance, withTimeout } from "@dnd/async";
 import { decodeObject } from "../decode.ts";
-import type { Get } from "./health_prober.ts";
+import type { Get } from "../http_client.ts";
 
 const POLL_INTERVAL_MS = 10_000;
 const POLL_TIMEOUT_MS = 3_000;
@@ -23,6 +23,7 @@ export class PartitionMap {
   readonly #closing: AbortSignal;
   readonly #reports = new Map<string, Report>();
   #polledAt = -Infinity;
+  #currentUrl = "";
 
   constructor(urls: readonly string[], get: Get, closing: AbortSignal) {
     this.#urls = urls;
@@ -34,17 +35,18 @@ export class PartitionMap {
    * Whether a node is a replica in the cluster of the client's current node. A new node that was
    * started without seeds has founded its own cluster, and claims every partition.
    */
-  isReplica(url: string, partition: number, currentUrl: string): boolean {
+  isReplica(url: string, partition: number): boolean {
     const report = this.#reports.get(url);
     return (
       report?.inSync.has(partition) === true &&
-      report.clusterId === this.#reports.get(currentUrl)?.clusterId
+      report.clusterId === this.#reports.get(this.#currentUrl)?.clusterId
     );
   }
 
   /** Polls in the background, if that is due. Calls drive this, so an idle client has no timer. */
   refresh(currentUrl: string): void {
     const now = performance.now();
+    this.#currentUrl = currentUrl;
     if (now - this.#polledAt >= POLL_INTERVAL_MS) {
       this.#polledAt = now;
       void this.#pollAll(currentUrl);

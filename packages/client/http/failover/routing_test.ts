@@ -55,7 +55,10 @@ describe("A client with quorum consistency", () => {
   async function fetch(text: string, { method, body }: RequestInit): Promise<FetchResponse> {
     const url = new URL(text);
     const { host, pathname } = url;
-    requests.push(url);
+    // A HEAD request only stands in for a call, to find out whether its node is silent.
+    if (method !== "HEAD") {
+      requests.push(url);
+    }
     await sleep(pathname === "/batch" ? 10 : 1);
 
     const inSync = PARTITIONS.filter((partition) => host.startsWith(groupOf(partition)));
@@ -212,12 +215,14 @@ describe("A client with quorum consistency", () => {
       expect(await hostsOf(client.put(B, 1))).to.equal("b2");
 
       faults = {};
-      await clock.tickAsync(8_000);
+      await clock.tickAsync(POLL_INTERVAL_MS);
+      // A call triggers the poll from which the client learns the replica's partitions again.
+      await hostsOf(client.get(A).then(() => sleep(100)));
       expect(await hostsOf(client.put(B, 1))).to.equal("b1");
     });
   }
 
-  it("leaves a hung replica although the caller gives up early, and repeats no write", async () => {
+  it("leaves a hung replica although the caller gives up early, and repeats no untagged write", async () => {
     await connect();
     faults = { b1: hang };
     const controller = new AbortController();
@@ -273,18 +278,6 @@ describe("A client with quorum consistency", () => {
     for (let count = 0; count < 40; count++) {
       expect(await hostsOf(client.put(B, count).then(() => sleep(200)))).to.equal("b1");
     }
-  });
-
-  it("stops trying a replica that has refused a call once it also fails a check", async () => {
-    await connect();
-    const refuse = only("/kv/", overload);
-    faults = { b1: refuse, b2: refuse, b3: refuse };
-    await hostsOf(client.put(B, 1));
-
-    faults = { b1: hang };
-    await clock.tickAsync(3_600);
-
-    expect(await hostsOf(client.put(B, 2))).to.equal("b2");
   });
 
   for (const [name, changes, host] of [

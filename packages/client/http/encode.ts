@@ -1,0 +1,43 @@
+import {
+  type BatchOperation,
+  bytesToText,
+  checkAmount,
+  checkKeyText,
+  encodePatch,
+  encodeValue,
+  formatDuration,
+  type WireOperation,
+} from "@dnd/api";
+
+/** Converts an operation to its wire format. */
+export function encodeOperation(operation: BatchOperation): WireOperation {
+  const { op, key } = operation;
+  // A key that is not a string would make the node refuse the whole batch, so it is rejected here.
+  // Any other invalid key is left to the node, which fails only that operation.
+  if (typeof key !== "string") {
+    checkKeyText(key);
+  }
+  if (operation.op === "get") {
+    return { op, key };
+  }
+
+  // A delete has no TTL. If a caller passes one anyway, the node refuses it.
+  const { ttlMs } = operation as { ttlMs?: number };
+  const ttl = ttlMs === undefined ? undefined : formatDuration(ttlMs);
+  const { ifMatch, ifNoneMatch } = operation;
+  const write = { op, key, ifMatch, ifNoneMatch, ttl };
+  if (operation.op === "increment") {
+    // Check the amount here, because JSON would turn NaN into null before the node sees it.
+    checkAmount(operation.by);
+    return { ...write, by: operation.by };
+  }
+  if (operation.op === "patch") {
+    return { ...write, ...bytesToText(encodePatch(operation.value)) };
+  }
+  if (operation.op === "put") {
+    const { value: bytes, contentType } = encodeValue(operation.value, operation.contentType);
+    return { ...write, contentType, ...bytesToText(bytes) };
+  }
+  operation.op satisfies "delete" | "touch";
+  return write;
+}

@@ -1,0 +1,196 @@
+import {
+  DndError,
+  type OperationKind,
+  readEtag,
+  type RepeatTag,
+  type WriteOutcome,
+} from "@dnd/api";
+import type { ClusterClock } from "../cluster_clock.ts";
+import { versionTime } from "../decode.ts";
+import { errorOfCall } from "../request_errors.ts";
+import type { TimeLimit } from "../time_limit.ts";
+import { type Answer, decide, isTransient, moreInformative } from "./decide.ts";
+
+/** With less than this share of its timeout, a write makes no further attempt to connect. */
+const MIN_CONNECT_SHARE = 0.2;
+
+export interface CallDescription {
+  /** Completes the phrase "Cannot ..." in error messages, for example `put "user/1"`. */
+  action: string;
+  /** A call that is sent `once` cannot be tagged, such as an import. */
+  kind: OperationKind | "once";
+  /** The calls on one key keep their order. */
+  key?: string;
+  /** For an unconditional write at the level `one`: its result if a newer write has beaten it. */
+  ifOverwritten?: ((timestamp: number) => unknown) | undefined;
+}
+
+/** What is sending a call. */
+export interface Carrier {
+  /** Says what the call is waiting for, if it times out. */
+  describeWait(timeoutMs: number): string;
+  onAbandoned(hasTimedOut: boolean): void;
+}
+
+/** One call, and what its copies have shown so far. */
+export class Call<Description extends CallDescription = CallDescription> {
+  readonly description: Description;
+  readonly limit: TimeLimit;
+  /** In an explicit batch, the operation before this one on the same key. */
+  previous: Call | undefined;
+  carrier: Carrier | undefined;
+  tag: RepeatTag | undefined;
+  /** The copies that have not been answered. */
+  openCount = 0;
+  /** The most informative error so far. */
+  error: DndError | undefined;
+  /** After `awaiting-earlier` and `fallback`, the call is not repeated. */
+  state: "repeatable" | "awaiting-earlier" | "fallback" | "settled" = "repeatable";
+  /** The effect of the copies that have failed. */
+  #outcome: WriteOutcome = "not-applied";
+  /** The error that has ended the call, if its caller may want to repeat it. */
+  #retryableError: DndError | undefined;
+  readonly #result: Promise<unknown>;
+  #resolve: (value: unknown) => void = () => {};
+  #reject: (error: unknown) => void = () => {};
+
+  constructor(description: Description, limit: TimeLimit) {
+    this.description = description;
+    this.limit = limit;
+    this.#result = new Promise((resolve, reject) => {
+      this.#resolve = resolve;
+      this.#reject = reject;
+    });
+  }
+
+  get isSettled(): boolean {
+    return this.state === "settled";
+  }
+
+  get isWrite(): boolean {
+    return this.description.kind !== "read";
+  }
+
+  /** Whether any copy is unanswered, or has failed without showing that it had no effect. */
+  get isInDoubt(): boolean {
+    return this.openCount > 0 || this.#outcome !== "not-applied";
+  }
+
+  get needsTag(): boolean {
+    return this.state === "repeatable" && this.isWrite && this.description.kind !== "once";
+  }
+
+  /** Whether a copy may be sent while another is open. */
+  get mayHedge(): boolean {
+    return this.state === "repeatable" && (!this.isWrite || this.tag !== undefined);
+  }
+
+  /** Waits for the result, until the time is up, the caller aborts or the client closes. */
+  wait<T>(): Promise<T> {
+    return this.limit.deadline.wait(this.#result).catch(() => {
+      this.#abandon();
+      return this.#result;
+    }) as Promise<T>;
+  }
+
+  /** Acts on the answer to a copy, which the caller has already subtracted from `openCount`. */
+  receive(answer: Answer, { isFirst }: { isFirst: boolean }, clock: ClusterClock): void {
+    const { error } = answer;
+    if (this.isWrite && error !== undefined && error.outcome !== "not-applied") {
+      this.#outcome = this.#outcome === "partial" ? "partial" : (error.outcome ?? "unknown");
+    }
+
+    const { ifOverwritten } = this.description;
+    const writeMode = this.tag === undefined ? "untagged" : "tagged";
+    const decision = decide(answer, {
+      mode: this.isWrite ? writeMode : "read",
+      isFirst,
+      isInDoubt: this.isInDoubt,
+      isPlainWrite: ifOverwritten !== undefined,
+    });
+
+    if (decision === "settle" && error === undefined) {
+      if (this.state === "fallback" && answer.etag !== undefined) {
+        clock.advancePast(versionTime(readEtag(answer.etag)));
+      }
+      this.#settle(this.#resolve, answer.value);
+    } else if (decision === "settle") {
+      // The state of the key, such as a failed precondition, holds whatever became of other copies.
+      this.fail(error as DndError, this.tag === undefined ? this.#outcome : "not-applied");
+    } else if (decision === "overwritten") {
+      this.#settle(this.#resolve, ifOverwritten?.(this.tag?.timestamp ?? 0));
+    } else if (decision === "fall-back") {
+      this.state = "fallback";
+      this.tag = undefined;
+    } else if (decision !== "ask-again") {
+      this.error = moreInformative(this.error, error as DndError);
+      this.state = decision === "await-earlier" ? "awaiting-earlier" : this.state;
+    }
+
+    if (this.state === "awaiting-earlier" && this.openCount === 0) {
+      if (this.isInDoubt) {
+        this.fail(this.error as DndError);
+      } else {
+        this.state = "repeatable";
+      }
+    }
+  }
+
+  /** Ends the call with an error. Its outcome defaults to what holds for all copies. */
+  fail(error: DndError, outcome: WriteOutcome = this.#combinedOutcome): void {
+    if (this.isSettled) {
+      return;
+    }
+    const { action } = this.description;
+    this.#retryableError = isTransient(error) || outcome !== "not-applied" ? error : undefined;
+    this.#settle(this.#reject, errorOfCall(error, action, this.isWrite ? outcome : undefined));
+  }
+
+  /** Fails a call without an open copy if another copy would do harm. */
+  failIfPointless(): void {
+    const { previous, error, limit } = this;
+    const cause = previous && previous.#retryableError;
+    if (cause !== undefined && !this.isSettled && this.openCount === 0) {
+      // The caller can then retry both operations in their order.
+      const message = `an earlier operation on the key has failed (${cause.message})`;
+      this.fail(new DndError(cause.code, message, { status: cause.status }));
+      this.#retryableError = cause;
+    }
+
+    // A last attempt to connect would be cut off, and make the outcome of a write unknown.
+    const isUnsent = this.isWrite && !this.isInDoubt && error?.code === "unreachable";
+    if (isUnsent && limit.remainingMs < limit.timeoutMs * MIN_CONNECT_SHARE) {
+      this.fail(error);
+    }
+  }
+
+  get #combinedOutcome(): WriteOutcome {
+    return this.#outcome === "not-applied" && this.openCount > 0 ? "unknown" : this.#outcome;
+  }
+
+  #abandon(): void {
+    const { signal, deadline, timeoutMs } = this.limit;
+    if (this.isSettled) {
+      return;
+    }
+
+    if (signal?.aborted === true) {
+      this.#settle(this.#reject, signal.reason);
+    } else if (deadline.hasExpired) {
+      const reason =
+        this.carrier?.describeWait(timeoutMs) ??
+        "it timed out before it was sent, behind earlier calls. Make fewer calls at once";
+      const timeout = new DndError("timeout", reason, { status: 0 });
+      const isWaiting = this.openCount > 0;
+      this.fail(isWaiting ? moreInformative(this.error, timeout) : (this.error ?? timeout));
+    } else {
+      this.fail(new DndError("closed", "the client is closed", { status: 0 }));
+    }
+    this.carrier?.onAbandoned(this.limit.hasTimedOut);
+  }
+
+  #settle(end: (result: unknown) => void, result: unknown): void {
+    this.state = "settled";
+    end(result);
+  }
+}

@@ -1,0 +1,428 @@
+// Gets the calls of one request answered, by sending *copies* of it (Dean and Barroso, "The Tail at
+// Scale", 2013). The whole of failover is:
+//
+// 1. A call that fails, or has no response after the hedge delay, goes to the next node as well.
+// 2. The first final answer wins, and a tag keeps the other copies of a write from counting.
+// 3. If a later copy wins, the client leaves the earlier nodes, and repeats their pending calls.
+// 4. Only one of a node's requests is hedged in each delay, which grows with the latency. If a
+//    request is too costly or unsafe to copy, a small read is hedged as its *stand-in*.
+// 5. The client returns to a node once that has passed its health checks (ejections.ts).
+//
+// A call tries the nodes in *rotations*, with a backoff between them. Failures end it after a few
+// rotations. Overload (429) is expected to pass, so only the deadline ends that.
+import { DndError, TIMEOUT_ADVICE } from "@dnd/api";
+import { Backoff, clearTimeout, Deadline, performance, setImmediate, setTimeout } from "@dnd/async";
+import type { ClusterClock } from "../cluster_clock.ts";
+import { copyError } from "../request_errors.ts";
+import type { Call, Carrier } from "./call.ts";
+import { type Answer, isTransient } from "./decide.ts";
+import type { Endpoint, Transfer } from "./endpoint.ts";
+import { type HedgeDelay, MIN_DELAY_MS } from "./hedge_delay.ts";
+import type { Failure, NodeSelector } from "./node_selector.ts";
+
+const MAX_FAILED_ROTATIONS = 3;
+
+/** How often a small read may stand in for the overdue requests of a node. */
+const STAND_IN_INTERVAL_MS = 500;
+
+/** A node is silent once it has had this many times as long as another needed for an answer. */
+const SILENCE_RATIO = 3;
+
+/** How long a silent node may still answer. For some writes, nothing else can tell the outcome. */
+const LAST_CHANCE_MS = 2_000;
+
+/** The reasons for aborting a copy. After a timeout, idle connections are distrusted as well. */
+const NOT_NEEDED = new Error("The response is no longer needed");
+const TIMED_OUT = new DndError("timeout", "The call has timed out");
+
+export interface Copy<C extends Call = Call> extends Transfer {
+  readonly endpoint: Endpoint;
+  readonly calls: readonly C[];
+  /** The parameter `attempt`, if the nodes need it. */
+  readonly attempt: number | undefined;
+  readonly sentAt: number;
+  /** Aborts the request. */
+  readonly deadline: Deadline;
+  isSilent: boolean;
+}
+
+export interface DeliveryPlan<C extends Call> {
+  calls: readonly C[];
+  /** Sends a copy, and returns an answer for each of its calls. */
+  send(copy: Copy<C>): Promise<Answer[]>;
+  /** Requests of one group take about the same time, and share a hedge delay. */
+  group: string;
+  /** Whether a copy costs a node little. */
+  isCheap: boolean;
+  /** Hedges a small read that starts at an endpoint, to find out whether that is silent. */
+  sendStandIn?: ((endpoint: Endpoint) => void) | undefined;
+  /** Routes the request to a replica of this partition. Default: it goes to the current node. */
+  partition?: number | undefined;
+  /** Set for a stand-in: the endpoint that it tests. */
+  suspect?: Endpoint | undefined;
+}
+
+export interface DeliveryContext {
+  nodes: NodeSelector;
+  clock: ClusterClock;
+  delay: HedgeDelay;
+  /** Resolves when the clock has a new sample, or the time is up. */
+  syncClock(timeoutMs: number): Promise<void>;
+}
+
+export class Delivery<C extends Call> implements Carrier {
+  readonly #plan: DeliveryPlan<C>;
+  readonly #context: DeliveryContext;
+  readonly #onEnd: () => void;
+  /** The unanswered copies, the oldest first. */
+  #open: Copy<C>[] = [];
+  #attempt = 0;
+  /** The nodes that this rotation is done with. */
+  #failures: Failure[] = [];
+  #failedRotations = 0;
+  #backoff: Backoff | undefined;
+  #state: "active" | "paused" | "ended" = "active";
+  #hedgeTimer: ReturnType<typeof setTimeout> | undefined;
+  #backoffTimer: ReturnType<typeof setTimeout> | undefined;
+
+  /** Starts at once. `onEnd` is called when all calls have settled. */
+  constructor(plan: DeliveryPlan<C>, context: DeliveryContext, onEnd: () => void = () => {}) {
+    this.#plan = plan;
+    this.#context = context;
+    this.#onEnd = onEnd;
+    plan.calls.forEach((call) => (call.carrier = this));
+    this.#advance();
+  }
+
+  describeWait(timeoutMs: number): string {
+    const endpoints = this.#open.map(({ endpoint }) => endpoint);
+    const urls = [...new Set(endpoints.map(({ url }) => url))].join(" and ") || "the nodes";
+    return endpoints.some(({ isTransferring }) => isTransferring)
+      ? `the request to ${urls} timed out after ${timeoutMs} ms. ${TIMEOUT_ADVICE}`
+      : `timed out after ${timeoutMs} ms without a response from ${urls}`;
+  }
+
+  onAbandoned(hasTimedOut: boolean): void {
+    // A caller may give up before the hedge delay, and its next call should not wait again. The
+    // request ends first, or the stand-in would take an idle connection that a timeout closes.
+    if (this.#endIfSettled(hasTimedOut)) {
+      this.#sendStandIns(this.#open);
+    }
+  }
+
+  get #isStandIn(): boolean {
+    return this.#plan.suspect !== undefined;
+  }
+
+  get #firstPending(): C {
+    const { calls } = this.#plan;
+    return calls.find(({ isSettled }) => !isSettled) ?? (calls[0] as C);
+  }
+
+  /** Sends the calls that have no open copy. */
+  #advance(): void {
+    this.#plan.calls.forEach((call) => call.failIfPointless());
+    if (this.#endIfSettled() || this.#state === "paused") {
+      return;
+    }
+    const calls = this.#select(({ openCount, limit }) => openCount === 0 && !limit.isOver);
+    if (calls.length === 0) {
+      return;
+    }
+    if (calls.some(({ needsTag }) => needsTag) && this.#context.clock.isStale) {
+      return this.#awaitClock(calls);
+    }
+
+    const endpoint =
+      (this.#attempt === 0 ? this.#plan.suspect : undefined) ?? this.#nextEndpoint([]);
+    if (endpoint === undefined) {
+      this.#backOff();
+    } else {
+      void this.#send(endpoint, calls);
+    }
+  }
+
+  /** Returns the pending calls that qualify, except those that would overtake one of their key. */
+  #select(qualifies: (call: C) => boolean): C[] {
+    const heldKeys = new Set<string | undefined>();
+    const fallbackKeys = new Set<string | undefined>();
+
+    return this.#plan.calls.filter((call) => {
+      const { state, description } = call;
+      if (state === "settled") {
+        return false;
+      }
+      // A tagged write could be repeated without the fallback before it, so it waits for that.
+      const followsFallback = call.needsTag && fallbackKeys.has(description.key);
+      if (!qualifies(call) || followsFallback || heldKeys.has(description.key)) {
+        heldKeys.add(description.key);
+        return false;
+      }
+      if (state === "fallback") {
+        fallbackKeys.add(description.key);
+      }
+      return true;
+    });
+  }
+
+  #nextEndpoint(busy: readonly Copy[], failures = this.#failures): Endpoint | undefined {
+    const endpoints = busy.map(({ endpoint }) => endpoint);
+    return this.#context.nodes.next({ failures, busy: endpoints, partition: this.#plan.partition });
+  }
+
+  async #send(endpoint: Endpoint, calls: readonly C[]): Promise<void> {
+    const delayMs = this.#context.delay.ms;
+    const copy: Copy<C> = {
+      endpoint,
+      calls,
+      attempt: this.#beginAttempt(calls),
+      sentAt: performance.now(),
+      deadline: new Deadline({}),
+      uploadBytes: 0,
+      hasResponse: false,
+      isSilent: false,
+      onSilence: () => this.#moveAway(copy),
+    };
+    calls.forEach((call) => call.openCount++);
+    endpoint.transfers.add(copy);
+    if (!this.#isStandIn) {
+      this.#context.delay.recordCalls(calls.length, { isHedge: this.#open.length > 0 });
+    }
+    // A stand-in counts as a second copy. If it loses, all the calls of its node are repeated.
+    this.#hedgeAfter(delayMs * 2 ** (this.#open.length + (this.#isStandIn ? 1 : 0)));
+    this.#open.push(copy);
+
+    let answers: Answer[];
+    try {
+      answers = await copy.deadline.wait(this.#plan.send(copy));
+    } catch (cause) {
+      const error = copyError(cause, { url: endpoint.url, isSilent: copy.deadline.hasExpired });
+      answers = calls.map(() => ({ error }));
+    }
+    copy.deadline.release();
+    endpoint.transfers.delete(copy);
+    if (this.#state !== "ended") {
+      this.#receive(copy, answers, delayMs);
+      this.#advance();
+    }
+  }
+
+  /** Tags the writes of a copy. Returns its number, unless that is of no use to the nodes. */
+  #beginAttempt(calls: readonly C[]): number | undefined {
+    const { clock } = this.#context;
+    // If no earlier copy can take effect, start afresh. New tags are less likely to be refused.
+    const isFirst = !calls.some(({ isInDoubt }) => isInDoubt);
+    this.#attempt = isFirst ? 1 : this.#attempt + 1;
+    for (const call of calls) {
+      if (call.needsTag && (isFirst || call.tag === undefined)) {
+        call.tag = clock.createTag(call.description.kind as "write" | "update");
+      }
+    }
+
+    const hasTags = calls.some(({ tag }) => tag !== undefined);
+    return hasTags || (!isFirst && clock.acceptsTags) ? this.#attempt : undefined;
+  }
+
+  /** Passes each answer to its call, and acts on what they show about the node. */
+  #receive(copy: Copy<C>, answers: readonly Answer[], delayMs: number): void {
+    const earlier = this.#open.slice(0, this.#open.indexOf(copy));
+    const wasLatestHedge = earlier.length > 0 && this.#open.at(-1) === copy;
+    this.#open = this.#open.filter((each) => each !== copy);
+
+    const undecidedKeys = new Set<string | undefined>();
+    let failure: DndError | undefined;
+    let hasWon = false;
+    for (const [position, call] of copy.calls.entries()) {
+      call.openCount--;
+      // Ignore a read that follows an undecided write of its key, which it has to see.
+      const { key } = call.description;
+      if (call.isSettled || (!call.isWrite && undecidedKeys.has(key))) {
+        continue;
+      }
+
+      const answer = answers[position] as Answer;
+      const hasFailed = answer.error !== undefined && isTransient(answer.error);
+      call.receive(answer, { isFirst: copy.attempt === 1 }, this.#context.clock);
+      failure = hasFailed ? answer.error : failure;
+      hasWon ||= call.isSettled && !hasFailed;
+      if (call.isSettled && hasFailed) {
+        // A write that cannot be repeated will not show whether another node does better.
+        this.#sendStandIns([copy]);
+      } else if (call.isWrite && !call.isSettled) {
+        undecidedKeys.add(key);
+      }
+    }
+
+    this.#plan.calls.forEach((call) => call.failIfPointless());
+
+    if (copy.hasResponse && !copy.isSilent && !this.#isStandIn) {
+      // Count the wait for an earlier node too, or the delay would never learn of slow responses,
+      // and the client would flap. Behind a balancer, leaving one connection after another is fine.
+      const { sentAt } = earlier.find(({ endpoint }) => endpoint.url !== copy.endpoint.url) ?? copy;
+      this.#context.delay.addSample(performance.now() - sentAt, delayMs);
+    }
+    const failures = this.#failures;
+    this.#failures = hasWon ? [] : [...failures];
+    if (failure !== undefined) {
+      this.#failures.push({ endpoint: copy.endpoint, error: failure });
+    }
+
+    if (hasWon) {
+      this.#leaveLosers(copy, earlier, failures);
+    } else if (wasLatestHedge && failure === undefined) {
+      // The hedge was answered, but has decided no call, and so cannot show who is silent.
+      this.#sendStandIns(earlier);
+    } else if (wasLatestHedge && failure?.status !== 429) {
+      // A hedge that has failed is replaced at once, unless that would add to an overload.
+      this.#repeatAt(this.#nextEndpoint(this.#open));
+    }
+  }
+
+  #leaveLosers(winner: Copy<C>, earlier: readonly Copy<C>[], failures: readonly Failure[]): void {
+    const { nodes } = this.#context;
+    const now = performance.now();
+    const latencyMs = now - winner.sentAt;
+
+    // After a narrow or a slow win, the earlier node may only be overloaded, and copies of all its
+    // calls would add to that. The client must still move, to read its own writes.
+    const isConclusive = this.#isStandIn || latencyMs < MIN_DELAY_MS;
+    const isSilent = ({ sentAt }: Copy) => isConclusive && now - sentAt > SILENCE_RATIO * latencyMs;
+    const overtaken = earlier.filter((copy) => isSilent(copy) || !this.#isStandIn);
+
+    // If several replicas refuse calls, routing around them would add to their load, and could
+    // sustain an overload after its cause has gone.
+    const isOneOfSeveral =
+      this.#plan.partition !== undefined && (failures.length > 1 || nodes.hasLeftAny);
+    const failed = failures.filter(({ error }) => !isOneOfSeveral || error.status === 0);
+
+    nodes.recordWin(winner.endpoint, [
+      ...overtaken.map((copy) => ({ endpoint: copy.endpoint, isSilent: isSilent(copy) })),
+      ...failed.map(({ endpoint }) => ({ endpoint, isSilent: false })),
+    ]);
+    this.#sendStandIns(overtaken.filter(({ endpoint }) => endpoint.transfers.size > 1));
+  }
+
+  #hedgeAfter(delayMs: number): void {
+    const { limit } = this.#firstPending;
+    // Wait for one more poll of the sockets. If this process was blocked, the response is there.
+    const hedge = () => setImmediate(() => this.#hedgeTimer === timer && this.#hedge());
+    const timer = setTimeout(hedge, Math.min(delayMs, Math.max(limit.timeoutMs / 2, MIN_DELAY_MS)));
+    clearTimeout(this.#hedgeTimer);
+    this.#hedgeTimer = timer;
+  }
+
+  #hedge(): void {
+    const overdue = this.#open.at(-1)?.endpoint;
+    if (overdue === undefined || this.#state === "ended") {
+      return;
+    }
+
+    const { isCheap, group } = this.#plan;
+    const { delay } = this.#context;
+    const callCount = this.#select(mayHedge).length;
+    const isAffordable = isCheap && !overdue.isTransferring && delay.canAfford(callCount);
+    const endpoint = this.#nextEndpoint(this.#open);
+    if (!(isAffordable || this.#isStandIn) || endpoint === undefined || callCount === 0) {
+      this.#sendStandIns(this.#open);
+      return this.#hedgeAfter(STAND_IN_INTERVAL_MS);
+    }
+
+    const waitMs = this.#isStandIn ? 0 : overdue.takeTurn(group, delay.ms);
+    if (waitMs > 0) {
+      this.#hedgeAfter(waitMs);
+    } else {
+      this.#repeatAt(endpoint);
+    }
+  }
+
+  #repeatAt(endpoint: Endpoint | undefined): void {
+    const calls = this.#select(mayHedge);
+    if (endpoint !== undefined && calls.length > 0) {
+      void this.#send(endpoint, calls);
+    }
+  }
+
+  #sendStandIns(copies: readonly Copy[]): void {
+    const { sendStandIn } = this.#plan;
+    for (const { endpoint } of copies.filter(({ isSilent }) => !isSilent)) {
+      if (sendStandIn !== undefined && endpoint.takeTurn("stand-in", STAND_IN_INTERVAL_MS) === 0) {
+        sendStandIn(endpoint);
+      }
+    }
+  }
+
+  /** Repeats the calls of a copy whose node the client has found silent. */
+  #moveAway(copy: Copy<C>): void {
+    if (copy.isSilent || !this.#open.includes(copy) || this.#endIfSettled()) {
+      return;
+    }
+    copy.isSilent = true;
+    // A write that never had a tag may be long work, such as an import, and keeps all its time.
+    if (copy.calls.every((call) => call.mayHedge || call.state !== "repeatable")) {
+      copy.deadline.restart(LAST_CHANCE_MS);
+    }
+
+    if (this.#open.every(({ isSilent }) => isSilent)) {
+      this.#repeatAt(this.#nextEndpoint(this.#open) ?? this.#nextEndpoint(this.#open, []));
+    }
+  }
+
+  #awaitClock(calls: readonly C[]): void {
+    this.#state = "paused";
+    void this.#context
+      .syncClock((calls[0] as C).limit.remainingMs)
+      .catch((error: DndError) => calls.forEach((call) => call.fail(error)))
+      .then(() => this.#resume());
+  }
+
+  /** Ends a rotation, and gives up the calls that have no time for another. */
+  #backOff(): void {
+    const errors = this.#failures.map(({ error }) => error);
+    const overload = errors.findLast(({ status }) => status === 429);
+    const error = overload ?? (errors.at(-1) as DndError);
+    const { limit } = this.#firstPending;
+    this.#failures = [];
+    this.#failedRotations += overload === undefined ? 1 : 0;
+    this.#backoff ??= new Backoff(limit.overloadTimeoutMs ?? limit.remainingMs);
+
+    const mayRetry = this.#failedRotations < MAX_FAILED_ROTATIONS;
+    const delayMs = mayRetry ? this.#backoff.nextDelayMs(error.retryAfterMs) : undefined;
+    if (overload !== undefined && delayMs !== undefined) {
+      limit.extendForOverload(delayMs);
+    }
+    for (const call of this.#plan.calls) {
+      const isIdle = !call.isSettled && call.openCount === 0;
+      if (isIdle && (delayMs ?? Infinity) >= call.limit.remainingMs) {
+        call.fail(overload ?? call.error ?? error);
+      }
+    }
+
+    if (!this.#endIfSettled()) {
+      this.#state = "paused";
+      this.#backoffTimer = setTimeout(() => this.#resume(), delayMs);
+    }
+  }
+
+  #resume(): void {
+    if (this.#state === "paused") {
+      this.#state = "active";
+      this.#advance();
+    }
+  }
+
+  #endIfSettled(hasTimedOut = false): boolean {
+    if (this.#state !== "ended" && this.#plan.calls.every(({ isSettled }) => isSettled)) {
+      this.#state = "ended";
+      clearTimeout(this.#hedgeTimer);
+      clearTimeout(this.#backoffTimer);
+      const reason = hasTimedOut ? TIMED_OUT : NOT_NEEDED;
+      this.#open.forEach(({ deadline }) => deadline.abort(reason));
+      this.#onEnd();
+    }
+    return this.#state === "ended";
+  }
+}
+
+function mayHedge(call: Call): boolean {
+  return call.mayHedge && !call.limit.isOver;
+}

@@ -1,0 +1,58 @@
+import { performance } from "@dnd/async";
+
+/** A healthy node is rarely slower than this, and a user rarely notices it. */
+export const MIN_DELAY_MS = 100;
+
+/** The delay leaves this much room above the slowest of the recent responses. */
+const HEADROOM = 1.5;
+
+/** The first request also has to connect, and the code on both sides may not be compiled yet. */
+const INITIAL_DELAY_MS = 200;
+
+/** How soon a slow response is forgotten: within seconds, but not before a few faster ones. */
+const DECAY_MS = 5_000;
+const MAX_DECAY_PER_SAMPLE = 0.25;
+
+/** Hedges may copy this share of the calls, and a burst of this many (as in gRPC's throttling). */
+const CREDIT_PER_CALL = 0.01;
+const MAX_CREDIT = 32;
+
+/**
+ * How long requests of one kind wait before they are hedged, which follows their recent latency,
+ * and how many of their calls may be.
+ */
+export class HedgeDelay {
+  readonly #minMs: number;
+  #delayMs = INITIAL_DELAY_MS;
+  #sampledAt = performance.now();
+  #credit = MAX_CREDIT;
+
+  constructor(minMs: number = MIN_DELAY_MS) {
+    this.#minMs = minMs;
+  }
+
+  get ms(): number {
+    return Math.max(this.#delayMs, this.#minMs);
+  }
+
+  canAfford(callCount: number): boolean {
+    return callCount <= this.#credit;
+  }
+
+  /** Records calls that are sent, either beside an open copy or not. */
+  recordCalls(count: number, { isHedge }: { isHedge: boolean }): void {
+    const change = isHedge ? -count : count * CREDIT_PER_CALL;
+    this.#credit = Math.max(0, Math.min(this.#credit + change, MAX_CREDIT));
+  }
+
+  /** @param previousMs the delay when the request was sent */
+  addSample(latencyMs: number, previousMs: number): void {
+    const now = performance.now();
+    const decay = Math.min((now - this.#sampledAt) / DECAY_MS, MAX_DECAY_PER_SAMPLE);
+    this.#sampledAt = now;
+
+    // At most double the delay, or one pause of this process would prevent hedges for a long time.
+    const wantedMs = Math.min(latencyMs * HEADROOM, 2 * previousMs);
+    this.#delayMs = Math.max(wantedMs, this.#delayMs + (wantedMs - this.#delayMs) * decay);
+  }
+}

@@ -1,0 +1,187 @@
+// Turns the copies of calls on keys into requests, and their responses into answers.
+import {
+  type BatchOptions,
+  DEADLINE_GRACE_MS,
+  DndError,
+  type WireOperation,
+  type WireResult,
+} from "@dnd/api";
+import { consistencyQuery, needsSeveralReplicas } from "./consistency.ts";
+import { decodeResults, type WireWriteResult } from "./decode.ts";
+import type { Call } from "./failover/call.ts";
+import type { Answer } from "./failover/decide.ts";
+import type { Copy } from "./failover/delivery.ts";
+import type { Endpoint } from "./failover/endpoint.ts";
+import type { KeyCall } from "./key_call.ts";
+import { keyPath, type Query, withQuery } from "./paths.ts";
+import type { ApiResponse, RequestMessage } from "./request.ts";
+import { resultError } from "./request_errors.ts";
+import { LIVENESS, type Transport } from "./transport.ts";
+
+/**
+ * A request tells the node to give up at 90% of the call's timeout. If less than this share is left
+ * when it is sent, that parameter is recomputed, or the client could time out first.
+ */
+const HELD_BACK_THRESHOLD_SHARE = 0.95;
+
+/** After a timeout, a node gives a stalled operation its grace, and then needs time to respond. */
+const NODE_GRACE_MS = DEADLINE_GRACE_MS + 50;
+
+type KeyCopy = Copy<Call<KeyCall>>;
+
+/** What the calls of a request have in common. */
+export interface KeyRequest extends Pick<BatchOptions, "r" | "w"> {
+  /** Requests of one group take about the same time. */
+  group: string;
+  partition?: number | undefined;
+  /** The headers of a batch. */
+  headers?: Record<string, string> | undefined;
+  /** Whether the calls have separate callers, and the request serves only to save work. */
+  isShared?: boolean;
+  /** Receives the error of each batch that fails as a whole, and undefined for any other. */
+  onBatchResponse?: ((error: DndError | undefined) => void) | undefined;
+}
+
+/**
+ * Sends calls in one request, and repeats them until all have settled. To keep their order in a
+ * repeat, each key must have at most one kind of write, and no write after a read.
+ */
+export function sendKeyCalls(
+  transport: Transport,
+  calls: readonly Call<KeyCall>[],
+  request: KeyRequest,
+  onEnd?: () => void,
+): void {
+  const { group, partition } = request;
+  const route = calls.length === 1 ? calls[0]?.description.route : undefined;
+  const send = (copy: KeyCopy) =>
+    route === undefined
+      ? sendAsBatch(transport, copy, request)
+      : sendToRoute(transport, copy, route);
+  const sendStandIn = (suspect: Endpoint) =>
+    transport.sendStandIn({ suspect, group }, standInFor(calls));
+  transport.deliver({ calls, send, group, isCheap: true, sendStandIn, partition }, onEnd);
+}
+
+async function sendToRoute(
+  transport: Transport,
+  copy: KeyCopy,
+  route: NonNullable<KeyCall["route"]>,
+): Promise<Answer[]> {
+  const [call] = copy.calls as [Call<KeyCall>];
+  const { idempotencyKey, timestamp } = call.tag ?? {};
+  const { method, body } = route;
+  const query = { ...route.query, timestamp, ...queryOf(copy, call.description.options) };
+  const path = withQuery(route.path, query);
+  const headers =
+    idempotencyKey === undefined
+      ? route.headers
+      : { ...route.headers, "idempotency-key": idempotencyKey };
+
+  const response = await transport.exchange({ method, path, headers, body }, copy);
+  return [toAnswer(call, route.decodeResponse(response))];
+}
+
+async function sendAsBatch(
+  transport: Transport,
+  copy: KeyCopy,
+  request: KeyRequest,
+): Promise<Answer[]> {
+  const { calls } = copy;
+  const ops = calls.map(({ description, tag }): WireOperation => {
+    return tag === undefined ? description.toOperation() : { ...description.toOperation(), ...tag };
+  });
+  const message = {
+    method: "POST",
+    path: withQuery("/batch", queryOf(copy, request)),
+    headers: { "content-type": "application/json", ...request.headers },
+    body: JSON.stringify({ ops }),
+  };
+
+  let response: ApiResponse;
+  try {
+    response = await transport.exchange(message, copy);
+  } catch (cause) {
+    const error = request.isShared && isTooLargeForProxy(cause) ? tooLargeError() : cause;
+    if (error instanceof DndError) {
+      request.onBatchResponse?.(error);
+    }
+    throw error;
+  }
+
+  const results = decodeResults(response);
+  if (results.length !== calls.length) {
+    throw new DndError("invalid-response", "Invalid response: the batch lacks some results");
+  }
+  request.onBatchResponse?.(undefined);
+  return calls.map((call, position) =>
+    decodeAnswer(call, results[position] as WireResult, response),
+  );
+}
+
+function decodeAnswer(call: Call<KeyCall>, result: WireResult, { headers }: ApiResponse): Answer {
+  const isRead = call.description.op === "get";
+  if (result.code !== undefined && !(isRead && result.code === "not-found")) {
+    return { error: resultError(isRead ? { ...result, outcome: "not-applied" } : result, headers) };
+  }
+  try {
+    return toAnswer(call, call.description.decodeResult(result));
+  } catch (error) {
+    if (!(error instanceof DndError)) {
+      throw error;
+    }
+    return { error };
+  }
+}
+
+function toAnswer({ description: { op, kind } }: Call<KeyCall>, value: unknown): Answer {
+  if (op !== "delete" && op !== "put") {
+    return { value };
+  }
+  const { etag, existed } = value as WireWriteResult;
+  return kind === "update"
+    ? { value, isUnchanged: op === "delete" && existed !== true }
+    : { value, etag };
+}
+
+/** The node must give up before the client does, or it could not report an outcome. */
+function queryOf({ calls, attempt }: KeyCopy, request: Omit<KeyRequest, "group">): Query {
+  const { r, w, isShared } = request;
+  const remainingMs = Math.max(Math.min(...calls.map(({ limit }) => limit.remainingMs)), 1);
+  const fullMs = (calls[0] as Call).limit.timeoutMs;
+
+  let timeoutMs = remainingMs < fullMs * HELD_BACK_THRESHOLD_SHARE ? remainingMs : fullMs;
+  if (isShared === true) {
+    // Leave the node its grace, or one hung key would make the outcome of every write unknown.
+    timeoutMs = Math.max(remainingMs - NODE_GRACE_MS, remainingMs * 0.75);
+  }
+  const query = consistencyQuery({ r, w, timeoutMs }, timeoutMs);
+  query.attempt = attempt;
+  return query;
+}
+
+/** Returns a small read that hangs wherever the calls would, also on a node that is cut off. */
+function standInFor(calls: readonly Call<KeyCall>[]): RequestMessage {
+  const needsPeers = ({ description: { kind, level } }: Call<KeyCall>) =>
+    kind === "update" || needsSeveralReplicas(level);
+  // If a node has found no quorum, none would pass that test. Look for the silent ones then.
+  const lacksQuorum = calls.some(({ error }) => error?.code === "quorum-unavailable");
+  const key = lacksQuorum ? undefined : calls.find(needsPeers)?.description.key;
+  try {
+    return key === undefined
+      ? LIVENESS
+      : { method: "HEAD", path: `${keyPath("/kv", key)}?r=quorum` };
+  } catch {
+    // The key is invalid, or cannot be part of a path.
+    return LIVENESS;
+  }
+}
+
+/** A proxy that refuses the size of a body has not forwarded all of it, so no call has run. */
+function isTooLargeForProxy(error: unknown): boolean {
+  return error instanceof DndError && error.code === "invalid-response" && error.status === 413;
+}
+
+function tooLargeError(): DndError {
+  return new DndError("body-too-large", "A proxy has refused the size of the batch");
+}
