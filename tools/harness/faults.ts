@@ -28,6 +28,7 @@ export const FAULTS: readonly Fault[] = [
   { name: "hang", needsNetwork: false, inject: hang },
   { name: "long-pause", needsNetwork: false, inject: pauseUntilDead },
   { name: "stutter", needsNetwork: false, inject: stutter },
+  { name: "long-stutter", needsNetwork: false, inject: stutterOneNode },
   { name: "join", needsNetwork: false, inject: join },
   { name: "decommission", needsNetwork: false, inject: decommission },
   { name: "partition", needsNetwork: true, inject: partition },
@@ -98,6 +99,26 @@ async function stutter(cluster: Cluster, durationMs: number): Promise<string> {
   }
 
   return `paused random nodes ${pauses} times`;
+}
+
+/**
+ * Keeps pausing one node for long enough that clients repeat their calls elsewhere, but too briefly
+ * for gossip to declare it dead. Each time it resumes, the first copies race with the repeats.
+ */
+async function stutterOneNode(cluster: Cluster, durationMs: number): Promise<string> {
+  const victim = sample(cluster.nodes);
+  const deadline = performance.now() + durationMs;
+  let pauses = 0;
+
+  while (performance.now() < deadline) {
+    victim.pause();
+    await setTimeout(sample([120, 200, 400, 1300]));
+    victim.resume();
+    await setTimeout(randomInt(20, 300));
+    pauses++;
+  }
+
+  return `paused ${victim.name} ${pauses} times`;
 }
 
 /** Adds a node and returns at once, so that the next fault strikes during rebalancing. */

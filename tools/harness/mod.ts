@@ -50,7 +50,7 @@ export {
   threadCpuTimesMs,
 } from "./proc.ts";
 export { EXIT_NO_VERDICT, parsePositive, reportSkip, runProgram, select } from "./program.ts";
-export { sample, shuffle } from "./random.ts";
+export { sample, shuffle, uuidV7 } from "./random.ts";
 export { median, percentile, sum } from "./statistics.ts";
 export {
   becomesTrue,

@@ -48,7 +48,8 @@ async function record(cluster: Cluster, history: History): Promise<void> {
   await Promise.all([cluster.addNode(), cluster.addNode()]);
   await waitUntilSettled(cluster.nodes);
 
-  await new Workload(cluster, history).runDuring(async () => {
+  await using workload = new Workload(cluster, history);
+  await workload.runDuring(async () => {
     await replaceDisk(cluster, first);
     await awaitFill(cluster, await cluster.addNode());
   });

@@ -1,14 +1,14 @@
 // Records what clients observe, in the format that tools/chaos/porcupine reads.
+import type { Application } from "./client_calls.ts";
 import { type Invocation, type Result, sendOverHttp, type Target } from "./requests.ts";
 
-/** Who sends a request, and how. */
-export interface Call extends Target {
-  client: number;
-}
+/** Who executes operations, and how: as a request to one node, or through `@dnd/client`. */
+export type Call = { client: number } & (Target | { application: Application });
 
 /** A completed operation. */
 export interface Operation extends Invocation, Result {
   client: number;
+  /** The name of the node that got the request, or of the profile of `@dnd/client`. */
   node: string;
   callNs: number;
   returnNs: number;
@@ -23,11 +23,14 @@ export class History {
     this.#send = send;
   }
 
-  /** Sends the invocations once, and records their results, including any failure. */
+  /** Executes the invocations, and records their results, including any failure. */
   async execute(invocations: readonly Invocation[], call: Call): Promise<Operation[]> {
     const callNs = nowNs();
-    const results = await this.#send(invocations, call);
-    const context = { client: call.client, node: call.node.name, callNs, returnNs: nowNs() };
+    const [node, results] =
+      "application" in call
+        ? [call.application.profile.name, await call.application.send(invocations)]
+        : [call.node.name, await this.#send(invocations, call)];
+    const context = { client: call.client, node, callNs, returnNs: nowNs() };
 
     const operations = invocations.map((invocation, index) => {
       const { operand, type } = invocation;

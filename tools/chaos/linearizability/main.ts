@@ -1,6 +1,7 @@
 // Records quorum operations on real processes under faults, and checks that they are linearizable.
 // It takes --nodes <count>, --rounds <count>, --faults <names> and --mutant <part of a name>.
-// With --redis-cluster, the operations go to the Redis Cluster port instead of the HTTP API.
+// The operations are plain HTTP requests and calls of @dnd/client. With --redis-cluster, they all
+// go to the Redis Cluster port instead.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
@@ -104,7 +105,9 @@ async function record(
   await using load = new Load(cluster);
   const checkRecovery = await prepareRecoveryCheck(cluster, load);
 
-  const workload = new Workload(cluster, options.history);
+  await using workload = new Workload(cluster, options.history, {
+    usesClient: !options.redisCluster,
+  });
   await workload.runDuring(async () => {
     await injectFaults(cluster, { ...options, workload, load });
     await waitUntilReady(cluster.nodes);

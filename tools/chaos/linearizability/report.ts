@@ -1,11 +1,12 @@
 import { EXIT_NO_VERDICT } from "@dnd/harness";
 import type { Recovery } from "../recovery/check.ts";
+import { CLIENT_PROFILES } from "./client_calls.ts";
 import type { Operation } from "./history.ts";
 import type { Verdict } from "./porcupine.ts";
 import { OPERATION_TYPES, OUTCOMES } from "./requests.ts";
 
-/** A history of failures is trivially linearizable, so each type of operation must succeed. */
-const MIN_SUCCESSES_PER_TYPE = 10;
+/** A history of failures is trivially linearizable, so each type and each client must succeed. */
+const MIN_SUCCESSES = 10;
 
 const EXIT_VIOLATION = 1;
 
@@ -22,11 +23,20 @@ export function report(
 
 /** Like {@linkcode report}, for an experiment without a recovery check. */
 export function reportHistory(operations: readonly Operation[], verdict: Verdict): number {
-  const count = (type: string, outcome: string) =>
-    operations.filter((other) => other.type === type && other.outcome === outcome).length;
-  const row = (type: string) =>
-    Object.fromEntries(OUTCOMES.map((outcome) => [outcome, count(type, outcome)]));
-  console.table(Object.fromEntries(OPERATION_TYPES.map((type) => [type, row(type)])));
+  const groups = new Map<string, Operation[]>(
+    OPERATION_TYPES.map((type) => [type, operations.filter((other) => other.type === type)]),
+  );
+  for (const { name } of CLIENT_PROFILES) {
+    const calls = operations.filter(({ node }) => node === name);
+    if (calls.length > 0) {
+      groups.set(name, calls);
+    }
+  }
+
+  const row = (group: Operation[]) =>
+    Object.fromEntries(OUTCOMES.map((outcome) => [outcome, count(group, outcome)]));
+  console.table(Object.fromEntries([...groups].map(([name, group]) => [name, row(group)])));
+  reportUnknownCalls(operations);
 
   const { keys, violations, undecided } = verdict;
   if (violations.length > 0) {
@@ -43,11 +53,28 @@ export function reportHistory(operations: readonly Operation[], verdict: Verdict
     return EXIT_NO_VERDICT;
   }
 
-  if (OPERATION_TYPES.some((type) => count(type, "ok") < MIN_SUCCESSES_PER_TYPE)) {
+  if ([...groups.values()].some((group) => count(group, "ok") < MIN_SUCCESSES)) {
     console.log("Inconclusive: too few operations succeeded. Check the logs");
     return EXIT_NO_VERDICT;
   }
 
   console.log(`Linearizable: ${operations.length} operations on ${keys} keys`);
   return 0;
+}
+
+/** Prints how often `@dnd/client` has left its caller in doubt about a write. */
+function reportUnknownCalls(operations: readonly Operation[]): void {
+  const names = CLIENT_PROFILES.filter((each) => !each.isHandicapped).map(({ name }) => name);
+  const writes = operations.filter(({ node, type }) => type !== "get" && names.includes(node));
+  if (writes.length === 0) {
+    return;
+  }
+
+  const unknown = count(writes, "unknown");
+  const percent = ((100 * unknown) / writes.length).toFixed(2);
+  console.log(`Unknown: ${unknown} of ${writes.length} writes of ordinary clients (${percent}%)`);
+}
+
+function count(operations: readonly Operation[], outcome: Operation["outcome"]): number {
+  return operations.filter((operation) => operation.outcome === outcome).length;
 }

@@ -1,5 +1,6 @@
-// Sends quorum operations over HTTP. Requests bypass @dnd/client, whose retries would merge several
-// attempts into one operation and so hide a write that is wrongly reported as not applied.
+// Sends quorum operations as plain HTTP requests, each exactly once. The retries of @dnd/client
+// merge several attempts into one operation, which can hide a write that a node wrongly reports as
+// not applied. Plain requests have no idempotency key or timestamp, and race with calls that do.
 import { type IncomingMessage, request as httpRequest } from "node:http";
 import { text } from "node:stream/consumers";
 
@@ -35,6 +36,8 @@ export interface Result {
   /** What the key held after a successful operation; undefined if it was absent. */
   value?: number;
   version?: string;
+  /** Operations that were sent together take effect in this order. Undefined: in any order. */
+  position?: number;
   /** Helps with diagnosis. The checker ignores it. */
   error?: string;
 }
@@ -48,10 +51,10 @@ export interface Target {
 }
 
 /** A value as it is stored: a counter, or a document whose members are named after operands. */
-type Json = number | Record<number, true>;
+export type Json = number | Record<number, true>;
 
 /** The fields that an HTTP response and an element of a batch response have in common. */
-interface Reply {
+export interface Reply {
   status: number;
   etag?: string;
   value?: Json;
@@ -110,7 +113,9 @@ async function sendBatch(invocations: readonly Invocation[], target: Target): Pr
     });
     // If the whole batch has failed, its error applies to each operation.
     const reply = parseReply(body);
-    return invocations.map((each, index) => toResult(each, reply.results?.[index] ?? reply));
+    return invocations.map((each, position) => {
+      return { ...toResult(each, reply.results?.[position] ?? reply), position };
+    });
   } catch (error) {
     return invocations.map(() => transportFailure(error));
   }
@@ -123,7 +128,13 @@ interface BatchOperation extends Pick<Invocation, "key" | "ifMatch"> {
   ifNoneMatch?: "*";
 }
 
-function toBatchOperation({ type, key, operand, isDocument, ifMatch }: Invocation): BatchOperation {
+export function toBatchOperation({
+  type,
+  key,
+  operand,
+  isDocument,
+  ifMatch,
+}: Invocation): BatchOperation {
   const value: Json | undefined =
     isDocument && operand !== undefined ? { [operand]: true } : operand;
 
@@ -170,7 +181,10 @@ function parseReply(body: string): Reply & { results?: Reply[] } {
   return JSON.parse(body) as Reply;
 }
 
-function toResult({ type }: Invocation, { status, etag, value, code, outcome }: Reply): Result {
+export function toResult(
+  { type }: Invocation,
+  { status, etag, value, code, outcome }: Reply,
+): Result {
   if (status === 200 || status === 204) {
     // A node that is short of memory leaves a patched document out of a batch response.
     if (type === "patch" && value === undefined) {

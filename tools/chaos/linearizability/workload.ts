@@ -1,4 +1,4 @@
-// The workload looks for four kinds of violation.
+// The workload looks for five kinds of violation.
 //
 // - Ordering errors need overlapping operations, so writers and readers contend for one hot key.
 // - Lost writes need keys that are not overwritten at once, so the hot key changes regularly and
@@ -7,19 +7,27 @@
 //   later read that does not. That is rare by chance, so probers attempt exactly this sequence.
 // - A second winner needs coordinators that disagree, so racers send the same read-modify-write
 //   through every node at the same moment.
+// - A call that @dnd/client applies twice is soon overwritten on the hot key, so owners also work
+//   on keys of their own, where every later result depends on it.
 import { setTimeout } from "node:timers/promises";
 import { type Cluster, type NodeProcess, sample } from "@dnd/harness";
+import { Application, CLIENT_PROFILES } from "./client_calls.ts";
 import type { Call, History, Operation } from "./history.ts";
-import type { Invocation } from "./requests.ts";
+import type { Invocation, Target } from "./requests.ts";
 
 const WRITERS = 4;
 const READERS = 3;
 const PROBERS = 3;
 const RACERS = 3;
+/** These use @dnd/client. They are separate, so that a slow call holds up no plain request. */
+const APPLICATION_WRITERS = 4;
+const APPLICATION_RACERS = 1;
+const OWNERS = 5;
 /** Bounds the checker's search. Each write also takes one of the 53 bits of a safe integer. */
 const WRITES_PER_KEY = 24;
 /** How many operations a writer sends in one request. More than one make a batch. */
 const REQUEST_SIZES = [1, 1, 1, 1, 2, 3];
+const CALL_SIZES = [1, 1, 1, 2, 3, 5];
 const COLD_READ_PROBABILITY = 0.2;
 /** Too large to be replicated during the `mtu` fault. */
 const PROBE_SIZE_BYTES = 2000;
@@ -62,6 +70,12 @@ class Key {
     return this.#isDocument ? DOCUMENT_UPDATES : COUNTER_UPDATES;
   }
 
+  /** Draws the types of operations that are sent together. */
+  randomTypes(count: number): Invocation["type"][] {
+    const choices = [...COMMON_TYPES, ...this.updateTypes];
+    return Array.from({ length: count }, () => sample(choices));
+  }
+
   /** Returns a new operation. A comparison becomes a create until there is a version to compare. */
   invoke(type: Invocation["type"]): Invocation {
     const key = this.name;
@@ -92,20 +106,27 @@ class Key {
   }
 }
 
-/** Concurrent clients that send quorum operations to random coordinators. */
+/** Concurrent clients that send quorum operations to random nodes, or via `@dnd/client`. */
 export class Workload {
   readonly #cluster: Cluster;
   readonly #history: History;
+  readonly #applications: Application[];
   readonly #keys: Key[] = [];
   #hotKey = this.#createKey("hot");
   #averageLatencyMs = INITIAL_LATENCY_MS;
 
-  constructor(cluster: Cluster, history: History) {
+  constructor(
+    cluster: Cluster,
+    history: History,
+    { usesClient = true }: { usesClient?: boolean } = {},
+  ) {
     this.#cluster = cluster;
     this.#history = history;
+    const profiles = usesClient ? CLIENT_PROFILES : [];
+    this.#applications = profiles.map((profile) => new Application(cluster, profile));
   }
 
-  /** The moving average over successful requests. */
+  /** The moving average over successful plain requests. */
   get averageLatencyMs(): number {
     return this.#averageLatencyMs;
   }
@@ -124,6 +145,10 @@ export class Workload {
     await this.#readAllKeys();
   }
 
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#applications.map((application) => application.close()));
+  }
+
   /** Runs all clients until the signal is aborted. */
   async #run(signal: AbortSignal): Promise<void> {
     type Role = (client: number) => Promise<void>;
@@ -133,6 +158,13 @@ export class Workload {
       ...Array<Role>(PROBERS).fill((client) => this.#probe(client)),
       ...Array<Role>(RACERS).fill((client) => this.#race(client)),
     ];
+    if (this.#applications.length > 0) {
+      roles.push(
+        ...Array<Role>(APPLICATION_WRITERS).fill((client) => this.#writeAsApplication(client)),
+        ...Array<Role>(APPLICATION_RACERS).fill((client) => this.#raceAsApplications(client)),
+        ...Array<Role>(OWNERS).fill((client) => this.#own(client, signal)),
+      );
+    }
 
     const runClient = async (role: Role, client: number) => {
       while (!signal.aborted) {
@@ -168,14 +200,16 @@ export class Workload {
     return key;
   }
 
-  async #write(client: number): Promise<void> {
+  #writableHotKey(): Key {
     if (this.#hotKey.writes >= WRITES_PER_KEY) {
       this.#hotKey = this.#createKey("hot");
     }
+    return this.#hotKey;
+  }
 
-    const choices = [...COMMON_TYPES, ...this.#hotKey.updateTypes];
-    const types = Array.from({ length: sample(REQUEST_SIZES) }, () => sample(choices));
-    await this.#execute(this.#hotKey, types, { client });
+  async #write(client: number): Promise<void> {
+    const key = this.#writableHotKey();
+    await this.#execute(key, key.randomTypes(sample(REQUEST_SIZES)), { client });
   }
 
   async #read(client: number): Promise<void> {
@@ -207,25 +241,64 @@ export class Workload {
     }
   }
 
-  /** Sends one request, by default through a random node and with a random timeout. */
+  async #writeAsApplication(client: number): Promise<void> {
+    const key = this.#writableHotKey();
+    const application = sample(this.#applications);
+    await this.#record(key, key.randomTypes(sample(CALL_SIZES)), { client, application });
+  }
+
+  /** Lets all applications and a plain request compete to create a new key, and to update it. */
+  async #raceAsApplications(client: number): Promise<void> {
+    const key = this.#createKey("race");
+    const update = sample(key.updateTypes);
+
+    for (const type of ["create", update] as const) {
+      await Promise.all([
+        ...this.#applications.map((application) =>
+          this.#record(key, [type], { client, application }),
+        ),
+        this.#execute(key, [type], { client, timeoutMs: RACE_TIMEOUT_MS }),
+      ]);
+    }
+  }
+
+  /** Works on a new key through one application, with no other writer. */
+  async #own(client: number, signal: AbortSignal): Promise<void> {
+    const key = this.#createKey("own");
+    const application = sample(this.#applications);
+
+    while (key.writes < WRITES_PER_KEY && !signal.aborted) {
+      await this.#record(key, key.randomTypes(sample(CALL_SIZES)), { client, application });
+    }
+  }
+
+  /** Sends one plain request, by default through a random node and with a random timeout. */
   async #execute(
     key: Key,
     types: readonly Invocation["type"][],
-    call: Partial<Call> & Pick<Call, "client">,
+    call: Partial<Target> & Pick<Call, "client">,
   ): Promise<void> {
     const node = sample(this.#cluster.nodes);
     const timeoutMs = Math.ceil(sample(TIMEOUT_FACTORS) * this.#averageLatencyMs);
-    const invocations = types.map((type) => key.invoke(type));
 
     const startedAt = performance.now();
-    const operations = await this.#history.execute(invocations, { node, timeoutMs, ...call });
-    operations.forEach((operation) => key.observe(operation));
-
-    if (operations.every(({ error }) => error === undefined)) {
+    const hasSucceeded = await this.#record(key, types, { node, timeoutMs, ...call });
+    if (hasSucceeded) {
       const latencyMs = performance.now() - startedAt;
       this.#averageLatencyMs += LATENCY_SMOOTHING * (latencyMs - this.#averageLatencyMs);
-    } else {
+    }
+  }
+
+  /** Executes operations, and returns whether all have succeeded. Backs off after a failure. */
+  async #record(key: Key, types: readonly Invocation["type"][], call: Call): Promise<boolean> {
+    const invocations = types.map((type) => key.invoke(type));
+    const operations = await this.#history.execute(invocations, call);
+    operations.forEach((operation) => key.observe(operation));
+
+    const hasSucceeded = operations.every(({ error }) => error === undefined);
+    if (!hasSucceeded) {
       await setTimeout(FAILURE_BACKOFF_MS);
     }
+    return hasSucceeded;
   }
 }

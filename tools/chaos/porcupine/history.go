@@ -25,6 +25,9 @@ type operation struct {
 	Outcome  string `json:"outcome"`
 	CallNs   int64  `json:"callNs"`
 	ReturnNs int64  `json:"returnNs"`
+	Position *int   `json:"position"` // The place in a batch, if that has an order.
+
+	turn *turn
 }
 
 var operationTypes = map[string]struct{ hasOperand, isConditional bool }{
@@ -68,6 +71,11 @@ func (op operation) validate(earlier []operation) error {
 	return nil
 }
 
+// hasResult reports whether an operation has certainly run between its call and its return.
+func (op operation) hasResult() bool {
+	return op.Outcome == "ok" || op.Outcome == "precondition-failed"
+}
+
 // An indeterminate write takes effect at most once, at any time after its call.
 func (op operation) isIndeterminate() bool {
 	return op.Outcome == "partial" || op.Outcome == "unknown"
@@ -102,11 +110,11 @@ func intervals(history []operation) []porcupine.Operation {
 	}
 
 	var result []porcupine.Operation
-	for _, op := range history {
+	for _, op := range assignTurns(history) {
 		interval := porcupine.Operation{ClientId: op.Client, Input: op, Call: op.CallNs}
 
 		switch {
-		case op.Outcome == "ok" || op.Outcome == "precondition-failed":
+		case op.hasResult():
 			interval.Return = op.ReturnNs
 		case op.Type == "get" || op.Type == "touch":
 			// A failed read or touch observed nothing, and cannot have changed the value.

@@ -22,6 +22,8 @@ type register struct {
 	// n of them would make the search try 2^n subsets. It is equivalent to apply one only when an
 	// operation has no other explanation, because a write can always be postponed until then.
 	pending []pendingWrite
+
+	progress progress
 }
 
 // pendingWrite omits the operand, which makes most pending writes interchangeable.
@@ -62,9 +64,14 @@ func apply(value int64, op operation) (next int64, isLegal bool) {
 
 // step returns the registers that can follow an operation, or none if the operation is illegal.
 func (r register) step(op operation) []any {
+	advanced, isInOrder := r.progress.advance(op.turn)
+	if !isInOrder {
+		return nil
+	}
+
 	var successors []any
 	if next, isLegal := apply(r.value, op); isLegal {
-		successors = append(successors, register{next, r.pending})
+		successors = append(successors, register{next, r.pending, advanced})
 
 		// Only an addition without a response can have another result after a pending write.
 		if !op.isAddition() || !op.isIndeterminate() {
@@ -81,14 +88,14 @@ func (r register) step(op operation) []any {
 
 		if next, isLegal := apply(write.result, op); isLegal {
 			remaining := concat(r.pending[:index], r.pending[index+1:]...)
-			successors = append(successors, register{next, remaining})
+			successors = append(successors, register{next, remaining, advanced})
 		}
 	}
 	return successors
 }
 
 func (r register) equals(other register) bool {
-	if r.value != other.value || len(r.pending) != len(other.pending) {
+	if r.value != other.value || r.progress != other.progress || len(r.pending) != len(other.pending) {
 		return false
 	}
 	for index, write := range r.pending {
@@ -109,7 +116,7 @@ var registerModel = (&porcupine.NondeterministicModel{
 	Step: func(state, input, _ any) []any {
 		r := state.(register)
 		if write, isPending := input.(pendingWrite); isPending {
-			return []any{register{r.value, concat(r.pending, write)}}
+			return []any{register{r.value, concat(r.pending, write), r.progress}}
 		}
 		return r.step(input.(operation))
 	},

@@ -5,11 +5,14 @@ import { devNull } from "node:os";
 import {
   Cluster,
   DEADLINE_MS,
+  DND_BIN,
   eventually,
   fileCopyOutcomes,
   type NodeProcess,
   sample,
   startCluster,
+  uuidV7,
+  waitUntil,
   waitUntilSettled,
   writeBallast,
 } from "@dnd/harness";
@@ -19,6 +22,8 @@ import { Redis } from "ioredis";
 export interface Stage {
   cluster: Cluster;
   replaced: NodeProcess;
+  /** Whether nodes of the older version keep the receipts of idempotency keys. */
+  baselineHasReceipts: boolean;
 }
 
 const PREFIX = "fixture/";
@@ -42,6 +47,13 @@ async function assertFixtureOnAllReplicas({ client }: NodeProcess): Promise<void
     Promise.all(KEYS.map((key) => client.get(key, { r: "all" }))),
   );
   assert.deepEqual(values, KEYS);
+}
+
+/** Whether the node sends `Dnd-Time`, which tells clients that they may repeat writes. */
+export async function sendsClusterTime({ url }: NodeProcess): Promise<boolean> {
+  const response = await fetch(`${url}/kv/${PREFIX}0`);
+  await response.body?.cancel();
+  return response.headers.has("dnd-time");
 }
 
 export const CHECKS: Record<string, (stage: Stage) => Promise<void>> = {
@@ -96,6 +108,30 @@ export const CHECKS: Record<string, (stage: Stage) => Promise<void>> = {
       const first = await changes.next();
       await changes.return?.();
       assert(first.done !== true && first.value.type === "put", `No change of ${key} arrived`);
+    }
+  },
+
+  async "nodes offer to repeat writes only if all members keep receipts"(stage) {
+    const { nodes } = stage.cluster;
+    const capable = nodes.filter(({ bin }) => bin === DND_BIN || stage.baselineHasReceipts);
+    const key = `repeated/${crypto.randomUUID()}`;
+    const request = { method: "POST", headers: { "idempotency-key": uuidV7() } };
+
+    for (const node of capable) {
+      const increment = () => fetch(`${node.url}/increment/${key}`, request);
+
+      if (capable.length === nodes.length) {
+        await waitUntil(`${node.name} sends Dnd-Time`, () => sendsClusterTime(node));
+        const response = await increment();
+        assert.deepEqual([response.status, await response.text()], [200, "1"]);
+        assert.equal(await node.client.get(key, { r: "quorum" }), 1);
+      } else {
+        assert(!(await sendsClusterTime(node)), `${node.name} sends Dnd-Time in a mixed cluster`);
+        const response = await increment();
+        const { code } = (await response.json()) as { code?: string };
+        assert.deepEqual([response.status, code], [409, "outdated"]);
+        assert.equal(await node.client.get(key, { r: "quorum" }), undefined);
+      }
     }
   },
 

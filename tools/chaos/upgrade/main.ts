@@ -11,10 +11,12 @@ import {
   type NodeProcess,
   reportSkip,
   runProgram,
+  sample,
   waitUntil,
   waitUntilSettled,
 } from "@dnd/harness";
 import { createReportDirectory } from "../experiment.ts";
+import { CLIENT_PROFILES } from "../linearizability/client_calls.ts";
 import { History } from "../linearizability/history.ts";
 import { checkHistory, isGoInstalled, prepareChecker } from "../linearizability/porcupine.ts";
 import { report } from "../linearizability/report.ts";
@@ -23,26 +25,30 @@ import { mutantExecArgv } from "../mutant.ts";
 import { prepareRecoveryCheck, type Recovery } from "../recovery/check.ts";
 import { Load } from "../recovery/load.ts";
 import { prepareBaseline } from "./baseline.ts";
-import { CHECKS, writeFixture } from "./checks.ts";
+import { CHECKS, sendsClusterTime, type Stage, writeFixture } from "./checks.ts";
 
 const NODE_COUNT = 3;
-const MIN_WRITES_PER_NODE = 30;
+const MIN_WRITES = 30;
 
-/** A history of failures is linearizable, so each node must coordinate writes in every stage. */
+/** A history of failures is linearizable, so each node and client must write in every stage. */
 async function awaitWrites(nodes: readonly NodeProcess[], { operations }: History): Promise<void> {
   const start = operations.length;
-  for (const { name } of nodes) {
-    await waitUntil(`${name} has coordinated ${MIN_WRITES_PER_NODE} writes`, () => {
+  for (const { name } of [...nodes, ...CLIENT_PROFILES.filter((each) => !each.isHandicapped)]) {
+    await waitUntil(`${name} has completed ${MIN_WRITES} writes`, () => {
       const writes = operations
         .slice(start)
         .filter(({ node, type, outcome }) => node === name && type !== "get" && outcome === "ok");
-      return writes.length >= MIN_WRITES_PER_NODE;
+      return writes.length >= MIN_WRITES;
     });
   }
 }
 
 /** Restarts each node with another program, on the same ports and data. */
-async function replaceNodes(cluster: Cluster, bin: string, history: History): Promise<void> {
+async function replaceNodes(
+  bin: string,
+  { history, ...stage }: Omit<Stage, "replaced"> & { history: History },
+): Promise<void> {
+  const { cluster } = stage;
   for (const node of [...cluster.nodes]) {
     const seconds = (performance.now() / 1000).toFixed(1);
     console.log(`${seconds} s: ${bin === DND_BIN ? "upgrading" : "downgrading"} ${node.name}`);
@@ -58,7 +64,7 @@ async function replaceNodes(cluster: Cluster, bin: string, history: History): Pr
     await awaitWrites(cluster.nodes, history);
 
     for (const [title, check] of Object.entries(CHECKS)) {
-      await check({ cluster, replaced: node }).catch((cause: unknown) => {
+      await check({ ...stage, replaced: node }).catch((cause: unknown) => {
         throw new Error(`Failed check: ${title}`, { cause });
       });
     }
@@ -94,15 +100,17 @@ async function main(): Promise<number> {
     });
     await cluster.start(NODE_COUNT);
     await writeFixture(cluster);
+    const baselineHasReceipts = await sendsClusterTime(sample(cluster.nodes));
+    const context = { cluster, history, baselineHasReceipts };
 
     await using load = new Load(cluster);
     const checkRecovery = await prepareRecoveryCheck(cluster, load);
-    const workload = new Workload(cluster, history);
+    await using workload = new Workload(cluster, history);
 
-    await workload.runDuring(() => replaceNodes(cluster, DND_BIN, history));
+    await workload.runDuring(() => replaceNodes(DND_BIN, context));
     // After the downgrade, the check would judge a release that can no longer be changed.
     recovery = await checkRecovery();
-    await workload.runDuring(() => replaceNodes(cluster, baseline, history));
+    await workload.runDuring(() => replaceNodes(baseline, context));
   } finally {
     writeFileSync(historyFile, history.toNdjson());
     // A report may be collected by another user, who could not read this file.
