@@ -1,10 +1,9 @@
 // The requests that bench:ab sends, all at quorum and on the data set of bench:service.
 import { once } from "node:events";
 import { Agent, type IncomingMessage, request } from "node:http";
-import { resolve } from "node:path";
-import { pathToFileURL } from "node:url";
-import type * as ClientModule from "@dnd/client";
+import type { Client } from "@dnd/client";
 import type { NodeProcess } from "@dnd/harness";
+import { importCreateClient } from "../client_build.ts";
 import { check, CheckedCommands, type Send } from "../service/checked_commands.ts";
 import { createValue, DATABASES, sessionKey } from "../service/data_set.ts";
 import { DATA_PREFIX } from "../service/fill.ts";
@@ -42,6 +41,21 @@ export const CASES: readonly Case[] = [
   { name: "get", requestsPerPut: 2, connect: (target) => overHttp(target, "GET") },
   { name: "client-put", requestsPerPut: 1, connect: (target) => withClient(target, putSession) },
   { name: "client-get", requestsPerPut: 4, connect: (target) => withClient(target, getSession) },
+  {
+    name: "client-increment",
+    requestsPerPut: 0.5,
+    connect: (target) => withClient(target, incrementOwnKey),
+  },
+  {
+    name: "client-hot-key",
+    requestsPerPut: 1,
+    connect: (target) => withClient(target, incrementHotKey),
+  },
+  {
+    name: "clients-hot-key",
+    requestsPerPut: 1,
+    connect: (target) => withClient(target, incrementHotKey, "worker"),
+  },
   { name: "mix", requestsPerPut: 1, connect: (target) => overRedis(target, createMix()) },
   { name: "limiter", requestsPerPut: 0.5, connect: (target) => overRedis(target, runLimiter) },
 ];
@@ -66,13 +80,16 @@ function overHttp({ nodes }: Target, method: "PUT" | "GET"): Connections {
   };
 }
 
-/** The workers of a turn share a client. It is the build's own, so its changes count too. */
+/**
+ * Uses the build's own client, so that its changes count too. The workers of a turn share one,
+ * unless they are spread over a client for each node.
+ */
 async function withClient(
   { checkout, nodes }: Target,
-  call: (client: ClientModule.Client, index: number) => Promise<void>,
+  call: (client: Client, index: number) => Promise<unknown>,
+  spreadBy: "turn" | "worker" = "turn",
 ): Promise<Connections> {
-  const moduleUrl = pathToFileURL(resolve(checkout, "packages/client/dist/mod.js"));
-  const { createClient } = (await import(moduleUrl.href)) as typeof ClientModule;
+  const createClient = await importCreateClient(checkout);
   const urls = nodes.map(({ url }) => url);
   // The clients of a process choose different homes.
   const clients = nodes.map(() => {
@@ -84,18 +101,26 @@ async function withClient(
     }
   });
   return {
-    send: (index, { turn }) => call(inRotation(clients, turn), index),
+    send: (index, origin) => call(inRotation(clients, origin[spreadBy]), index),
     close: () => Promise.all(clients.map((client) => client.close())),
   };
 }
 
-async function putSession(client: ClientModule.Client, index: number): Promise<void> {
+async function putSession(client: Client, index: number): Promise<void> {
   await client.put(DATA_PREFIX + sessionKey(index), createValue(index), { w: "quorum" });
 }
 
-async function getSession(client: ClientModule.Client, index: number): Promise<void> {
+async function getSession(client: Client, index: number): Promise<void> {
   const key = DATA_PREFIX + sessionKey(index);
   check((await client.get(key, { r: "quorum" })) !== undefined, "missing key", key);
+}
+
+function incrementOwnKey(client: Client, index: number): Promise<unknown> {
+  return client.increment(`counter/${index}`, { w: "quorum" });
+}
+
+function incrementHotKey(client: Client): Promise<unknown> {
+  return client.increment("counter/hot", { w: "quorum" });
 }
 
 type RedisCall = (send: Send, index: number) => Promise<unknown>;

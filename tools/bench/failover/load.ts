@@ -1,70 +1,128 @@
-// Writes begin at a fixed rate, whether or not earlier ones have ended. Otherwise, a system that
-// leaves its calls unanswered would get fewer of them, and so have fewer failures.
+// Each worker awaits one call at a time, as a request handler does. It makes a short *series* of
+// calls of one kind on a key of its own, and then takes a new key. Nothing overwrites the evidence,
+// so the final value of each key shows what became of its calls. audit.ts interprets it.
+import assert from "node:assert/strict";
 import { setTimeout } from "node:timers/promises";
 import { withTimeout } from "@dnd/async";
-import { eventually } from "@dnd/harness";
-import type { Writer } from "./systems/system.ts";
+import type { Store } from "./systems/system.ts";
 
-const INTERVAL_MS = 100;
+export type Operation = "get" | "put" | "increment" | "compare-and-set";
+
+/** The workers that share a store. */
+export const WORKERS: readonly Operation[] = [
+  "get",
+  "put",
+  "put",
+  "increment",
+  "increment",
+  "compare-and-set",
+];
+
+const SERIES_LENGTH = 10;
+
+/** Without a pause, the load would saturate the machine, and calls would wait for the CPU. */
+const PAUSE_MS = 10;
 
 /** Some clients wait forever by default, which no application does. */
-const CALL_TIMEOUT = { timeoutMs: 5000 };
+export const CALL_TIMEOUT = { timeoutMs: 15_000 };
+
+/** What the key of a reader holds. */
+const READ_VALUE = 42;
 
 /** Times count from the start of the fault, and are negative before it. */
-export interface Write {
-  key: string;
-  dueAtMs: number;
+export interface Call {
+  startedAtMs: number;
   endedAtMs: number;
-  /** Absent if the write was acknowledged. */
+  /** `refused` is a compare-and-set that has reported a conflict, although it has no rival. */
+  outcome: "acknowledged" | "failed" | "refused";
   error?: string;
+}
+
+export interface Series {
+  operation: Operation;
+  key: string;
+  calls: Call[];
 }
 
 export interface Schedule {
   /** When the fault starts, by `performance.now()`. */
   faultAt: number;
-  faultMs: number;
+  /** Stops the worker after its current call. */
+  signal: AbortSignal;
 }
 
-/** Writes new keys from now until the fault is due to end. Each key is also its own value. */
-export async function sendWrites(
-  writer: Writer,
-  prefix: string,
-  { faultAt, faultMs }: Schedule,
-): Promise<Write[]> {
+/** Makes the call at a position of a series. Resolves to false if the store has refused it. */
+type Caller = (position: number) => Promise<boolean>;
+
+/** Makes calls until the signal aborts. All keys of the worker start with its name. */
+export async function runWorker(
+  store: Store,
+  { name, operation }: { name: string; operation: Operation },
+  { faultAt, signal }: Schedule,
+): Promise<Series[]> {
+  if (operation === "get") {
+    await store.put(name, READ_VALUE);
+  }
+
+  const history: Series[] = [];
+  const isRunning = () => !signal.aborted;
+  while (isRunning()) {
+    const key = operation === "get" ? name : `${name}/${history.length}`;
+    const caller = createCaller(store, operation, key);
+    const calls: Call[] = [];
+    history.push({ operation, key, calls });
+
+    while (calls.length < SERIES_LENGTH && isRunning()) {
+      const call = await record(() => caller(calls.length), faultAt);
+      calls.push(call);
+      await setTimeout(PAUSE_MS);
+
+      // The worker no longer knows what to compare with.
+      if (operation === "compare-and-set" && !isAcknowledged(call)) {
+        break;
+      }
+    }
+  }
+  return history;
+}
+
+/** A write stores its position. An increment has a decimal digit of the counter to itself. */
+function createCaller(store: Store, operation: Operation, key: string): Caller {
+  let version: string | undefined;
+
+  return async (position) => {
+    switch (operation) {
+      case "get":
+        assert.equal(await store.get(key), READ_VALUE, `A read of "${key}" had a wrong value`);
+        return true;
+      case "put":
+        await store.put(key, position);
+        return true;
+      case "increment":
+        await store.increment(key, 10 ** position);
+        return true;
+      case "compare-and-set":
+        version = await store.compareAndSet(key, position, version);
+        return version !== undefined;
+    }
+  };
+}
+
+async function record(call: () => Promise<boolean>, faultAt: number): Promise<Call> {
   const now = () => Math.round(performance.now() - faultAt);
-
-  async function send(key: string, dueAtMs: number): Promise<Write> {
-    try {
-      await withTimeout(Promise.resolve(writer.put(key, key)), CALL_TIMEOUT);
-      return { key, dueAtMs, endedAtMs: now() };
-    } catch (error) {
-      return { key, dueAtMs, endedAtMs: now(), error: String(error) };
-    }
+  const startedAtMs = now();
+  try {
+    const isAccepted = await withTimeout(call(), CALL_TIMEOUT);
+    return { startedAtMs, endedAtMs: now(), outcome: isAccepted ? "acknowledged" : "refused" };
+  } catch (error) {
+    return { startedAtMs, endedAtMs: now(), outcome: "failed", error: String(error) };
   }
-
-  const writes: Promise<Write>[] = [];
-  // Without a random phase, the calls of all writers would arrive in bursts.
-  const firstAtMs = now() + Math.floor(Math.random() * INTERVAL_MS);
-  for (let dueAtMs = firstAtMs; dueAtMs < faultMs; dueAtMs += INTERVAL_MS) {
-    await setTimeout(Math.max(0, dueAtMs - now()));
-    writes.push(send(`${prefix}/${writes.length}`, dueAtMs));
-  }
-  return Promise.all(writes);
 }
 
-export function isAcknowledged({ error }: Write): boolean {
-  return error === undefined;
+export function isAcknowledged({ outcome }: Call): boolean {
+  return outcome === "acknowledged";
 }
 
-/** A read that fails is repeated, so only an answer can show that a write is lost. */
-export async function findLostKeys(writer: Writer, writes: Write[]): Promise<string[]> {
-  const lostKeys: string[] = [];
-
-  for (const { key } of writes.filter(isAcknowledged)) {
-    const read = () => withTimeout(Promise.resolve(writer.get(key)), CALL_TIMEOUT);
-    if ((await eventually(read)) !== key) {
-      lostKeys.push(key);
-    }
-  }
-  return lostKeys;
+export function latencyMsOf({ startedAtMs, endedAtMs }: Call): number {
+  return endedAtMs - startedAtMs;
 }

@@ -1,5 +1,12 @@
 // Measures what the failure of one node costs the clients of dnd, Redis Cluster and etcd.
-// packages/docs/benchmarks.md describes the method. `--from <report.json>` shows a saved run.
+// packages/docs/benchmarks.md describes the method.
+//
+//     --only dnd,etcd        any of dnd, dnd-ioredis, dnd-ioredis-tuned, redis, redis-tuned, etcd
+//     --faults hang,dead     any of kill, hang, dead, cut, stutter, loss
+//     --seconds 12           how long each fault lasts
+//     --trials 3             of each system and fault
+//     --from <report.json>   shows a saved run, instead of measuring
+//     --publish              also updates the page
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -19,14 +26,21 @@ import { ROOT } from "../pages.ts";
 import { FAULTS } from "./faults.ts";
 import { measureFault } from "./measure.ts";
 import { publish, renderTable, type Report } from "./report.ts";
-import { dndWithClient, dndWithIoredis } from "./systems/dnd.ts";
+import { dndWithClient, dndWithIoredis, dndWithTunedIoredis } from "./systems/dnd.ts";
 import { etcd } from "./systems/etcd.ts";
 import { defaultRedis, tunedRedis } from "./systems/redis.ts";
 
-const SYSTEMS = [dndWithClient, dndWithIoredis, defaultRedis, tunedRedis, etcd];
+const SYSTEMS = [
+  dndWithClient,
+  dndWithIoredis,
+  dndWithTunedIoredis,
+  defaultRedis,
+  tunedRedis,
+  etcd,
+];
 
-/** Twice the default node timeout of Redis Cluster, which gives it the time to fail over. */
-const FAULT_SECONDS = 30;
+/** Longer than the default timeout of `@dnd/client`, so that no call can simply wait it out. */
+const FAULT_SECONDS = 12;
 
 const TRIALS_PER_ROW = 3;
 

@@ -1,18 +1,23 @@
 import assert from "node:assert/strict";
 import { mkdirSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
-import { Cluster, NamespaceNetwork } from "@dnd/harness";
+import { Cluster, eventually, NamespaceNetwork } from "@dnd/harness";
+import { audit, type Finding } from "./audit.ts";
+import { type Cost, costOf } from "./cost.ts";
 import type { Fault } from "./faults.ts";
-import { findLostKeys, isAcknowledged, sendWrites, type Write } from "./load.ts";
+import { isAcknowledged, runWorker, WORKERS } from "./load.ts";
 import type { Deployment, System } from "./systems/system.ts";
 
-const WARM_UP_MS = 10_000;
+const WARM_UP_MS = 4000;
 
-/** What the writers of one system saw of one fault. */
-export interface Trial {
+/** The load outlasts the fault, because the return of a node can delay calls and undo writes. */
+const RECOVERY_MS = 3000;
+
+/** What the workers of one system saw of one fault. */
+export interface Trial extends Cost {
   system: string;
   fault: string;
-  writers: { writes: Write[]; lostKeys: string[] }[];
+  findings: Finding[];
 }
 
 /** Strikes a new cluster of a system. */
@@ -26,41 +31,51 @@ export async function measureFault(
   const cluster = new Cluster({ network, logDirectory, redisCluster: true });
   const deployment = await system.deploy(cluster, network);
 
-  const { victim, histories } = await strike(deployment, { fault, faultMs, network });
-  await fault.end?.({ victim, network });
-  await deployment.settle?.();
+  // A server's first script can be so slow that a tuned client resends it, even without a fault.
+  for (const store of deployment.stores) {
+    await eventually(() => store.compareAndSet("first-call", 0));
+  }
 
-  const writers = await Promise.all(
-    histories.map(async ({ writer, writes }) => {
-      const earlyFailure = writes.find((write) => write.endedAtMs < 0 && !isAcknowledged(write));
-      assert(!earlyFailure, `${system.name} failed before the fault: ${earlyFailure?.error}`);
-      return { writes, lostKeys: await findLostKeys(writer, writes) };
-    }),
-  );
+  const workers = await strike(deployment, { fault, faultMs, network });
+  const calls = workers.map(({ history }) => history.flatMap((series) => series.calls));
+  const earlyFailure = calls.flat().find((call) => call.endedAtMs < 0 && !isAcknowledged(call));
+  assert(!earlyFailure, `${system.name} failed before the fault: ${JSON.stringify(earlyFailure)}`);
+
+  await deployment.settle?.();
+  const findings = await Promise.all(workers.map(({ store, history }) => audit(store, history)));
 
   // After an error, the program exits, which also removes the cluster and the network.
   await deployment.closeClients();
   await cluster.close();
   await network.close();
-  return { system: system.label, fault: fault.label, writers };
+  return { system: system.label, fault: fault.label, ...costOf(calls), findings: findings.flat() };
 }
 
-/** Begins the fault under load, and returns when all writes have ended. */
+/** Injects the fault under load, and returns when all calls have ended. */
 async function strike(
   deployment: Deployment,
   { fault, faultMs, network }: { fault: Fault; faultMs: number; network: NamespaceNetwork },
 ) {
-  const schedule = { faultAt: performance.now() + WARM_UP_MS, faultMs };
-  const histories = deployment.writers.map(async (writer, index) => ({
-    writer,
-    writes: await sendWrites(writer, `writer${index}`, schedule),
-  }));
-  await setTimeout(WARM_UP_MS);
+  const stopping = new AbortController();
+  const schedule = { faultAt: performance.now() + WARM_UP_MS, signal: stopping.signal };
+  const workers = deployment.stores.flatMap((store, storeIndex) =>
+    WORKERS.map(async (operation, index) => {
+      const name = `${operation}-${storeIndex}-${index}`;
+      return { store, history: await runWorker(store, { name, operation }, schedule) };
+    }),
+  );
 
-  const address = await deployment.findVictim();
-  const victim = deployment.servers.find(({ host }) => host.address === address);
-  assert(victim !== undefined, `No server has the address ${address}`);
-  await fault.begin({ victim, network });
+  async function injectFault(): Promise<void> {
+    await setTimeout(WARM_UP_MS);
+    const address = await deployment.findVictim();
+    const victim = deployment.servers.find(({ host }) => host.address === address);
+    assert(victim !== undefined, `No server has the address ${address}`);
 
-  return { victim, histories: await Promise.all(histories) };
+    await fault.inject({ victim, network, durationMs: faultMs });
+    await setTimeout(RECOVERY_MS);
+    stopping.abort();
+  }
+
+  const [histories] = await Promise.all([Promise.all(workers), injectFault()]);
+  return histories;
 }

@@ -6,8 +6,12 @@
 //     npx nx run bench:soak -- --only pipelining,peer-port     some rows
 //     npx nx run bench:soak -- --only overload --minutes 0.5   a shorter overload
 //     npx nx run bench:soak -- --memory-mib 1024               a cgroup for each node; needs root
+//     npx nx run bench:soak -- --client ../other               that checkout's client in client-*
 import { parseArgs } from "node:util";
 import { parsePositive, runProgram, select } from "@dnd/harness";
+import { importCreateClient } from "../client_build.ts";
+import { ROOT } from "../pages.ts";
+import { clientRows } from "./client_rows.ts";
 import { CONNECTION_ROWS } from "./connection_rows.ts";
 import { CPU_ROWS } from "./cpu_rows.ts";
 import { LARGE_VALUE_ROWS } from "./large_value_rows.ts";
@@ -20,6 +24,7 @@ await runProgram(async () => {
   const { values: flags } = parseArgs({
     options: {
       minutes: { type: "string", default: "5" },
+      client: { type: "string", default: ROOT },
       only: { type: "string" },
       "memory-mib": { type: "string" },
     },
@@ -34,6 +39,7 @@ await runProgram(async () => {
     ...CONNECTION_ROWS,
     ...CPU_ROWS,
     ...LOAD_ROWS,
+    ...clientRows(await importCreateClient(flags.client)),
     overload: overloadRow(parsePositive("--minutes", minutes)),
   }).map(([name, row]) => ({ name, ...row }));
   const rows = select(allRows, only);

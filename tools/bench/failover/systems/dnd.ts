@@ -1,8 +1,11 @@
 // Three dnd nodes with the default options.
-import { createClient } from "@dnd/client";
+import { hasCode } from "@dnd/api";
+import { type Client, createClient } from "@dnd/client";
+import type { ClusterOptions } from "ioredis";
+import { startingAt } from "../../client_build.ts";
 import { NODE_COUNT } from "../../comparison/systems/system.ts";
-import { connectIoredis } from "./redis.ts";
-import type { System } from "./system.ts";
+import { connectIoredis, TUNED_IOREDIS } from "./redis.ts";
+import type { Store, System } from "./system.ts";
 
 export const dndWithClient: System = {
   name: "dnd",
@@ -16,15 +19,11 @@ export const dndWithClient: System = {
 
     // A client sends all calls to its home, so the fault could miss a single client.
     const clients = urls.map((_, home) =>
-      createClient({
-        urls: [...urls.slice(home), ...urls.slice(0, home)],
-        inOrder: true,
-        consistency: "quorum",
-      }),
+      createClient({ urls: startingAt(urls, home), inOrder: true, consistency: "quorum" }),
     );
     return {
       servers: nodes,
-      writers: clients,
+      stores: clients.map(storeOf),
       findVictim: () => nodes[0]?.host.address,
       closeClients: () => Promise.all(clients.map((client) => client.close())),
     };
@@ -35,11 +34,40 @@ export const dndWithIoredis: System = {
   name: "dnd-ioredis",
   label: "dnd, ioredis",
   programs: [],
+  deploy: deployForIoredis(),
+};
 
-  async deploy(cluster) {
+export const dndWithTunedIoredis: System = {
+  name: "dnd-ioredis-tuned",
+  label: "dnd, ioredis tuned",
+  programs: [],
+  deploy: deployForIoredis(TUNED_IOREDIS),
+};
+
+function deployForIoredis(options?: ClusterOptions): System["deploy"] {
+  return async (cluster) => {
     await cluster.start(NODE_COUNT);
     const { nodes } = cluster;
     const seeds = nodes.map(({ host, redisClusterPort }) => `${host.address}:${redisClusterPort}`);
-    return { servers: nodes, ...(await connectIoredis(seeds)) };
-  },
-};
+    return { servers: nodes, ...(await connectIoredis(seeds, options)) };
+  };
+}
+
+function storeOf(client: Client): Store {
+  return {
+    get: (key) => client.get<number>(key),
+    put: (key, value) => client.put(key, value),
+    increment: (key, by) => client.increment(key, { by }),
+    async compareAndSet(key, value, version) {
+      const precondition = version === undefined ? { ifNoneMatch: "*" } : { ifMatch: version };
+      try {
+        return (await client.put(key, value, precondition)).version;
+      } catch (error) {
+        if (hasCode(error, "precondition-failed")) {
+          return undefined;
+        }
+        throw error;
+      }
+    },
+  };
+}

@@ -3,7 +3,7 @@ import { eventually } from "@dnd/harness";
 import { findLeader, startMembers } from "../../comparison/systems/etcd.ts";
 import { NODE_COUNT } from "../../comparison/systems/system.ts";
 import { requireOnDemand } from "../../on_demand.ts";
-import { addHosts, type System, type Writer } from "./system.ts";
+import { addHosts, parseValue, type Store, type System } from "./system.ts";
 
 /** Each member has a network namespace of its own, in which the default ports are free. */
 const PORTS = { port: 2379, peerPort: 2380 };
@@ -11,15 +11,22 @@ const PORTS = { port: 2379, peerPort: 2380 };
 /** Without a deadline, the client would never retry a call to a hung member. */
 const ATTEMPT_TIMEOUT_MS = 1000;
 
-/**
- * During an election, calls time out on every member. The default circuit breakers would all open,
- * and refuse calls for seconds after etcd has recovered.
- */
-const NO_CIRCUIT_BREAKER = { execute: (call: () => unknown) => call() };
+/** How long the client avoids a member at which a call has failed. */
+const AVOID_MS = 5000;
+
+interface EtcdPut extends PromiseLike<unknown> {
+  value(value: number): EtcdPut;
+}
+
+interface EtcdTransaction {
+  then(put: EtcdPut): EtcdTransaction;
+  commit(): Promise<{ succeeded: boolean }>;
+}
 
 interface EtcdClient {
-  put(key: string): { value(value: string): PromiseLike<unknown> };
+  put(key: string): EtcdPut;
   get(key: string): PromiseLike<string | null>;
+  if(key: string, column: "Create" | "Value", operator: "==", value: unknown): EtcdTransaction;
   close(): void;
 }
 
@@ -37,20 +44,77 @@ export const etcd: System = {
     const client = new Etcd3({
       hosts: members.map(({ host, port }) => `${host.address}:${port}`),
       defaultCallOptions: () => ({ deadline: Date.now() + ATTEMPT_TIMEOUT_MS }),
-      faultHandling: { host: () => NO_CIRCUIT_BREAKER },
+      faultHandling: { host: createBreakers() },
       // The members are on a private network, which a proxy from the environment cannot reach.
       grpcOptions: { "grpc.enable_http_proxy": 0 },
     });
-    const writer: Writer = {
-      put: (key, value) => client.put(key).value(value),
-      get: (key) => client.get(key),
-    };
 
     return {
       servers,
-      writers: members.map(() => writer),
+      stores: members.map(() => storeOf(client)),
       findVictim: async () => (await findLeader(members)).host.address,
       closeClients: () => client.close(),
     };
   },
 };
+
+/**
+ * Returns a factory of circuit breakers that stay closed unless another member works. During an
+ * election, calls time out on every member. The default breakers would all open, and refuse calls
+ * for seconds after etcd has recovered. Without any, every third call would try a failed member.
+ */
+function createBreakers() {
+  const members: { failedAt?: number | undefined }[] = [];
+
+  return () => {
+    const member: (typeof members)[number] = {};
+    members.push(member);
+
+    return {
+      async execute(call: () => Promise<unknown>): Promise<unknown> {
+        const hasFailed =
+          member.failedAt !== undefined && performance.now() - member.failedAt < AVOID_MS;
+        if (hasFailed && members.some(({ failedAt }) => failedAt === undefined)) {
+          throw new Error("The client avoids this member");
+        }
+
+        try {
+          const result = await call();
+          member.failedAt = undefined;
+          return result;
+        } catch (error) {
+          member.failedAt = performance.now();
+          throw error;
+        }
+      },
+    };
+  };
+}
+
+function storeOf(client: EtcdClient): Store {
+  /** The value serves as the version. An absent key has the creation revision 0. */
+  const compareAndSet: Store["compareAndSet"] = async (key, value, version) => {
+    const transaction =
+      version === undefined
+        ? client.if(key, "Create", "==", 0)
+        : client.if(key, "Value", "==", version);
+    const { succeeded } = await transaction.then(client.put(key).value(value)).commit();
+    return succeeded ? String(value) : undefined;
+  };
+
+  return {
+    get: async (key) => parseValue(await client.get(key)),
+    put: async (key, value) => await client.put(key).value(value),
+    compareAndSet,
+
+    // etcd has no increment, so an application reads, and repeats a compare-and-set that fails.
+    async increment(key, by) {
+      while (true) {
+        const count = (await client.get(key)) ?? undefined;
+        if ((await compareAndSet(key, Number(count ?? 0) + by, count)) !== undefined) {
+          return;
+        }
+      }
+    },
+  };
+}

@@ -5,13 +5,25 @@ import { join } from "node:path";
 import { eventually, type Host, waitUntil } from "@dnd/harness";
 import { Cluster as ClusterClient, type ClusterOptions } from "ioredis";
 import { NODE_COUNT, runTool } from "../../comparison/systems/system.ts";
-import { addHosts, type Deployment, type System } from "./system.ts";
+import { addHosts, type Deployment, parseValue, type Store, type System } from "./system.ts";
 
 /** Each server has a network namespace of its own, in which the default port is free. */
 const PORT = 6379;
 
 /** Among this many hash tags, each primary is all but sure to own one. */
 const TAG_COUNT = 64;
+
+/** The value serves as the version. An empty one stands for an absent key. */
+const COMPARE_AND_SET = `
+  if (redis.call("GET", KEYS[1]) or "") ~= ARGV[1] then return 0 end
+  redis.call("SET", KEYS[1], ARGV[2])
+  return 1`;
+
+/** By default, the client can stay with a silent primary, however soon another takes over. */
+export const TUNED_IOREDIS: ClusterOptions = {
+  slotsRefreshInterval: 1000,
+  redisOptions: { socketTimeout: 1000, connectTimeout: 1000 },
+};
 
 export const defaultRedis: System = {
   name: "redis",
@@ -26,8 +38,7 @@ export const tunedRedis: System = {
   label: "Redis Cluster, ioredis, both tuned",
   deploy: deployWith(
     ["--cluster-node-timeout", "1000", "--appendonly", "yes", "--appendfsync", "always"],
-    // Otherwise the client can stay with a hung primary, however soon a replica takes over.
-    { slotsRefreshInterval: 1000, redisOptions: { socketTimeout: 1000 } },
+    TUNED_IOREDIS,
   ),
 };
 
@@ -82,7 +93,7 @@ async function countReplies(hosts: Host[], command: string, pattern: RegExp): Pr
     .length;
 }
 
-/** Shares one client among a writer for each primary, whose keys have a hash tag that it owns. */
+/** Shares one client among a store for each primary, whose keys have a hash tag that it owns. */
 export async function connectIoredis(
   seeds: string[],
   options: ClusterOptions = {},
@@ -103,11 +114,20 @@ export async function connectIoredis(
   });
 
   return {
-    writers: tags.map((tag) => ({
-      put: (key, value) => client.set(`{${tag}}${key}`, value),
-      get: (key) => client.get(`{${tag}}${key}`),
-    })),
+    stores: tags.map((tag) => storeOf(client, `{${tag}}`)),
     findVictim: () => primaryOf(0),
     closeClients: () => client.disconnect(),
+  };
+}
+
+function storeOf(client: ClusterClient, prefix: string): Store {
+  return {
+    get: async (key) => parseValue(await client.get(prefix + key)),
+    put: (key, value) => client.set(prefix + key, value),
+    increment: (key, by) => client.incrby(prefix + key, by),
+    async compareAndSet(key, value, version = "") {
+      const reply = await client.eval(COMPARE_AND_SET, 1, prefix + key, version, value);
+      return reply === 1 ? String(value) : undefined;
+    },
   };
 }

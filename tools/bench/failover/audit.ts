@@ -1,0 +1,94 @@
+// Compares what the workers were told with what their keys hold in the end.
+import { withTimeout } from "@dnd/async";
+import { eventually } from "@dnd/harness";
+import { type Call, CALL_TIMEOUT, isAcknowledged, latencyMsOf, type Series } from "./load.ts";
+import type { Store } from "./systems/system.ts";
+
+/** No client gives up on a node that still runs sooner than this, so a faster call has one copy. */
+const MIN_RESEND_MS = 100;
+
+const READS_PER_WORKER = 8;
+
+export type Anomaly =
+  /** An acknowledged increment was applied more than once. */
+  | "counted-twice"
+  /** An increment or a compare-and-set failed, and took effect. Its outcome was unknown. */
+  | "failed-but-applied"
+  /** A compare-and-set reported a conflict with its own first copy. */
+  | "refused-but-applied"
+  /** A put was applied after a later one had been acknowledged. */
+  | "late-put"
+  /** An acknowledged write is missing. */
+  | "lost";
+
+export interface Finding {
+  anomaly: Anomaly;
+  key: string;
+  call: Call;
+}
+
+/** A read that fails is repeated, so only an answer can lead to a finding. */
+export async function audit(store: Store, history: readonly Series[]): Promise<Finding[]> {
+  const findings: Finding[] = [];
+  const remaining = history.filter(({ operation }) => operation !== "get").values();
+
+  async function readRemaining(): Promise<void> {
+    for (const series of remaining) {
+      const value = await eventually(() => withTimeout(store.get(series.key), CALL_TIMEOUT));
+      findings.push(...judge(series, value));
+    }
+  }
+
+  await Promise.all(Array.from({ length: READS_PER_WORKER }, readRemaining));
+  return findings;
+}
+
+/** Returns the anomalies of a series of writes whose key has ended with this value. */
+export function judge({ operation, key, calls }: Series, value: number | undefined): Finding[] {
+  return calls.flatMap((call, position) => {
+    const anomaly =
+      operation === "increment"
+        ? judgeIncrement(call, Math.floor((value ?? 0) / 10 ** position) % 10)
+        : judgeWrite({ operation, key, calls }, position, value);
+    return anomaly === undefined ? [] : [{ anomaly, key, call }];
+  });
+}
+
+function judgeIncrement(call: Call, timesApplied: number): Anomaly | undefined {
+  if (isAcknowledged(call)) {
+    if (timesApplied === 0) {
+      return "lost";
+    }
+    return timesApplied > 1 ? "counted-twice" : undefined;
+  }
+  return timesApplied > 0 ? "failed-but-applied" : undefined;
+}
+
+/**
+ * An old value survives if its put came late, or if the store has lost the later writes. Only a put
+ * that has failed or was resent can come late.
+ */
+function judgeWrite(
+  { operation, calls }: Series,
+  position: number,
+  survivorPosition = -1,
+): Anomaly | undefined {
+  const survivor = calls[survivorPosition];
+  const isLate =
+    operation === "put" &&
+    survivor !== undefined &&
+    (!isAcknowledged(survivor) || latencyMsOf(survivor) >= MIN_RESEND_MS) &&
+    calls.slice(survivorPosition + 1).some(isAcknowledged);
+  if (isLate) {
+    return position === survivorPosition ? "late-put" : undefined;
+  }
+
+  const { outcome } = calls[position] as Call;
+  if (outcome === "acknowledged") {
+    return position > survivorPosition ? "lost" : undefined;
+  }
+  if (operation === "compare-and-set" && position === survivorPosition) {
+    return outcome === "refused" ? "refused-but-applied" : "failed-but-applied";
+  }
+  return undefined;
+}
