@@ -96,7 +96,7 @@ interface Batch {
   url: string;
   members: [QueuedCall, ...QueuedCall[]];
   bytes: number;
-  /** Whether a node has refused it as a whole, which a single invalid or forbidden call can cause. */
+  /** Whether a node has refused it as a whole, which one invalid or forbidden call can cause. */
   isRefused: boolean;
   /** Resolves when all members have settled. */
   ended?: Promise<void>;
@@ -333,7 +333,7 @@ export class AutoBatcher {
   }
 }
 
-/** If a call has failed only because it shared a batch, returns its size as a request of its own. */
+/** If a call has failed only because it shared a batch, returns its size when sent alone. */
 function sizeIfResentAlone({ call, batch }: QueuedCall, error: unknown): number | undefined {
   const isShared = batch !== undefined && batch.members.length > 1;
   if (!isShared || !(error instanceof DndError) || call.limit.isOver) {

@@ -98,12 +98,8 @@ export async function sendBatch(
 
   signal?.throwIfAborted();
   if (!isAnswered && results.length > 0) {
-    const errors = results as DndError[];
-    const writeErrors = errors.filter(({ outcome }) => outcome !== undefined);
-    throw (
-      writeErrors.find(({ outcome }) => outcome !== "not-applied") ??
-      writeErrors[0] ??
-      (errors[0] as DndError)
+    throw (results as DndError[]).reduce((worst, error) =>
+      severityOf(error) > severityOf(worst) ? error : worst,
     );
   }
   return results.map((result, position) =>
@@ -123,6 +119,11 @@ function assignPhases(operations: readonly WireOperation[]): number[] {
     latest.set(operation.key, { phase, kind });
     return phase;
   });
+}
+
+/** The error of a whole batch must have the outcome of the write that may have done the most. */
+function severityOf({ outcome }: DndError): number {
+  return [undefined, "not-applied", "unknown", "partial"].indexOf(outcome);
 }
 
 function settled(result: Promise<WireResult>): Promise<WireResult | DndError> {

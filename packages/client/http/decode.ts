@@ -204,7 +204,7 @@ export function decodeUpdateResult<T>(
   const bytes =
     encoding === "json"
       ? new TextEncoder().encode(JSON.stringify(value))
-      : textToBytes({ encoding, value: String(value) });
+      : textToBytes({ encoding, value: value as string });
 
   return {
     ...decodeWriteResult(result),

@@ -379,7 +379,7 @@ export class Delivery<C extends Call> implements Carrier {
   #backOff(): void {
     const errors = this.#failures.map(({ error }) => error);
     const overload = errors.findLast(({ status }) => status === 429);
-    const error = overload ?? (errors.at(-1) as DndError);
+    const error = (overload ?? errors.at(-1)) as DndError;
     const { limit } = this.#firstPending;
     this.#failures = [];
     this.#failedRotations += overload === undefined ? 1 : 0;
