@@ -53,8 +53,15 @@ const FOLDER_LAYERS = {
     ["replica/", "link/"],
     ["placement/"],
     ["rpc/"],
-    ["events.ts", "concurrency_limits.ts"],
-    ["bulkhead.ts", "client_request.ts", "paxos/", "peer.ts", "size_classes.ts"],
+    ["events.ts", "concurrency_limits.ts", "overdue_writes.ts"],
+    [
+      "bulkhead.ts",
+      "client_request.ts",
+      "pause_detector.ts",
+      "paxos/",
+      "peer.ts",
+      "size_classes.ts",
+    ],
   ],
   server: [
     ["main.ts", "mod.ts", "testing.ts"],

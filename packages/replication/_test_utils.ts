@@ -3,6 +3,7 @@
 // While a cluster exists, time is virtual: it advances only when nothing else is left to do. No
 // timeout of the code under test therefore depends on the speed of the machine.
 import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
 import { EventEmitter } from "node:events";
 import { DndError, type StoredValue } from "@dnd/api";
 import { Pacer, setTimerSource, sleep, TaskList, type WorkContext } from "@dnd/async";
@@ -82,6 +83,11 @@ export class TestNetwork {
   readonly rpcs: RecordedRpc[] = [];
   /** Runs before each RPC is delivered, and can delay it or make it fail. */
   intercept: (rpc: RecordedRpc) => Promise<void> | void = () => {};
+  /** Runs the receiver's handler, and can delay its response. */
+  deliver: (rpc: RecordedRpc, handle: () => Promise<Uint8Array>) => Promise<Uint8Array> = (
+    _rpc,
+    handle,
+  ) => handle();
   readonly #endpoints = new Map<string, Endpoint>();
 
   attach(id: string, endpoint: Omit<Endpoint, "member">, group?: string): void {
@@ -118,7 +124,7 @@ export class TestNetwork {
       if (endpoint?.member.isAlive !== true) {
         throw notDeliveredError(`${to} refused the connection`);
       }
-      return endpoint.handleRpc(request.name, request.body);
+      return this.deliver(rpc, () => endpoint.handleRpc(request.name, request.body));
     };
   }
 
@@ -131,6 +137,7 @@ export class TestNetwork {
 
 export interface TestNode extends NodeComponents {
   readonly id: string;
+  readonly level: MemoryLevel;
 }
 
 interface MapOptions {
@@ -180,7 +187,8 @@ export class StaticCluster {
     const { network } = this;
     const id = `node${this.nodes.length}`;
     const work = { pacer: new Pacer(), tasks: new TaskList() };
-    const map = await VersionedMap.open(new MemoryLevel(), { ...work, ...this.#mapOptions });
+    const level = new MemoryLevel();
+    const map = await VersionedMap.open(level, { ...work, ...this.#mapOptions });
     const placement = new Placement({
       self: { id },
       peers: () => network.peersOf(id),
@@ -188,7 +196,7 @@ export class StaticCluster {
     });
     const events: ReplicationEmitter = new EventEmitter();
     const transport = network.transportOf(id);
-    const node = { id, ...createComponents(placement, events, { ...work, map, transport }) };
+    const node = { id, level, ...createComponents(placement, events, { ...work, map, transport }) };
 
     const localStatus = async () => ({
       inSyncPartitions: placement.states.inSync.toBytes(),
@@ -250,6 +258,76 @@ export class StaticCluster {
       await map.close();
     }
     this.#stopVirtualTime();
+  }
+}
+
+/** Pauses one node of a cluster, as SIGSTOP does: its timers and messages wait until it resumes. */
+export class PausableNode {
+  readonly #isOnNode = new AsyncLocalStorage<boolean>();
+  /** The callbacks that have become due during the pause, by their timer. */
+  #dueCallbacks: Map<unknown, () => void> | undefined;
+
+  constructor(network: TestNetwork, id: string) {
+    const gated = <T>(start: (callback: () => void) => T, callback: () => void): T => {
+      const isOnNode = this.#isOnNode.getStore() === true;
+      const run = () => this.#isOnNode.run(isOnNode, callback);
+      const timer: T = start(() => (isOnNode ? this.#whenRunning(timer, run) : run()));
+      return timer;
+    };
+    const clear = (timer: NodeJS.Timeout | undefined) => {
+      this.#dueCallbacks?.delete(timer);
+      clearTimeout(timer);
+    };
+    setTimerSource({
+      setTimeout: (callback, delayMs) => gated((run) => setTimeout(run, delayMs), callback),
+      setInterval: (callback, delayMs) => gated((run) => setInterval(run, delayMs), callback),
+      setImmediate: (callback) => gated((run) => setImmediate(run), callback),
+      clearTimeout: clear,
+      clearInterval: clear,
+      performance,
+    });
+
+    const running = () => new Promise<void>((resolve) => this.#whenRunning(resolve, resolve));
+    network.deliver = async ({ from, to }, handle) => {
+      if (to === id) {
+        await running();
+      }
+      const response = await this.#isOnNode.run(to === id, handle);
+      if (from === id || to === id) {
+        await running();
+      }
+      return response;
+    };
+  }
+
+  /** Runs code as part of the node, so that its timers stand still during a pause. */
+  run<T>(work: () => T): T {
+    return this.#isOnNode.run(true, work);
+  }
+
+  pause(): void {
+    this.#dueCallbacks ??= new Map();
+  }
+
+  resume(): void {
+    for (const callback of this.#dueCallbacks?.values() ?? []) {
+      callback();
+    }
+    this.#dueCallbacks = undefined;
+  }
+
+  [Symbol.dispose](): void {
+    this.resume();
+    this.#isOnNode.disable();
+    setTimerSource(globalThis);
+  }
+
+  #whenRunning(key: unknown, callback: () => void): void {
+    if (this.#dueCallbacks === undefined) {
+      callback();
+    } else {
+      this.#dueCallbacks.set(key, callback);
+    }
   }
 }
 

@@ -45,7 +45,7 @@ const BUDGETS: [keyof typeof OPERATIONS, "default" | "quorum", KeyState, Cost][]
   ["get",       "quorum",  "absent",      [1,    0,       0,     0,    58]],
   ["put",       "default", "cached",      [2,    3,       0,     0,    223]],
   ["put",       "quorum",  "cached",      [3,    3,       0,     0,    262]],
-  ["put",       "quorum",  "absent",      [3,    3,       0,     0,    264]],
+  ["put",       "quorum",  "absent",      [3,    3,       0,     0,    256]],
   ["delete",    "quorum",  "cached",      [3,    3,       0,     0,    262]],
   ["touch",     "quorum",  "cached",      [6,    9,       0,     0,    685]],
   ["touch",     "quorum",  "absent",      [1,    0,       0,     0,    93]],

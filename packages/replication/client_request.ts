@@ -56,6 +56,11 @@ export interface RequestTrace {
 export interface ClientRequestOptions<T extends RequestTrace = RequestTrace> {
   /** When the request was received, by `performance.now()`. Default: now. */
   arrivedAt?: number | undefined;
+  /**
+   * When it was read from its socket, if it has then waited for earlier requests of its connection.
+   * That wait does not count towards the timeout. Default: `arrivedAt`.
+   */
+  receivedAt?: number | undefined;
   /** The time from its arrival to its deadline, in milliseconds. Default: 10 s. */
   timeoutMs?: number | undefined;
   /** Ends the caller's wait at once, but does not undo a write. */
@@ -94,6 +99,7 @@ export interface ClientRequestOptions<T extends RequestTrace = RequestTrace> {
  */
 export class ClientRequest<T extends RequestTrace = RequestTrace> {
   readonly arrivedAt: number;
+  readonly receivedAt: number;
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
   readonly priority: Priority;
@@ -108,6 +114,7 @@ export class ClientRequest<T extends RequestTrace = RequestTrace> {
   constructor(options: ClientRequestOptions<T> = {}) {
     const now = performance.now();
     this.arrivedAt = options.arrivedAt ?? now;
+    this.receivedAt = options.receivedAt ?? this.arrivedAt;
     this.timeoutMs = options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
     this.signal = options.signal;
     this.priority = options.priority ?? "client";
@@ -136,8 +143,17 @@ export class ClientRequest<T extends RequestTrace = RequestTrace> {
 
   /** Returns the request for a part of this one, whose time in the queues begins now. */
   part(options: Pick<ClientRequestOptions, "signal" | "isBatched" | "deadline">): ClientRequest<T> {
-    const { arrivedAt, timeoutMs, signal, priority, client, attempt, trace } = this;
-    const inherited = { arrivedAt, timeoutMs, signal, priority, client, attempt, trace };
+    const { arrivedAt, receivedAt, timeoutMs, signal, priority, client, attempt, trace } = this;
+    const inherited = {
+      arrivedAt,
+      receivedAt,
+      timeoutMs,
+      signal,
+      priority,
+      client,
+      attempt,
+      trace,
+    };
     return new ClientRequest(Object.assign(inherited, options));
   }
 

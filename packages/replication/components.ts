@@ -6,6 +6,8 @@ import { UpdateQueue } from "./atomic/update_queue.ts";
 import { ChangeFeed } from "./change_feed.ts";
 import { ConcurrencyLimits } from "./concurrency_limits.ts";
 import type { NodeContext } from "./context.ts";
+import { OverdueWrites } from "./overdue_writes.ts";
+import { wasCutOff } from "./coordinator/blocked.ts";
 import { StartupGate } from "./coordinator/startup_gate.ts";
 import type { ReplicationEmitter } from "./events.ts";
 import { ClockSync } from "./heartbeat/clock_sync.ts";
@@ -13,6 +15,7 @@ import { Heartbeats } from "./heartbeat/heartbeats.ts";
 import { HintDelivery } from "./hints/hint_delivery.ts";
 import { HintStore } from "./hints/hint_store.ts";
 import { MaintenanceLoop, type MaintenanceOptions } from "./maintenance.ts";
+import { PauseDetector, type PauseOptions } from "./pause_detector.ts";
 import type { ReceiptBounds } from "./paxos/receipts.ts";
 import { PeerTable } from "./peers/peer_table.ts";
 import { ReportTable } from "./peers/report_table.ts";
@@ -24,7 +27,7 @@ import { SnapshotSource } from "./replica/snapshot_source.ts";
 import { watchForDamage } from "./replica/suspect_values.ts";
 import type { PeerTransport } from "./rpc/transport.ts";
 
-export interface ComponentOptions extends QuarantineOptions {
+export interface ComponentOptions extends QuarantineOptions, PauseOptions {
   /** The local store. The caller opens it, and closes it after the replicator. */
   map: VersionedMap;
   /** Delivers RPCs to peers. The peers pass them to their own `handleRpc`. */
@@ -66,11 +69,16 @@ export function createComponents(
   const forward = (entry: Entry) => rpc.replicateAsync(entry);
   const replica = { map, pacer, tasks, placement, publish, forward };
   const reports = new ReportTable(placement.self.id);
+  const pauses = new PauseDetector(options);
   const context = {
     ...replica,
     localReplica: new LocalReplica(replica),
     inbound: new InboundValues(map),
     limits: new ConcurrencyLimits(),
+    overdueWrites: new OverdueWrites(map, pauses, (key, since) =>
+      wasCutOff({ placement, rpc }, key, since),
+    ),
+    pauses,
     rpc,
     reports,
     hints,
@@ -92,6 +100,7 @@ export function startComponents(
   options: MaintenanceOptions,
 ): RunningComponents {
   const { map, placement, heartbeats } = context;
+  context.pauses.start();
   watchForDamage(context);
   map.on("earlyExpiry", (partition) => {
     if (placement.peers.length > 0) {

@@ -1,6 +1,8 @@
 import type { ConcurrencyLimits } from "./concurrency_limits.ts";
+import type { OverdueWrites } from "./overdue_writes.ts";
 import type { ReplicationEmitter } from "./events.ts";
 import type { HintStore } from "./hints/hint_store.ts";
+import type { PauseDetector } from "./pause_detector.ts";
 import type { ReceiptBounds } from "./paxos/receipts.ts";
 import type { PeerTable } from "./peers/peer_table.ts";
 import type { RemoteReplica } from "./peers/remote_replica.ts";
@@ -20,6 +22,8 @@ export interface NodeContext extends ReplicaContext {
   readonly hints: HintStore;
   readonly events: ReplicationEmitter;
   readonly limits: ConcurrencyLimits;
+  readonly pauses: PauseDetector;
+  readonly overdueWrites: OverdueWrites;
   readonly receiptBounds?: ReceiptBounds | undefined;
 }
 

@@ -43,6 +43,8 @@ export interface ReplicationEvents {
   quorumFailure: [operation: "read" | "write"];
   /** This node has received operations that their client may have sent before. */
   repeat: [count: number];
+  /** A delayed write was refused, because it would have undone a newer one. */
+  overdueWrite: [];
   /** A quorum read has found outdated replicas, and is repairing them. */
   readRepair: [];
   /** Hints have been sent to their peer, or were given up and left to anti-entropy. */

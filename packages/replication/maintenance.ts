@@ -8,7 +8,6 @@
 import { setMaxListeners } from "node:events";
 import type { Issue } from "@dnd/api";
 import { clearTimeout, performance, Semaphore, setTimeout } from "@dnd/async";
-import { detectPauses } from "./anti_entropy/pause_detector.ts";
 import { rebuildFromReplicas } from "./anti_entropy/rebuild.ts";
 import { AntiEntropyScheduler, type CycleResult } from "./anti_entropy/scheduler.ts";
 import { RegisterSweeper } from "./atomic/register_sweeper.ts";
@@ -35,6 +34,9 @@ const CYCLE_INTERVAL_MS = 1_000;
 /** The shorter interval while repairs are waiting. */
 const BACKLOG_INTERVAL_MS = 100;
 
+/** After a longer pause, a node may have missed writes, like one that has restarted. */
+const LONG_PAUSE_MS = 10_000;
+
 export interface MaintenanceOptions extends RebalancerOptions, HorizonOptions {
   /** The replication factor of a new cluster. A node that joins one adopts the cluster's. */
   replicationFactor: ReplicationFactor;
@@ -59,7 +61,6 @@ export class MaintenanceLoop {
   readonly #sweeper: RegisterSweeper;
   readonly #cycleLock = new Semaphore(1);
   readonly #shutdown = new AbortController();
-  readonly #stopPauseDetector: () => void;
   readonly #running: Promise<void>;
   #lastCycleError: Error | undefined;
   #hasCaughtUp = false;
@@ -83,10 +84,12 @@ export class MaintenanceLoop {
     this.replacement = new ReplacementMonitor(context, heartbeats, replacement);
     this.horizon = new PurgeHorizon(context, heartbeats, options);
     this.#sweeper = new RegisterSweeper(context);
-    this.#stopPauseDetector = detectPauses(() => {
-      context.placement.transition("markLagging", ALL_PARTITIONS);
-      this.restartDiscovery();
-      this.replacement.restartTimers();
+    context.pauses.onResume((durationMs) => {
+      if (durationMs > LONG_PAUSE_MS) {
+        context.placement.transition("markLagging", ALL_PARTITIONS);
+        this.restartDiscovery();
+        this.replacement.restartTimers();
+      }
     });
     this.#running = this.#run();
   }
@@ -173,7 +176,6 @@ export class MaintenanceLoop {
 
   /** Abandons the current cycle, and stops the loop. */
   async close(): Promise<void> {
-    this.#stopPauseDetector();
     this.#shutdown.abort();
     this.wakeUp();
     await this.#running;

@@ -11,11 +11,18 @@ import {
 import { DiskSampler } from "./disk_sampler.ts";
 import { type ClusterHealth, memoizeHealth } from "./health.ts";
 import type { ReachOptions } from "./heartbeat/heartbeats.ts";
+import type { Link } from "./link/link.ts";
 import { PartitionSet } from "./placement/partition_set.ts";
 import type { RequestCoordinator } from "./request_coordinator.ts";
 
 /** The timeout of `GetActivity`. It is long, because the member of interest may be overloaded. */
 const ACTIVITY_TIMEOUT_MS = 3_000;
+
+/** A link to a peer, for a caller that must notice silence sooner than heartbeats do. */
+export type PeerContact = Pick<
+  Link,
+  "ping" | "hasUnansweredPing" | "contactedAt" | "expectedPingMs"
+>;
 
 export interface StatusOptions {
   /**
@@ -121,6 +128,14 @@ export class NodeStatus {
       replicas.set(id, isWritable ? inSync : PartitionSet.of([]));
     }
     return replicas;
+  }
+
+  /** The link to each peer by its id, or undefined for a peer that is down. */
+  contacts(): Map<string, PeerContact | undefined> {
+    const { placement, rpc } = this.#context;
+    return new Map(
+      placement.peers.map((peer) => [peer.id, peer.isAlive ? rpc.to(peer).link : undefined]),
+    );
   }
 
   /** How far a peer's clock is ahead of this node's, in milliseconds. Undefined if unknown. */

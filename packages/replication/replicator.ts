@@ -70,12 +70,16 @@ export class Replicator {
     this.quarantine = context.quarantine;
     this.seal = seal;
     const localStatus = () => this.status.localStatus();
-    this.handleRpc = createRpcHandler({
+    const handleRpc = createRpcHandler({
       ...context,
       founding,
       activity: options.activity,
       localStatus,
     });
+    this.handleRpc = (...args) => {
+      this.recordProgress();
+      return handleRpc(...args);
+    };
 
     if (seal.problem !== undefined) {
       // Save the downgraded placement at once. If the store is an older copy, new writes would soon
@@ -91,10 +95,19 @@ export class Replicator {
     return new BackupSync(this.#components);
   }
 
+  /**
+   * Notes that the process is running. Call it for each request before that is queued: one turn of
+   * an overloaded event loop can take as long as a pause, which would make its writes overdue.
+   */
+  recordProgress(): void {
+    this.#components.pauses.recordProgress();
+  }
+
   /** Stops the background work. Later requests fail as `closed`. */
   async close(): Promise<void> {
     const { startupGate, clockSync, heartbeats, rpc, maintenance, hintDelivery } = this.#components;
     startupGate.close();
+    this.#components.pauses.stop();
     for (const component of [clockSync, heartbeats, this.changeFeed, rpc]) {
       component.close();
     }

@@ -300,6 +300,7 @@ export class RequestCoordinator {
 
   /** Returns the context for a request's priority, and reports a client's to the pacer as load. */
   #begin({ priority }: ClientRequest): CoordinatorContext {
+    this.#context.pauses.recordProgress();
     if (priority !== "client") {
       return { ...this.#context, priority };
     }

@@ -75,6 +75,9 @@ const LINGER_MS = 1_000;
 
 const PROBE_INTERVAL_MS = 100;
 
+/** How long input is assumed to have waited in the kernel at most, while the server was behind. */
+const MAX_UNREAD_MS = 1_000;
+
 const OUT_OF_MEMORY = "OOM the server has no memory to spare for this request";
 const SERVER_STOPPING =
   "ERR outcome unknown, the command may have been applied: the server is stopping";
@@ -136,6 +139,8 @@ export class Connection {
   #probeTimer: NodeJS.Timeout | undefined;
   /** Since when input has been waiting for the server without interruption. */
   #behindSince: number | undefined;
+  /** When the input that is being parsed reached the server. */
+  #receivedAt = 0;
   #hasProbed = false;
   #isScheduled = false;
   #startedCount = 0;
@@ -212,6 +217,8 @@ export class Connection {
       return;
     }
 
+    const now = performance.now();
+    this.#receivedAt = Math.max(this.#behindSince ?? now, now - MAX_UNREAD_MS);
     this.#parser.push(chunk);
 
     if (!this.#session.isAuthenticated || this.#buffers.tryResize(this.#bufferedBytes())) {
@@ -400,7 +407,8 @@ export class Connection {
     const queuedBefore = this.#session.queuedBytes;
     this.#pending.push(pending);
     const onLongRead = (replyType: string) => void (pending.replyType = replyType);
-    void this.#session.execute(request, reserve, { isLone, onLongRead }).then((reply) => {
+    const options = { isLone, receivedAt: this.#receivedAt, onLongRead };
+    void this.#session.execute(request, reserve, options).then((reply) => {
       pending.reply ??= reply;
       if (pending === this.#pending[0]) {
         this.#schedule();

@@ -50,6 +50,8 @@ export interface KeyCount {
 
 /** The commands on whose behalf an operation runs, for a store that queues operations. */
 export interface Requester {
+  /** When the oldest of the commands reached the server, by `performance.now()`. */
+  receivedAt?: number | undefined;
   /** Call this whenever the operation leaves a queue. */
   recordStart(): void;
   /** Whether nobody waits for a read any more. It may then be skipped, and find nothing. */

@@ -54,6 +54,8 @@ export const OUT_OF_MEMORY: DndError = new DndError(
 /** The steps that are submitted with the same object become part of the same operation. */
 export interface Transaction {
   reserve: Reserve;
+  /** When the command, or EXEC, reached the server, by `performance.now()`. */
+  receivedAt?: number;
   /** Set by the scheduler. The reply is then an error, so the remaining reads are skipped. */
   isOutOfMemory?: boolean;
   /** Set by the scheduler: the key that started first, and when it last left a queue. */
@@ -345,7 +347,7 @@ function requesterOf(steps: readonly Submitted[], isAbandoned?: () => boolean): 
       }
     }
   };
-  return { recordStart, isAbandoned };
+  return { receivedAt: steps[0]?.transaction.receivedAt, recordStart, isAbandoned };
 }
 
 function likelyEffectOf(steps: readonly Submitted[]): LikelyEffect | undefined {

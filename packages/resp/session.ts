@@ -65,6 +65,8 @@ type Work = Plan | Plan[];
 interface RequestOptions {
   /** Whether the request is no part of a pipeline, and so may be redirected. Default: false. */
   isLone?: boolean;
+  /** When the request reached the server, by `performance.now()`. Default: now. */
+  receivedAt?: number;
   /** Is told at once how the reply will begin, if the request can read for long. */
   onLongRead?: (replyType: ReplyType) => void;
 }
@@ -142,7 +144,7 @@ export class Session {
   async execute(
     request: readonly Buffer[],
     reserve: Reserve,
-    { isLone = false, onLongRead }: RequestOptions = {},
+    { isLone = false, receivedAt, onLongRead }: RequestOptions = {},
   ): Promise<Uint8Array[]> {
     const arrivedAt = performance.now();
     const lookup = lookUp(request);
@@ -160,6 +162,7 @@ export class Session {
       keyspace: this.#host.keyspace,
       scheduler: this.#scheduler,
       reserve,
+      receivedAt: receivedAt ?? arrivedAt,
       signal: this.#reads.signal,
     };
 

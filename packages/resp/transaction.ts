@@ -3,7 +3,7 @@ import { DndError } from "@dnd/api";
 import { keysOf, type Plan } from "./commands/command.ts";
 import { type Context, DatabaseView } from "./database_view.ts";
 import { LimitError, OK, type Reply, ReplyError, sizeOf } from "./reply.ts";
-import { OUT_OF_MEMORY } from "./scheduler.ts";
+import { OUT_OF_MEMORY, type Transaction } from "./scheduler.ts";
 
 /** The memory that a step takes while it waits. */
 const STEP_BYTES = 2048;
@@ -23,7 +23,10 @@ export class StoreFailure extends Error {
  *
  * @throws {StoreFailure}
  */
-export async function runTransaction(plans: readonly Plan[], context: Context): Promise<Reply[]> {
+export async function runTransaction(
+  plans: readonly Plan[],
+  context: Context & Transaction,
+): Promise<Reply[]> {
   const { scheduler, reserve } = context;
   const keys = plans.flatMap(keysOf);
   const view = new DatabaseView(plans.some(({ type }) => type === "databases") ? keys : []);
@@ -63,7 +66,8 @@ export async function runTransaction(plans: readonly Plan[], context: Context): 
   // break the transaction's atomicity on that key.
   const submitted = planned.map(({ plan, steps }) => {
     if (plan.type === "task") {
-      const run = () => plan.run(onWrite, context.signal);
+      const requester = { receivedAt: context.receivedAt, recordStart() {} };
+      const run = () => plan.run(onWrite, context.signal, requester);
       const changesKeys = plan.keys.length > 0;
       const reply = changesKeys ? scheduler.withKeys(plan.keys, run) : run();
       return { plan, parts: Promise.all([track(reply.then(withinMemory), changesKeys)]) };

@@ -52,6 +52,7 @@ export {
   baseTime,
   derivedVersion,
   firstStamp,
+  lastStamp,
   nextVersion,
   resetWriterId,
   secondStamp,

@@ -3,6 +3,7 @@
 import { type Changed, DndError, type LikelyEffect, type StoredValue } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import { checkContent, checkTtl, withoutBallot } from "@dnd/store/replica";
+import type { OverdueGuard } from "../overdue_writes.ts";
 import type { JsonDraft } from "./merge_patch.ts";
 import type { KeyedCopy } from "./recorded_response.ts";
 
@@ -24,6 +25,8 @@ export interface UpdateRequest {
   mayLeaveShortTombstone?: boolean;
   /** Set if the update has an idempotency key. */
   copy?: KeyedCopy | undefined;
+  /** Set if the update comes from a network client, which may have given up on it and gone on. */
+  guard?: OverdueGuard | undefined;
 }
 
 /** What one call of a change has returned or thrown. */

@@ -39,7 +39,7 @@ export interface CommandResult {
    * - `unchanged`: it has not, for example because its precondition has failed.
    * - `recorded`: it has not, and has left a receipt, so that no other copy of it will.
    * - `repeated`: it has found its receipt, and has the response of an earlier copy.
-   * - `refused`: it was not evaluated, because an earlier copy may have been.
+   * - `refused`: it was not evaluated, because an earlier copy may have been, or it is overdue.
    */
   status: "applied" | "unchanged" | "recorded" | "repeated" | "refused";
   outcome: ChangeOutcome;
@@ -85,12 +85,23 @@ export function evaluateAll(
   let startedAt = performance.now();
   const draft = new JsonDraft();
 
+  function refuse(reason: Error): CommandResult {
+    return { status: "refused", outcome: { status: "rejected", reason }, entry };
+  }
+
   function evaluate(request: UpdateRequest): CommandResult {
     // If two clocks disagree, start a TTL at the later time. The value, which may be a lock, then
     // lasts for its whole TTL by either clock.
     now = Math.max(now, Math.floor(clock.latest()));
     const state = stateForUpdate(replaced, clock);
     now = notBeforeExpiry(now, state, clock);
+
+    // An overdue update is harmless if it changes nothing. A patch cannot be tried to find that
+    // out, because it edits the draft.
+    const refusal = request.guard?.refusalOf(entry.version);
+    if (refusal !== undefined && request.returnsDocument === true) {
+      return refuse(refusal);
+    }
     const wasDraftEmpty = draft.isEmpty;
     const { outcome, next } = runChange(request, state, now, draft);
     if (wasDraftEmpty && !draft.isEmpty) {
@@ -104,8 +115,12 @@ export function evaluateAll(
     if (next === undefined) {
       return { status: "unchanged", outcome, entry };
     }
+    if (refusal !== undefined) {
+      return refuse(refusal);
+    }
 
     const version = derivedVersion(clock.earliest(), entry.version);
+    request.guard?.recordVersion(version);
     const shortTombstone =
       request.mayLeaveShortTombstone === true && allowsShortTombstone(next?.expiresAt, replaced);
     entry = { key, version, ...next, shortTombstone };
@@ -124,12 +139,11 @@ export function evaluateAll(
       return { status: "repeated", ...replayResponse(copy, lookup.response, entry) };
     }
     if (lookup.kind !== "new") {
-      const reason = refusalOf(key, copy, lookup, clock.now());
-      return { status: "refused", outcome: { status: "rejected", reason }, entry };
+      return refuse(refusalOf(key, copy, lookup, clock.now()));
     }
 
     const result = evaluate(request);
-    if (result.status === "unchanged" && !needsReceipt(copy)) {
+    if (result.status === "refused" || (result.status === "unchanged" && !needsReceipt(copy))) {
       return result;
     }
     receipts.add(copy, recordResponse(copy, result));

@@ -34,7 +34,7 @@ export async function update(
   run: readonly WriteOperation[],
   options: UpdateOptions,
 ): Promise<Result[]> {
-  const { map, placement, updates, events } = context;
+  const { map, placement, updates, events, overdueWrites } = context;
   const { w, maxValueBytes = Infinity, request: clientRequest } = options;
   const isLevelOne = w !== undefined && !needsQuorum(w);
   const awaitsAllReplicas = w === undefined || isLevelOne;
@@ -58,8 +58,10 @@ export async function update(
     return countAcks(key, await acks, required);
   };
 
+  const guard = overdueWrites.guardFor(key, clientRequest, "update");
   const apply: Apply = async (operation, position, signal) => {
     const request = toUpdateRequest(operation, maxValueBytes);
+    request.guard = guard;
     request.copy = keyedCopyOf(operation, {
       attempt: clientRequest?.attempt,
       arrivalTime,
@@ -73,7 +75,11 @@ export async function update(
     const result = await updates.submit(request, { signal, awaitsAllReplicas, clientRequest });
     const { status, outcome, entry } = result;
     if (status === "refused") {
-      throw (outcome as PromiseRejectedResult).reason;
+      const reason = (outcome as PromiseRejectedResult).reason as DndError;
+      if (reason.code !== "outdated") {
+        events.emit("overdueWrite");
+      }
+      throw reason;
     }
     if (status === "repeated" && clientRequest?.attempt === undefined) {
       events.emit("repeat", 1);

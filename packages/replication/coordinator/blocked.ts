@@ -41,6 +41,20 @@ export function isBlocked(
   return workingIds.length < awaitedCount(level, replicaIds.length);
 }
 
+/** Whether a majority of a key's replicas may have been out of reach since a monotonic time. */
+export function wasCutOff(
+  { placement, rpc }: Pick<NodeContext, "placement" | "rpc">,
+  key: string,
+  since: number,
+): boolean {
+  const replicaIds = placement.routingTable.replicasOf(partitionOf(key));
+  const reachedIds = replicaIds.filter((id) => {
+    const peer = placement.findPeer(id);
+    return peer === undefined ? id === placement.self.id : !rpc.to(peer).link.hadOutageSince(since);
+  });
+  return reachedIds.length < majorityOf(replicaIds.length);
+}
+
 /** Whether a member reports a writable, fast disk. It would respond to heartbeats without one. */
 function hasWorkingDisk({ reports }: NodeContext, memberId: string): boolean {
   const report = reports.get(memberId);

@@ -9,14 +9,16 @@
 // never gets a greater version: another copy may have been applied before that write, which this
 // one would undo.
 import { DndError } from "@dnd/api";
+import { performance } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import { createEntry, firstStamp, isLive } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
+import { MIN_PAUSE_MS } from "../pause_detector.ts";
 import { isWithinWindow } from "../paxos/receipts.ts";
 import type { KeyRecord } from "../replica/replica.ts";
 import { awaitSecondClock, firstVersion } from "./absent_key.ts";
 import { needsQuorum, requiredResponses } from "./levels.ts";
-import { queryOne } from "./one/read.ts";
+import { queryEvery, queryOne } from "./one/read.ts";
 import { sloppyWrite } from "./one/write.ts";
 import type { ExecuteOptions, WriteAck, WriteOperation } from "./operation.ts";
 import { queryQuorum } from "./quorum/read.ts";
@@ -34,14 +36,33 @@ export async function write(
   run: readonly UnconditionalWrite[],
   { w = "one", request, signal }: ExecuteOptions & { signal: AbortSignal },
 ): Promise<PromiseFulfilledResult<WriteAck>[]> {
-  const { map, placement } = context;
+  const { map, placement, overdueWrites } = context;
   const requestedAt = map.clock.now();
   const partition = partitionOf(key);
   const required = requiredResponses(placement, w, partition);
 
-  const stored = needsQuorum(w)
+  // A timestamp already keeps a late write from undoing a newer one.
+  const hasTimestamps = run[0]?.timestamp !== undefined;
+  const guard = hasTimestamps ? undefined : overdueWrites.guardFor(key, request, "write");
+
+  const startedAt = performance.now();
+  let stored = needsQuorum(w)
     ? await queryQuorum(context, key, required, signal)
     : (await queryOne(context, key, signal)).record;
+  const durationMs = performance.now() - startedAt;
+  guard?.recordFirstPhase(durationMs);
+
+  // An overdue write must see what was written meanwhile. It asks again if it has asked only one
+  // replica, or if the responses may predate a pause.
+  const cause = guard?.overdueCause();
+  if (cause !== undefined && !needsQuorum(w)) {
+    const hasResumed = cause === "pause";
+    const remainingMs = request?.remainingMs ?? Infinity;
+    stored = await queryEvery(context, key, stored, { signal, hasResumed, remainingMs });
+  } else if (cause === "pause" && durationMs >= MIN_PAUSE_MS) {
+    stored = await queryQuorum(context, key, required, signal);
+  }
+
   const isFirstQuorumWrite = needsQuorum(w) && stored === undefined;
   if (isFirstQuorumWrite) {
     await awaitSecondClock(context, signal);
@@ -53,6 +74,12 @@ export async function write(
     throw new DndError("timeout", message, { outcome: "not-applied" });
   }
 
+  const refusal = stored && guard?.refusalOf(stored.version);
+  if (refusal !== undefined) {
+    context.events.emit("overdueWrite");
+    throw refusal;
+  }
+
   const entries: Entry[] = [];
   for (const operation of run) {
     checkTimestamp(context, operation);
@@ -61,9 +88,10 @@ export async function write(
     if (isFirstQuorumWrite && replaces === undefined && operation.timestamp === undefined) {
       entry.version = firstVersion(map.clock, requestedAt);
     }
+    guard?.recordVersion(entry.version);
     entries.push(entry);
   }
-  if (stored !== undefined && run[0]?.timestamp !== undefined) {
+  if (stored !== undefined && hasTimestamps) {
     checkNotSuperseded(context, entries, stored, request?.attempt);
   }
 

@@ -10,6 +10,7 @@
 // The progress of a large message counts as a response.
 import { hasCode } from "@dnd/api";
 import { performance, resultWithin, type Semaphore, sleep } from "@dnd/async";
+import { MIN_PAUSE_MS } from "../pause_detector.ts";
 import { isRpcError, notDeliveredError } from "../rpc/transport.ts";
 
 export const SILENCE_THRESHOLD_MS = 250;
@@ -38,6 +39,7 @@ export class CircuitBreaker {
   #fastRequestsInFlight = 0;
   /** When the peer last responded, or when the wait for fast requests began, if that was later. */
   #silentSince = 0;
+  #outageEndedAt = -Infinity;
   #isProbing = false;
   #isStopped = false;
 
@@ -70,6 +72,15 @@ export class CircuitBreaker {
     return this.#fastRequestsInFlight > 0 ? performance.now() - this.#silentSince : 0;
   }
 
+  /** Whether the circuit has been open, or the peer silent for long, at any time since this one. */
+  hadOutageSince(time: number): boolean {
+    return this.#isInOutage || this.#outageEndedAt >= time;
+  }
+
+  get #isInOutage(): boolean {
+    return this.#failure !== undefined || this.silenceMs >= MIN_PAUSE_MS;
+  }
+
   /**
    * Records that a request is about to be sent. Call {@linkcode end} with its outcome.
    *
@@ -88,10 +99,6 @@ export class CircuitBreaker {
 
   /** @param outcome a request that its caller has `abandoned` says nothing about the peer */
   end({ isFast, responseCount }: Attempt, outcome: "answered" | "abandoned" | Error): void {
-    if (isFast) {
-      this.#fastRequestsInFlight--;
-    }
-
     if (outcome === "answered" || isResponseFromPeer(outcome)) {
       this.reset();
     } else if (outcome !== "abandoned" && responseCount === this.#responseCount) {
@@ -99,10 +106,17 @@ export class CircuitBreaker {
       // Otherwise the peer is reachable, and the failure concerns only this request.
       this.#open(outcome);
     }
+
+    if (isFast) {
+      this.#fastRequestsInFlight--;
+    }
   }
 
   /** Records a sign of life, which closes the circuit. */
   reset(): void {
+    if (this.#isInOutage) {
+      this.#outageEndedAt = performance.now();
+    }
     this.#failure = undefined;
     this.#responseCount++;
     this.#silentSince = performance.now();
@@ -151,6 +165,6 @@ export class CircuitBreaker {
 }
 
 /** Whether an error is the peer's own response, and not that of another node at its address. */
-function isResponseFromPeer(error: unknown): boolean {
+export function isResponseFromPeer(error: unknown): boolean {
   return isRpcError(error) && error.code !== "wrong-node" && error.code !== "wrong-cluster";
 }

@@ -28,7 +28,7 @@ import { EXECUTING_NOTICE_MS } from "../rpc/connection_table.ts";
 import type { PeerTransport } from "../rpc/transport.ts";
 import { PROGRESS_INTERVAL_MS } from "../rpc/websocket.ts";
 import { TIMED_OUT_POLLS } from "../rpc/websocket_pool.ts";
-import { CircuitBreaker, SILENCE_THRESHOLD_MS } from "./circuit_breaker.ts";
+import { CircuitBreaker, isResponseFromPeer, SILENCE_THRESHOLD_MS } from "./circuit_breaker.ts";
 import { LatencyTracker } from "./latency_tracker.ts";
 
 /**
@@ -89,10 +89,16 @@ export class Link {
   readonly #options: LinkOptions;
   readonly #breaker: CircuitBreaker;
   readonly #latency: LatencyTracker;
+  /** Also counts pings, so that it soon forgets a single late response of an idle peer. */
+  readonly #latencyWithPings = new LatencyTracker(() => Infinity);
   /** The controllers of successful calls, which are reused because creating one is expensive. */
   readonly #spareControllers: AbortController[] = [];
   /** When gossip reported the peer as down. */
   #downAt: number | undefined;
+  #pingedAt = 0;
+  /** When the last response arrived, or the last part of one. */
+  #heardAt = 0;
+  #pingsInFlight = 0;
 
   constructor(peer: Peer, options: LinkOptions) {
     this.#peer = peer;
@@ -130,6 +136,44 @@ export class Link {
   /** What the responses have shown of the peer's distance and load. */
   get latency(): Readonly<Pick<LatencyTracker, "averageMs" | "transitMs" | "staysSlow">> {
     return this.#latency;
+  }
+
+  /** Whether the peer has been down, or silent for long, since a time of the monotonic clock. */
+  hadOutageSince(time: number): boolean {
+    return !this.#peer.isAlive || this.#breaker.hadOutageSince(time);
+  }
+
+  /** Whether nothing has arrived from the peer since the last {@linkcode ping}. */
+  get hasUnansweredPing(): boolean {
+    return this.#pingedAt > this.#heardAt;
+  }
+
+  /** How long a ping can take if it must first connect, judging by the recent responses. */
+  get expectedPingMs(): number {
+    return this.#latencyWithPings.connectMs;
+  }
+
+  /** When the peer was last pinged or heard from, by the monotonic clock. */
+  get contactedAt(): number {
+    return Math.max(this.#pingedAt, this.#heardAt);
+  }
+
+  /**
+   * Asks for a sign of life, unless that request is already on its way. A ping has no effect on
+   * {@linkcode health}.
+   */
+  ping(): void {
+    const isOnItsWay = this.hasUnansweredPing && this.#pingsInFlight > 0;
+    this.#pingedAt = performance.now();
+    if (isOnItsWay) {
+      return;
+    }
+
+    this.#pingsInFlight++;
+    // Ignoring the error is safe: it leaves the ping unanswered.
+    void this.call("Echo", { responseBytes: 0 })
+      .catch(() => undefined)
+      .then(() => this.#pingsInFlight--);
   }
 
   /** Applies news from gossip. A peer that has come back gets a closed circuit breaker. */
@@ -216,6 +260,7 @@ export class Link {
     const recordProgress = () => {
       showsLatency = false;
       timer.refresh();
+      this.#heardAt = performance.now();
       this.#breaker.reset();
       onProgress?.();
     };
@@ -235,8 +280,12 @@ export class Link {
         };
         transport(peer, request).then(resolve, reject);
       });
+      this.#heardAt = performance.now();
       if (showsLatency) {
-        this.#latency.record(name, startedAt, performance.now());
+        this.#latency.record(name, startedAt, this.#heardAt);
+      }
+      if (showsLatency || name === "Echo") {
+        this.#latencyWithPings.record(name, startedAt, this.#heardAt);
       }
       if (!controller.signal.aborted) {
         this.#spareControllers.push(controller);
@@ -244,6 +293,9 @@ export class Link {
       return response;
     } catch (cause) {
       error = cause as Error;
+      if (isResponseFromPeer(cause)) {
+        this.#heardAt = performance.now();
+      }
       throw cause;
     } finally {
       clearTimeout(timer);

@@ -58,6 +58,22 @@ describe("Link", () => {
     });
   }
 
+  it("has one ping in flight at a time, which does not affect its health", async () => {
+    let sentCount = 0;
+    transport = (peer, request) => {
+      sentCount++;
+      return respondingAfter(1_000)(peer, request);
+    };
+    for (let count = 0; count < 3; count++) {
+      await clock.tickAsync(400);
+      link.ping();
+    }
+    expect([sentCount, link.hasUnansweredPing, link.health]).to.deep.equal([1, true, "healthy"]);
+
+    await clock.tickAsync(400);
+    expect(link.hasUnansweredPing).to.equal(false);
+  });
+
   it("goes from healthy through silent to unreachable, and back after a probe", async () => {
     transport = movingFor(0);
     void Promise.allSettled([link.call("Replicate", {})]);

@@ -53,6 +53,18 @@ function mapOf(state: ClusterState): SlotMap {
   return state.map;
 }
 
+/**
+ * Refuses while this node may be cut off, so that the client asks another. This node's map would
+ * lead the client back here, after the peers have moved it away.
+ */
+function mapForRouting(state: ClusterState): SlotMap {
+  const map = mapOf(state);
+  if (map.self.seemsAlive?.() === false) {
+    throw clusterDownError({ reason: "Most peers of this node are silent; ask another node" });
+  }
+  return map;
+}
+
 function nodeIdOf({ id }: ClusterNode): string {
   return id.padEnd(NODE_ID_LENGTH, "0");
 }
@@ -67,7 +79,7 @@ function knownNodes({ self, nodes }: SlotMap): ClusterNode[] {
 }
 
 function describeSlots(state: ClusterState): Reply {
-  const map = mapOf(state);
+  const map = mapForRouting(state);
   let encoded = encodedSlots.get(map);
   if (encoded === undefined) {
     const ranges = map.ranges.map(({ first, last, master }) => {
@@ -80,7 +92,7 @@ function describeSlots(state: ClusterState): Reply {
 }
 
 function describeShards(state: ClusterState, _args: Args, { host }: ClientState): Reply {
-  const map = mapOf(state);
+  const map = mapForRouting(state);
   return map.nodes.map((node) => {
     const attributes = new Map<string, Reply>([
       ["id", nodeIdOf(node)],

@@ -33,6 +33,17 @@ describe("The cluster commands", () => {
     });
   }
 
+  it("hands out no map while the node may be cut off, but still serves keys", async () => {
+    const host = new MemoryHost();
+    const self = { ...HIGH, seemsAlive: () => false };
+    host.clusterState = () => ({ status: "up", map: buildSlotMap(self, [self, LOW]) });
+    const [slots, shards, set] = await connect(host)("CLUSTER SLOTS", "CLUSTER SHARDS", "SET a 1");
+
+    expect(slots).to.match(/^-CLUSTERDOWN/);
+    expect(shards).to.match(/^-CLUSTERDOWN/);
+    expect(set).to.include("+OK");
+  });
+
   it("names the option on the standalone port", async () => {
     for (const reply of await connect(new MemoryHost())("CLUSTER SLOTS", "READONLY")) {
       expect(reply).to.match(/^-ERR .*cluster support disabled.*--redis-cluster-port/);

@@ -15,9 +15,12 @@ export interface ClusterNode {
   /** A host name, or an IP address without brackets. */
   host: string;
   port: number;
-  /** Whether it is about to leave the map. Default: false. */
+  /** Whether it is silent or about to leave the map, and so gets no partitions. Default: false. */
   isDraining?: boolean;
-  /** False while a failure is suspected, which stops the redirects to it. Default: true. */
+  /**
+   * False while a failure is suspected, which stops the redirects to it. A node that suspects
+   * itself hands out no map. Default: true.
+   */
   seemsAlive?(): boolean;
   /** Whether it is a replica of a partition, and in sync. */
   isReplicaOf(partition: number): boolean;

@@ -12,6 +12,7 @@ import type {
   Reserve,
   ScanPage,
   StoredValue,
+  Requester,
 } from "../host.ts";
 import { type ProtocolVersion, type Reply, ReplyError } from "../reply.ts";
 import type { ScriptClient } from "../scripting/script_client.ts";
@@ -89,7 +90,7 @@ export interface TaskPlan {
    * Runs the command, and must call `onWrite` as soon as it has changed a key. If `keys` is empty,
    * this is called at once, without waiting for earlier commands. The signal stops reads.
    */
-  run(onWrite: () => void, signal: AbortSignal): Promise<Reply>;
+  run(onWrite: () => void, signal: AbortSignal, requester: Requester): Promise<Reply>;
 }
 
 export type Plan = (KeyPlan | DatabasePlan | TaskPlan) & {

@@ -1,15 +1,22 @@
 // RENAME, as a copy and a delete. The source is deleted only after the copy is durable, and only if
 // it is still the version that was copied. A failure or a race can therefore leave the value under
 // both keys, but never under neither.
-import type { Keyspace, StoredValue } from "../host.ts";
+import type { Keyspace, Requester, StoredValue } from "../host.ts";
 import { OK, type Reply, ReplyError } from "../reply.ts";
 import { toKey } from "./arguments.ts";
 import type { Command } from "./command.ts";
 import { withExpiry } from "./expiry.ts";
 
+interface Renaming {
+  source: string;
+  destination: string;
+  requester: Requester;
+  onWrite: () => void;
+}
+
 async function rename(
   keyspace: Keyspace,
-  { source, destination, onWrite }: { source: string; destination: string; onWrite: () => void },
+  { source, destination, requester, onWrite }: Renaming,
 ): Promise<Reply> {
   // Read through `modify` instead of `get`, because `Keyspace` promises the `version` of a value
   // only to a change function. The delete below compares that version.
@@ -23,7 +30,7 @@ async function rename(
     return OK;
   }
 
-  await copyTo(keyspace, destination, copied);
+  await copyTo(keyspace, destination, copied, requester);
   onWrite();
 
   // If another client has written the source since the copy, deleting it would lose that write.
@@ -34,19 +41,24 @@ async function rename(
       const isRewritten = current !== undefined && current.version !== copied.version;
       return { next: isRewritten ? undefined : null, result: OK };
     },
-    { likelyEffect: "write" },
+    { likelyEffect: "write", requester },
   );
 }
 
 /** Resolves once a majority has the copy, which a plain `put` on some stores does not ensure. */
-function copyTo(keyspace: Keyspace, destination: string, copied: StoredValue): Promise<void> {
+function copyTo(
+  keyspace: Keyspace,
+  destination: string,
+  copied: StoredValue,
+  requester: Requester,
+): Promise<void> {
   if (keyspace.isAlwaysWritable !== true) {
-    return keyspace.put(destination, copied);
+    return keyspace.put(destination, copied, undefined, requester);
   }
   return keyspace.modify(
     destination,
     (_, now) => ({ next: withExpiry(copied, copied.expiresAt, now), result: undefined }),
-    { likelyEffect: "write", inputBytes: copied.value.length },
+    { likelyEffect: "write", inputBytes: copied.value.length, requester },
   );
 }
 
@@ -62,7 +74,8 @@ export const RENAME_COMMAND: Command = {
     return {
       type: "task",
       keys: [source, destination],
-      run: (onWrite) => rename(client.host.keyspace, { source, destination, onWrite }),
+      run: (onWrite, _signal, requester) =>
+        rename(client.host.keyspace, { source, destination, requester, onWrite }),
     };
   },
 };

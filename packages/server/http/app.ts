@@ -80,6 +80,7 @@ async function handleRequest(
   const { core, limits, access, metrics } = api;
   const { req, res } = ctx;
   ctx.state.arrivedAt = performance.now();
+  core.replicator.recordProgress();
 
   // A response without a socket belongs to a pipelined request: Node.js assigns the socket only
   // once the previous responses have been flushed. Wait for that, to run one request at a time.

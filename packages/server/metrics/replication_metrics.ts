@@ -41,8 +41,9 @@ function registerRpcMetrics(registry: Registry, { replicator }: Core): void {
   replicator.events.on("rejection", (reason) => rejections.inc({ reason }));
 
   replicator.events.on("rpc", ({ name: rpc, durationMs, error }) => {
-    // This node has cancelled the RPC because it no longer needs the response.
-    if (error?.name === "AbortError") {
+    // This node has cancelled the RPC because it no longer needs the response. Pings would
+    // drown out the other RPCs.
+    if (error?.name === "AbortError" || rpc === "Echo") {
       return;
     }
 
@@ -77,6 +78,15 @@ function registerQuorumMetrics(registry: Registry, { replicator }: Core): void {
     registers: [registry],
   });
   replicator.events.on("repeat", (count) => repeats.inc(count));
+
+  const overdueWrites = new Counter({
+    name: "dnd_overdue_writes_total",
+    help:
+      "Number of writes that this node has refused after a pause or a network split, because " +
+      "their keys had been written meanwhile",
+    registers: [registry],
+  });
+  replicator.events.on("overdueWrite", () => overdueWrites.inc());
 
   const quorumFailures = registerLabelledCounter(registry, {
     name: "dnd_quorum_failures_total",

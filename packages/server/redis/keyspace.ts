@@ -292,9 +292,14 @@ export class ReplicatedKeyspace implements Keyspace {
     requester?: Requester,
   ): Promise<T> {
     const { admission, core } = this.#context;
+    core.replicator.recordProgress();
     const isAbandoned = () => requester?.isAbandoned?.() === true;
     const client = { hasBackpressure: true, hasLeft: () => core.isClosed() || isAbandoned() };
-    const request = new ClientRequest({ client, trace: requester });
+    const request = new ClientRequest({
+      client,
+      receivedAt: requester?.receivedAt,
+      trace: requester,
+    });
     return admission
       .run(request, () => work(request), { requestClass })
       .catch((error: unknown) => (isAbandoned() ? (undefined as T) : this.#report(error)));

@@ -1,11 +1,12 @@
 // What the Redis Cluster port tells its clients about the cluster. A node gossips the address of
 // that port for as long as it is fit to coordinate, and builds its slot map from the members that
-// do so and that it reaches. All of this is advice, on which no quorum depends.
+// do so and that it reaches. It pings its peers, and treats a silent one like one that drains (see
+// silent_peers.ts). All of this is advice, on which no quorum depends.
 import { isDeepStrictEqual } from "node:util";
 import { invalidArgument } from "@dnd/api";
 import { clearInterval, performance, setInterval, sleep } from "@dnd/async";
 import { parseHostPort } from "@dnd/gossip";
-import { OUTAGE_CONFIRMATION_MS, ownScoreOf } from "@dnd/replication";
+import { OUTAGE_CONFIRMATION_MS, ownScoreOf, type PeerContact } from "@dnd/replication";
 import {
   buildSlotMap,
   type ClusterNode,
@@ -15,15 +16,23 @@ import {
 } from "@dnd/resp";
 import type { Core } from "../core/core.ts";
 import { type NodeMetadata, readMetadata } from "../core/membership/metadata.ts";
+import {
+  areMostSilent,
+  judgePeers,
+  type Observation,
+  POLL_INTERVAL_MS,
+  type Standing,
+} from "./silent_peers.ts";
 
-const REFRESH_INTERVAL_MS = 200;
+/** Bounds the cost of pings. With more idle peers, each waits for its turn. */
+const MAX_PINGS_PER_POLL = 5;
 
 /**
- * After a pause of this length, the sockets hold commands that their clients have given up or sent
- * elsewhere. They are refused, or they would be applied late, and perhaps for the second time.
+ * A long pause of this node times out its calls to all peers, which is no evidence against them.
+ * The node keeps its earlier view of them until it has had the time to repeat its heartbeats.
  */
-const MIN_PAUSE_MS = 2_000;
-const REFUSAL_AFTER_PAUSE_MS = 1_000;
+const LONG_PAUSE_MS = 2_000;
+const RECOVERY_MS = 2_500;
 
 /** How long a stopping node stays in the map without partitions, and then serves outside of it. */
 const DRAINING_MS = 1_500;
@@ -31,9 +40,9 @@ const WITHDRAWN_MS = 3_000;
 
 const NO_QUORUM = "This node reaches no quorum; use another node";
 const NO_CLUSTER = "This node is waiting to join a cluster; see `dnd status`";
-const PAUSED = "This node has just resumed from a pause; retry the command";
 
 type Member = NodeMetadata & { id: string };
+type Replicas = ReturnType<Core["replicator"]["status"]["reachableReplicas"]>;
 
 export class Topology {
   readonly #core: Core;
@@ -47,10 +56,10 @@ export class Topology {
   #inputs: unknown;
   #masterLostAt: number | undefined;
   #hasQuorum = false;
-  /** As of the last refresh. */
-  #isServing = false;
+  #replicas: Replicas = new Map();
+  #standings = new Map<string, Standing>();
   #quorumSeenAt = -Infinity;
-  #runningAt = performance.now();
+  #refreshedAt = performance.now();
   #resumedAt = -Infinity;
 
   /** @param address the `host:port` at which clients reach this node's port */
@@ -59,19 +68,13 @@ export class Topology {
     this.#address = address;
     this.#onQuorumLoss = onQuorumLoss;
     this.#map = buildSlotMap(this.#toNode({ id: core.id }), []);
-    this.#timer = setInterval(() => this.#refresh(), REFRESH_INTERVAL_MS).unref();
+    this.#timer = setInterval(() => this.#poll(), POLL_INTERVAL_MS).unref();
     this.#refresh();
   }
 
   readonly state = (): ClusterState => {
-    // After a pause, the event loop may read the sockets before it runs the timer.
-    const now = this.#recordProgress();
-    if (now - this.#resumedAt < REFUSAL_AFTER_PAUSE_MS) {
-      return { status: "down", map: this.#map, reason: PAUSED };
-    }
-
     // A client that has waited for the node to be ready must not have to wait for the timer too.
-    if (!this.#isServing) {
+    if (!this.#hasQuorum) {
       this.#refresh();
     }
     if (!this.#hasQuorum) {
@@ -114,29 +117,41 @@ export class Topology {
     }
   }
 
-  /** Notes that the process is running, and whether it has been paused. Returns the time. */
-  #recordProgress(): number {
-    const now = performance.now();
-    if (now - this.#runningAt >= MIN_PAUSE_MS) {
-      this.#resumedAt = now;
-      // The pause has timed out the calls to all peers, which is no evidence against them.
-      this.#quorumSeenAt = now;
+  #poll(): void {
+    if (this.#core.isClosed()) {
+      return;
     }
-    this.#runningAt = now;
-    return now;
+
+    const contacts = [...this.#core.replicator.status.contacts()];
+    // Judge no peer before it has been reached. Connecting to a distant one takes long.
+    const observations = new Map(
+      contacts.map(([id, link]) => [
+        id,
+        link && this.#replicas.has(id) ? observe(link) : undefined,
+      ]),
+    );
+    this.#standings = judgePeers(this.#standings, observations);
+    pingIdlePeers(contacts.flatMap(([, link]) => link ?? []));
+    this.#refresh();
   }
 
   #refresh(): void {
     const core = this.#core;
     const { status, quarantine } = core.replicator;
-    const now = this.#recordProgress();
     if (core.isClosed()) {
       return;
     }
 
+    const now = performance.now();
+    if (now - this.#refreshedAt >= LONG_PAUSE_MS) {
+      this.#resumedAt = now;
+    }
+    this.#refreshedAt = now;
+    const keepsView = this.#hasQuorum && now - this.#resumedAt < RECOVERY_MS;
+
     // Gaining a quorum takes the reports of peers, but a new peer that has yet to report does not
     // end one. A single node would otherwise drop its clients when a slow peer joins it.
-    const seesQuorum = this.#seesQuorum();
+    const seesQuorum = keepsView || this.#seesQuorum();
     if (seesQuorum) {
       this.#hasQuorum = true;
       this.#quorumSeenAt = now;
@@ -149,8 +164,7 @@ export class Topology {
       this.#onQuorumLoss();
     }
 
-    this.#isServing = this.#hasQuorum && now - this.#resumedAt >= REFUSAL_AFTER_PAUSE_MS;
-    const isFit = this.#isServing && status.hasCaughtUp && !quarantine.isOutdated;
+    const isFit = this.#hasQuorum && status.hasCaughtUp && !quarantine.isOutdated;
     const own = {
       redisCluster: isFit && this.#phase !== "withdrawn" ? this.#address : undefined,
       draining: this.#phase === "draining" ? true : undefined,
@@ -161,6 +175,7 @@ export class Topology {
 
     // A node that is cut off would claim all slots, and draw the clients away from its peers.
     if (seesQuorum) {
+      this.#replicas = keepsView ? this.#replicas : status.reachableReplicas();
       this.#updateMap({ id: core.id, weight: core.settings.weight, ...own });
     }
   }
@@ -171,13 +186,22 @@ export class Topology {
     return core.replicator.membership.hasJoined && !(needsQuorum && core.isCutOff(reach));
   }
 
+  /** Whether most peers that the map was built from have fallen silent since. */
+  #seemsCutOff(): boolean {
+    const peers = [...this.#replicas.keys()].flatMap((id) => this.#standings.get(id) ?? []);
+    return this.#core.settings.redisConsistency === "quorum" && areMostSilent(peers);
+  }
+
   #updateMap(own: Member): void {
     const { gossip, replicator } = this.#core;
-    const replicas = replicator.status.reachableReplicas();
+    const replicas = this.#replicas;
     const peers = gossip
       .members()
       .filter(({ self }) => !self)
-      .map((member): Member => ({ id: member.id, ...readMetadata(member) }));
+      .map((member): Member => ({ id: member.id, ...readMetadata(member) }))
+      .map((peer) =>
+        this.#standings.get(peer.id)?.isDemoted ? { ...peer, draining: true } : peer,
+      );
 
     const bitmaps = [...replicas].map(([id, partitions]) => [id, partitions.toBytes()]);
     const inputs = [own, peers, bitmaps, replicator.membership.replicationFactor];
@@ -222,8 +246,22 @@ export class Topology {
       isDraining: draining,
       isReplicaOf: (partition) =>
         inSync?.has(partition) === true && membership.preferenceList(partition).includes(id),
-      seemsAlive: () => this.#core.seemsAlive(id),
+      seemsAlive: () => (id === this.#core.id ? !this.#seemsCutOff() : this.#core.seemsAlive(id)),
       scoreFor: (partition) => ownScoreOf(partition, member),
     };
   }
+}
+
+function observe({ hasUnansweredPing, expectedPingMs }: PeerContact): Observation {
+  return { hasUnansweredPing, allowanceMs: expectedPingMs };
+}
+
+/** Skips the peers that have just answered another call, so that a busy node sends no pings. */
+function pingIdlePeers(links: PeerContact[]): void {
+  const idleSince = performance.now() - POLL_INTERVAL_MS / 2;
+  links
+    .filter(({ contactedAt }) => contactedAt < idleSince)
+    .sort((a, b) => a.contactedAt - b.contactedAt)
+    .slice(0, MAX_PINGS_PER_POLL)
+    .forEach((link) => link.ping());
 }

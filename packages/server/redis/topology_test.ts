@@ -57,18 +57,6 @@ describe("The Redis Cluster port", function () {
     expect(await client.call("CLUSTER", "SLOTS")).to.match(/^-CLUSTERDOWN .*join a cluster/);
   });
 
-  it("refuses the commands that have waited through a pause, unlike the standalone port", async () => {
-    const { client, connect } = await start();
-    await client.call("PING");
-
-    const reply = client.call("INCR", "a");
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2_100);
-
-    expect(await reply).to.match(/^-CLUSTERDOWN/);
-    expect(await connect().call("GET", "a")).to.equal("$-1");
-    await waitUntil("the port serves again", async () => (await client.call("GET", "a")) === "$-1");
-  });
-
   it("counts each key of a large database on one master, and lists all on each", async () => {
     const first = await start();
     const clients = [first.client, (await start({}, first)).client];

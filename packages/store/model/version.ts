@@ -150,7 +150,8 @@ export function firstStamp(version: string): string {
   return version.slice(0, STAMP_LENGTH);
 }
 
-function lastStamp(version: string): string {
+/** Returns the stamp of the write or update that has produced a version. */
+export function lastStamp(version: string): string {
   return version.slice(-STAMP_LENGTH);
 }
 

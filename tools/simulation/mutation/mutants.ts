@@ -15,6 +15,7 @@ import { HORIZON_MUTANTS } from "./horizon_mutants.ts";
 import { LINK_MUTANTS } from "./link_mutants.ts";
 import { LONG_WORK_MUTANTS } from "./long_work_mutants.ts";
 import type { Mutant } from "./mutant.ts";
+import { OVERDUE_WRITE_MUTANTS } from "./overdue_write_mutants.ts";
 import { QUORUM_MUTANTS } from "./quorum_mutants.ts";
 import { READ_MUTANTS } from "./read_mutants.ts";
 import { REPEAT_MUTANTS } from "./repeat_mutants.ts";
@@ -289,8 +290,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "a quorum write does not read the current version from a quorum": {
     file: "replication/coordinator/write.ts",
-    original: "await queryQuorum(context, key, required, signal)",
-    replacement: 'await map.reader.read(key, "header")',
+    original: "? await queryQuorum(context, key, required, signal)",
+    replacement: '? await map.reader.read(key, "header")',
     caughtBy: "write-after-fast-clock",
   },
   "a quorum read skips the write-back": {
@@ -519,6 +520,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
 
   ...CONSENSUS_MUTANTS,
   ...REPEAT_MUTANTS,
+  ...OVERDUE_WRITE_MUTANTS,
   ...FOUNDING_MUTANTS,
   ...GROUP_MUTANTS,
   ...BACKUP_MUTANTS,

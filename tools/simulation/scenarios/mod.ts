@@ -21,6 +21,7 @@ import { HINT_SCENARIOS } from "./hints.ts";
 import { HORIZON_SCENARIOS } from "./horizon.ts";
 import { NARROW_LINK_SCENARIOS } from "./narrow_links.ts";
 import { NODE_REMOVAL_SCENARIOS } from "./node_removal.ts";
+import { OVERDUE_WRITE_SCENARIOS } from "./overdue_writes.ts";
 import { PACING_SCENARIOS } from "./pacing.ts";
 import { PIPELINING_SCENARIOS } from "./pipelining.ts";
 import { PURGE_SCENARIOS } from "./purges.ts";
@@ -54,6 +55,7 @@ const TOPIC_SCENARIOS: readonly Scenario[] = [
   ...READ_ONLY_UPDATE_SCENARIOS,
   ...REGISTER_SCENARIOS,
   ...REPEAT_SCENARIOS,
+  ...OVERDUE_WRITE_SCENARIOS,
   ...FOUNDING_SCENARIOS,
   ...STARTUP_SCENARIOS,
   ...REBALANCING_SCENARIOS,

@@ -1,9 +1,9 @@
 // A plain read (`r=one`) uses the local replica if it is caught up, and otherwise the first peer
 // that is. lagging.ts has the rule for a partition without a caught-up replica.
 import { type ConsistencyLevel, DndError } from "@dnd/api";
-import { resultWithin, withTimeout } from "@dnd/async";
+import { performance, resultWithin, sleep, withTimeout } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
-import { isLive } from "@dnd/store/replica";
+import { isLive, supersedes } from "@dnd/store/replica";
 import type { NodeContext } from "../../context.ts";
 import type { Peer } from "../../peer.ts";
 import { gatherResponses } from "../../peers/gather_responses.ts";
@@ -25,6 +25,13 @@ import { mayAnswer } from "./lagging.ts";
  * Such a disk answers at once from the page cache or not at all, so a longer wait would be wasted.
  */
 const STALLED_HEDGE_DELAY_MS = 10;
+
+/** How long a write waits for any replica after a pause, which may have opened every circuit. */
+const RECONNECT_TIMEOUT_MS = 3_000;
+const RECONNECT_INTERVAL_MS = 25;
+
+/** How long it waits for the other replicas once one has responded, or without a pause. */
+const STRAGGLER_TIMEOUT_MS = 250;
 
 interface PlainLookupOptions {
   signal: AbortSignal;
@@ -99,6 +106,47 @@ export function queryOne(
   signal: AbortSignal,
 ): Promise<FoundRecord> {
   return lookUpOne(context, new KeyRead(context, key, "header"), { signal, isBestEffort: true });
+}
+
+/**
+ * Repeats the first phase of an overdue write on all responsive replicas, because the local one has
+ * been out of touch for as long as the write. Returns the newest of their records and `known`.
+ */
+export async function queryEvery(
+  { placement, rpc }: NodeContext,
+  key: string,
+  known: KeyRecord | undefined,
+  options: { signal: AbortSignal; hasResumed: boolean; remainingMs: number },
+): Promise<KeyRecord | undefined> {
+  const { signal, hasResumed, remainingMs } = options;
+  // Leave time for the write itself, which must succeed without any peer.
+  const timeoutMs = hasResumed ? RECONNECT_TIMEOUT_MS : STRAGGLER_TIMEOUT_MS;
+  let endsAt = performance.now() + Math.min(timeoutMs, remainingMs / 2);
+
+  while (true) {
+    const peers = placement.liveReplicas(partitionOf(key));
+    const awaited = new Set(peers);
+    const reads = peers.map(async (peer) => {
+      const read = rpc.to(peer).read(key, "header", { signal });
+      const response = await read.finally(() => awaited.delete(peer));
+      endsAt = Math.min(endsAt, performance.now() + STRAGGLER_TIMEOUT_MS);
+      return response;
+    });
+    const responses = await gatherResponses(reads, {
+      isSufficient: () => false,
+      shouldGiveUp: () => rpc.areAllUnresponsive([...awaited]) || performance.now() >= endsAt,
+      signal,
+    });
+
+    const isDone = responses.length > 0 || peers.length === 0 || !hasResumed;
+    if (isDone || performance.now() >= endsAt || signal.aborted) {
+      return responses.reduce(
+        (newest, { record }) => (record && supersedes(record, newest) ? record : newest),
+        known,
+      );
+    }
+    await sleep(RECONNECT_INTERVAL_MS, signal);
+  }
 }
 
 /**
