@@ -11,6 +11,7 @@ const TOOL_FILES = [
   "e2e/dist/membership/replacement",
   "e2e/dist/file_copy/replaced_disk",
   "e2e/dist/faults/repeated_calls",
+  "e2e/dist/faults/overdue_writes",
   "e2e/dist/faults/fenced_counter",
   "e2e/dist/faults/paused_replicas",
   "e2e/dist/faults/clock_step",

@@ -33,7 +33,7 @@ export function sendToClusterPort(
   return Promise.all(invocations.map((invocation) => execute(invocation, target)));
 }
 
-/** A node that has just resumed from a pause is ready a moment before this port serves again. */
+/** A node that was cut off can be ready a moment before this port has its quorum again. */
 export async function waitForClusterPorts(nodes: readonly NodeProcess[]): Promise<void> {
   for (const node of nodes) {
     await waitUntil(`${node.name} serves cluster clients`, async () => {

@@ -4,8 +4,15 @@ import { type Client, createClient } from "@dnd/client";
 import type { ClusterOptions } from "ioredis";
 import { startingAt } from "../../client_build.ts";
 import { NODE_COUNT } from "../../comparison/systems/system.ts";
-import { connectIoredis, TUNED_IOREDIS } from "./redis.ts";
+import { connectIoredis } from "./redis.ts";
 import type { Store, System } from "./system.ts";
+
+/** The settings of packages/docs/redis.md. */
+const DOCUMENTED_IOREDIS: ClusterOptions = {
+  slotsRefreshInterval: 200,
+  slotsRefreshTimeout: 200,
+  redisOptions: { commandTimeout: 1000 },
+};
 
 export const dndWithClient: System = {
   name: "dnd",
@@ -41,7 +48,7 @@ export const dndWithTunedIoredis: System = {
   name: "dnd-ioredis-tuned",
   label: "dnd, ioredis tuned",
   programs: [],
-  deploy: deployForIoredis(TUNED_IOREDIS),
+  deploy: deployForIoredis(DOCUMENTED_IOREDIS),
 };
 
 function deployForIoredis(options?: ClusterOptions): System["deploy"] {

@@ -20,7 +20,7 @@ const COMPARE_AND_SET = `
   return 1`;
 
 /** By default, the client can stay with a silent primary, however soon another takes over. */
-export const TUNED_IOREDIS: ClusterOptions = {
+const TUNED_IOREDIS: ClusterOptions = {
   slotsRefreshInterval: 1000,
   redisOptions: { socketTimeout: 1000, connectTimeout: 1000 },
 };

@@ -14,7 +14,10 @@ const ROOT = resolve(import.meta.dirname, "../../../../..");
 const PYTHON_CLIENT = resolve(ROOT, "tools/e2e/redis/cluster/client.py");
 
 /** `.ci/run` installs redis-py here, because Debian's has no timeout to escape a hung node. */
-const PYTHON_ENV = { ...process.env, PYTHONPATH: resolve(ROOT, "node_modules/.cache/python") };
+export const PYTHON_ENV: NodeJS.ProcessEnv = {
+  ...process.env,
+  PYTHONPATH: resolve(ROOT, "node_modules/.cache/python"),
+};
 
 let hasRedisPy: boolean | undefined;
 
@@ -38,6 +41,16 @@ export interface ClusterClients extends Disposable {
   all: ClusterClient[];
 }
 
+/** Returns whether redis-py is installed, and prints a reason for the skip if it is not. */
+export function checkRedisPy(): boolean {
+  const check = "import redis; assert redis.VERSION >= (8,)";
+  hasRedisPy ??= spawnSync("python3", ["-c", check], { env: PYTHON_ENV }).status === 0;
+  if (!hasRedisPy) {
+    reportSkip("a part of this test needs redis-py 8 or later");
+  }
+  return hasRedisPy;
+}
+
 /** Leaves out redis-py, with a printed reason, if it is missing. */
 export async function connectClients(seed: Seed): Promise<ClusterClients> {
   const nodeRedis = await connectNodeRedis(seed);
@@ -57,12 +70,8 @@ export async function connectClients(seed: Seed): Promise<ClusterClients> {
   const close = () => all.forEach((client) => client.close());
 
   try {
-    const check = "import redis; assert redis.VERSION >= (8,)";
-    hasRedisPy ??= spawnSync("python3", ["-c", check], { env: PYTHON_ENV }).status === 0;
-    if (hasRedisPy) {
+    if (checkRedisPy()) {
       all.push(connectRedisPy(seed));
-    } else {
-      reportSkip("a part of this test needs redis-py 8 or later");
     }
   } catch (error) {
     close();

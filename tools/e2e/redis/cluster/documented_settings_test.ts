@@ -15,6 +15,7 @@ import {
 } from "@dnd/harness";
 import { expect } from "chai";
 import { findFreePort } from "../../support/free_port.ts";
+import { checkRedisPy, PYTHON_ENV } from "./_test_clients.ts";
 
 const ROOT = resolve(import.meta.dirname, "../../../../..");
 const PAGE = readFileSync(resolve(ROOT, "packages/docs/redis.md"), "utf8");
@@ -43,15 +44,32 @@ function clientOf(text: string): string {
   return setup + workerLoop('await cluster.incr("key" + index);');
 }
 
+function redisPyClient(address: string): string {
+  const [, settings] = /^\| redis-py 8 +\| `(.+?)`/m.exec(PAGE) ?? expect.fail("No redis-py row");
+  return `
+import itertools, time, redis
+cluster = redis.RedisCluster.from_url("redis://${address}", ${settings})
+for index in itertools.count():
+    try:
+        cluster.incr(f"key{index}")
+        print("ok", flush=True)
+    except Exception:
+        print("failed", flush=True)
+    time.sleep(0.01)`;
+}
+
 class Worker {
   readonly process: ChildProcess;
   streak = 0;
   longestGapMs = 0;
   #succeededAt = Infinity;
 
-  constructor(code: string) {
-    const args = ["--input-type=module", "--eval", code];
-    const child = spawn(process.execPath, args, { cwd: ROOT, stdio: ["ignore", "pipe", "ignore"] });
+  constructor(program: string, args: string[]) {
+    const child = spawn(program, args, {
+      cwd: ROOT,
+      env: PYTHON_ENV,
+      stdio: ["ignore", "pipe", "ignore"],
+    });
     this.process = child;
 
     createInterface(child.stdout).on("line", (line) => {
@@ -100,9 +118,13 @@ describe("The Redis Cluster clients of the documentation", function () {
         String(await findFreePort("127.0.0.1")),
       ),
     };
+    const address = `${seed.host.address}:${seed.redisClusterPort}`;
     for (const [name, code] of Object.entries(programs)) {
-      const address = `${seed.host.address}:${seed.redisClusterPort}`;
-      workers.set(name, new Worker(code.replace("localhost:7379", address)));
+      const args = ["--input-type=module", "--eval", code.replace("localhost:7379", address)];
+      workers.set(name, new Worker(process.execPath, args));
+    }
+    if (checkRedisPy()) {
+      workers.set("redis-py", new Worker("python3", ["-c", redisPyClient(address)]));
     }
   });
 
