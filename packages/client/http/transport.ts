@@ -82,12 +82,14 @@ export class Transport {
 
   /** Calls `run` for each copy of a request, and returns the result of the one that wins. */
   retry<T>(request: ApiRequest, run: (copy: Copy) => Promise<T>): Promise<T> {
-    const group = request.isCheap === true ? request.action : "other";
-    const sendStandIn =
-      this.urls.length > 1
-        ? (suspect: Endpoint) => this.sendStandIn({ suspect, group })
-        : undefined;
-    return this.#call(request, run, { group, sendStandIn });
+    // Long work has a long hedge delay, which its stand-ins must not inherit.
+    const [group, standInGroup] =
+      request.isCheap === true ? [request.action, request.action] : ["long work", "stand-in"];
+    const sendStandIn = (suspect: Endpoint) => this.sendStandIn({ suspect, group: standInGroup });
+    return this.#call(request, run, {
+      group,
+      sendStandIn: this.urls.length > 1 ? sendStandIn : undefined,
+    });
   }
 
   /** Gets calls answered. `onEnd` is called when all have settled. */

@@ -279,7 +279,7 @@ export class Delivery<C extends Call> implements Carrier {
   }
 
   #leaveLosers(winner: Copy<C>, earlier: readonly Copy<C>[], failures: readonly Failure[]): void {
-    const { nodes } = this.#context;
+    const { nodes, delay } = this.#context;
     const now = performance.now();
     const latencyMs = now - winner.sentAt;
 
@@ -288,6 +288,10 @@ export class Delivery<C extends Call> implements Carrier {
     const isConclusive = this.#isStandIn || latencyMs < MIN_DELAY_MS;
     const isSilent = ({ sentAt }: Copy) => isConclusive && now - sentAt > SILENCE_RATIO * latencyMs;
     const overtaken = earlier.filter((copy) => isSilent(copy) || !this.#isStandIn);
+    if (overtaken.length < earlier.length) {
+      // The stand-in was inconclusive. The next waits longer, or a distant node could never win.
+      delay.addSample(latencyMs, delay.ms);
+    }
 
     // If several replicas refuse calls, routing around them would add to their load, and could
     // sustain an overload after its cause has gone.
@@ -317,12 +321,14 @@ export class Delivery<C extends Call> implements Carrier {
       return;
     }
 
-    const { isCheap, group } = this.#plan;
+    const { isCheap, group, sendStandIn } = this.#plan;
     const { delay } = this.#context;
     const callCount = this.#select(mayHedge).length;
-    const isAffordable = isCheap && !overdue.isTransferring && delay.canAfford(callCount);
+    const isCostly = overdue.isTransferring || !delay.canAfford(callCount);
+    // Without a stand-in, only a copy can show that the node is silent.
+    const mayCopy = isCheap && callCount > 0 && (!isCostly || sendStandIn === undefined);
     const endpoint = this.#nextEndpoint(this.#open);
-    if (!(isAffordable || this.#isStandIn) || endpoint === undefined || callCount === 0) {
+    if (!mayCopy || endpoint === undefined) {
       this.#sendStandIns(this.#open);
       return this.#hedgeAfter(STAND_IN_INTERVAL_MS);
     }

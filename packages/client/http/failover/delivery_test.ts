@@ -220,6 +220,12 @@ describe("Delivery", () => {
       expect(await hostsOf(putMany())).to.equal("a b");
     });
 
+    it("moves a large upload from a silent node to a distant one", async () => {
+      cluster.faults = { a: hang, b: delay(400), c: delay(400) };
+
+      expect(await hostsOf(client.put("k", "x".repeat(100_000), QUORUM))).to.equal("a b");
+    });
+
     it("leaves a silent node although every call gives up before the delay", async () => {
       cluster.faults = { a: hang };
 
