@@ -39,14 +39,13 @@ export interface NodeFixture {
 
 /** Gives each test of the enclosing suite a new node, and a client that is connected to it. */
 export function useNode(): NodeFixture {
-  const fixture = {} as NodeFixture;
+  const fixture = { requests: [] as string[] } as NodeFixture;
   let node: DndNode;
   let app: TestApp;
 
   beforeEach(async () => {
     node = await createNode();
     await node.ready();
-    fixture.requests = [];
     fixture.interceptor = undefined;
     app = await serveApp((request, response) => {
       fixture.requests.push(`${request.method} ${request.url}`);
@@ -54,6 +53,9 @@ export function useNode(): NodeFixture {
     });
     fixture.url = app.url;
     fixture.client = createClient({ urls: [app.url] });
+    // This brings the cluster's time, which the first write would otherwise have to ask for.
+    await fixture.client.ready();
+    fixture.requests = [];
   });
 
   afterEach(async () => {

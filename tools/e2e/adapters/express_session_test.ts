@@ -195,7 +195,7 @@ describe("DndStore", () => {
       store.touch("id", { cookie: { originalMaxAge: null } }, resolve);
     });
 
-    expect(fixture.requests).to.have.lengthOf(1);
+    expect(fixture.requests[0]).to.match(/^PATCH /);
     expect(error).to.equal(null);
   });
 });

@@ -186,7 +186,8 @@ function testKoaStore(loadHost: () => { Koa: typeof Koa; createSession: typeof c
       await store.get("id");
       await store.destroy("id");
 
-      expect(fixture.requests).to.deep.equal([
+      const withoutTags = (request: string) => request.replace(/timestamp=\d+&|&attempt=1/g, "");
+      expect(fixture.requests.map(withoutTags)).to.deep.equal([
         `PUT /kv/session/id?ttl=60s&w=${level}&timeout=9s`,
         `GET /kv/session/id?r=${level}&timeout=9s`,
         `DELETE /kv/session/id?w=${level}&timeout=9s`,

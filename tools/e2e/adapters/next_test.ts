@@ -194,7 +194,8 @@ describe("nextCache()", () => {
 
     await render.run("prerender", () => writePage("one"));
 
-    expect(contexts).to.deep.equal([undefined]);
+    // The first request asks for the cluster's time.
+    expect(contexts).to.deep.equal([undefined, undefined]);
   });
 
   it("waits for a hung node only once, and hits again after it has recovered", async () => {
