@@ -30,6 +30,8 @@ describe("A cluster that is restored from snapshots of different hours @slow", f
     const hour = Math.ceil(Date.now() / HOUR_MS) * HOUR_MS + 3 * HOUR_MS;
     await startCluster(nodes);
     await increment(a);
+    // Let any hedge finish. The step would interrupt its round, and the horizon wait for a sweep.
+    await waitUntilSettled(nodes);
     await advanceTo(hour);
 
     await Promise.all([a, b].map((node) => node.stop()));
