@@ -6,6 +6,8 @@
 // that key take turns, until none is waiting.
 import {
   DndError,
+  type DndErrorCode,
+  hasCode,
   isBytes,
   isJsonType,
   type Item,
@@ -66,42 +68,38 @@ export async function runUpdate<T>(
   const { signal, timeoutMs } = options;
   const deadline = performance.now() + timeoutMs;
   const retryCutoff = deadline - timeoutMs * RESERVED_SHARE;
-  let conflict: DndError | undefined;
+  let conflictCount = 0;
 
   for (let windowMs = INITIAL_WINDOW_MS; ; windowMs = Math.min(2 * windowMs, MAX_WINDOW_MS)) {
     const attempt = () => attemptUpdate(target, fn, { ...options, deadline });
-    const isContended: boolean =
-      conflict !== undefined || turnsByStore.get(store)?.has(key) === true;
+    const isContended = conflictCount > 0 || turnsByStore.get(store)?.has(key) === true;
     const result = await (isContended
       ? inTurn(target, attempt, { retryCutoff, signal })
       : attempt());
-    if (result === undefined) {
-      const reason =
-        `other updates of the key left too little of its ${timeoutMs} ms. ` +
-        "Update it less often, or use increment() or patch()";
-      throw conflict ?? timeoutError(key, reason);
+    if (result === "too-late") {
+      throw contentionError(key, conflictCount, timeoutMs);
     }
-    if (!(result instanceof DndError)) {
+    if (result !== "conflict") {
       return result;
     }
 
-    conflict = result;
+    conflictCount++;
     const remainingShare = (deadline - performance.now()) / timeoutMs;
     const delayMs = Math.random() * windowMs * remainingShare ** URGENCY_EXPONENT;
     if (performance.now() + delayMs > retryCutoff) {
-      throw conflict;
+      throw contentionError(key, conflictCount, timeoutMs);
     }
     // If the signal aborts the wait, the next step throws its reason.
     await sleep(delayMs, signal);
   }
 }
 
-/** Runs an attempt in its turn. Returns undefined if the turn has not come in time. */
+/** Runs an attempt in its turn. The result is `too-late` if that has not come in time. */
 async function inTurn<T>(
   { key, store }: UpdateTarget,
   attempt: () => Promise<T>,
   { retryCutoff, signal }: { retryCutoff: number; signal: AbortSignal | undefined },
-): Promise<T | undefined> {
+): Promise<T | "too-late"> {
   signal?.throwIfAborted();
   const turnsByKey = turnsByStore.get(store) ?? new Map<string, Turns>();
   const turns = turnsByKey.get(key) ?? {
@@ -120,7 +118,7 @@ async function inTurn<T>(
     await turns.queue.acquire({ signal: deadline.signal });
   } catch {
     signal?.throwIfAborted();
-    return undefined;
+    return "too-late";
   } finally {
     turns.waitingCount--;
     deadline.release();
@@ -130,7 +128,7 @@ async function inTurn<T>(
   try {
     // In a long queue, every turn would otherwise go to a call that has too little time to use it.
     if (turns.waitingCount > 0 && startedAt + Math.min(...turns.durationsMs) > retryCutoff) {
-      return undefined;
+      return "too-late";
     }
     return await attempt().finally(() => {
       turns.durationsMs = [turns.durationsMs[1], performance.now() - startedAt];
@@ -143,17 +141,17 @@ async function inTurn<T>(
   }
 }
 
-/** Reads and writes once. Returns the error of a conflict, and throws any other. */
+/** Reads and writes once. A `conflict` is a write of the key between the two. */
 async function attemptUpdate<T>(
   { key, store, write }: UpdateTarget,
   fn: Updater<T>,
   options: UpdateOptions & { timeoutMs: number; deadline: number },
-): Promise<UpdateResult<T> | DndError> {
+): Promise<UpdateResult<T> | "conflict"> {
   const { w, r = w, raw, ttlMs, contentType, signal, timeoutMs, deadline } = options;
   const callOptions = () => {
     const remainingMs = Math.ceil(deadline - performance.now());
     if (remainingMs <= 0) {
-      throw timeoutError(key, `timed out after ${timeoutMs} ms. Use a longer timeout`);
+      throw updateError("timeout", key, `timed out after ${timeoutMs} ms. Use a longer timeout`);
     }
     return { signal, timeoutMs: remainingMs };
   };
@@ -173,16 +171,26 @@ async function attemptUpdate<T>(
     });
     return { ...result, value };
   } catch (error) {
-    if (error instanceof DndError && error.code === "precondition-failed") {
-      return error;
+    if (hasCode(error, "precondition-failed")) {
+      return "conflict";
     }
     throw error;
   }
 }
 
-function timeoutError(key: string, reason: string): DndError {
+/** A call that has only waited for its turn has made no write, so no precondition has failed. */
+function contentionError(key: string, conflictCount: number, timeoutMs: number): DndError {
+  const conflicts = `${conflictCount} ${conflictCount === 1 ? "conflict" : "conflicts"}`;
+  const reason =
+    `gave up after ${conflicts}, because other writes kept the key busy for too much of the ` +
+    `${timeoutMs} ms allowed. Nothing was written. Use increment(), which takes min and max, or ` +
+    "patch(): they have no conflicts. Otherwise raise timeoutMs, or update the key less often";
+  return updateError(conflictCount === 0 ? "timeout" : "precondition-failed", key, reason);
+}
+
+function updateError(code: DndErrorCode, key: string, reason: string): DndError {
   const message = `Cannot update ${JSON.stringify(key)}: ${reason}`;
-  return new DndError("timeout", message, { outcome: "not-applied" });
+  return new DndError(code, message, { outcome: "not-applied" });
 }
 
 /** Waits for the caller's function, but not beyond the timeout or the signal. */
@@ -195,9 +203,8 @@ async function runUpdater<T>(
   try {
     return await deadline.wait(Promise.resolve(compute()));
   } catch (error) {
-    const message = `Cannot update ${JSON.stringify(key)}: timed out computing the new value`;
     throw deadline.hasExpired
-      ? new DndError("timeout", message, { outcome: "not-applied" })
+      ? updateError("timeout", key, "timed out computing the new value")
       : error;
   } finally {
     deadline.release();

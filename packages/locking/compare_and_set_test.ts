@@ -112,13 +112,30 @@ describe("runUpdate()", () => {
       expect(await slow).to.include({ value: 4 });
     }));
 
+  it("says that it has given up, after how many conflicts, and what to use instead", () =>
+    inVirtualTime(async () => {
+      const updated = node.update(() => ++node.count);
+
+      await assert.rejects(updated, (error: DndError) => {
+        expect(error).to.include({ code: "precondition-failed", outcome: "not-applied" });
+        expect(error.message)
+          .to.include(`Cannot update "k": gave up after ${node.count} conflicts`)
+          .and.include("increment()");
+        return true;
+      });
+    }));
+
   it("stops waiting for its turn at its timeout, and leaves the turn to the next", () =>
     inVirtualTime(async () => {
       await startHangingRetry();
 
       const impatient = node.update(increment, { timeoutMs: 2_000 });
 
-      await assert.rejects(impatient, { code: "timeout", outcome: "not-applied" });
+      await assert.rejects(impatient, {
+        code: "timeout",
+        outcome: "not-applied",
+        message: /gave up/,
+      });
       expect(await node.update(increment)).to.include({ value: 2 });
     }));
 
