@@ -2,7 +2,7 @@
 // the same calls with the same codes.
 import { DndError, invalidArgument } from "./errors.ts";
 import { MAX_KEY_BYTES } from "./limits.ts";
-import type { ConsistencyLevel, Preconditions } from "./options.ts";
+import type { ConsistencyLevel, Increment, Preconditions } from "./options.ts";
 import { isWellFormed } from "./value/codec.ts";
 
 const MAX_LEVEL = 255;
@@ -66,11 +66,24 @@ export function checkPreconditions({ ifMatch, ifNoneMatch }: Preconditions): voi
   }
 }
 
-/** @throws {DndError} `invalid-argument` unless the amount is absent or a safe integer */
-export function checkAmount(by: number | undefined): void {
-  if (by !== undefined && !Number.isSafeInteger(by)) {
-    const shown = typeof by === "number" ? String(by) : `the ${typeof by} "${String(by)}"`;
-    throw invalidArgument(`Cannot increment by ${shown}: expected a safe integer`);
+/**
+ * Checks that the amount and the bounds of an increment are safe integers, where they are given,
+ * and that some number is within the bounds.
+ *
+ * @throws {DndError} `invalid-argument`
+ */
+export function checkIncrement({ by, min, max }: Increment): void {
+  checkInteger("by", by);
+  checkInteger("min", min);
+  checkInteger("max", max);
+  if (min !== undefined && max !== undefined && min > max) {
+    throw invalidArgument(`Invalid min ${min}: it must not be greater than max, which is ${max}`);
+  }
+}
+
+function checkInteger(name: string, value: number | undefined): void {
+  if (value !== undefined && !Number.isSafeInteger(value)) {
+    throw invalidArgument(`Invalid ${name} ${quote(value)}: expected a safe integer`);
   }
 }
 

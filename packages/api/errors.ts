@@ -17,6 +17,7 @@ export const HTTP_STATUS_BY_CODE = {
   "last-replica": 409,
   "wrong-type": 409,
   overflow: 409,
+  "out-of-range": 409,
   outdated: 409,
   superseded: 409,
   "precondition-failed": 412,

@@ -4,6 +4,7 @@ import type {
   CallOptions,
   DeletePrefixOptions,
   EntriesOptions,
+  Increment,
   IncrementOptions,
   ListOptions,
   LockOptions,
@@ -59,7 +60,8 @@ export interface KeyValue {
   /**
    * Atomically adds to a JSON integer. An absent key starts at 0.
    *
-   * @throws {DndError} `wrong-type` for any other value, `overflow` beyond the safe integers
+   * @throws {DndError} `wrong-type` for any other value, `out-of-range` if the sum is below `min`
+   * or above `max`, and `overflow` if it is beyond the safe integers
    */
   increment(key: string, options?: IncrementOptions): Promise<UpdateResult<number>>;
 
@@ -81,7 +83,8 @@ export interface KeyValue {
    * The key keeps its media type. JSON is read with `JSON.parse`, which rounds very large numbers;
    * to keep them, use `patch`, or work on the bytes with the `raw` option.
    *
-   * @throws {DndError} `precondition-failed` if every attempt until the timeout met a conflict
+   * @throws {DndError} `precondition-failed` if it gives up, because every attempt within the
+   * timeout has met a conflict, or `timeout` if other updates of the key have left it no attempt
    * @throws whatever `fn` throws, without writing
    */
   update<T = unknown>(
@@ -179,7 +182,7 @@ interface BatchDelete extends Preconditions {
   key: string;
 }
 
-interface BatchIncrement extends Preconditions, Pick<IncrementOptions, "by" | "ttlMs"> {
+interface BatchIncrement extends Preconditions, Increment, Pick<IncrementOptions, "ttlMs"> {
   op: "increment";
   key: string;
 }

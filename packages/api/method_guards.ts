@@ -25,6 +25,7 @@ const KEY_AND_VALUE = ["anything", "anything"] as const;
 const CALL = { timeoutMs: "a number", signal: "an AbortSignal" } as const;
 const TTL = { ttlMs: "a number" } as const;
 const CONDITIONS = { ifMatch: "a string", ifNoneMatch: "a string" } as const;
+const INCREMENT = { by: "a number", min: "a number", max: "a number" } as const;
 const LEVELS = { r: "anything", w: "anything" } as const;
 const READ = { r: "anything", raw: "a boolean", ...CALL } as const;
 const WRITE = { w: "anything", ...CONDITIONS, ...CALL } as const;
@@ -36,7 +37,7 @@ const SIGNATURES: { [Name in keyof Methods]: Signature<OptionsOf<Name>> } = {
   put: { required: KEY_AND_VALUE, options: { ...TTL, contentType: "a string", ...WRITE } },
   delete: { required: KEY, options: WRITE },
   touch: { required: KEY, options: { ...TTL, ...WRITE } },
-  increment: { required: KEY, options: { by: "a number", ...TTL, ...WRITE } },
+  increment: { required: KEY, options: { ...INCREMENT, ...TTL, ...WRITE } },
   patch: { required: KEY_AND_VALUE, options: { ...TTL, raw: "a boolean", ...WRITE } },
   update: {
     required: [...KEY, "a function"],
@@ -95,7 +96,7 @@ const OPERATION_FIELDS: { [Each in BatchOperation as Each["op"]]: OptionTypes<Ea
   put: { ...TARGET, value: "anything", contentType: "a string", ...TTL, ...CONDITIONS },
   delete: { ...TARGET, ...CONDITIONS },
   touch: { ...TARGET, ...TTL, ...CONDITIONS },
-  increment: { ...TARGET, by: "a number", ...TTL, ...CONDITIONS },
+  increment: { ...TARGET, ...INCREMENT, ...TTL, ...CONDITIONS },
   patch: { ...TARGET, value: "anything", ...TTL, ...CONDITIONS },
 };
 

@@ -56,6 +56,7 @@ export type {
   ConsistencyLevel,
   DeletePrefixOptions,
   EntriesOptions,
+  Increment,
   IncrementOptions,
   ListOptions,
   LockOptions,
@@ -109,7 +110,7 @@ export {
   WATCH_HEARTBEAT_INTERVAL_MS,
 } from "./limits.ts";
 export {
-  checkAmount,
+  checkIncrement,
   checkKeyText,
   checkLevel,
   checkPreconditions,

@@ -64,10 +64,22 @@ export interface TouchOptions extends WriteOptions {
   ttlMs?: number;
 }
 
-/** Options for `increment()`. */
-export interface IncrementOptions extends WriteOptions {
-  /** The amount to add: a safe integer, which may be negative. Default: 1. */
+/**
+ * What an increment adds, and the inclusive bounds of the sum. If the sum is outside them, the
+ * increment changes nothing, and fails with the code `out-of-range`. The bounds apply only to this
+ * call: they are not stored. All three numbers are safe integers.
+ */
+export interface Increment {
+  /** The amount to add, which may be negative. Default: 1. */
   by?: number;
+  /** The least that the sum may be. Default: no lower bound. */
+  min?: number;
+  /** The most that the sum may be. Default: no upper bound. */
+  max?: number;
+}
+
+/** Options for `increment()`. */
+export interface IncrementOptions extends WriteOptions, Increment {
   /** Time to live in milliseconds. It applies only if the increment creates the key. */
   ttlMs?: number;
 }

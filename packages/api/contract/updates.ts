@@ -90,9 +90,42 @@ export function describeIncrement(subject: () => KeyValue): void {
       await assertRejectsWith(subject().increment("count/large", { by: -9 }), "overflow");
     });
 
-    it("rejects an amount that is not a safe integer", async () => {
-      for (const by of [0.5, NaN, 2 ** 53]) {
-        await assertRejectsWith(subject().increment("count/invalid", { by }), "invalid-argument");
+    for (const key of ["bounded/plain", "bounded/../dotted"]) {
+      it(`lets ${key} reach its bounds, and changes nothing beyond them`, async () => {
+        const add = (by: number) => subject().increment(key, { by, min: 0, max: 3 });
+        const refusal = { code: "out-of-range", status: 409, outcome: "not-applied" };
+
+        await assert.rejects(add(-1), { ...refusal, message: /-1 to 0 .* minimum of 0/ });
+        assert.equal(await subject().get(key), undefined);
+
+        const { version } = await add(3);
+        await assert.rejects(add(1), { ...refusal, message: /1 to 3 .* maximum of 3/ });
+        await assert.rejects(add(Number.MAX_SAFE_INTEGER), refusal);
+        assert.equal((await subject().entry(key))?.version, version);
+        assert.equal((await add(-3)).value, 0);
+      });
+    }
+
+    it("judges each increment of a batch by its own bounds", async () => {
+      const increments = [{ max: 1 }, { max: 1 }, { by: -2, min: 0 }, { by: -2 }, { min: 1 }];
+      const results = await subject().batch(
+        increments.map((increment) => ({ op: "increment", key: "bounded/batch", ...increment })),
+      );
+
+      const outcomes = results.map(({ value, error }) => error?.code ?? value);
+      assert.deepEqual(outcomes, [1, "out-of-range", "out-of-range", -1, "out-of-range"]);
+    });
+
+    it("rejects numbers that are not safe integers, and bounds that allow no sum", async () => {
+      const numbers = [0.5, NaN, Infinity, 2 ** 53];
+      const invalid = numbers.flatMap((number) => [
+        { by: number },
+        { min: number },
+        { max: number },
+      ]);
+
+      for (const options of [...invalid, { min: 2, max: 1 }]) {
+        await assertRejectsWith(subject().increment("count/invalid", options), "invalid-argument");
       }
     });
   });

@@ -2,6 +2,7 @@
 // in following HTTP conventions: versions are entity tags, and times are RFC 3339 strings.
 import { DndError, type DndErrorCode, type WriteOutcome } from "../errors.ts";
 import type { OperationName } from "../operations.ts";
+import type { Increment } from "../options.ts";
 import type { RepeatTag } from "../repeats.ts";
 
 /** How `value` is represented: as the JSON value itself, as UTF-8 text, or in base64. */
@@ -30,10 +31,9 @@ export interface WirePartitions {
 }
 
 /** One operation in the body of `POST /batch`. */
-export interface WireOperation extends RepeatTag {
+export interface WireOperation extends RepeatTag, Increment {
   op: OperationName;
   key: string;
-  by?: number;
   value?: unknown;
   encoding?: WireEncoding;
   contentType?: string;

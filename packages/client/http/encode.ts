@@ -1,7 +1,7 @@
 import {
   type BatchOperation,
   bytesToText,
-  checkAmount,
+  checkIncrement,
   checkKeyText,
   encodePatch,
   encodeValue,
@@ -27,9 +27,10 @@ export function encodeOperation(operation: BatchOperation): WireOperation {
   const { ifMatch, ifNoneMatch } = operation;
   const write = { op, key, ifMatch, ifNoneMatch, ttl };
   if (operation.op === "increment") {
-    // Check the amount here, because JSON would turn NaN into null before the node sees it.
-    checkAmount(operation.by);
-    return { ...write, by: operation.by };
+    // Check the numbers here, because JSON would turn NaN into null before the node sees it.
+    checkIncrement(operation);
+    const { by, min, max } = operation;
+    return { ...write, by, min, max };
   }
   if (operation.op === "patch") {
     return { ...write, ...bytesToText(encodePatch(operation.value)) };

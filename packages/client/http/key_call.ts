@@ -144,7 +144,7 @@ export function incrementCall(
   }
 
   return routeCall("increment", key, options, {
-    query: { by: options.by },
+    query: { by: options.by, min: options.min, max: options.max },
     decodeResponse: (response) => decodeUpdateResponse(response),
     isShareable: hasBatchableOptions(options),
     toOperation: () => operation,

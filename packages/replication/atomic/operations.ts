@@ -102,18 +102,24 @@ function nextValue(
 }
 
 function incremented(
-  { key, by = 1 }: WriteOperation & { op: "increment" },
+  { key, by = 1, min = -Infinity, max = Infinity }: WriteOperation & { op: "increment" },
   current: StoredValue | undefined,
 ): Uint8Array {
   const count = current === undefined ? 0 : integerOf(current);
   if (count === undefined) {
     throw refusal("wrong-type", key, "its value is not a JSON integer");
   }
-  if (![count, by, count + by].every(Number.isSafeInteger)) {
+
+  const sum = count + by;
+  if (sum < min || sum > max) {
+    const bound = sum < min ? `below the minimum of ${min}` : `above the maximum of ${max}`;
+    throw refusal("out-of-range", key, `adding ${by} to ${count} would leave it ${bound}`);
+  }
+  if (![count, sum].every(Number.isSafeInteger)) {
     const limit = Number.MAX_SAFE_INTEGER;
     throw refusal("overflow", key, `its value and the sum must be between -${limit} and ${limit}`);
   }
-  return Buffer.from(String(count + by));
+  return Buffer.from(String(sum));
 }
 
 /** Reads a JSON integer in any notation, such as `1e3` or `1.0`. It may not be a safe integer. */

@@ -47,12 +47,7 @@ export function keyedCopyOf(
     return undefined;
   }
 
-  const { op, ttlMs, ifMatch, ifNoneMatch } = operation;
-  const by = op === "increment" ? (operation.by ?? 1) : undefined;
-  const storage = op === "put" ? [contentTypeOf(operation), operation.keepTtl === true] : [];
-  const fields = crc32([op, by, ttlMs, ifMatch, ifNoneMatch, ...storage].join(" "));
-  const hasValue = (op === "put" || op === "patch") && operation.value.length > 0;
-  const { returns } = OPERATIONS[op];
+  const { returns } = OPERATIONS[operation.op];
 
   // Believe the mark of a first copy only while a receipt of it would normally still be listed. An
   // older one may have been sent before, by a proxy that retries requests.
@@ -62,9 +57,26 @@ export function keyedCopyOf(
     idempotencyKey,
     isFirst: request.attempt === 1 && isRecent,
     isFollowed: request.isFollowed,
-    fingerprint: hasValue ? crc32(operation.value, fields) : fields,
+    fingerprint: fingerprintOf(operation),
     returnsValue: returns === "number" || returns === "document",
   };
+}
+
+/** Nodes of different releases must agree on this, so a new field counts only where it is used. */
+function fingerprintOf(operation: Exclude<WriteOperation, { op: "modify" }>): number {
+  const { op, ttlMs, ifMatch, ifNoneMatch } = operation;
+  const { by = 1, min, max } = op === "increment" ? operation : {};
+  const fields: unknown[] = [op, op === "increment" ? by : undefined, ttlMs, ifMatch, ifNoneMatch];
+  if (op === "put") {
+    fields.push(contentTypeOf(operation), operation.keepTtl === true);
+  }
+  if ((min ?? max) !== undefined) {
+    fields.push(min, max);
+  }
+
+  const checksum = crc32(fields.join(" "));
+  const hasValue = (op === "put" || op === "patch") && operation.value.length > 0;
+  return hasValue ? crc32(operation.value, checksum) : checksum;
 }
 
 /**

@@ -2,10 +2,11 @@
 // and they are validated here, before any I/O.
 import {
   type ChangeFunction,
-  checkAmount,
+  checkIncrement,
   checkPreconditions,
   type ConsistencyLevel,
   DndError,
+  type Increment,
   invalidArgument,
   kindOf,
   type LikelyEffect,
@@ -42,7 +43,7 @@ interface Put extends WriteFields, Pick<StoredValue, "value" | "contentType"> {
  * - `put` and `delete` replace the value and its TTL.
  * - `touch` replaces only the TTL, and fails with `not-found` if the key is absent.
  * - `increment` adds `by` (default: 1) to a JSON integer, or to 0 if the key is absent. It can fail
- *   with `wrong-type` or `overflow`.
+ *   with `wrong-type`, `out-of-range` or `overflow`.
  * - `patch` applies `value`, which must be valid JSON, as a merge patch (RFC 7396). It can fail
  *   with `wrong-type` or `value-too-large`.
  * - `modify` applies a change function, and fails with whatever that throws.
@@ -51,7 +52,7 @@ export type WriteOperation =
   | Put
   | (WriteFields & { op: "delete" })
   | (WriteFields & { op: "touch" })
-  | (WriteFields & { op: "increment"; by?: number })
+  | (WriteFields & Increment & { op: "increment" })
   | (WriteFields & { op: "patch"; value: Uint8Array; selectDocument?: SelectDocument })
   | {
       op: "modify";
@@ -137,7 +138,7 @@ export function checkOperation(operation: Operation, maxValueBytes: number = Inf
       checkContent(operation);
       break;
     case "increment":
-      checkAmount(operation.by);
+      checkIncrement(operation);
       break;
     case "delete":
       if (operation.ttlMs !== undefined) {

@@ -18,14 +18,23 @@
 import { MAX_TAG_AGE_MS, MAX_TAG_LEAD_MS } from "@dnd/api";
 import { decode, encodeUnchecked, type Messages } from "@dnd/protocol";
 
-/** Which receipts a proposal keeps: those of the last `ageMs`, within the two counts. */
+/**
+ * Which receipts a proposal keeps: those of the last `ageMs`, from `minCount` to `maxCount`. Every
+ * round carries them all, so only a *burst* may have more, up to `burstCount` and for `ageMs`.
+ */
 export interface ReceiptBounds {
   ageMs: number;
   minCount: number;
   maxCount: number;
+  burstCount: number;
 }
 
-export const RECEIPT_BOUNDS: ReceiptBounds = { ageMs: 3_000, minCount: 16, maxCount: 512 };
+export const RECEIPT_BOUNDS: ReceiptBounds = {
+  ageMs: 3_000,
+  minCount: 16,
+  maxCount: 512,
+  burstCount: 2_048,
+};
 
 /** A UUIDv7 starts with its time in milliseconds. */
 const TIME_BYTES = 6;
@@ -88,12 +97,11 @@ export class Receipts {
   }
 
   /** Forgets the oldest receipts, and encodes the rest for a proposal. Undefined if it is empty. */
-  encode({ ageMs, minCount, maxCount }: ReceiptBounds): Uint8Array | undefined {
+  encode(bounds: ReceiptBounds): Uint8Array | undefined {
     const state = this.#state;
     const { receipts } = state;
     const forgottenCount = Math.max(
-      receipts.length - maxCount,
-      Math.min(receipts.length - minCount, this.#countBefore(this.#ballotTime - ageMs)),
+      this.#isInBurst(bounds) ? 0 : this.#countBeyond(bounds),
       this.#countBefore(this.#ballotTime - MAX_TAG_AGE_MS),
     );
 
@@ -106,6 +114,28 @@ export class Receipts {
     }
     const isEmpty = receipts.length === 0 && state.watermark === 0;
     return isEmpty ? undefined : encodeUnchecked("Receipts", state);
+  }
+
+  /**
+   * Whether the list has only recently outgrown `maxCount`. A burst can do that in less time than a
+   * client needs to notice that its node is silent. A key that stays this busy does not qualify
+   * again, because it keeps forgetting recent receipts.
+   */
+  #isInBurst({ ageMs, maxCount, burstCount }: ReceiptBounds): boolean {
+    const { receipts, watermark } = this.#state;
+    const firstExcess = receipts[maxCount];
+    if (firstExcess === undefined || receipts.length > burstCount) {
+      return false;
+    }
+    const recentSince = this.#ballotTime - ageMs;
+    return timeOf(firstExcess.idempotencyKey) >= recentSince && watermark < recentSince;
+  }
+
+  /** Counts the oldest receipts, which are too many or too old to keep outside a burst. */
+  #countBeyond({ ageMs, minCount, maxCount }: ReceiptBounds): number {
+    const { length } = this.#state.receipts;
+    const oldCount = this.#countBefore(this.#ballotTime - ageMs);
+    return Math.max(length - maxCount, Math.min(length - minCount, oldCount));
   }
 
   /** Counts the receipts from before a time, by binary search. */

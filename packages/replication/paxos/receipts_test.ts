@@ -5,7 +5,7 @@ import { type Copy, RECEIPT_BOUNDS, Receipts } from "./receipts.ts";
 
 const NOW = Date.UTC(2027, 0);
 const RESPONSE = Uint8Array.of(7);
-const ONLY_ONE = { ...RECEIPT_BOUNDS, minCount: 1, maxCount: 1 };
+const ONLY_ONE = { ...RECEIPT_BOUNDS, minCount: 1, maxCount: 1, burstCount: 1 };
 
 function copyAt(time: number, { isFirst = false, serial = 0 } = {}): Copy {
   const idempotencyKey = Buffer.alloc(16);
@@ -60,7 +60,8 @@ describe("Receipts", () => {
   });
 
   for (const [name, ageMs, count, keptCount] of [
-    ["keeps recent receipts up to the maximum", 0, 600, 512],
+    ["keeps all receipts of a burst", 0, 2_048, 2_048],
+    ["keeps only the maximum if a burst is too large", 0, 2_049, 512],
     ["keeps the minimum of older receipts", 10_000, 600, 16],
     ["keeps no receipt whose copies are refused for their age", MAX_TAG_AGE_MS + 1, 10, 0],
   ] as const) {
@@ -68,6 +69,38 @@ describe("Receipts", () => {
       const copies = Array.from({ length: count }, (_, serial) => copyAt(NOW - ageMs, { serial }));
 
       expect(decode("Receipts", after(copies) as Uint8Array).receipts).to.have.length(keptCount);
+    });
+  }
+
+  /** Returns the number of receipts after each round. The rounds are 100 ms apart. */
+  function countsAfter(roundSizes: number[]): number[] {
+    let encoded: Uint8Array | undefined;
+    return roundSizes.map((size, round) => {
+      const time = NOW + 100 * round;
+      const receipts = new Receipts(encoded, time);
+      for (let serial = 0; serial < size; serial++) {
+        receipts.add(copyAt(time, { serial }), RESPONSE);
+      }
+      encoded = receipts.encode(RECEIPT_BOUNDS);
+      return decode("Receipts", encoded as Uint8Array).receipts.length;
+    });
+  }
+
+  const steadily = (size: number, seconds: number) => new Array<number>(10 * seconds).fill(size);
+
+  it("keeps every burst that interrupts a light load, for three seconds", () => {
+    const light = steadily(1, 5);
+
+    const counts = countsAfter([...light, 1_000, ...light, 1_000, ...light]);
+
+    expect(counts.filter((count) => count > 1_000)).to.have.length(2 * 31);
+  });
+
+  for (const perSecond of [200, 500, 5_000]) {
+    it(`returns to the maximum for good if a key keeps getting ${perSecond} updates a second`, () => {
+      const counts = countsAfter(steadily(perSecond / 10, 12));
+
+      expect(new Set(counts.slice(60))).to.deep.equal(new Set([512]));
     });
   }
 

@@ -76,10 +76,28 @@ export const ttlField = z
   .optional()
   .describe("Time to live, as a duration or a number of seconds. Default: no expiry");
 
-/** The amount of an increment. */
-export const amountField = z.int({
+const safeInteger = z.int({
   error: `expected an integer from ${Number.MIN_SAFE_INTEGER} to ${Number.MAX_SAFE_INTEGER}`,
 });
+
+function incrementShape<Integer extends z.ZodType>(integer: Integer) {
+  return {
+    by: integer.optional().describe("The amount to add, which may be negative. Default: 1"),
+    min: integer.optional().describe("The least that the sum may be. Default: no bound"),
+    max: integer.optional().describe("The most that the sum may be. Default: no bound"),
+  };
+}
+
+/** The amount and the bounds of an increment in a JSON body. */
+export const incrementFields = incrementShape(safeInteger);
+
+/** The same in a query. */
+export const incrementParams = incrementShape(
+  z.preprocess(
+    (text) => (typeof text === "string" && /^-?(0|[1-9]\d*)$/.test(text) ? Number(text) : text),
+    safeInteger,
+  ),
+);
 
 /** `timeout` in a query, parsed to milliseconds. */
 export const timeoutParam = durationMs

@@ -18,7 +18,7 @@ const MAX_TAGS_PER_CALL = 3;
 const WAIT_AFTER_REFUSAL_MS = 2 * SECOND_MS;
 
 /** The errors that the state of the key causes. */
-const STATE_ERRORS = ["precondition-failed", "not-found", "wrong-type", "overflow"];
+const STATE_ERRORS = ["precondition-failed", "not-found", "wrong-type", "overflow", "out-of-range"];
 
 /** The limits of a random delay: a slow node, a paused one, and a copy beyond the age limit. */
 const DELAY_LIMITS_MS = [300, 300, 2 * SECOND_MS, 20 * SECOND_MS, 5 * MINUTE_MS];

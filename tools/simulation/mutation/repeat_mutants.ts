@@ -45,6 +45,36 @@ export const REPEAT_MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "watermark",
     caughtBy: "forgotten-receipts",
   },
+  "repeats: a burst loses its oldest receipts": {
+    file: "replication/paxos/receipts.ts",
+    original: "this.#isInBurst(bounds)",
+    replacement: "false",
+    caughtBy: "burst-of-receipts",
+  },
+  "repeats: a burst never ends": {
+    file: "replication/paxos/receipts.ts",
+    original: "timeOf(firstExcess.idempotencyKey) >= recentSince",
+    replacement: "true",
+    caughtBy: "burst-of-receipts",
+  },
+  "repeats: a key that stays busy has one burst after another": {
+    file: "replication/paxos/receipts.ts",
+    original: "&& watermark < recentSince",
+    replacement: "",
+    caughtBy: "burst-of-receipts",
+  },
+  "repeats: an increment with other bounds passes as a repeat": {
+    file: "replication/atomic/recorded_response.ts",
+    original: "fields.push(min, max);",
+    replacement: "",
+    caughtBy: "bounded-increments",
+  },
+  "repeats: an increment ignores its bounds": {
+    file: "replication/atomic/operations.ts",
+    original: "if (sum < min || sum > max)",
+    replacement: "if (false)",
+    caughtBy: "bounded-increments",
+  },
   "repeats: a tag may be of any age": {
     file: "replication/paxos/receipts.ts",
     original: "leadMs >= -MAX_TAG_AGE_MS",

@@ -18,8 +18,8 @@ const REPLACEMENT_DELAYS_MS = [SECOND_MS, 5 * SECOND_MS, 15 * SECOND_MS];
 
 /** From a single receipt for each key to the bounds of production. */
 const RECEIPT_BOUNDS: readonly (ReceiptBounds | undefined)[] = [
-  { ageMs: 0, minCount: 1, maxCount: 1 },
-  { ageMs: 200, minCount: 2, maxCount: 4 },
+  { ageMs: 0, minCount: 1, maxCount: 1, burstCount: 1 },
+  { ageMs: 200, minCount: 2, maxCount: 4, burstCount: 6 },
   undefined,
 ];
 

@@ -9,7 +9,7 @@ import { KEY, rankNodes } from "./fixtures.ts";
 import { Stage, STEP_MS } from "./interleaving.ts";
 import type { Nodes, Scenario } from "./scenario.ts";
 
-export const ONE_RECEIPT: ReceiptBounds = { ageMs: 0, minCount: 1, maxCount: 1 };
+export const ONE_RECEIPT: ReceiptBounds = { ageMs: 0, minCount: 1, maxCount: 1, burstCount: 1 };
 
 export const ADD_ONE: RepeatableWrite = { op: "increment", key: KEY };
 export const DELETE: RepeatableWrite = { op: "delete", key: KEY };

@@ -109,6 +109,49 @@ export const RECEIPT_SCENARIOS: readonly Scenario[] = [
     ),
     receiptBounds: ONE_RECEIPT,
   },
+  {
+    ...withCopies(
+      "burst-of-receipts",
+      "answers a repeat after a burst of other updates, unless the key stays that busy",
+      async (_stage, [first, , , other]) => {
+        async function repeatAfterBurst(): Promise<void> {
+          const increment = keyed(first, ADD_ONE);
+          const ack = await send(first, increment, FIRST);
+          await send(first, keyed(first, ADD_ONE), FIRST);
+          await send(first, keyed(first, ADD_ONE), FIRST);
+          assertSameResponse(await send(other, increment), ack);
+        }
+
+        await repeatAfterBurst();
+        for (let count = 0; count < 12; count++) {
+          await sleep(SECOND_MS / 2);
+          await send(first, keyed(first, ADD_ONE), FIRST);
+        }
+        await assertFails(repeatAfterBurst(), "outdated");
+      },
+    ),
+    receiptBounds: { ageMs: 3 * SECOND_MS, minCount: 1, maxCount: 2, burstCount: 100 },
+  },
+  withCopies(
+    "bounded-increments",
+    "sells each item once, and does not let a late copy buy one after its caller was refused",
+    async ({ cluster }, [first, , , other]) => {
+      const purchase = { op: "increment", key: KEY, by: -1, min: 0 } as const;
+      await send(first, putOf(3), { w: "all" });
+      const results = await Promise.all(
+        cluster.nodes.map((node) => sendRun(node, [keyed(node, purchase)], 1)),
+      );
+      const expected = ["ok", "ok", "ok", "out-of-range", "out-of-range"];
+      assertEqual("The results", results.flat().sort(), expected);
+
+      const refused = { ...keyed(first, purchase), ...purchase };
+      await assertFails(send(first, refused), "out-of-range");
+      await send(first, ADD_ONE);
+      await assertFails(send(other, refused, FIRST), "out-of-range");
+      await assertFails(send(other, { ...refused, min: -1 }), "invalid-argument");
+      await assertValue(first, 1);
+    },
+  ),
   withCopies(
     "copy-after-sweep",
     "refuses an idempotency key that is so old or so far ahead that it could outlast its receipt",

@@ -100,7 +100,7 @@ export const REPEAT_SCENARIOS: readonly Scenario[] = [
     size: 5,
     replicationFactor: 3,
     clockOffsetsMs: [0, -600, 600, 0, 15 * SECOND_MS],
-    receiptBounds: { ageMs: 0, minCount: 2, maxCount: 2 },
+    receiptBounds: { ageMs: 0, minCount: 2, maxCount: 2, burstCount: 2 },
     async run(cluster) {
       const race = new Race();
       const runClient = async () => {

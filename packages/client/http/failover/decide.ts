@@ -8,6 +8,7 @@ const STATE_CODES: readonly DndErrorCode[] = [
   "precondition-failed",
   "wrong-type",
   "overflow",
+  "out-of-range",
 ];
 
 /** What a node has answered for one call. */

@@ -3,6 +3,7 @@ import process from "node:process";
 import { buffer } from "node:stream/consumers";
 import {
   type ConsistencyLevel,
+  type Increment,
   type Item,
   readEtag,
   textToBytes,
@@ -59,11 +60,13 @@ export function register(program: Command): void {
 
   addConditionalCommand(program, "incr <key>")
     .description("atomically add to a counter, and print the new number")
-    .argument("[by]", "the amount to add, which may be negative (default: 1)", parseAmount)
-    .option("--by <amount>", "the same as the argument [by]", parseAmount)
+    .argument("[by]", "the amount to add, which may be negative (default: 1)", parseSafeInteger)
+    .option("--by <amount>", "the same as the argument [by]", parseSafeInteger)
+    .option("--min <number>", "change nothing, and fail, if the sum is less", parseSafeInteger)
+    .option("--max <number>", "change nothing, and fail, if the sum is more", parseSafeInteger)
     .option("--ttl <duration>", "time to live, if this creates the key", parseDurationFlag)
     .addOption(consistencyOption())
-    .addHelpText("after", "\nExample: dnd incr stock/42 -3")
+    .addHelpText("after", "\nExample: dnd incr stock/42 -3 --min 0")
     .action(increment);
 
   addConditionalCommand(program, "patch <key> [patch]")
@@ -191,19 +194,19 @@ async function touch(key: string, flags: WriteFlags): Promise<void> {
 async function increment(
   key: string,
   by: number | undefined,
-  flags: WriteFlags & { by?: number },
+  flags: WriteFlags & Increment,
   command: Command,
 ): Promise<void> {
   if (by !== undefined && flags.by !== undefined) {
     command.error("Pass either an amount or --by, not both", { exitCode: ExitCode.usage });
   }
 
-  const options = { by: by ?? flags.by, ...toWriteOptions(flags) };
+  const options = { by: by ?? flags.by, min: flags.min, max: flags.max, ...toWriteOptions(flags) };
   const result = await createClientFromFlags(flags).increment(key, options);
   await (flags.json ? printJson(result) : print(`${result.value}\n`));
 }
 
-function parseAmount(text: string): number {
+function parseSafeInteger(text: string): number {
   if (!/^[+-]?\d+$/.test(text) || !Number.isSafeInteger(Number(text))) {
     throw new InvalidArgumentError("Expected a safe integer, such as 5 or -1.");
   }

@@ -73,6 +73,17 @@ describe("key-value commands", () => {
     expect(stdout).to.equal("v/id\t[9007199254740993]\nv/text\ta b\n");
   });
 
+  it("incr fails instead of crossing a bound", async () => {
+    const add = (by: string) => dnd("incr", "seats", by, "--min", "-2", "--max", "2");
+
+    expect(await add("-2")).to.include({ exitCode: 0, stdout: "-2\n" });
+    for (const by of ["-1", "5"]) {
+      const { exitCode, stderr } = await add(by);
+      expect(exitCode).to.equal(1);
+      expect(stderr).to.include(`adding ${by} to -2`);
+    }
+  });
+
   it("incr prints the new number, and accepts a negative amount", async () => {
     expect(await dnd("incr", "stock")).to.include({ exitCode: 0, stdout: "1\n" });
     expect(await dnd("incr", "stock", "-3")).to.include({ stdout: "-2\n" });

@@ -15,7 +15,7 @@ import {
   keyRoute,
   type Route,
 } from "../route.ts";
-import { amountField, ttlParam } from "../schemas.ts";
+import { incrementParams, ttlParam } from "../schemas.ts";
 import {
   writeHeadersSchema,
   setWriteResultHeaders,
@@ -29,17 +29,10 @@ const MERGE_PATCH_TYPE = "application/merge-patch+json";
 /** A JSON Patch (RFC 6902) is an array, so as a merge patch it would replace the whole document. */
 const JSON_PATCH_TYPE = /^application\/json-patch\+json/i;
 
-const SIGNED_INTEGER = /^-?(0|[1-9]\d*)$/;
-
 const UPDATE_HEADERS = {
   ...WRITE_RESULT_HEADERS,
   "Dnd-Expires": "Expiry time (RFC 3339), if the key has a TTL",
 };
-
-const amountParam = z.preprocess(
-  (text) => (typeof text === "string" && SIGNED_INTEGER.test(text) ? Number(text) : text),
-  amountField,
-);
 
 export function incrementRoute(core: Core): Route {
   return defineRoute({
@@ -48,11 +41,12 @@ export function incrementRoute(core: Core): Route {
     summary: "Increment a counter",
     description:
       "Atomically adds to a JSON integer. An absent key starts at 0. Any other value results in " +
-      "409 `wrong-type`, and a number beyond the safe integers in 409 `overflow`. Send an " +
-      "`Idempotency-Key` if you may have to repeat the request.",
+      "409 `wrong-type`, a sum outside `min` and `max` in 409 `out-of-range`, and one beyond the " +
+      "safe integers in 409 `overflow`. Send an `Idempotency-Key` if you may have to repeat the " +
+      "request.",
     maxValueBytes: core.settings.maxValueBytes,
     query: z.strictObject({
-      by: amountParam.optional().describe("The amount to add, which may be negative. Default: 1"),
+      ...incrementParams,
       ttl: ttlParam.describe("Time to live, if the increment creates the key. Default: no expiry"),
       ...WRITE_PARAMS,
     }),
@@ -65,10 +59,11 @@ export function incrementRoute(core: Core): Route {
         throw invalidArgument("An increment has no body: pass the amount as ?by=");
       }
 
+      const { by, min, max, ttl: ttlMs, w } = query;
       const result = await execute(
         core,
-        { op: "increment", key, by: query.by, ttlMs: query.ttl, ...toSafeguards(headers) },
-        { w: query.w, request },
+        { op: "increment", key, by, min, max, ttlMs, ...toSafeguards(headers) },
+        { w, request },
       );
       respondWithValue(ctx, result);
     },

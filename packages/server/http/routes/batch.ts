@@ -32,10 +32,10 @@ import { toProblem } from "../problem.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
   ackedSchema,
-  amountField,
   attemptParam,
   errorCodeSchema,
   idempotencyKeyField,
+  incrementFields,
   itemSchema,
   nameSchemas,
   outcomeSchema,
@@ -92,7 +92,7 @@ const patchSchema = putSchema.omit({ contentType: true, keepTtl: true, timestamp
 const incrementSchema = z.strictObject({
   op: z.literal("increment"),
   key: z.string(),
-  by: amountField.optional().describe("The amount to add, which may be negative. Default: 1"),
+  ...incrementFields,
   ttl: ttlField.describe("Time to live, if the increment creates the key. Default: no expiry"),
   ...safeguardFields,
 });
