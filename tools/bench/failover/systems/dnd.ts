@@ -11,6 +11,7 @@ import type { Store, System } from "./system.ts";
 const DOCUMENTED_IOREDIS: ClusterOptions = {
   slotsRefreshInterval: 200,
   slotsRefreshTimeout: 200,
+  retryDelayOnFailover: 0,
   redisOptions: { commandTimeout: 1000 },
 };
 
