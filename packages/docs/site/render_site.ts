@@ -39,6 +39,7 @@ it from the doc comments, and restart the node.
 const ASSET_PATHS = {
   "style.css": "site/style.css",
   "search.js": "dist/site/search.js",
+  "failover.svg": "failover.svg",
   "load.svg": "load.svg",
   "scaling.svg": "scaling.svg",
   "benchmarks.svg": "benchmarks.svg",

@@ -1,6 +1,6 @@
 import { type Call, isAcknowledged, latencyMsOf } from "./load.ts";
 
-const TIMELINE_STEP_MS = 100;
+export const TIMELINE_STEP_MS = 100;
 
 /** What the calls of a trial show. Those that ended before the fault are only in the timeline. */
 export interface Cost {

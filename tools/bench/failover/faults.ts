@@ -3,7 +3,7 @@ import { setTimeout } from "node:timers/promises";
 import type { LinkConditions, NamespaceNetwork } from "@dnd/harness";
 import type { Server } from "./systems/system.ts";
 
-/** A pause outlasts the timeouts of one second that the tuned systems have. */
+/** A pause outlasts the timeouts of up to one second that the tuned systems have. */
 const STUTTER = { pauseMs: 1300, runMs: 700 };
 
 interface Strike {
@@ -21,10 +21,12 @@ export interface Fault {
   inject(strike: Strike): Promise<void>;
 }
 
+export const DEAD_MACHINE: Fault = { name: "dead", label: "A dead machine", inject: powerOff };
+
 export const FAULTS: readonly Fault[] = [
   { name: "kill", label: "Killed", inject: kill },
   { name: "hang", label: "Hung", inject: hang },
-  { name: "dead", label: "A dead machine", inject: powerOff },
+  DEAD_MACHINE,
   {
     name: "cut",
     label: "Cut off from its peers",

@@ -6,7 +6,7 @@
 //     --seconds 12           how long each fault lasts
 //     --trials 3             of each system and fault
 //     --from <report.json>   shows a saved run, instead of measuring
-//     --publish              also updates the page
+//     --publish              also updates the page and its chart
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -120,7 +120,7 @@ await runProgram(async () => {
   if (flags.publish) {
     assertPublishable(report.trials.length, report.faultMs);
     await publish(report);
-    console.log("\nUpdated packages/docs/benchmarks.md");
+    console.log("\nUpdated benchmarks.md and failover.svg in packages/docs");
   }
   return 0;
 });

@@ -1,10 +1,25 @@
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { median } from "@dnd/harness";
 import { joinBlocks, table } from "@dnd/reference/markdown";
 import { type Environment, renderEnvironment } from "../comparison/environment.ts";
-import { replaceResults, ROOT } from "../pages.ts";
+import { COLORS, replaceResults, ROOT } from "../pages.ts";
 import type { Anomaly } from "./audit.ts";
+import { renderChart } from "./chart.ts";
+import { DEAD_MACHINE } from "./faults.ts";
 import type { Trial } from "./measure.ts";
+import { dndWithClient, dndWithIoredis, dndWithTunedIoredis } from "./systems/dnd.ts";
+import { etcd } from "./systems/etcd.ts";
+import { tunedRedis } from "./systems/redis.ts";
+
+/** Redis Cluster with its defaults is left out, because it takes longer than the whole trial. */
+const PANELS = [
+  { system: dndWithClient, color: COLORS.primary },
+  { system: dndWithTunedIoredis, color: COLORS.primary },
+  { system: dndWithIoredis, color: COLORS.primary },
+  { system: etcd, color: COLORS.secondary },
+  { system: tunedRedis, color: COLORS.secondary },
+];
 
 const ANOMALY_COLUMNS: Record<Anomaly, string> = {
   "counted-twice": "Counted twice",
@@ -64,6 +79,15 @@ export async function publish(report: Report): Promise<void> {
     report,
     "Each cell has the median and the range of three trials.",
   );
-  const page = join(ROOT, "packages/docs/benchmarks.md");
-  await replaceResults(page, "failover", joinBlocks([environment, renderTable(report)]));
+  const docs = join(ROOT, "packages/docs");
+  const results = joinBlocks([environment, renderTable(report)]);
+  await replaceResults(join(docs, "benchmarks.md"), "failover", results);
+
+  const deaths = report.trials.filter(({ fault }) => fault === DEAD_MACHINE.label);
+  const panels = PANELS.map(({ system: { label }, color }) => ({
+    title: label.replaceAll("`", ""),
+    color,
+    trials: deaths.filter(({ system }) => system === label),
+  }));
+  writeFileSync(join(docs, "failover.svg"), renderChart(panels));
 }

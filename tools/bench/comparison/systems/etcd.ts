@@ -67,7 +67,7 @@ export async function deployEtcd(cluster: Cluster): Promise<Deployment> {
   return { pids, findPort: async () => (await eventually(() => findLeader(members))).port };
 }
 
-export function startMembers(cluster: Cluster, members: readonly Member[]) {
+export function startMembers(cluster: Cluster, members: readonly Member[], flags: string[] = []) {
   const peerUrls = members.map(({ host, peerPort }) => `http://${host.address}:${peerPort}`);
   const initialCluster = peerUrls.map((url, index) => `etcd${index}=${url}`).join(",");
 
@@ -83,6 +83,7 @@ export function startMembers(cluster: Cluster, members: readonly Member[]) {
       // Nothing compacts the history, which a long run would take beyond the default quota.
       `--quota-backend-bytes=${8 * 2 ** 30}`,
       "--log-level=error",
+      ...flags,
     ]);
     return { host, pid: cluster.spawnServer(...command) };
   });

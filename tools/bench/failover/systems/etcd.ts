@@ -1,4 +1,4 @@
-// Three etcd members with the default options. The fault strikes the leader.
+// Three etcd members that are tuned for a fast election. The fault strikes the leader.
 import { eventually } from "@dnd/harness";
 import { findLeader, startMembers } from "../../comparison/systems/etcd.ts";
 import { NODE_COUNT } from "../../comparison/systems/system.ts";
@@ -8,8 +8,11 @@ import { addHosts, parseValue, type Store, type System } from "./system.ts";
 /** Each member has a network namespace of its own, in which the default ports are free. */
 const PORTS = { port: 2379, peerPort: 2380 };
 
+/** Half the defaults, which etcd's tuning guide allows on a local network. */
+const TUNING_FLAGS = ["--heartbeat-interval=50", "--election-timeout=500"];
+
 /** Without a deadline, the client would never retry a call to a hung member. */
-const ATTEMPT_TIMEOUT_MS = 1000;
+const ATTEMPT_TIMEOUT_MS = 500;
 
 /** How long the client avoids a member at which a call has failed. */
 const AVOID_MS = 5000;
@@ -32,13 +35,13 @@ interface EtcdClient {
 
 export const etcd: System = {
   name: "etcd",
-  label: "etcd, `etcd3` tuned",
+  label: "etcd, `etcd3`, both tuned",
   programs: ["etcd"],
 
   async deploy(cluster, network) {
     const { Etcd3 } = requireOnDemand("etcd3") as { Etcd3: new (options: object) => EtcdClient };
     const members = (await addHosts(network, NODE_COUNT)).map((host) => ({ host, ...PORTS }));
-    const servers = startMembers(cluster, members);
+    const servers = startMembers(cluster, members, TUNING_FLAGS);
     await eventually(() => findLeader(members));
 
     const client = new Etcd3({

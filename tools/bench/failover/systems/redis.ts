@@ -21,7 +21,8 @@ const COMPARE_AND_SET = `
 
 /** By default, the client can stay with a silent primary, however soon another takes over. */
 const TUNED_IOREDIS: ClusterOptions = {
-  slotsRefreshInterval: 1000,
+  slotsRefreshInterval: 200,
+  slotsRefreshTimeout: 200,
   redisOptions: { socketTimeout: 1000, connectTimeout: 1000 },
 };
 
