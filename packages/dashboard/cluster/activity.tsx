@@ -1,6 +1,6 @@
 import type { BusyKey, Client, SlowOperation } from "@dnd/client";
 import type { JSX } from "preact";
-import { TableHead } from "../shared/components.tsx";
+import { Cell, type Column, TableHead } from "../shared/components.tsx";
 import { formatBytes, formatCount, formatDateTime, formatLatency } from "../shared/format.ts";
 import { usePolling } from "../shared/polling.ts";
 
@@ -8,10 +8,16 @@ import { usePolling } from "../shared/polling.ts";
 const INTERVAL_MS = 5000;
 const SHOWN_ROWS = 10;
 
-const SLOW_COLUMNS = [
-  ...["Time", "Command", "Key", "Client", "Member"].map((title) => ({ title })),
-  ...["Size", "Queued", "Duration"].map((title) => ({ title, class: "number" })),
-];
+const COLUMNS = {
+  duration: { title: "Duration" },
+  queued: { title: "Queued" },
+  size: { title: "Size" },
+  command: { title: "Command" },
+  key: { title: "Key", class: "key" },
+  time: { title: "Time" },
+  client: { title: "Client" },
+  member: { title: "Member" },
+} satisfies Record<string, Column>;
 
 /** Shows the busiest keys and the latest slow operations. It needs the role `admin`. */
 export function ActivityView({ client }: { client: Client }): JSX.Element | null {
@@ -66,19 +72,19 @@ function SlowTable({ operations }: { operations: SlowOperation[] }): JSX.Element
 
   return (
     <div class="slow-operations" tabIndex={0} role="group" aria-label="Slow operations">
-      <table>
-        <TableHead columns={SLOW_COLUMNS} />
+      <table class="cards">
+        <TableHead columns={Object.values(COLUMNS)} />
         <tbody>
           {operations.map((operation, index) => (
             <tr key={index}>
-              <td>{formatDateTime(Date.parse(operation.time))}</td>
-              <td>{operation.command}</td>
-              <td class="key">{operation.key}</td>
-              <td>{operation.client}</td>
-              <td>{operation.node}</td>
-              <td class="number">{formatBytes(operation.sizeBytes)}</td>
-              <td class="number">{formatLatency(operation.queuedMs)}</td>
-              <td class="number">{formatLatency(operation.durationMs)}</td>
+              <Cell column={COLUMNS.duration}>{formatLatency(operation.durationMs)}</Cell>
+              <Cell column={COLUMNS.queued}>{formatLatency(operation.queuedMs)}</Cell>
+              <Cell column={COLUMNS.size}>{formatBytes(operation.sizeBytes)}</Cell>
+              <Cell column={COLUMNS.command}>{operation.command}</Cell>
+              <Cell column={COLUMNS.key}>{operation.key}</Cell>
+              <Cell column={COLUMNS.time}>{formatDateTime(Date.parse(operation.time))}</Cell>
+              <Cell column={COLUMNS.client}>{operation.client}</Cell>
+              <Cell column={COLUMNS.member}>{operation.node}</Cell>
             </tr>
           ))}
         </tbody>

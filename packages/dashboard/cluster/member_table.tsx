@@ -1,7 +1,7 @@
 import { describeMemberState } from "@dnd/api";
 import type { Member, Ring, RingMember } from "@dnd/client";
-import type { ComponentChildren, JSX } from "preact";
-import { type Column, MemberSwatch, TableHead } from "../shared/components.tsx";
+import type { JSX } from "preact";
+import { Cell, type Column, MemberSwatch, TableHead } from "../shared/components.tsx";
 import { formatBytes, formatCount, describeDuration } from "../shared/format.ts";
 import { hasClockSkew, isCatchingUp, isResponding } from "./cluster_stats.ts";
 
@@ -38,7 +38,7 @@ export function MemberTableView(props: MemberTableViewProps): JSX.Element {
   return (
     <section class="members">
       <h2>Members</h2>
-      <table onMouseLeave={() => onHighlight(undefined)}>
+      <table class="cards" onMouseLeave={() => onHighlight(undefined)}>
         <TableHead columns={Object.values(COLUMNS)} />
         <tbody>
           {sortedMembers.map((member) => (
@@ -101,15 +101,6 @@ function MemberCells(props: MemberCellsProps): JSX.Element {
         <span class={hasClockSkew(member) ? "warning" : "muted"}>{formatClockSkew(member)}</span>
       </Cell>
     </>
-  );
-}
-
-/** On a narrow screen, a row becomes a card, and each cell shows the title of its column. */
-function Cell({ column, children }: { column: Column; children: ComponentChildren }): JSX.Element {
-  return (
-    <td class={column.class} data-label={column.title}>
-      {children}
-    </td>
   );
 }
 

@@ -1,4 +1,4 @@
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import { colorOf } from "./member_colors.ts";
 
 /** A table column, with the CSS classes of its header cell. */
@@ -19,6 +19,21 @@ export function TableHead({ columns }: { columns: readonly Column[] }): JSX.Elem
         ))}
       </tr>
     </thead>
+  );
+}
+
+/** On a narrow screen, a row of `table.cards` becomes a card, whose cells show their titles. */
+export function Cell({
+  column,
+  children,
+}: {
+  column: Column;
+  children: ComponentChildren;
+}): JSX.Element {
+  return (
+    <td class={column.class} data-label={column.title}>
+      {children}
+    </td>
   );
 }
 

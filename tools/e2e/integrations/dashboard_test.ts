@@ -103,22 +103,34 @@ describe("The dashboard in a browser", function () {
     it("lists the busy keys and the slow operations of other members", async () => {
       await second.client.put("large", "x".repeat(1_000_000), { w: "all" });
 
-      await page.locator(".busy-keys").getByRole("row", { name: "large 1" }).waitFor();
-      await page.getByRole("row", { name: / put large 127.* shop-2 1.00 MB / }).waitFor();
+      const writes = page.locator(".busy-keys table", { hasText: "Writes" });
+      await writes.getByRole("row", { name: "large 1" }).waitFor();
+      await page.getByRole("row", { name: / 1.00 MB put large .* 127.* shop-2$/ }).waitFor();
     });
 
-    it("fits a screen of 390 pixels", async () => {
+    it("fits a screen of 360 pixels, with every column in view", async () => {
       const folder = `${"long".repeat(40)}/`;
-      await first.client.put(`${folder}key`, 1);
-      await page.setViewportSize({ width: 390, height: 844 });
+      await second.client.put(`${folder}key`, "x".repeat(100_000), { ifNoneMatch: "*" });
+      await page.setViewportSize({ width: 360, height: 740 });
       const pageWidth = () => page.evaluate(() => document.documentElement.scrollWidth);
+      const cellsOutOfView = () =>
+        page
+          .locator("td:visible")
+          .evaluateAll((cells) =>
+            cells
+              .filter((cell) => cell.getBoundingClientRect().right > window.innerWidth)
+              .map((cell) => cell.textContent),
+          );
 
       await page.getByText(LONG_ZONE).waitFor();
-      expect(await pageWidth()).to.equal(390);
+      await page.locator(".slow-operations").getByText(folder).waitFor();
+      expect(await pageWidth()).to.equal(360);
+      expect(await cellsOutOfView()).to.deep.equal([]);
 
       await page.goto(`${first.url}/#keys?prefix=${folder}&key=${folder}key`);
       await valueField().waitFor();
-      expect(await pageWidth()).to.equal(390);
+      expect(await pageWidth()).to.equal(360);
+      expect(await cellsOutOfView()).to.deep.equal([]);
     });
 
     it("reports the crash of a node, and its recovery", async () => {
