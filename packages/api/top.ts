@@ -28,16 +28,19 @@ export interface SlowOperation {
   node: string;
   /** `http`, `redis` or `embedded`. */
   api: string;
-  /** Such as `increment` or `INCR`. A batch is listed once, by the operation that ended last. */
+  /**
+   * Such as `conditional put` or `INCR`. It begins with `contended` if other updates of the key
+   * have held it up. A batch is listed once, by the operation that has delayed it.
+   */
   command: string;
-  /** Its first key, or null if it has none. */
+  /** Its contended key or else its first, or null if it has none. */
   key: string | null;
-  /** The size of what it sent and received, in bytes. */
+  /** The size of the values that it sent, read or updated, in bytes. */
   sizeBytes: number;
   /** The client's `host:port`, or `this process` for an embedded node. */
   client: string;
   /** The time from its arrival to its result. */
   durationMs: number;
-  /** The part of the duration in which it waited for other operations. */
+  /** The part of the duration in which it waited for other operations, on any node. */
   queuedMs: number;
 }

@@ -50,6 +50,12 @@ export interface NetworkClient {
 export interface RequestTrace {
   /** Records that the request has left a queue. The time until the last call counts as queued. */
   recordStart(): void;
+  /** Records that an update has joined the queue of its key, behind this many others. */
+  recordRivals?(count: number): void;
+  /** Records that an update starts over, because its round has lost to another node's. */
+  recordConflict?(): void;
+  /** Records the size of a value that the request has sent, read or updated. */
+  recordValue?(bytes: number): void;
 }
 
 /** Options of {@linkcode ClientRequest}. */
@@ -142,7 +148,9 @@ export class ClientRequest<T extends RequestTrace = RequestTrace> {
   }
 
   /** Returns the request for a part of this one, whose time in the queues begins now. */
-  part(options: Pick<ClientRequestOptions, "signal" | "isBatched" | "deadline">): ClientRequest<T> {
+  part(
+    options: Pick<ClientRequestOptions<T>, "signal" | "isBatched" | "deadline" | "trace">,
+  ): ClientRequest<T> {
     const { arrivedAt, receivedAt, timeoutMs, signal, priority, client, attempt, trace } = this;
     const inherited = {
       arrivedAt,

@@ -54,6 +54,12 @@ export interface Requester {
   receivedAt?: number | undefined;
   /** Call this whenever the operation leaves a queue. */
   recordStart(): void;
+  /** Call this when a change has to wait behind this many others of its key. */
+  recordRivals?(count: number): void;
+  /** Call this when a change starts over, because it has conflicted with another node's. */
+  recordConflict?(): void;
+  /** Call this with the size of the value that the operation has sent, read or changed. */
+  recordValue?(bytes: number): void;
   /** Whether nobody waits for a read any more. It may then be skipped, and find nothing. */
   isAbandoned?: (() => boolean) | undefined;
 }
@@ -134,6 +140,15 @@ export interface Permissions {
  */
 export type CommandStatus = "ok" | "error" | "redirected" | "unsupported";
 
+/** How a command has competed for a key. */
+export interface Contention {
+  key: string;
+  /** How many changes were ahead of it on this node. */
+  rivalCount: number;
+  /** The time that it has lost to the changes of other nodes. */
+  conflictMs: number;
+}
+
 export interface CommandReport {
   /** The lowercase name of the command. For an unsupported one, it may be the client's input. */
   name: string;
@@ -143,10 +158,12 @@ export interface CommandReport {
   /** For EVAL and its variants: returns the SHA-1 of the script, which it may have to compute. */
   scriptSha?: (() => string | undefined) | undefined;
   durationMs: number;
-  /** The part of the duration until its first key left the last queue of the store. */
+  /** The part of the duration until its first key, or its contended key, started for good. */
   queuedMs: number;
-  /** The size of the request and the reply. */
+  /** The size of the values of its keys. A collection counts as a whole. */
   sizeBytes: number;
+  /** Set if it has competed with other changes of one of its keys. */
+  contention?: Contention | undefined;
   /** The keys that it has used. Any `kind` but `read` may change its key. */
   keys: readonly { key: string; kind: string }[];
   /**

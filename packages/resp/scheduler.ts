@@ -19,6 +19,7 @@ import { awaitTurn, needsTurn } from "./collections/turns.ts";
 import { type Step, tryChange } from "./commands/command.ts";
 import { contentOf, Draft, typeOf, Unloaded } from "./commands/types.ts";
 import type { Changed, Keyspace, LikelyEffect, Requester, Reserve, StoredValue } from "./host.ts";
+import { KeyRequester, type Progress } from "./progress.ts";
 import { INTERRUPTED, LimitError, type Reply, sizeOf } from "./reply.ts";
 import { startStopwatch } from "./stopwatch.ts";
 
@@ -52,14 +53,10 @@ export const OUT_OF_MEMORY: DndError = new DndError(
 );
 
 /** The steps that are submitted with the same object become part of the same operation. */
-export interface Transaction {
+export interface Transaction extends Progress {
   reserve: Reserve;
-  /** When the command, or EXEC, reached the server, by `performance.now()`. */
-  receivedAt?: number;
   /** Set by the scheduler. The reply is then an error, so the remaining reads are skipped. */
   isOutOfMemory?: boolean;
-  /** Set by the scheduler: the key that started first, and when it last left a queue. */
-  start?: { key: string; at: number };
 }
 
 interface Submitted {
@@ -338,16 +335,13 @@ async function runWrites(
 }
 
 function requesterOf(steps: readonly Submitted[], isAbandoned?: () => boolean): Requester {
-  const recordStart = () => {
-    const at = performance.now();
-    for (const { step, transaction } of steps) {
-      // The further keys of a transaction wait mostly for its own work, which is not queueing.
-      if (transaction.start === undefined || transaction.start.key === step.key) {
-        transaction.start = { key: step.key, at };
-      }
+  const transactions: Transaction[] = [];
+  for (const { transaction } of steps) {
+    if (transaction !== transactions.at(-1)) {
+      transactions.push(transaction);
     }
-  };
-  return { receivedAt: steps[0]?.transaction.receivedAt, recordStart, isAbandoned };
+  }
+  return new KeyRequester(steps[0]?.step.key ?? "", transactions, isAbandoned);
 }
 
 function likelyEffectOf(steps: readonly Submitted[]): LikelyEffect | undefined {

@@ -197,14 +197,16 @@ export class Session {
     const encoded = encodeReply(reply, protocol);
     const endedAt = performance.now();
     const wasRefused = hasCode(cause, "too-many-requests");
+    const { start = { at: arrivedAt }, valueBytes = 0, contention } = context;
     this.#host.onCommand({
       name: unsupported ?? lookup.spec?.name ?? "unknown",
       status: unsupported === undefined ? statusOf(reply) : "unsupported",
       clientName,
       scriptSha: scriptShaOf(lookup),
       durationMs: endedAt - arrivedAt,
-      queuedMs: (wasRefused ? endedAt : (context.start?.at ?? arrivedAt)) - arrivedAt,
-      sizeBytes: totalLength(request) + totalLength(encoded),
+      queuedMs: (wasRefused ? endedAt : (start.at ?? endedAt)) - arrivedAt,
+      sizeBytes: valueBytes,
+      contention,
       keys: Array.isArray(work) ? work.flatMap(usedKeysOf) : usedKeysOf(work),
       failure: cause ?? (reply instanceof ReplyError ? reply.cause : undefined),
       isQueued: reply === QUEUED,

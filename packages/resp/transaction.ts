@@ -2,6 +2,7 @@
 import { DndError } from "@dnd/api";
 import { keysOf, type Plan } from "./commands/command.ts";
 import { type Context, DatabaseView } from "./database_view.ts";
+import { KeyRequester } from "./progress.ts";
 import { LimitError, OK, type Reply, ReplyError, sizeOf } from "./reply.ts";
 import { OUT_OF_MEMORY, type Transaction } from "./scheduler.ts";
 
@@ -66,7 +67,7 @@ export async function runTransaction(
   // break the transaction's atomicity on that key.
   const submitted = planned.map(({ plan, steps }) => {
     if (plan.type === "task") {
-      const requester = { receivedAt: context.receivedAt, recordStart() {} };
+      const requester = new KeyRequester(plan.keys[0] ?? "", [context]);
       const run = () => plan.run(onWrite, context.signal, requester);
       const changesKeys = plan.keys.length > 0;
       const reply = changesKeys ? scheduler.withKeys(plan.keys, run) : run();

@@ -4063,7 +4063,7 @@ export declare namespace dnd {
             /** Its first key. Absent if it has none. */
             key: (string|null);
 
-            /** The size of what it sent and received. */
+            /** The size of its values. */
             sizeBytes: number;
 
             /** The client's `host:port`, or a description of the client. */
@@ -4093,7 +4093,7 @@ export declare namespace dnd {
                 /** Its first key. Absent if it has none. */
                 key?: (string|null);
 
-                /** The size of what it sent and received. */
+                /** The size of its values. */
                 sizeBytes?: number;
 
                 /** The client's `host:port`, or a description of the client. */

@@ -8,6 +8,7 @@ import { backoffAfter, highestStamp } from "../paxos/ballots.ts";
 export class Ballots {
   readonly #clock: Clock;
   readonly #signal: AbortSignal;
+  readonly #onRetry: (() => void) | undefined;
   #current = "";
   #highestSeen: string | undefined;
   /** How far into the future the next ballot is dated. */
@@ -17,10 +18,14 @@ export class Ballots {
   /** How long the Prepare of the current ballot took, or 0 until it has succeeded. */
   #prepareMs = 0;
 
-  /** @param signal ends a backoff early */
-  constructor(clock: Clock, signal: AbortSignal) {
+  /**
+   * @param signal ends a backoff early
+   * @param onRetry is called after each backoff
+   */
+  constructor(clock: Clock, signal: AbortSignal, onRetry?: () => void) {
     this.#clock = clock;
     this.#signal = signal;
+    this.#onRetry = onRetry;
   }
 
   next(): string {
@@ -52,6 +57,7 @@ export class Ballots {
     });
     this.#leadMs = leadMs;
     await sleep(competitorMs + Math.random() * windowMs, this.#signal);
+    this.#onRetry?.();
     return true;
   }
 }

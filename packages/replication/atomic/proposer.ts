@@ -35,7 +35,7 @@ export async function propose(
   key: string,
   commands: readonly PendingUpdate[],
   signal: AbortSignal,
-  { awaitsAllReplicas }: PollOptions = {},
+  { awaitsAllReplicas, onRetry }: PollOptions & { onRetry?: () => void } = {},
 ): Promise<Decided> {
   const { map, placement } = context;
   const selfId = placement.self.id;
@@ -43,7 +43,7 @@ export async function propose(
   const poll = (message: PaxosMessage) =>
     pollQuorum(context, message, { required, signal, awaitsAllReplicas });
 
-  const ballots = new Ballots(map.clock, signal);
+  const ballots = new Ballots(map.clock, signal, onRetry);
   const ownAttempts = new Map<string, Decided["results"]>();
 
   while (!signal.aborted) {

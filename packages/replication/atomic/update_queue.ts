@@ -94,6 +94,9 @@ export class UpdateQueue {
   async #enqueue(command: QueuedCommand): Promise<CommittedResult> {
     const { key } = command.request;
     const queue = this.#queues.get(key) ?? this.#createQueue(key);
+    if (queue.pendingCount > 0) {
+      command.clientRequest?.trace?.recordRivals?.(queue.pendingCount);
+    }
     queue.pendingCount++;
 
     try {
@@ -187,6 +190,9 @@ export class UpdateQueue {
     }
 
     const { entry: committed, results, acked } = await this.#decide(key, wanted, signal);
+    for (const { clientRequest } of wanted) {
+      clientRequest?.trace?.recordValue?.(committed.value?.length ?? 0);
+    }
     const decided = results.map((result) =>
       result.status === "deferred" ? DEFERRED : { committed, acked, ...result },
     );
@@ -211,7 +217,9 @@ export class UpdateQueue {
       }
     }
 
-    return propose(this.#context, key, commands, signal, { awaitsAllReplicas });
+    const onRetry = () =>
+      commands.forEach(({ clientRequest }) => clientRequest?.trace?.recordConflict?.());
+    return propose(this.#context, key, commands, signal, { awaitsAllReplicas, onRetry });
   }
 }
 

@@ -1,6 +1,6 @@
 import type { RouterContext, RouterMiddleware } from "@koa/router";
 import type { Grants, Role } from "../access/grants.ts";
-import type { Trace } from "../core/activity/activity.ts";
+import type { Trace } from "../core/activity/trace.ts";
 import type { RouteOperation } from "./operations.ts";
 
 /** Per-request data that the middleware stores in Koa's `ctx.state`. */

@@ -1,5 +1,5 @@
 import { type CallOptions, DndError, isError } from "@dnd/api";
-import type { Trace } from "../core/activity/activity.ts";
+import type { Trace } from "../core/activity/trace.ts";
 import type { Core } from "../core/core.ts";
 import type { OperationCounts } from "../metrics/operation_metrics.ts";
 import { isServerFailure } from "../metrics/traffic_history.ts";
@@ -13,8 +13,6 @@ interface Call<T> extends Pick<CallOptions, "signal"> {
   countFailures?: (result: T) => number;
   /** Lets the call be listed if it is slow. */
   trace?: Trace;
-  /** Returns the size of the values in the result, in bytes. */
-  sizeOf?: (result: T) => number;
 }
 
 /**
@@ -34,15 +32,12 @@ export class CallRecorder {
 
   async record<T>(
     call: Promise<T>,
-    { signal, count = 1, countFailures, trace, sizeOf }: Call<T> = {},
+    { signal, count = 1, countFailures, trace }: Call<T> = {},
   ): Promise<T> {
     // An embedded call skips admission. It starts again if it waits in the coordinator.
     trace?.recordStart();
     try {
       const result = await call;
-      if (trace !== undefined) {
-        trace.sizeBytes += sizeOf?.(result) ?? 0;
-      }
       this.#counts.add(count, countFailures?.(result) ?? 0);
       return result;
     } catch (error) {

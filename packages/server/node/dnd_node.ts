@@ -10,14 +10,8 @@ import {
 } from "@dnd/api";
 import { Semaphore } from "@dnd/async";
 import { acquireLock, type LockTarget, runUpdate } from "@dnd/locking";
-import {
-  ClientRequest,
-  type Operation,
-  type ResultOf,
-  valueBytesOf,
-  type WriteAck,
-} from "@dnd/replication";
-import { Trace } from "../core/activity/activity.ts";
+import { ClientRequest, type Operation, type ResultOf, type WriteAck } from "@dnd/replication";
+import { Trace } from "../core/activity/trace.ts";
 import type { Core } from "../core/core.ts";
 import { waitUntilReady } from "../core/readiness.ts";
 import type { HttpApi, KoaMiddleware } from "../http/http_api.ts";
@@ -238,13 +232,13 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   }
 
   async list<T = unknown>(options: client.ListOptions = {}): Promise<client.Page<T>> {
+    const { timeoutMs, signal } = options;
+    const trace = new Trace("list");
+    const request = new ClientRequest({ timeoutMs, signal, trace });
     const listing = this.#gate.run(() =>
-      listPage(this.#core, this.#changes, { ...options, request: requestFor(options) }),
+      listPage(this.#core, this.#changes, { ...options, request }),
     );
-    const { entries, ...page } = await this.#calls.record(listing, {
-      signal: options.signal,
-      trace: new Trace("list"),
-    });
+    const { entries, ...page } = await this.#calls.record(listing, { signal, trace });
 
     const items = entries.map((entry) => toListedItem<T>(entry, options));
     return { ...page, items };
@@ -269,7 +263,6 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     const results = await this.#calls.record(running, {
       signal: options?.signal,
       trace,
-      sizeOf: (all) => all.reduce((sum, { entry }) => sum + returnedBytesOf(entry), 0),
       count: operations.length,
       countFailures: (all) => all.filter(({ status }) => isServerFailure(status)).length,
     });
@@ -408,7 +401,6 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   #execute<T extends Operation>(operation: T, options: client.BatchOptions): Promise<ResultOf<T>> {
     const { r, w, timeoutMs, signal } = options;
     const trace = new Trace(operation.op);
-    trace.sizeBytes = valueBytesOf(operation);
     // The key has not been validated yet.
     if (typeof operation.key === "string") {
       trace.key = operation.key;
@@ -417,7 +409,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
 
     const request = new ClientRequest({ timeoutMs, signal, trace });
     const result = execute(this.#core, operation, { r, w, request });
-    return this.#calls.record(result, { signal, trace, sizeOf: returnedBytesOf });
+    return this.#calls.record(result, { signal, trace });
   }
 
   async #runBatch(
@@ -431,12 +423,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
       await requireCluster(this.#core, request);
     }
 
-    const parse = (input: client.BatchOperation) => {
-      const operation = toOperation(input);
-      trace.sizeBytes += valueBytesOf(operation);
-      return operation;
-    };
-    return runBatch(this.#core, operations, parse, { r, w, request });
+    return runBatch(this.#core, operations, toOperation, { r, w, request });
   }
 
   async *#watch<T>(options: client.WatchOptions): AsyncGenerator<client.Change<T>, void> {
@@ -465,9 +452,4 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     const content = encodeValue(value, options.contentType);
     return this.#execute({ ...options, op: "put", key, ...content }, options);
   }
-}
-
-/** Returns the size of the value that a read has found. */
-function returnedBytesOf(result: unknown): number {
-  return (result as { value?: Uint8Array } | undefined)?.value?.length ?? 0;
 }

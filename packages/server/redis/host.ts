@@ -164,7 +164,7 @@ export class ConnectionHost implements Host {
   }
 
   #recordActivity(report: CommandReport): void {
-    const { name, keys, durationMs, queuedMs, sizeBytes } = report;
+    const { name, keys, durationMs, queuedMs, sizeBytes, contention } = report;
     const { activity } = this.#context.core;
     this.#clientName = report.clientName;
     for (const { key, kind } of keys) {
@@ -177,6 +177,7 @@ export class ConnectionHost implements Host {
         scriptSha: report.scriptSha?.(),
         sizeBytes,
         queuedMs,
+        ...contention,
       };
       activity.record(outcome, this.#origin, durationMs);
     }

@@ -24,7 +24,7 @@ import {
   valueBytesOf,
   type WriteAck,
 } from "@dnd/replication";
-import type { Trace } from "../core/activity/activity.ts";
+import { commandOf, Trace } from "../core/activity/trace.ts";
 import type { Core } from "../core/core.ts";
 import { type Admission, classOf, LARGE_REQUEST_BYTES } from "../limits/admission.ts";
 import { keyNotFoundError, toDndError, withTimeoutAdvice } from "./errors.ts";
@@ -75,8 +75,8 @@ export interface ClientLimits {
 
 interface Options extends Pick<BatchOptions, "r" | "w"> {
   /**
-   * Its trace follows the operation that ends last. Long work has no trace, and its keys are not
-   * counted. Once its client has left, no further run starts.
+   * Its trace describes the slowest run of the key that ends last. Long work has no trace, and its
+   * keys are not counted. Once its client has left, no further run starts.
    */
   request: ClientRequest<Trace>;
   limits?: ClientLimits | undefined;
@@ -86,6 +86,13 @@ interface Options extends Pick<BatchOptions, "r" | "w"> {
 interface Step {
   operation: Operation;
   index: number;
+}
+
+/** A run that has ended. */
+interface TimedRun {
+  trace: Trace;
+  elapsedMs: number;
+  runningMs: number;
 }
 
 /**
@@ -141,10 +148,9 @@ export async function runBatch<Input extends Pick<Operation, "op">>(
     throw REJECTIONS.overloaded;
   }
 
-  const last = await new Batch(core, options, results).run(keys);
-  if (trace !== undefined && last !== undefined) {
-    trace.command = inputs.length > 1 ? `${last.op} (batch of ${inputs.length})` : last.op;
-    trace.key = last.key;
+  const run = await new Batch(core, options, results).run(keys);
+  if (run !== undefined) {
+    trace?.adopt(run.trace, { runningMs: run.runningMs, batchSize: inputs.length });
   }
   signal?.throwIfAborted();
   return results;
@@ -159,7 +165,7 @@ class Batch {
   readonly #readDeadline: Deadline;
   readonly #loading = new Semaphore(MAX_LOADING_BYTES);
   #responseBytes = 0;
-  #lastEnded: Operation | undefined;
+  #decisiveRun: TimedRun | undefined;
 
   constructor(core: Core, options: Options, results: OperationResult[]) {
     this.#core = core;
@@ -169,8 +175,8 @@ class Batch {
     this.#readDeadline = options.request.createDeadline();
   }
 
-  /** Resolves to the operation that has ended last. */
-  async run(keys: Step[][]): Promise<Operation | undefined> {
+  /** Resolves to the slowest run of the key that has ended last. */
+  async run(keys: Step[][]): Promise<TimedRun | undefined> {
     const running: Promise<void>[] = [];
     for (const steps of keys) {
       running.push(this.#runKey(steps));
@@ -183,11 +189,12 @@ class Batch {
       this.#deadline.release();
       this.#readDeadline.release();
     });
-    return this.#lastEnded;
+    return this.#decisiveRun;
   }
 
   async #runKey(steps: Step[]): Promise<void> {
     let isFull = false;
+    let slowest: TimedRun | undefined;
     while (steps.length > 0) {
       if (!isFull && hasCode(this.#readDeadline.signal.reason, "body-too-large")) {
         isFull = true;
@@ -199,15 +206,17 @@ class Batch {
       const run = takeRun(steps);
       const operations = run.map(({ operation }) => operation);
       const isFollowed = steps.some(({ operation }) => kindOf(operation) !== "read");
+      const first = operations[0] as Operation;
+      const trace = new Trace(commandOf(first), first.key);
       let results: OperationResult[];
       try {
-        results = await this.#limitLoading(operations, isFollowed);
+        results = await this.#limitLoading(operations, isFollowed, trace);
       } catch (error) {
         this.#options.limits?.onFailure?.(error);
         const failure = withTimeoutAdvice(toDndError(error));
         results = operations.map((operation) => toFailedResult(operation, failure));
       }
-      this.#lastEnded = operations[0];
+      slowest = this.#recordRun(trace, slowest);
       run.forEach(({ index }, position) => {
         this.#results[index] = results[position] as OperationResult;
       });
@@ -218,6 +227,19 @@ class Batch {
         return;
       }
     }
+  }
+
+  /** Adds a run's values to the batch's trace, and returns the slowest run of its key so far. */
+  #recordRun(trace: Trace, slowest: TimedRun | undefined): TimedRun {
+    const batchTrace = this.#options.request.trace;
+    batchTrace?.recordValue(batchTrace.sizeBytes + trace.sizeBytes);
+
+    const { elapsedMs, queuedMs } = trace;
+    this.#decisiveRun =
+      slowest !== undefined && slowest.elapsedMs > elapsedMs
+        ? slowest
+        : { trace, elapsedMs, runningMs: Math.max(0, elapsedMs - queuedMs) };
+    return this.#decisiveRun;
   }
 
   #skip(steps: Step[], failure: DndError): void {
@@ -237,9 +259,9 @@ class Batch {
   }
 
   /** @param isFollowed whether the batch has later writes of the key */
-  #limitLoading(run: Operation[], isFollowed: boolean): Promise<OperationResult[]> {
+  #limitLoading(run: Operation[], isFollowed: boolean, trace: Trace): Promise<OperationResult[]> {
     const { maxValueBytes } = this.#core.settings;
-    const admit = () => this.#admit(run, isFollowed);
+    const admit = () => this.#admit(run, isFollowed, trace);
 
     switch (kindOf(run[0] as Operation)) {
       case "write":
@@ -254,11 +276,13 @@ class Batch {
     }
   }
 
-  #admit(run: Operation[], isFollowed: boolean): Promise<OperationResult[]> {
+  #admit(run: Operation[], isFollowed: boolean, trace: Trace): Promise<OperationResult[]> {
     const kind = kindOf(run[0] as Operation);
     const deadline = kind === "read" ? this.#readDeadline : this.#deadline;
-    const request = this.#options.request.part({ isBatched: true, deadline });
+    const request = this.#options.request.part({ isBatched: true, deadline, trace });
     const execute = () => this.#execute(run, { request, isFollowed }, deadline);
+    const bytes = run.reduce((sum, each) => sum + valueBytesOf(each), 0);
+    trace.recordValue(bytes);
 
     const { limits } = this.#options;
     if (limits === undefined) {
@@ -266,7 +290,6 @@ class Batch {
       return execute();
     }
 
-    const bytes = run.reduce((sum, each) => sum + valueBytesOf(each), 0);
     return limits.admission.run(request, execute, {
       requestClass: classOf(kind, this.#options, bytes),
       weight: kind === "write" && bytes <= LARGE_REQUEST_BYTES ? WRITE_WEIGHT : 1,
@@ -293,6 +316,11 @@ class Batch {
     const operations = limitDocuments(run, MAX_RESPONSE_BYTES - this.#responseBytes);
     const options = { r, w, maxValueBytes, request, isFollowed };
     const outcomes = await coordinator.executeRun(operations, options);
+    const [first] = outcomes;
+    if (isRead && first?.status === "fulfilled") {
+      const valueBytes = (first.value as Entry | undefined)?.value?.length ?? 0;
+      request.trace?.recordValue?.(valueBytes * run.length);
+    }
     return outcomes.map((outcome, position) => {
       const operation = run[position] as Operation;
       if (outcome.status === "rejected") {

@@ -1,13 +1,16 @@
 // Where the front ends meet. The HTTP routes, the embedded node and the Redis port parse, authorize
 // and format. Each creates a `ClientRequest`, and leaves the rest to the replicator.
 import { type CallOptions, DndError } from "@dnd/api";
+import type { Entry } from "@dnd/protocol";
 import {
   ClientRequest,
   type ExecuteOptions,
   type Operation,
   type ResultOf,
   soleResult,
+  valueBytesOf,
 } from "@dnd/replication";
+import { commandOf, Trace } from "../core/activity/trace.ts";
 import type { Core } from "../core/core.ts";
 import { toDndError, withTimeoutAdvice } from "./errors.ts";
 
@@ -17,7 +20,13 @@ export async function execute<T extends Operation>(
   operation: T,
   { r, w, request }: Pick<ExecuteOptions, "r" | "w"> & { request: ClientRequest },
 ): Promise<ResultOf<T>> {
-  const { remainingMs } = request;
+  const { remainingMs, trace } = request;
+  if (trace instanceof Trace) {
+    trace.command = commandOf(operation);
+  }
+  // The input of a change function includes the other arguments of its Redis commands.
+  trace?.recordValue?.(operation.op === "modify" ? 0 : valueBytesOf(operation));
+
   if (Number.isNaN(remainingMs) || remainingMs <= 0) {
     const message = "Timed out before the operation started: use a longer timeout";
     throw new DndError("timeout", message, { outcome: "not-applied" });
@@ -25,7 +34,11 @@ export async function execute<T extends Operation>(
 
   const run = replicator.coordinator.executeRun([operation], { r, w, maxValueBytes, request });
   try {
-    return soleResult(await withClientErrors(request, run));
+    const result = soleResult(await withClientErrors(request, run));
+    if (operation.op === "get") {
+      trace?.recordValue?.((result as Entry | undefined)?.value?.length ?? 0);
+    }
+    return result;
   } catch (error) {
     request.signal?.throwIfAborted();
     throw error instanceof DndError ? withTimeoutAdvice(error) : error;

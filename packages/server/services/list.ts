@@ -86,8 +86,12 @@ export async function listPage(
 ): Promise<EntryPage> {
   const { request } = query;
   try {
-    const page = request.withinDeadline((signal) => fillPage(core, changes, query, signal));
-    return await withClientErrors(request, page);
+    const filling = request.withinDeadline((signal) => fillPage(core, changes, query, signal));
+    const page = await withClientErrors(request, filling);
+    if (query.values === true) {
+      request.trace?.recordValue?.(page.entries.reduce((sum, { size }) => sum + size, 0));
+    }
+    return page;
   } catch (error) {
     request.signal?.throwIfAborted();
     throw error instanceof DndError ? withTimeoutAdvice(error) : error;

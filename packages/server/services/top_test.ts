@@ -78,6 +78,71 @@ describe("The busiest keys and the slow operations", function () {
     });
   });
 
+  it("show the size of values, including a stored one that an update copies", async () => {
+    const { node, connect } = await start({ ...EVERYTHING_IS_SLOW, dataDir: directory() });
+    await using client = createClient({ urls: [`http://${node.httpAddress}`] });
+    const redis = connect();
+    const size = LARGE_VALUE.length;
+    await node.put("redis/0/k", LARGE_VALUE);
+    const put = { op: "put", key: "new", value: "secret", ifNoneMatch: "*" } as const;
+
+    const cases: [() => Promise<unknown>, string, number][] = [
+      [() => client.put("new", "secret", { ifNoneMatch: "*" }), "conditional put", 6],
+      [() => client.batch([put, put]), "conditional put (batch of 2)", 12],
+      [() => node.batch([put, { op: "get", key: "new" }]), "conditional put (batch of 2)", 12],
+      [() => client.touch("redis/0/k", { ttlMs: 60_000 }), "touch", size],
+      [() => node.touch("redis/0/k", { ttlMs: 60_000 }), "touch", size],
+      [() => client.list({ prefix: "redis/", values: true }), "list", size],
+      [() => redis.call("EXPIRE", "k", "60"), "EXPIRE", size],
+      [() => redis.call("MSET", "a", LARGE_VALUE, "b", "secret"), "MSET", size + 6],
+    ];
+    for (const [call, command, sizeBytes] of cases) {
+      await eventually(async () => {
+        await call();
+        expect((await node.top()).slowOperations[0]).to.include({ command, sizeBytes });
+      });
+    }
+  });
+
+  it("mark many updates of one key as contended, but not those of many keys", async () => {
+    const { node } = await start(EVERYTHING_IS_SLOW);
+    await using client = createClient({ urls: [`http://${node.httpAddress}`] });
+    const keys = generateKeys(100);
+    const listCommands = async () => (await node.top()).slowOperations.map((each) => each.command);
+
+    await Promise.all(keys.map((key) => client.update(key, () => 1)));
+    expect((await listCommands()).join()).not.to.include("contended");
+
+    await Promise.all(keys.map(() => client.update("hot", () => 1, GENEROUS_TIMEOUT)));
+    expect((await listCommands()).join()).to.match(/contended conditional put \(batch of \d+\)/);
+  });
+
+  for (const api of ["embedded", "http", "redis"] as const) {
+    it(`count the rounds that are lost to other nodes as queued, for ${api}`, async () => {
+      const first = await start(EVERYTHING_IS_SLOW);
+      const second = await start({ ...EVERYTHING_IS_SLOW, seeds: [first.node.gossipAddress] });
+      await second.node.ready(GENEROUS_TIMEOUT);
+      // Each node gets one update at a time, so none waits in a queue.
+      const increments = [first, second].map(({ node, connect }) => {
+        const redis = connect();
+        const url = `http://${node.httpAddress}/increment/redis/0/hot`;
+        return {
+          embedded: () => node.batch([{ op: "increment", key: "redis/0/hot" }]),
+          http: () => fetch(url, { method: "POST" }).then((response) => response.text()),
+          redis: () => redis.call("INCR", "hot"),
+        }[api];
+      });
+
+      await eventually(async () => {
+        await Promise.all(increments.map((increment) => increment()));
+        const { slowOperations } = await first.node.top();
+        const slow = slowOperations.find(({ command }) => /^contended incr/i.test(command));
+        expect(slow).to.include({ api, key: "redis/0/hot" });
+        expect(slow?.queuedMs).to.be.at.least((slow?.durationMs ?? 0) / 2 - 0.1);
+      });
+    });
+  }
+
   it("are merged from all members, and those that do not answer are named", async () => {
     const startMember = async (name: string, seeds: string[] = []) => {
       const dataDir = join(directory(), name);

@@ -3,15 +3,21 @@
 import { MAX_KEY_BYTES } from "@dnd/api";
 import { clearTimeout, performance, setTimeout } from "@dnd/async";
 import type { Messages } from "@dnd/protocol";
-import type { RequestTrace } from "@dnd/replication";
 import type { Logger } from "../../options.ts";
 import { BusyKeys } from "./busy_keys.ts";
 import { OverloadDetector } from "./overload.ts";
+import type { Trace } from "./trace.ts";
 
 export const MAX_SLOW_OPERATIONS = 128;
 
 /** A request that waits for this long, in a queue or in a socket, shows a backlog. */
 export const BACKLOG_WAIT_MS = 1_000;
+
+/** With this many updates ahead of it, an update is slowed even by sharing their round. */
+const MANY_RIVALS = 16;
+
+/** An update that takes this long once it has its turn would be slow without any rivals. */
+const SLOW_ROUND_MS = 100;
 
 /** The first slow operation waits this long for others, so that the summary shows their rate. */
 const MIN_SUMMARY_MS = 5_000;
@@ -25,37 +31,12 @@ interface RedisDetails {
 }
 
 /** A slow operation. Its `id` counts up from 0. */
-export type SlowEntry = Messages["SlowOperation"] & RedisDetails & { id: number };
-
-/** The progress of one request. Its times are those of the monotonic clock. */
-export class Trace implements RequestTrace {
-  command: string;
-  key: string | undefined;
-  sizeBytes = 0;
-  readonly #queuedAt = performance.now();
-  #startedAt: number | undefined;
-
-  constructor(command: string, key?: string) {
-    this.command = command;
-    this.key = key;
-  }
-
-  /** The time from the creation of the trace to its last start. All of it, if it never started. */
-  get queuedMs(): number {
-    return (this.#startedAt ?? performance.now()) - this.#queuedAt;
-  }
-
-  get elapsedMs(): number {
-    return performance.now() - this.#queuedAt;
-  }
-
-  recordStart(): void {
-    this.#startedAt = performance.now();
-  }
-}
+export type SlowEntry = Messages["SlowOperation"] &
+  RedisDetails & { id: number; isContended: boolean };
 
 /** An operation that has ended. */
 type Outcome = Pick<Trace, "command" | "key" | "sizeBytes" | "queuedMs"> &
+  Partial<Pick<Trace, "rivalCount" | "conflictMs">> &
   Pick<RedisDetails, "scriptSha">;
 
 /** Who has sent an operation. */
@@ -92,7 +73,8 @@ export class Activity {
     const [reads = [], writes = []] = [this.#reads, this.#writes].map((keys) =>
       keys.list().map(({ key, count }) => ({ key: toValidKey(key), count })),
     );
-    return { reads, writes, slowOperations: this.#slowOperations };
+    const slowOperations = this.#slowOperations.map((each) => ({ ...each, command: nameOf(each) }));
+    return { reads, writes, slowOperations };
   }
 
   countKey(key: string, isRead: boolean): void {
@@ -107,8 +89,9 @@ export class Activity {
   }
 
   record(outcome: Outcome, origin: Origin, durationMs: number): void {
-    const { command, key, scriptSha, sizeBytes, queuedMs } = outcome;
-    if (queuedMs >= BACKLOG_WAIT_MS) {
+    const { command, key, scriptSha, sizeBytes, queuedMs, conflictMs = 0 } = outcome;
+    // A conflict with another node does not show that this one has too much to do.
+    if (queuedMs - conflictMs >= BACKLOG_WAIT_MS) {
       this.overload.recordBacklog();
     }
     if (durationMs < this.slowThresholdMs) {
@@ -125,6 +108,7 @@ export class Activity {
       sizeBytes,
       durationMs,
       queuedMs: Math.min(queuedMs, durationMs),
+      isContended: isContended(outcome, durationMs),
     };
     this.#slowOperations.unshift(entry);
     this.#slowOperations.splice(MAX_SLOW_OPERATIONS);
@@ -160,7 +144,8 @@ export class Activity {
     this.#loggedAt = performance.now();
 
     // The logger redacts a key that is in quotes.
-    const { command, key, client, durationMs, queuedMs } = slowest;
+    const { key, client, durationMs, queuedMs } = slowest;
+    const command = nameOf(slowest);
     const subject = key === undefined ? command : `${command} ${JSON.stringify(key)}`;
     this.#logger.info(
       { count },
@@ -169,6 +154,22 @@ export class Activity {
         `${queuedMs.toFixed()} ms. Run \`dnd top\` to list them`,
     );
   }
+}
+
+/**
+ * Whether other updates of its key explain an operation's duration. Meeting a few is not enough:
+ * on a slow disk, updates overlap because they are slow, and clients add repeats of them.
+ */
+function isContended(outcome: Outcome, durationMs: number): boolean {
+  const { queuedMs, rivalCount = 0, conflictMs = 0 } = outcome;
+  const waitedMs = rivalCount > 0 ? queuedMs : conflictMs;
+  const isRoundFast = durationMs - queuedMs < SLOW_ROUND_MS;
+  return rivalCount >= MANY_RIVALS || (isRoundFast && waitedMs > durationMs / 2);
+}
+
+/** SLOWLOG does not use this name, because Redis tools expect that of a command. */
+function nameOf({ command, isContended }: SlowEntry): string {
+  return isContended ? `contended ${command}` : command;
 }
 
 /** The key of a failed operation may be too long, or have lone surrogates. */

@@ -38,6 +38,31 @@ describe("Activity", () => {
     }
   }
 
+  it("blames contention only if other updates of the key explain the duration", () => {
+    const cases = [
+      [{ queuedMs: 950 }, "put"],
+      [{ queuedMs: 950, conflictMs: 10 }, "put"],
+      [{ queuedMs: 700, rivalCount: 2 }, "put"],
+      [{ queuedMs: 950, rivalCount: 2 }, "contended put"],
+      [{ queuedMs: 950, conflictMs: 950 }, "contended put"],
+      [{ queuedMs: 0, rivalCount: 200 }, "contended put"],
+    ] as const;
+
+    for (const [waits, command] of cases) {
+      const outcome = { command: "put", key: "k", sizeBytes: 1, ...waits };
+      activity.record(outcome, { api: "http", client: "client" }, 1_000);
+      expect(activity.report().slowOperations[0]).to.include({ command });
+    }
+  });
+
+  it("does not count conflicts with other nodes as a backlog", () => {
+    const outcome = { command: "put", key: "k", sizeBytes: 1, queuedMs: 5_000, conflictMs: 4_900 };
+
+    activity.record(outcome, { api: "http", client: "client" }, 5_000);
+
+    expect(activity.overload.backlogMs).to.equal(0);
+  });
+
   it("keeps the last 128 slow operations, newest first", () => {
     for (let index = 0; index < 200; index++) {
       record(`slow${index}`, 100);

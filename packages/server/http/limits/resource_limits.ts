@@ -22,7 +22,7 @@ import {
   OPERATIONS,
 } from "@dnd/api";
 import { ClientRequest, type NetworkClient, type Operation, REJECTIONS } from "@dnd/replication";
-import { Trace } from "../../core/activity/activity.ts";
+import { Trace } from "../../core/activity/trace.ts";
 import {
   type Admission,
   classOf,
@@ -108,7 +108,7 @@ export class ResourceLimits {
       // The body is read before admission, so that a slow client cannot hold up a queue.
       const { body, bytes } = await readBody(route, ctx, lease, arrivedAt + timeoutMs);
       const trace = new Trace(op ?? "", isKeyOperation(op) ? keyFromPath(ctx) : undefined);
-      trace.sizeBytes = bytes.length;
+      trace.recordValue(isKeyOperation(op) ? bytes.length : 0);
       ctx.state.trace = trace;
       const client = this.#clientOf(ctx, op);
       const request = new ClientRequest({ arrivedAt, timeoutMs, client, attempt, trace });
