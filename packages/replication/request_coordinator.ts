@@ -10,7 +10,14 @@ import {
   kindOf,
   type OperationWith,
 } from "@dnd/api";
-import { MAX_QUEUED_ITEMS, performance, setImmediate, SharedDeadlines, sleep } from "@dnd/async";
+import {
+  EwmaRate,
+  MAX_QUEUED_ITEMS,
+  performance,
+  setImmediate,
+  SharedDeadlines,
+  sleep,
+} from "@dnd/async";
 import { type EntryHeader, partitionOf } from "@dnd/protocol";
 import { update } from "./atomic/update.ts";
 import type { UpdateQueue } from "./atomic/update_queue.ts";
@@ -46,9 +53,6 @@ import type { ScanRequest } from "./replica/scan_page.ts";
 
 const DRAIN_POLL_INTERVAL_MS = 10;
 const READS_PER_YIELD = 128;
-
-/** The time constant of request rates. */
-const RATE_WINDOW_MS = 5_000;
 
 type CoordinatorContext = NodeContext & { readonly updates: UpdateQueue };
 
@@ -362,22 +366,5 @@ export class RequestCoordinator {
     } finally {
       this.#requestsInFlight--;
     }
-  }
-}
-
-/** An exponentially weighted moving average of an event rate, like a Unix load average. */
-class EwmaRate {
-  #perSecond = 0;
-  #updatedAt = performance.now();
-
-  get perSecond(): number {
-    const now = performance.now();
-    this.#perSecond *= Math.exp((this.#updatedAt - now) / RATE_WINDOW_MS);
-    this.#updatedAt = now;
-    return this.#perSecond;
-  }
-
-  record(): void {
-    this.#perSecond = this.perSecond + 1000 / RATE_WINDOW_MS;
   }
 }
