@@ -222,12 +222,28 @@ export interface RingMember {
   readsPerSecond: number | null;
   /** A moving average of the client writes that the member coordinates. */
   writesPerSecond: number | null;
+  /** The member's cache of records. Also null if the member is of an older release. */
+  cache: CacheStatus | null;
   /** The keys and the certificate that the member has loaded. */
   credentials: CredentialStatus | null;
   /** Problems that block the member's writes or rebalancing. */
   issues: Issue[];
   /** Its long background work, one item for each kind. Empty if it is unreachable. */
   tasks: TaskProgress[];
+}
+
+/** A node's cache of records. Its ratios, from 0 to 1, are those of the last few seconds. */
+export interface CacheStatus {
+  /** The memory that the cache has taken. Deleting keys does not release it. */
+  sizeBytes: number;
+  /** The value of `--cache-size`. */
+  limitBytes: number;
+  /** Whether more values would displace others. That begins before the size reaches the limit. */
+  full: boolean;
+  /** The share of the reads that did not need the disk. Absent without recent reads. */
+  hitRatio?: number;
+  /** The share of the misses that were for values above 16 KiB. Absent without recent misses. */
+  largeMissRatio?: number;
 }
 
 /** The progress of background work that has been running for at least two seconds. */

@@ -32,6 +32,7 @@ export type {
   RemovalResult,
 } from "./admin.ts";
 export type {
+  CacheStatus,
   ClusterInfo,
   CredentialStatus,
   Health,

@@ -1,3 +1,5 @@
+import type { CacheStatus } from "./cluster.ts";
+
 /**
  * The response to `GET /top`: what the clients of all members that answered have been doing. Each
  * member keeps its part in memory, so it begins at that member's start.
@@ -9,6 +11,8 @@ export interface Top {
   writes: BusyKey[];
   /** The last 128 operations that exceeded a member's `--slow-threshold`, newest first. */
   slowOperations: SlowOperation[];
+  /** The cache of each member, with its name. Members of an older release are left out. */
+  caches: (CacheStatus & { node: string })[];
   /** The names of the members that did not answer, and whose clients are therefore left out. */
   unreachable: string[];
 }

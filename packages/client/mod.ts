@@ -29,6 +29,7 @@ export type {
   BatchOperation,
   BatchResult,
   BusyKey,
+  CacheStatus,
   CallOptions,
   Change,
   ClusterEvent,

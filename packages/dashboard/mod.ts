@@ -13,6 +13,7 @@
  *
  * @module
  */
+export { describeCache } from "./cluster/describe_cache.ts";
 export { describeTask } from "./cluster/describe_task.ts";
 export { type ClusterState, summarize, type Summary } from "./cluster/summary.ts";
 export { type Dashboard, readDashboard, type WebFile } from "./read_dashboard.ts";

@@ -337,6 +337,11 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
     hex: "0a01610a016210051801",
   },
   {
+    name: "CacheStatus",
+    message: { sizeBytes: 1, limitBytes: 2, full: true, hitRatio: 0, largeMissRatio: 0.25 },
+    hex: "08011002180121000000000000000029000000000000d03f",
+  },
+  {
     name: "TaskProgress",
     message: { kind: "a", done: 1, total: 2, etaMs: 3 },
     hex: "0a0161100118022003",

@@ -31,6 +31,7 @@ export interface MemberStatus extends DiskSample {
   /** The client requests that it coordinates, averaged over the last few seconds. */
   readsPerSecond: number;
   writesPerSecond: number;
+  cache?: StatusResponse["cache"];
   credentials?: StatusResponse["credentials"];
 }
 

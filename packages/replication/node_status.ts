@@ -178,6 +178,7 @@ export class NodeStatus {
       pendingPartitions: this.pendingPartitions,
       issues: await this.issues(),
       tasks: tasks.progress,
+      cache: map.cache.status(),
       credentials: this.#options.credentials?.(),
       ...this.#coordinator.rates,
     };

@@ -1,9 +1,10 @@
 import { describeMemberState } from "@dnd/api";
-import type { Member, Ring, RingMember } from "@dnd/client";
 import type { JSX } from "preact";
 import { Cell, type Column, MemberSwatch, TableHead } from "../shared/components.tsx";
+import type { CacheStatus, Member, Ring, RingMember } from "@dnd/client";
 import { formatBytes, formatCount, describeDuration } from "../shared/format.ts";
 import { hasClockSkew, isCatchingUp, isResponding } from "./cluster_stats.ts";
+import { cacheFacts } from "./describe_cache.ts";
 
 const NO_DATA = "–";
 
@@ -14,6 +15,7 @@ const COLUMNS = {
   state: { title: "State", class: "state" },
   keys: { title: "Keys", class: "number" },
   disk: { title: "Disk used", class: "number" },
+  cache: { title: "Cache", class: "number cache" },
   requests: { title: "Requests/s", class: "number" },
   clockSkew: { title: "Clock skew", class: "number" },
 } satisfies Record<string, Column>;
@@ -96,6 +98,9 @@ function MemberCells(props: MemberCellsProps): JSX.Element {
       <Cell column={COLUMNS.disk}>
         <DiskUse stats={stats} />
       </Cell>
+      <Cell column={COLUMNS.cache}>
+        {stats?.cache ? <CacheUse cache={stats.cache} /> : NO_DATA}
+      </Cell>
       <Cell column={COLUMNS.requests}>{hasReported ? formatCount(requestRate) : NO_DATA}</Cell>
       <Cell column={COLUMNS.clockSkew}>
         <span class={hasClockSkew(member) ? "warning" : "muted"}>{formatClockSkew(member)}</span>
@@ -123,6 +128,17 @@ function DiskUse({ stats }: { stats: RingMember | undefined }): JSX.Element {
       <div class={availableBytes === 0 ? "detail error" : "detail"}>
         {formatBytes(availableBytes)} free
       </div>
+    </>
+  );
+}
+
+function CacheUse({ cache }: { cache: CacheStatus }): JSX.Element {
+  const { size, hits, largeMisses } = cacheFacts(cache);
+  return (
+    <>
+      {hits}
+      <div class="detail">{size}</div>
+      {largeMisses !== undefined && <div class="detail">{largeMisses}</div>}
     </>
   );
 }

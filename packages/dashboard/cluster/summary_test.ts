@@ -66,6 +66,7 @@ function clusterState(overrides: Overrides = {}): ClusterState {
     diskReserveBytes: 0,
     diskAvailableBytes: 0,
     tasks: [],
+    cache: null,
     readsPerSecond: 0,
     writesPerSecond: 0,
     tombstones: 0,

@@ -11756,6 +11756,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             GetStatusResponse.prototype.tasks = $util.emptyArray;
             GetStatusResponse.prototype.tombstoneCount = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             GetStatusResponse.prototype.diskReserveBytes = null;
+            GetStatusResponse.prototype.cache = null;
 
             let $oneOfFields;
 
@@ -11780,6 +11781,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(GetStatusResponse.prototype, "_diskReserveBytes", {
                 get: $util.oneOfGetter($oneOfFields = ["diskReserveBytes"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(GetStatusResponse.prototype, "_cache", {
+                get: $util.oneOfGetter($oneOfFields = ["cache"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -11816,6 +11823,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(88).uint64(message.tombstoneCount);
                 if (message.diskReserveBytes != null && $Object.hasOwnProperty.call(message, "diskReserveBytes"))
                     writer.uint32(96).uint64(message.diskReserveBytes);
+                if (message.cache != null && $Object.hasOwnProperty.call(message, "cache"))
+                    $root.dnd.v1.CacheStatus.encode(message.cache, writer.uint32(106).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -11947,6 +11956,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._diskReserveBytes = "diskReserveBytes";
                             continue;
                         }
+                    case 13: {
+                            if (wireType !== 2)
+                                break;
+                            message.cache = $root.dnd.v1.CacheStatus.decode(reader, reader.size(), $undefined, _depth + 1, message.cache);
+                            message._cache = "cache";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -12061,6 +12077,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         message.diskReserveBytes = object.diskReserveBytes;
                     else if (typeof object.diskReserveBytes === "object")
                         message.diskReserveBytes = new $util.LongBits(object.diskReserveBytes.low >>> 0, object.diskReserveBytes.high >>> 0).toNumber(true);
+                if (object.cache != null) {
+                    if (!$util.isObject(object.cache))
+                        throw $TypeError(".dnd.v1.GetStatusResponse.cache: object expected");
+                    message.cache = $root.dnd.v1.CacheStatus.fromObject(object.cache, _depth + 1);
+                }
                 return message;
             };
 
@@ -12153,6 +12174,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         object.diskReserveBytes = options.longs === $String ? $String(message.diskReserveBytes) : message.diskReserveBytes;
                     else
                         object.diskReserveBytes = options.longs === $String ? $util.Long.prototype.toString.call(message.diskReserveBytes) : options.longs === $Number ? new $util.LongBits(message.diskReserveBytes.low >>> 0, message.diskReserveBytes.high >>> 0).toNumber(true) : message.diskReserveBytes;
+                if (message.cache != null && $Object.hasOwnProperty.call(message, "cache"))
+                    object.cache = $root.dnd.v1.CacheStatus.toObject(message.cache, options, _depth + 1);
                 return object;
             };
 
@@ -12161,6 +12184,234 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             };
 
             return GetStatusResponse;
+        })();
+
+        v1.CacheStatus = (function() {
+
+            const CacheStatus = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            CacheStatus.prototype.sizeBytes = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            CacheStatus.prototype.limitBytes = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            CacheStatus.prototype.full = false;
+            CacheStatus.prototype.hitRatio = null;
+            CacheStatus.prototype.largeMissRatio = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(CacheStatus.prototype, "_hitRatio", {
+                get: $util.oneOfGetter($oneOfFields = ["hitRatio"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(CacheStatus.prototype, "_largeMissRatio", {
+                get: $util.oneOfGetter($oneOfFields = ["largeMissRatio"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            CacheStatus.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.sizeBytes != null && $Object.hasOwnProperty.call(message, "sizeBytes") && (typeof message.sizeBytes === "object" ? message.sizeBytes.low || message.sizeBytes.high : message.sizeBytes !== 0))
+                    writer.uint32(8).uint64(message.sizeBytes);
+                if (message.limitBytes != null && $Object.hasOwnProperty.call(message, "limitBytes") && (typeof message.limitBytes === "object" ? message.limitBytes.low || message.limitBytes.high : message.limitBytes !== 0))
+                    writer.uint32(16).uint64(message.limitBytes);
+                if (message.full != null && $Object.hasOwnProperty.call(message, "full") && message.full !== false)
+                    writer.uint32(24).bool(message.full);
+                if (message.hitRatio != null && $Object.hasOwnProperty.call(message, "hitRatio"))
+                    writer.uint32(33).double(message.hitRatio);
+                if (message.largeMissRatio != null && $Object.hasOwnProperty.call(message, "largeMissRatio"))
+                    writer.uint32(41).double(message.largeMissRatio);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            CacheStatus.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.CacheStatus();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.sizeBytes = value;
+                            else
+                                delete message.sizeBytes;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.limitBytes = value;
+                            else
+                                delete message.limitBytes;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.full = value;
+                            else
+                                delete message.full;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 1)
+                                break;
+                            message.hitRatio = reader.double();
+                            message._hitRatio = "hitRatio";
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 1)
+                                break;
+                            message.largeMissRatio = reader.double();
+                            message._largeMissRatio = "largeMissRatio";
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            CacheStatus.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.CacheStatus)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.CacheStatus: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.CacheStatus();
+                if (object.sizeBytes != null)
+                    if (typeof object.sizeBytes === "object" ? object.sizeBytes.low || object.sizeBytes.high : $Number(object.sizeBytes) !== 0)
+                        if ($util.Long)
+                            message.sizeBytes = $util.Long.fromValue(object.sizeBytes, true);
+                        else if (typeof object.sizeBytes === "string")
+                            message.sizeBytes = $parseInt(object.sizeBytes, 10);
+                        else if (typeof object.sizeBytes === "number")
+                            message.sizeBytes = object.sizeBytes;
+                        else if (typeof object.sizeBytes === "object")
+                            message.sizeBytes = new $util.LongBits(object.sizeBytes.low >>> 0, object.sizeBytes.high >>> 0).toNumber(true);
+                if (object.limitBytes != null)
+                    if (typeof object.limitBytes === "object" ? object.limitBytes.low || object.limitBytes.high : $Number(object.limitBytes) !== 0)
+                        if ($util.Long)
+                            message.limitBytes = $util.Long.fromValue(object.limitBytes, true);
+                        else if (typeof object.limitBytes === "string")
+                            message.limitBytes = $parseInt(object.limitBytes, 10);
+                        else if (typeof object.limitBytes === "number")
+                            message.limitBytes = object.limitBytes;
+                        else if (typeof object.limitBytes === "object")
+                            message.limitBytes = new $util.LongBits(object.limitBytes.low >>> 0, object.limitBytes.high >>> 0).toNumber(true);
+                if (object.full != null)
+                    if (object.full)
+                        message.full = $Boolean(object.full);
+                if (object.hitRatio != null)
+                    message.hitRatio = $Number(object.hitRatio);
+                if (object.largeMissRatio != null)
+                    message.largeMissRatio = $Number(object.largeMissRatio);
+                return message;
+            };
+
+            CacheStatus.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults) {
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.sizeBytes = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.sizeBytes = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.limitBytes = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.limitBytes = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                    object.full = false;
+                }
+                if (message.sizeBytes != null && $Object.hasOwnProperty.call(message, "sizeBytes"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.sizeBytes = typeof message.sizeBytes === "number" ? $BigInt(message.sizeBytes) : $util.Long.fromBits(message.sizeBytes.low >>> 0, message.sizeBytes.high >>> 0, true).toBigInt();
+                    else if (typeof message.sizeBytes === "number")
+                        object.sizeBytes = options.longs === $String ? $String(message.sizeBytes) : message.sizeBytes;
+                    else
+                        object.sizeBytes = options.longs === $String ? $util.Long.prototype.toString.call(message.sizeBytes) : options.longs === $Number ? new $util.LongBits(message.sizeBytes.low >>> 0, message.sizeBytes.high >>> 0).toNumber(true) : message.sizeBytes;
+                if (message.limitBytes != null && $Object.hasOwnProperty.call(message, "limitBytes"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.limitBytes = typeof message.limitBytes === "number" ? $BigInt(message.limitBytes) : $util.Long.fromBits(message.limitBytes.low >>> 0, message.limitBytes.high >>> 0, true).toBigInt();
+                    else if (typeof message.limitBytes === "number")
+                        object.limitBytes = options.longs === $String ? $String(message.limitBytes) : message.limitBytes;
+                    else
+                        object.limitBytes = options.longs === $String ? $util.Long.prototype.toString.call(message.limitBytes) : options.longs === $Number ? new $util.LongBits(message.limitBytes.low >>> 0, message.limitBytes.high >>> 0).toNumber(true) : message.limitBytes;
+                if (message.full != null && $Object.hasOwnProperty.call(message, "full"))
+                    object.full = message.full;
+                if (message.hitRatio != null && $Object.hasOwnProperty.call(message, "hitRatio"))
+                    object.hitRatio = options.json && !$isFinite(message.hitRatio) ? $String(message.hitRatio) : message.hitRatio;
+                if (message.largeMissRatio != null && $Object.hasOwnProperty.call(message, "largeMissRatio"))
+                    object.largeMissRatio = options.json && !$isFinite(message.largeMissRatio) ? $String(message.largeMissRatio) : message.largeMissRatio;
+                return object;
+            };
+
+            CacheStatus.prototype.toJSON = function() {
+                return CacheStatus.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return CacheStatus;
         })();
 
         v1.GetActivityRequest = (function() {
@@ -12264,6 +12515,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             GetActivityResponse.prototype.reads = $util.emptyArray;
             GetActivityResponse.prototype.writes = $util.emptyArray;
             GetActivityResponse.prototype.slowOperations = $util.emptyArray;
+            GetActivityResponse.prototype.cache = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(GetActivityResponse.prototype, "_cache", {
+                get: $util.oneOfGetter($oneOfFields = ["cache"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
 
             GetActivityResponse.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -12281,6 +12541,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (message.slowOperations != null && message.slowOperations.length)
                     for (let i = 0; i < message.slowOperations.length; ++i)
                         $root.dnd.v1.SlowOperation.encode(message.slowOperations[i], writer.uint32(26).fork(), _depth + 1).ldelim();
+                if (message.cache != null && $Object.hasOwnProperty.call(message, "cache"))
+                    $root.dnd.v1.CacheStatus.encode(message.cache, writer.uint32(34).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -12336,6 +12598,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             if (!(message.slowOperations && message.slowOperations.length))
                                 message.slowOperations = [];
                             message.slowOperations.push($root.dnd.v1.SlowOperation.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            message.cache = $root.dnd.v1.CacheStatus.decode(reader, reader.size(), $undefined, _depth + 1, message.cache);
+                            message._cache = "cache";
                             continue;
                         }
                     }
@@ -12395,6 +12664,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         message.slowOperations[i] = $root.dnd.v1.SlowOperation.fromObject(object.slowOperations[i], _depth + 1);
                     }
                 }
+                if (object.cache != null) {
+                    if (!$util.isObject(object.cache))
+                        throw $TypeError(".dnd.v1.GetActivityResponse.cache: object expected");
+                    message.cache = $root.dnd.v1.CacheStatus.fromObject(object.cache, _depth + 1);
+                }
                 return message;
             };
 
@@ -12426,6 +12700,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let j = 0; j < message.slowOperations.length; ++j)
                         object.slowOperations[j] = $root.dnd.v1.SlowOperation.toObject(message.slowOperations[j], options, _depth + 1);
                 }
+                if (message.cache != null && $Object.hasOwnProperty.call(message, "cache"))
+                    object.cache = $root.dnd.v1.CacheStatus.toObject(message.cache, options, _depth + 1);
                 return object;
             };
 

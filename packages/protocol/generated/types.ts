@@ -3849,6 +3849,9 @@ export declare namespace dnd {
 
             /** The part of `disk_used_bytes` that is set aside for a full disk. Absent if it is unknown. */
             diskReserveBytes: (number|null);
+
+            /** The receiver's cache of records. Older releases omit it. */
+            cache: (dnd.v1.CacheStatus|null);
         }
 
         namespace GetStatusResponse {
@@ -3895,12 +3898,78 @@ export declare namespace dnd {
                 /** The part of `disk_used_bytes` that is set aside for a full disk. Absent if it is unknown. */
                 diskReserveBytes?: (number|null);
 
+                /** The receiver's cache of records. Older releases omit it. */
+                cache?: (dnd.v1.CacheStatus.$Properties|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a GetStatusResponse. */
             type $Shape = dnd.v1.GetStatusResponse.$Properties;
+        }
+
+        /**
+         * Properties of a CacheStatus.
+         * @deprecated Use dnd.v1.CacheStatus.$Properties instead.
+         */
+        interface ICacheStatus extends dnd.v1.CacheStatus.$Properties {
+        }
+
+        /** A node's cache of records. Its ratios, from 0 to 1, are those of the last few seconds. */
+        class CacheStatus {
+
+            /**
+             * Constructs a new CacheStatus.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.CacheStatus.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The memory that the cache has taken. */
+            sizeBytes: number;
+
+            /** The most memory that the cache may take. */
+            limitBytes: number;
+
+            /** Whether more values would displace others. */
+            full: boolean;
+
+            /** The share of the reads that did not need the disk. Absent without recent reads. */
+            hitRatio: (number|null);
+
+            /** The share of the misses that were for values too large to cache. Absent without recent misses. */
+            largeMissRatio: (number|null);
+        }
+
+        namespace CacheStatus {
+
+            /** Properties of a CacheStatus. */
+            interface $Properties {
+
+                /** The memory that the cache has taken. */
+                sizeBytes?: number;
+
+                /** The most memory that the cache may take. */
+                limitBytes?: number;
+
+                /** Whether more values would displace others. */
+                full?: boolean;
+
+                /** The share of the reads that did not need the disk. Absent without recent reads. */
+                hitRatio?: (number|null);
+
+                /** The share of the misses that were for values too large to cache. Absent without recent misses. */
+                largeMissRatio?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a CacheStatus. */
+            type $Shape = dnd.v1.CacheStatus.$Properties;
         }
 
         /**
@@ -3963,6 +4032,9 @@ export declare namespace dnd {
 
             /** At most 128 operations, newest first. */
             slowOperations: dnd.v1.SlowOperation[];
+
+            /** The receiver's cache of records. Older releases omit it. */
+            cache: (dnd.v1.CacheStatus|null);
         }
 
         namespace GetActivityResponse {
@@ -3978,6 +4050,9 @@ export declare namespace dnd {
 
                 /** At most 128 operations, newest first. */
                 slowOperations?: dnd.v1.SlowOperation.$Properties[];
+
+                /** The receiver's cache of records. Older releases omit it. */
+                cache?: (dnd.v1.CacheStatus.$Properties|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

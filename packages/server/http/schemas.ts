@@ -233,3 +233,11 @@ nameSchemas({
   Consistency: consistencyName,
   ConsistencyLevel: consistencyLevel,
 });
+
+export const cacheStatusSchema = z.strictObject({
+  sizeBytes: z.int(),
+  limitBytes: z.int(),
+  full: z.boolean().describe("Whether more values would displace others"),
+  hitRatio: z.number().optional().describe("Absent without recent reads"),
+  largeMissRatio: z.number().optional().describe("Share of recent misses above 16 KiB"),
+});

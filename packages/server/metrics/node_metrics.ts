@@ -63,6 +63,16 @@ function registerCacheMetrics(registry: Registry, { map: { cache }, replicator }
     read: () => cache.bytes,
   });
   registerGauge(registry, {
+    name: "dnd_cache_limit_bytes",
+    help: "The value of --cache-size, in bytes",
+    read: () => cache.maxBytes,
+  });
+  registerGauge(registry, {
+    name: "dnd_cache_full",
+    help: "1 while more values would displace others from the cache, else 0",
+    read: () => Number(cache.isFull),
+  });
+  registerGauge(registry, {
     name: "dnd_cache_complete_ratio",
     help: "Fraction of this node's in-sync partitions whose keys are all cached, with or without their values",
     read() {
@@ -81,6 +91,15 @@ function registerCacheMetrics(registry: Registry, { map: { cache }, replicator }
       this.reset();
       this.inc({ result: "hit" }, cache.hits);
       this.inc({ result: "miss" }, cache.misses);
+    },
+  });
+  new Counter({
+    name: "dnd_cache_large_misses_total",
+    help: "Number of misses for values above 16 KiB, which are never cached",
+    registers: [registry],
+    collect() {
+      this.reset();
+      this.inc(cache.largeMisses);
     },
   });
 }

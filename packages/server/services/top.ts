@@ -11,11 +11,12 @@ const MAX_BUSY_KEYS = 20;
 const MIN_SHARE_OF_BUSIEST = 0.01;
 
 /** Merges the activity of this node with that of the peers that answer. */
-export async function describeTop({ activity, gossip, replicator }: Core): Promise<Top> {
+export async function describeTop({ activity, gossip, map, replicator }: Core): Promise<Top> {
+  const ownReport = { ...activity.report(), cache: map.cache.status() };
   const members = await Promise.all(
     gossip.members().map(async ({ id, name, self }) => ({
       name,
-      report: self ? activity.report() : await replicator.status.activityOf(id),
+      report: self ? ownReport : await replicator.status.activityOf(id),
     })),
   );
 
@@ -30,6 +31,9 @@ export async function describeTop({ activity, gossip, replicator }: Core): Promi
     reads: busiest("reads"),
     writes: busiest("writes"),
     slowOperations,
+    caches: members.flatMap(({ name, report }) =>
+      report?.cache === undefined ? [] : [{ node: name, ...report.cache }],
+    ),
     unreachable: members.filter(({ report }) => report === undefined).map(({ name }) => name),
   };
 }

@@ -162,6 +162,10 @@ describe("The busiest keys and the slow operations", function () {
 
     expect(stdout).to.match(/^3 +line\\u000abreak$/m);
     expect(stdout).to.match(/ db2 +this process +\d+ +\d+ +600000 +put +line/);
+    expect(stdout).to.match(/^db1 +[\d.]+ of 32 MiB, .*\ndb2 +[\d.]+ of 32 MiB, /m);
+    const { members } = await first.ring();
+    const limits = members.map(({ name, cache }) => `${name} ${cache?.limitBytes}`);
+    expect(limits).to.have.members([`db1 ${2 ** 25}`, `db2 ${2 ** 25}`, "db3 undefined"]);
     expect(stderr).to.include("left out: db3");
   });
 

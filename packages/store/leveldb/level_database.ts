@@ -57,7 +57,7 @@ const PAUSE_POLL_INTERVAL_MS = 100;
 const MAX_CHUNK_DELAY_MS = 5 * 60_000;
 
 /** The tasks that a compaction does not wait for. They are not urgent, and can take very long. */
-const HOUSEKEEPING_KINDS = ["compaction", "scrub", "sweep", "table-check"];
+const HOUSEKEEPING_KINDS = ["cache-load", "compaction", "scrub", "sweep", "table-check"];
 
 /** Where the data lives. Free space is managed only for a `directory`. */
 export type DatabaseLocation =

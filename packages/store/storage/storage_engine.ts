@@ -248,6 +248,7 @@ export class StorageEngine {
     }
 
     this.#maintenanceTimer = setInterval(() => {
+      this.cache.sampleReads();
       this.digestTracker.retry();
       this.#startJob("recovery", () => this.#runTask("recovery", () => this.#checkRecentWrites()));
       this.#startJob("snapshots", () =>

@@ -30,7 +30,7 @@ export const RESTING_GAUGES: readonly string[] = [
 export const PACER_SHARE = "dnd_pacer_share_ratio";
 
 /** These also run without a fault, and take their time. They only have to approach their end. */
-const ROUTINE_TASKS = ["sweep", "expiry", "scrub", "compaction"];
+const ROUTINE_TASKS = ["sweep", "expiry", "scrub", "compaction", "cache-load"];
 /** The time between two sweeps. */
 const MAX_ROUTINE_ETA_MS = 300_000;
 

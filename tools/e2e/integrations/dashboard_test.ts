@@ -72,13 +72,16 @@ describe("The dashboard in a browser", function () {
       await page.getByRole("row", { name: /^shop-3 .* alive 1 / }).waitFor();
     });
 
-    it("shows the addresses, zone, group and disk use of a member under labelled columns", async () => {
+    it("shows the addresses, zone, group, disk use and cache of a member under labelled columns", async () => {
       const row = page.getByRole("row", { name: /^shop-3 / });
 
       await row.getByText(`HTTP ${new URL(third.url).host}`).waitFor();
       await row.getByRole("cell", { name: LONG_ZONE }).waitFor();
       await row.getByRole("cell", { name: LONG_GROUP }).waitFor();
       await row.getByRole("cell", { name: /B \+ [\d.]+ MB reserve [\d.]+ .?B free$/ }).waitFor();
+      await row
+        .getByRole("cell", { name: /(% hits|no recent reads) [\d.]+ of [\d,]+ MiB/ })
+        .waitFor();
       const titles = await page.locator(".members th").allTextContents();
       expect(titles.filter(Boolean)).to.have.length(await row.getByRole("cell").count());
     });

@@ -49,7 +49,7 @@ export function isCached(
     return false;
   }
   const caughtUp = trackCoverage(placement, { requireCaughtUp: true })();
-  return caughtUp.has(partitionOf(key)) && map.reader.peek(key, "entry") !== undefined;
+  return caughtUp.has(partitionOf(key)) && map.reader.isCached(key);
 }
 
 /** Returns a key's record. Only a live value is accepted from a single lagging replica. */

@@ -16,6 +16,7 @@ const MEMBER: RingMember = {
   diskReserveBytes: 0,
   diskAvailableBytes: 0,
   tasks: [],
+  cache: null,
   readsPerSecond: 2.5,
   writesPerSecond: 0,
   tombstones: 9,

@@ -7,7 +7,7 @@ import {
   type RingMember,
 } from "@dnd/api";
 import type { Client } from "@dnd/client";
-import { describeTask, summarize } from "@dnd/dashboard";
+import { describeCache, describeTask, summarize } from "@dnd/dashboard";
 import type { Command } from "commander";
 import {
   addClientCommand,
@@ -107,6 +107,9 @@ async function showStatus(client: Client, flags: ClientFlags): Promise<void> {
       tombstones,
       purgeHorizon: ring.purgeHorizon,
       credentials: ring.members.map(({ id, name, credentials }) => ({ id, name, ...credentials })),
+      caches: ring.members.flatMap(({ id, name, cache }) =>
+        cache ? [{ id, name, ...cache }] : [],
+      ),
       tasks: ring.members.flatMap(({ id, tasks }) =>
         tasks.map((task) => ({ ...task, reportedBy: id })),
       ),
@@ -131,6 +134,7 @@ async function showStatus(client: Client, flags: ClientFlags): Promise<void> {
     ...Object.entries(otherFacts).map(([label, text]) => [label, ...toLines(text)] as const),
     ["Issues", ...describeIssues(reporters)],
     ["Tasks", ...ring.members.flatMap(describeTasks)],
+    ["Cache", ...ring.members.flatMap(describeMemberCache)],
     ["Purge horizon", ...describeHorizon(ring, cluster)],
     ["Node", `${info.name}, version ${info.version}: ${nodeState}`],
     ["Node id", info.node],
@@ -164,6 +168,11 @@ function describeHorizon({ purgeHorizon }: Ring, { replacedMembers }: ClusterInf
 
 function describeTasks({ name, tasks }: RingMember): string[] {
   return tasks.map((task) => `${name}: ${describeTask(task)}`);
+}
+
+/** A node of an older release omits `cache`. */
+function describeMemberCache({ name, cache }: RingMember): string[] {
+  return cache ? [`${name}: ${describeCache(cache)}`] : [];
 }
 
 function describeReadiness({ ready, alone }: Readiness): string {

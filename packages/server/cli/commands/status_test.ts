@@ -8,6 +8,14 @@ const DISK_FULL: Issue = { code: "disk-full", message: "The disk is full" };
 
 const COPY = { kind: "copy", done: 500, total: 2000, etaMs: 180_000 };
 
+const CACHE = {
+  sizeBytes: 27e6,
+  limitBytes: 2 ** 25,
+  full: true,
+  hitRatio: 0.13,
+  largeMissRatio: 0.05,
+};
+
 const CREDENTIALS: CredentialStatus = {
   clusterKeys: [
     { fingerprint: "58fb0b459350e976", primary: true },
@@ -49,6 +57,7 @@ const RESPONSES = {
         issues: [DISK_STALLED],
         credentials: CREDENTIALS,
         tasks: [COPY],
+        cache: CACHE,
       },
       { id: "b", name: "db2", issues: [DISK_FULL], credentials: null, tasks: [] },
     ],
@@ -91,6 +100,14 @@ describe("dnd status", () => {
 
     expect(stdout).to.match(/42\s+tombstones/);
     expect(stdout).to.match(/^Purge horizon +2030-01-02T09:00.*\n.*db3/m);
+  });
+
+  it("shows the cache of each member that reports one", async () => {
+    const { stdout } = await runDnd("status", "--url", node.address);
+
+    expect(stdout).to.match(
+      /^Cache +db1: 26 of 32 MiB \(full\), 13% hits, 5% of misses above 16 KiB\nPurge/m,
+    );
   });
 
   it("shows the progress of tasks, and the time that remains", async () => {
@@ -138,6 +155,7 @@ describe("dnd status", () => {
       health: "unavailable",
       partitionsWithoutQuorum: 500,
       failureTolerance: 0,
+      caches: [{ id: "a", name: "db1", ...CACHE }],
       tasks: [{ ...COPY, reportedBy: "a" }],
       credentials: [
         { id: "a", name: "db1", ...CREDENTIALS },

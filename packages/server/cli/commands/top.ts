@@ -1,4 +1,5 @@
 import type { BusyKey, SlowOperation, Top } from "@dnd/api";
+import { describeCache } from "@dnd/dashboard";
 import type { Command } from "commander";
 import { addClientCommand, type ClientFlags, createClientFromFlags } from "../client_options.ts";
 import { type Cell, print, printJson, printTable, printWarning } from "../output.ts";
@@ -9,7 +10,7 @@ const SHOWN_OPERATIONS = 20;
 /** Registers `dnd top`. */
 export function register(program: Command): void {
   addClientCommand(program, "top")
-    .description("show the busiest keys and the latest slow operations")
+    .description("show the caches, the busiest keys and the latest slow operations")
     .addHelpText(
       "after",
       "\nIt needs an admin token. The JSON has longer lists.\n\nExample: dnd top",
@@ -20,10 +21,19 @@ export function register(program: Command): void {
     });
 }
 
-async function showTop({ reads, writes, slowOperations, unreachable }: Top): Promise<void> {
+async function showTop(top: Top): Promise<void> {
+  // A node of an older release omits `caches`.
+  const { caches = [], reads, writes, slowOperations, unreachable } = top;
   const toRows = (keys: BusyKey[]) =>
     keys.slice(0, SHOWN_KEYS).map(({ key, count }) => [count, key]);
 
+  if (caches.length > 0) {
+    await printTable(
+      ["NODE", "CACHE"],
+      caches.map((cache) => [cache.node, describeCache(cache)]),
+    );
+    await print("\n");
+  }
   await printSection("Most read keys of the last minute", ["READS", "KEY"], toRows(reads));
   await printSection("\nMost written keys of the last minute", ["WRITES", "KEY"], toRows(writes));
   await printSection(

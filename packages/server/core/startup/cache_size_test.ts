@@ -69,5 +69,11 @@ describe("The size of a node's cache", () => {
     expect(await read('dnd_cache_reads_total{result="miss"}')).to.equal(misses);
     expect(await read('dnd_cache_reads_total{result="hit"}')).to.be.above(2);
     expect(await read("dnd_cache_bytes")).to.be.within(1, MIB);
+    expect(await read("dnd_cache_limit_bytes")).to.equal(32 * MIB);
+    expect(await read("dnd_cache_full")).to.equal(0);
+
+    await node.put("large", "x".repeat(20_000));
+    await node.get("large");
+    expect(await read("dnd_cache_large_misses_total")).to.equal(1);
   });
 });

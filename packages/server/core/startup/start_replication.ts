@@ -97,7 +97,7 @@ export async function startReplication(context: StartupContext): Promise<Replica
       ...dataLossReport.issues(),
       ...activity.overload.issues,
     ],
-    activity: () => activity.report(),
+    activity: () => ({ ...activity.report(), cache: map.cache.status() }),
     credentials: () => credentials.status,
     async onInitialize({ total, lost }) {
       if (lost > 0) {

@@ -15,7 +15,13 @@ import {
   READS_CLUSTER,
   type Route,
 } from "../route.ts";
-import { issueSchema, memberIdSchema, nameSchemas, okSchema } from "../schemas.ts";
+import {
+  cacheStatusSchema,
+  issueSchema,
+  memberIdSchema,
+  nameSchemas,
+  okSchema,
+} from "../schemas.ts";
 
 const credentialStatusSchema = z.strictObject({
   clusterKeys: z
@@ -50,6 +56,7 @@ const ringMemberSchema = z.strictObject({
   diskAvailableBytes: z.int().nullable().describe("Free disk space for new values"),
   readsPerSecond: z.number().nullable().describe("Recent rate of client reads"),
   writesPerSecond: z.number().nullable().describe("Recent rate of client writes"),
+  cache: cacheStatusSchema.nullable(),
   credentials: credentialStatusSchema.nullable().describe("Loaded keys and certificate"),
   issues: z.array(issueSchema).describe("Problems that block replication or rebalancing"),
   tasks: z.array(taskProgressSchema).describe("Long background work, one item for each kind"),
@@ -127,6 +134,7 @@ const explainQuerySchema = z.strictObject({
 nameSchemas({
   Ring: ringSchema,
   RingMember: ringMemberSchema,
+  CacheStatus: cacheStatusSchema,
   Partitions: partitionsSchema,
   TaskProgress: taskProgressSchema,
   KeyDiagnostics: keyDiagnosticsSchema,
@@ -142,7 +150,7 @@ export function ringRoutes({ core }: ApiContext): Route[] {
       summary: "Get cluster health, partition placement and load",
       description:
         "Reports the health of the cluster, and each member's partitions, load and rebalancing " +
-        "progress. `inSync`, the counts, the disk figures and the request rates are null for a " +
+        "progress. `inSync`, the counts, the disk and cache figures and the request rates are null for a " +
         "member that does not respond.",
       ...READS_CLUSTER,
       responses: { 200: jsonResponse("Placement status", ringSchema) },

@@ -3,7 +3,7 @@ import { z } from "zod";
 import type { Core } from "../../core/core.ts";
 import { describeTop } from "../../services/top.ts";
 import { defineRoute, jsonResponse, READS_CLUSTER, type Route } from "../route.ts";
-import { nameSchemas } from "../schemas.ts";
+import { cacheStatusSchema, nameSchemas } from "../schemas.ts";
 
 const busyKeySchema = z.strictObject({
   key: z.string(),
@@ -27,6 +27,7 @@ const topSchema = z.toZod<Top>()(
     reads: z.array(busyKeySchema).describe("The 20 most read keys, busiest first"),
     writes: z.array(busyKeySchema).describe("The 20 most written keys, busiest first"),
     slowOperations: z.array(slowOperationSchema).describe("The last 128, newest first"),
+    caches: z.array(cacheStatusSchema.extend({ node: z.string() })),
     unreachable: z.array(z.string()).describe("Names of the members that are left out"),
   }),
 );

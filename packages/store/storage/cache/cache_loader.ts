@@ -1,7 +1,7 @@
 // Fills the cache in the background: the index one partition at a time, and then, on a node, the
 // values while there is free room. It does nothing unless all headers should fit, because evictions
 // would soon make every partition incomplete again. Reads alone fill such a cache.
-import { performance, sleepInBackground, type WorkContext } from "@dnd/async";
+import { performance, sleepInBackground, type Task, type WorkContext } from "@dnd/async";
 import { PARTITION_COUNT } from "@dnd/protocol";
 import type { Database } from "../../database.ts";
 import { hasSoundFiles } from "../../model/health.ts";
@@ -31,7 +31,7 @@ export interface PreloadOptions {
   postponeWhile?: () => boolean;
 }
 
-interface CacheLoaderOptions extends Pick<WorkContext, "pacer"> {
+interface CacheLoaderOptions extends Pick<WorkContext, "pacer" | "tasks"> {
   database: Database;
   scanner: IndexScanner;
   reader: RecordReader;
@@ -68,14 +68,16 @@ export class CacheLoader {
       return;
     }
 
-    const { pacer, signal } = this.#options;
-    const steps = this.#load();
+    const { pacer, signal, tasks } = this.#options;
+    const task = tasks.start("cache-load", this.#estimateRows());
+    const steps = this.#load(task);
     try {
       while (this.#canLoad() && (await pacer.run(() => steps.next(), { signal })).done !== true) {
         // Sleep on an unreferenced timer. With a read always in flight, a script could not exit.
         await sleepInBackground(0);
       }
     } finally {
+      task.end();
       await steps.return(undefined);
       const isLoaded = this.#isLoaded();
       this.#retryAt = isLoaded ? 0 : performance.now() + this.#backoffMs;
@@ -105,14 +107,21 @@ export class CacheLoader {
     return !this.#lacksValues() && ALL_PARTITIONS.every(isComplete);
   }
 
-  async *#load(): Steps {
+  /** Estimates the rows to read, as if all values had room. `#loadValues` corrects that. */
+  #estimateRows(): number {
+    const { recordCount } = this.#options.keyCounter;
+    const incomplete = ALL_PARTITIONS.filter((partition) => !this.#cache.isComplete(partition));
+    return recordCount * (incomplete.length / PARTITION_COUNT + Number(this.#lacksValues()));
+  }
+
+  async *#load(task: Task): Steps {
     const { generation } = this.#cache;
     for (const range of this.#incompleteRanges()) {
-      yield* this.#loadHeaders(range);
+      yield* this.#loadHeaders(range, task);
     }
 
     if (this.#lacksValues()) {
-      yield* this.#loadValues();
+      yield* this.#loadValues(task);
       this.#loadedGeneration = generation;
     }
   }
@@ -132,27 +141,31 @@ export class CacheLoader {
     return ranges;
   }
 
-  async *#loadHeaders(range: PartitionRange): Steps {
+  async *#loadHeaders(range: PartitionRange, task: Task): Steps {
     const cache = this.#cache;
     const scan = cache.beginScan(ALL_PARTITIONS.slice(range.from, range.to));
     let isComplete = false;
     try {
-      isComplete = yield* this.#options.scanner.scan(range, (headers) =>
-        cache.addScannedHeaders(scan, headers),
-      );
+      isComplete = yield* this.#options.scanner.scan(range, (headers) => {
+        task.advance(headers.length);
+        return cache.addScannedHeaders(scan, headers);
+      });
     } finally {
       cache.endScan({ isComplete });
     }
     await Promise.all(scan.damagedKeys.map(this.#options.repairKey));
   }
 
-  async *#loadValues(): Steps {
+  async *#loadValues(task: Task): Steps {
     const cache = this.#cache;
     const pages = this.#options.reader.scanValues();
 
     // Limit the bytes read too. Large values are not cached, so they would never fill the cache.
+    const maxScannedBytes = MAX_SCANNED_FACTOR * cache.maxBytes;
+    const initialRoomBytes = cache.roomBytes;
+    const headerRows = task.done;
     let scannedBytes = 0;
-    while (cache.hasRoomForValues && scannedBytes < MAX_SCANNED_FACTOR * cache.maxBytes) {
+    while (!cache.isFull && scannedBytes < maxScannedBytes) {
       // Begin a scan for each page. It is read afresh, so only commits during that read are newer.
       const scan = cache.beginScan();
       try {
@@ -162,9 +175,18 @@ export class CacheLoader {
         }
         cache.addScannedValues(scan, page.value);
         scannedBytes += page.value.reduce((sum, { value }) => sum + (value?.length ?? 0), 0);
+        task.advance(page.value.length);
       } finally {
         cache.endScan({ isComplete: false });
       }
+
+      // Extrapolate to whichever ends first: the values, the room or the bytes that may be read.
+      const spent = Math.max(
+        1 - cache.roomBytes / initialRoomBytes,
+        scannedBytes / maxScannedBytes,
+      );
+      const affordableRows = spent > 0 ? (task.done - headerRows) / spent : Infinity;
+      task.total = headerRows + Math.min(this.#options.keyCounter.recordCount, affordableRows);
 
       await Promise.all(scan.damagedKeys.map(this.#options.repairKey));
       yield;

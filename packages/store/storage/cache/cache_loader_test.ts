@@ -2,8 +2,9 @@ import { spawnSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
+import { mock } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import { setTimerSource } from "@dnd/async";
+import { setTimerSource, TaskList } from "@dnd/async";
 import { type Entry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
@@ -85,6 +86,49 @@ describe("A map with a cache", () => {
 
     expect([map.get("key0"), map.get("absent"), map.get("new")]).to.eql(["key0", undefined, 1]);
     expect(map.cache.misses).to.equal(0);
+  });
+
+  for (const [extent, valueBytes] of [
+    ["all", 10],
+    ["some", 2_000],
+  ] as const) {
+    it(`reports a load of ${extent} of its values as a task, which ends at its total`, async () => {
+      const directory = createDirectory();
+      {
+        await using map = await open(directory);
+        await Promise.all(numberedKeys(3_000).map((key) => map.set(key, "x".repeat(valueBytes))));
+      }
+      const tasks = new TaskList();
+      await using map = await open(directory, { tasks, cacheBytes: 2 ** 20 });
+      const start = mock.method(tasks, "start").mock;
+      const task = () => start.calls.find(({ result }) => result?.kind === "cache-load")?.result;
+      map.preload();
+
+      await tickUntil(() => task() !== undefined && tasks.running.length === 0);
+
+      expect(task()?.done).to.be.above(3_000).and.to.equal(task()?.total);
+      expect(map.cache.isFull).to.equal(extent === "some");
+    });
+  }
+
+  it("reports the hit rate of the recent reads, and none once they are long ago", async () => {
+    await using map = await open(createDirectory());
+    await untilComplete(map);
+    await Promise.all([map.set("small", 1), map.set("large", "x".repeat(20_000))]);
+    const pass = (seconds: number) => Array.from({ length: seconds }, () => tick());
+
+    pass(60);
+    expect(map.cache.status()).to.have.all.keys("sizeBytes", "limitBytes", "full");
+
+    ["small", "large", "large", "large"].forEach((key) => map.get(key));
+    expect(map.reader.isCached("small")).to.equal(true);
+    expect(map.cache.status()).to.include({ hitRatio: 0.25, largeMissRatio: 1, full: false });
+
+    pass(60);
+    map.get("small");
+    expect(map.cache.status())
+      .to.include({ hitRatio: 1 })
+      .and.not.to.have.property("largeMissRatio");
   });
 
   it("loads no values unless it is asked to", async () => {

@@ -83,9 +83,9 @@ export class ItemLog {
     return this.#total.headerBytes;
   }
 
-  /** Whether more values would soon displace others. */
-  get isFull(): boolean {
-    return this.#total.liveBytes >= FULL * this.capacityBytes;
+  /** How many more bytes of items fit before they would soon displace others. */
+  get roomBytes(): number {
+    return Math.max(FULL * this.capacityBytes - this.#total.liveBytes, 0);
   }
 
   bufferOf(address: Address): Buffer {

@@ -77,7 +77,9 @@ export class ItemMap {
     return this.#log.allocatedBytes + this.#tableBytes;
   }
 
-  get usage(): Readonly<Pick<ItemLog, "capacityBytes" | "headerBytes" | "headerCount" | "isFull">> {
+  get usage(): Readonly<
+    Pick<ItemLog, "capacityBytes" | "headerBytes" | "headerCount" | "roomBytes">
+  > {
     return this.#log;
   }
 

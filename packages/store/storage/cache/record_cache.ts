@@ -12,6 +12,7 @@
 // short time, and a commit updates only the values that are cached. An import, a pass over all keys
 // or a flood of reads for unknown keys then displaces no popular value. Headers take precedence
 // over values only while all of them fit. Otherwise whatever is not in use is evicted.
+import type { CacheStatus } from "@dnd/api";
 import { InFlightMap } from "@dnd/async";
 import {
   type Entry,
@@ -32,6 +33,7 @@ import { Doorkeeper } from "./doorkeeper.ts";
 import type { Content, Item } from "./item.ts";
 import type { Address } from "./item_log.ts";
 import { ItemMap } from "./item_map.ts";
+import { RecentReads } from "./recent_reads.ts";
 
 /** Larger values are not cached, because copying them costs more than reading them again. */
 const MAX_VALUE_BYTES = 16 * 1024;
@@ -62,10 +64,18 @@ export interface CacheHit<T> {
 export interface CacheStats {
   /** The memory that the cache has taken so far, in bytes. */
   bytes: number;
+  /** The most memory that it may take, in bytes. */
+  maxBytes: number;
+  /** Whether more values would displace others. That begins before `bytes` reaches `maxBytes`. */
+  isFull: boolean;
   /** How many reads of single keys it has answered, including those of commits. */
   hits: number;
   /** How many such reads have gone to the disk. */
   misses: number;
+  /** How many of the misses were for values above 16 KiB, which are never cached. */
+  largeMisses: number;
+  /** Returns its size and its recent hit rate. */
+  status(): CacheStatus;
   /** Whether it has all headers of a partition, and so also knows which keys are absent. */
   isComplete(partition: number): boolean;
 }
@@ -96,11 +106,13 @@ interface RecordCacheOptions {
 export class RecordCache implements CacheStats {
   hits = 0;
   misses = 0;
+  largeMisses = 0;
   /** Advances whenever the cache is cleared. */
   generation = 0;
   readonly maxBytes: number;
   readonly #items: ItemMap;
   readonly #doorkeeper: Doorkeeper;
+  readonly #recentReads = new RecentReads();
   readonly #isIndexReliable: () => boolean;
   readonly #recordCount: () => number;
   readonly #partitions = new Array<"incomplete" | "loading" | "complete">(PARTITION_COUNT);
@@ -130,8 +142,24 @@ export class RecordCache implements CacheStats {
     return this.#items.allocatedBytes + this.#doorkeeper.allocatedBytes;
   }
 
-  get hasRoomForValues(): boolean {
-    return !this.#items.usage.isFull;
+  /** How many more bytes of records it takes until it is full. */
+  get roomBytes(): number {
+    return this.#items.usage.roomBytes;
+  }
+
+  get isFull(): boolean {
+    return this.roomBytes === 0;
+  }
+
+  status(): CacheStatus {
+    this.sampleReads();
+    const { bytes, maxBytes, isFull } = this;
+    return { sizeBytes: bytes, limitBytes: maxBytes, full: isFull, ...this.#recentReads.ratios };
+  }
+
+  /** Updates the recent hit rate. Call this every second or so, or old reads count as recent. */
+  sampleReads(): void {
+    this.#recentReads.sample(this);
   }
 
   /** Decides anew whether all headers of the store fit. If so, only values are evicted. */
@@ -158,6 +186,11 @@ export class RecordCache implements CacheStats {
     return hit;
   }
 
+  /** Whether `get` would return a key's entry. It counts no hit, because the read follows. */
+  has(key: string): boolean {
+    return !this.#pending.has(key) && this.#lookUp(key, "entry") !== undefined;
+  }
+
   /** Returns a key's last committed version: "" if the key is absent, and undefined on a miss. */
   versionOf(key: string): string | undefined {
     const item = this.#itemOf(key, this.#items.find(key));
@@ -181,6 +214,9 @@ export class RecordCache implements CacheStats {
     }
 
     return (result) => {
+      if (form === "entry" && isTooLarge(result?.record)) {
+        this.largeMisses++;
+      }
       if (tokens.get(key) !== token) {
         return true;
       }
@@ -201,7 +237,7 @@ export class RecordCache implements CacheStats {
     let copiedBytes = 0;
     for (const { key, after } of changes) {
       const isAdmitted =
-        copiedBytes < MAX_BYTES_PER_WRITE && (this.hasRoomForValues || this.#hasContent(key));
+        copiedBytes < MAX_BYTES_PER_WRITE && (!this.isFull || this.#hasContent(key));
       const content = isAdmitted && after !== undefined ? contentOf(after) : undefined;
       if (content !== undefined) {
         content.value = Buffer.from(content.value);
@@ -265,7 +301,7 @@ export class RecordCache implements CacheStats {
   /** Adds a page of values while there is room. */
   addScannedValues(scan: Scan, entries: readonly Entry[]): void {
     const isWanted = ({ key }: Entry) =>
-      scan === this.#scan && !scan.changedKeys.has(key) && this.hasRoomForValues;
+      scan === this.#scan && !scan.changedKeys.has(key) && !this.isFull;
     for (const entry of entries) {
       if (isWanted(entry) && !this.#addValue(entry)) {
         scan.damagedKeys.push(entry.key);
@@ -351,12 +387,12 @@ export class RecordCache implements CacheStats {
 
   /** Whether to cache a written header. Always true for an internal key, which Paxos rereads. */
   #admitsHeader(key: string): boolean {
-    const hasRoom = this.hasRoomForValues || this.keepsAllHeaders();
+    const hasRoom = !this.isFull || this.keepsAllHeaders();
     return hasRoom || isInternalKey(key) || this.#items.find(key) !== undefined;
   }
 
   #admitsRead(key: string): boolean {
-    return this.hasRoomForValues || this.#doorkeeper.recordRead(key);
+    return !this.isFull || this.#doorkeeper.recordRead(key);
   }
 
   /** Caches a header from the index. Returns false if it contradicts the key's cached value. */
@@ -415,6 +451,10 @@ export class RecordCache implements CacheStats {
 /** Whether a header is that of a value with this version, and not of its tombstone after expiry. */
 function describesValue(header: EntryHeader | undefined, version: string | undefined): boolean {
   return header?.version === version && hasValue(header);
+}
+
+function isTooLarge(entry: Entry | undefined): boolean {
+  return (entry?.value?.length ?? 0) > MAX_VALUE_BYTES;
 }
 
 /** Returns undefined unless the entry has a value that is small enough to be cached. */
