@@ -1,7 +1,7 @@
 import { describeMemberState } from "@dnd/api";
+import type { CacheStatus, Member, Ring, RingMember } from "@dnd/client";
 import type { JSX } from "preact";
 import { Cell, type Column, MemberSwatch, TableHead } from "../shared/components.tsx";
-import type { CacheStatus, Member, Ring, RingMember } from "@dnd/client";
 import { formatBytes, formatCount, describeDuration } from "../shared/format.ts";
 import { hasClockSkew, isCatchingUp, isResponding } from "./cluster_stats.ts";
 import { cacheFacts } from "./describe_cache.ts";
