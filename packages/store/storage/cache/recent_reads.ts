@@ -34,7 +34,6 @@ export class RecentReads {
   }
 }
 
-/** Limits the ratio to 1, because a miss is known to be large only after it has been counted. */
 function ratioOf(part: number, whole: number): number {
-  return Math.min(Math.round((1000 * part) / whole) / 1000, 1);
+  return Math.round((1000 * part) / whole) / 1000;
 }

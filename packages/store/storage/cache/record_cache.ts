@@ -206,7 +206,6 @@ export class RecordCache implements CacheStats {
     form: F,
   ): (result: CacheHit<Records[F]> | undefined) => boolean;
   trackRead(key: string, form: RecordForm): (result: CacheHit<never> | undefined) => boolean {
-    this.misses++;
     const tokens = this.#readTokens[form];
     const token = tokens.get(key) ?? {};
     if (!this.#pending.has(key)) {
@@ -214,9 +213,7 @@ export class RecordCache implements CacheStats {
     }
 
     return (result) => {
-      if (form === "entry" && isTooLarge(result?.record)) {
-        this.largeMisses++;
-      }
+      this.#countMiss(key, form === "entry" && isTooLarge(result?.record));
       if (tokens.get(key) !== token) {
         return true;
       }
@@ -383,6 +380,19 @@ export class RecordCache implements CacheStats {
   #hasContent(key: string): boolean {
     const address = this.#items.find(key);
     return address !== undefined && this.#items.hasContentAt(address);
+  }
+
+  /**
+   * Leaves out large internal records. The receipts of a busy key make its Paxos proposal large
+   * even if its value is tiny, and neither smaller values nor a larger cache would prevent that.
+   */
+  #countMiss(key: string, isLarge: boolean): void {
+    if (!isLarge) {
+      this.misses++;
+    } else if (!isInternalKey(key)) {
+      this.misses++;
+      this.largeMisses++;
+    }
   }
 
   /** Whether to cache a written header. Always true for an internal key, which Paxos rereads. */

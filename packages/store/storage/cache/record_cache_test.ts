@@ -1,5 +1,5 @@
 import { mock } from "node:test";
-import { type Entry, partitionOf } from "@dnd/protocol";
+import { type Entry, internalKey, partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
 import { numberedKeys } from "../../_test_utils.ts";
 import { headerOf, tombstoneOf } from "../../model/header.ts";
@@ -119,6 +119,15 @@ describe("RecordCache", () => {
 
       expect(cache.get("k", "entry")?.record?.value).to.deep.equal(Buffer.from("abc"));
     });
+  });
+
+  it("counts a miss for a large value, but none for a large internal record", () => {
+    const value = Buffer.alloc(20_000);
+
+    read({ ...OLD, value });
+    read({ ...OLD, value, key: internalKey("p", "k") });
+
+    expect(cache).to.include({ misses: 1, largeMisses: 1 });
   });
 
   it("reports a scanned index row that does not list a cached value", () => {
