@@ -17,11 +17,12 @@ interface CacheFacts {
 export function cacheFacts(cache: CacheStatus): CacheFacts {
   const { sizeBytes, limitBytes, full, hitRatio, largeMissRatio = 0 } = cache;
   const size = `${formatRate(sizeBytes / MIB)} of ${formatRate(limitBytes / MIB)} MiB`;
-  const largePercent = Math.round(100 * largeMissRatio);
+  const hitPercent = hitRatio === undefined ? undefined : Math.round(100 * hitRatio);
+  const largePercent = hitPercent === 100 ? 0 : Math.round(100 * largeMissRatio);
 
   return {
     size: full ? `${size} (full)` : size,
-    hits: hitRatio === undefined ? "no recent reads" : `${Math.round(100 * hitRatio)}% hits`,
+    hits: hitPercent === undefined ? "no recent reads" : `${hitPercent}% hits`,
     largeMisses: largePercent === 0 ? undefined : `${largePercent}% of misses above 16 KiB`,
   };
 }
