@@ -51,7 +51,7 @@ export interface RequestTrace {
   /** Records that the request has left a queue. The time until the last call counts as queued. */
   recordStart(): void;
   /** Records that an update has joined the queue of its key, behind this many others. */
-  recordRivals?(count: number): void;
+  recordQueuePosition?(position: number): void;
   /** Records that an update starts over, because its round has lost to another node's. */
   recordConflict?(): void;
   /** Records the size of a value that the request has sent, read or updated. */

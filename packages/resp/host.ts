@@ -55,7 +55,7 @@ export interface Requester {
   /** Call this whenever the operation leaves a queue. */
   recordStart(): void;
   /** Call this when a change has to wait behind this many others of its key. */
-  recordRivals?(count: number): void;
+  recordQueuePosition?(position: number): void;
   /** Call this when a change starts over, because it has conflicted with another node's. */
   recordConflict?(): void;
   /** Call this with the size of the value that the operation has sent, read or changed. */
@@ -144,7 +144,7 @@ export type CommandStatus = "ok" | "error" | "redirected" | "unsupported";
 export interface Contention {
   key: string;
   /** How many changes were ahead of it on this node. */
-  rivalCount: number;
+  queuePosition: number;
   /** The time that it has lost to the changes of other nodes. */
   conflictMs: number;
 }

@@ -41,8 +41,8 @@ export class KeyRequester implements Requester {
     }
   }
 
-  recordRivals(count: number): void {
-    this.#recordContention(count, 0);
+  recordQueuePosition(position: number): void {
+    this.#recordContention(position, 0);
   }
 
   recordConflict(): void {
@@ -59,13 +59,13 @@ export class KeyRequester implements Requester {
     }
   }
 
-  #recordContention(rivalCount: number, conflictMs: number): void {
+  #recordContention(queuePosition: number, conflictMs: number): void {
     const key = this.#key;
     for (const transaction of this.#transactions) {
       if (transaction.contention?.key !== key) {
-        transaction.contention = { key, rivalCount: 0, conflictMs: 0 };
+        transaction.contention = { key, queuePosition: 0, conflictMs: 0 };
       }
-      transaction.contention.rivalCount += rivalCount;
+      transaction.contention.queuePosition += queuePosition;
       transaction.contention.conflictMs += conflictMs;
       transaction.start = { key, at: undefined };
     }

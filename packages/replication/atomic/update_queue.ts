@@ -95,7 +95,7 @@ export class UpdateQueue {
     const { key } = command.request;
     const queue = this.#queues.get(key) ?? this.#createQueue(key);
     if (queue.pendingCount > 0) {
-      command.clientRequest?.trace?.recordRivals?.(queue.pendingCount);
+      command.clientRequest?.trace?.recordQueuePosition?.(queue.pendingCount);
     }
     queue.pendingCount++;
 

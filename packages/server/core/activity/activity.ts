@@ -14,9 +14,9 @@ export const MAX_SLOW_OPERATIONS = 128;
 export const BACKLOG_WAIT_MS = 1_000;
 
 /** With this many updates ahead of it, an update is slowed even by sharing their round. */
-const MANY_RIVALS = 16;
+const LONG_QUEUE = 16;
 
-/** An update that takes this long once it has its turn would be slow without any rivals. */
+/** An update that takes this long once it has its turn would be slow without any contention. */
 const SLOW_ROUND_MS = 100;
 
 /** The first slow operation waits this long for others, so that the summary shows their rate. */
@@ -36,7 +36,7 @@ export type SlowEntry = Messages["SlowOperation"] &
 
 /** An operation that has ended. */
 type Outcome = Pick<Trace, "command" | "key" | "sizeBytes" | "queuedMs"> &
-  Partial<Pick<Trace, "rivalCount" | "conflictMs">> &
+  Partial<Pick<Trace, "queuePosition" | "conflictMs">> &
   Pick<RedisDetails, "scriptSha">;
 
 /** Who has sent an operation. */
@@ -161,10 +161,10 @@ export class Activity {
  * on a slow disk, updates overlap because they are slow, and clients add repeats of them.
  */
 function isContended(outcome: Outcome, durationMs: number): boolean {
-  const { queuedMs, rivalCount = 0, conflictMs = 0 } = outcome;
-  const waitedMs = rivalCount > 0 ? queuedMs : conflictMs;
+  const { queuedMs, queuePosition = 0, conflictMs = 0 } = outcome;
+  const waitedMs = queuePosition > 0 ? queuedMs : conflictMs;
   const isRoundFast = durationMs - queuedMs < SLOW_ROUND_MS;
-  return rivalCount >= MANY_RIVALS || (isRoundFast && waitedMs > durationMs / 2);
+  return queuePosition >= LONG_QUEUE || (isRoundFast && waitedMs > durationMs / 2);
 }
 
 /** SLOWLOG does not use this name, because Redis tools expect that of a command. */

@@ -42,10 +42,10 @@ describe("Activity", () => {
     const cases = [
       [{ queuedMs: 950 }, "put"],
       [{ queuedMs: 950, conflictMs: 10 }, "put"],
-      [{ queuedMs: 700, rivalCount: 2 }, "put"],
-      [{ queuedMs: 950, rivalCount: 2 }, "contended put"],
+      [{ queuedMs: 700, queuePosition: 2 }, "put"],
+      [{ queuedMs: 950, queuePosition: 2 }, "contended put"],
       [{ queuedMs: 950, conflictMs: 950 }, "contended put"],
-      [{ queuedMs: 0, rivalCount: 200 }, "contended put"],
+      [{ queuedMs: 0, queuePosition: 200 }, "contended put"],
     ] as const;
 
     for (const [waits, command] of cases) {

@@ -12,7 +12,7 @@ export class Trace implements RequestTrace {
   /** The size of its values. One that it both sends and stores counts once. */
   sizeBytes = 0;
   /** How many updates of its key were ahead of it on this node. */
-  rivalCount = 0;
+  queuePosition = 0;
   /** The part of `queuedMs` that it has lost to the updates of other nodes. */
   conflictMs = 0;
   readonly #queuedAt = performance.now();
@@ -41,8 +41,8 @@ export class Trace implements RequestTrace {
     this.#startedAt = performance.now();
   }
 
-  recordRivals(count: number): void {
-    this.rivalCount = Math.max(this.rivalCount, count);
+  recordQueuePosition(position: number): void {
+    this.queuePosition = Math.max(this.queuePosition, position);
     this.#startedAt = undefined;
   }
 
@@ -59,7 +59,7 @@ export class Trace implements RequestTrace {
   adopt(run: Trace, { runningMs, batchSize }: { runningMs: number; batchSize: number }): void {
     this.command = batchSize > 1 ? `${run.command} (batch of ${batchSize})` : run.command;
     this.key = run.key;
-    this.rivalCount = run.rivalCount;
+    this.queuePosition = run.queuePosition;
     this.conflictMs = run.conflictMs;
     this.#startedAt = performance.now() - runningMs;
   }
