@@ -106,6 +106,13 @@ describe("The guide's recipe for an order, on four nodes", function () {
     });
   }
 
+  it("refuses a quantity that would create stock, before it claims the id", async () => {
+    const [result] = await Promise.allSettled([recipeFor(dnd)("negative", "coffee", -5)]);
+
+    expect(result).to.have.property("reason").that.is.instanceOf(RangeError);
+    expect(await dnd.get("orders/negative")).to.equal(undefined);
+  });
+
   it("does not accept an order that was cancelled while the application was slow", async () => {
     await dnd.increment("stock/slow", { by: 5 });
     const cancel = async () => {
