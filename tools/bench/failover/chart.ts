@@ -74,7 +74,7 @@ function renderPanel({ title, color, trials }: Panel, top: number): string[] {
 }
 
 /** Returns the whole duration of the slowest call that was in progress during a step. */
-export function slowestInProgressMs({ timeline }: Pick<Trial, "timeline">, atMs: number): number {
+function slowestInProgressMs({ timeline }: Trial, atMs: number): number {
   const inProgress = timeline.filter(
     (step) => step.atMs <= atMs && atMs <= step.atMs + step.slowestMs,
   );

@@ -12,7 +12,7 @@ import { dndWithClient, dndWithIoredis, dndWithTunedIoredis } from "./systems/dn
 import { etcd } from "./systems/etcd.ts";
 import { tunedRedis } from "./systems/redis.ts";
 
-/** Redis Cluster with its defaults is left out, because it takes longer than the whole trial. */
+/** Redis Cluster with its defaults is left out, because its failover outlasts the fault. */
 const PANELS = [
   { system: dndWithClient, color: COLORS.primary },
   { system: dndWithTunedIoredis, color: COLORS.primary },

@@ -40,7 +40,7 @@ export const dndWithClient: System = {
 
 export const dndWithIoredis: System = {
   name: "dnd-ioredis",
-  label: "dnd, ioredis",
+  label: "dnd, ioredis with defaults",
   programs: [],
   deploy: deployForIoredis(),
 };

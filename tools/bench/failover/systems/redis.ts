@@ -28,7 +28,7 @@ const TUNED_IOREDIS: ClusterOptions = {
 
 export const defaultRedis: System = {
   name: "redis",
-  label: "Redis Cluster, ioredis",
+  label: "Redis Cluster, ioredis, defaults",
   programs: ["redis-server", "redis-cli"],
   deploy: deployWith([]),
 };
