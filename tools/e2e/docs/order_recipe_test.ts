@@ -34,7 +34,7 @@ describe("The guide's recipe for an order, on four nodes", function () {
   function interruptedAt(step: 2 | 3, interrupt: () => Promise<unknown>): PlaceOrder {
     const before = async (next: number) => next === step && (await interrupt());
     return recipeFor({
-      get: dnd.get,
+      get: (key) => dnd.get(key),
       increment: (key, options) => before(2).then(() => dnd.increment(key, options)),
       put: (key, order, options) =>
         before(options?.ifMatch === undefined ? 1 : 3).then(() => dnd.put(key, order, options)),
