@@ -65,8 +65,9 @@ export class KeyRequester implements Requester {
       if (transaction.contention?.key !== key) {
         transaction.contention = { key, queuePosition: 0, conflictMs: 0 };
       }
-      transaction.contention.queuePosition += queuePosition;
-      transaction.contention.conflictMs += conflictMs;
+      const { contention } = transaction;
+      contention.queuePosition = Math.max(contention.queuePosition, queuePosition);
+      contention.conflictMs += conflictMs;
       transaction.start = { key, at: undefined };
     }
   }
