@@ -27,6 +27,13 @@ export interface Finding {
   call: Call;
 }
 
+/** The anomalies that a client can cause by sending a call again. */
+export const DUPLICATES: readonly Anomaly[] = ["counted-twice", "refused-but-applied", "late-put"];
+
+export function countOf(findings: readonly Finding[], anomalies: readonly Anomaly[]): number {
+  return findings.filter(({ anomaly }) => anomalies.includes(anomaly)).length;
+}
+
 /** A read that fails is repeated, so only an answer can lead to a finding. */
 export async function audit(store: Store, history: readonly Series[]): Promise<Finding[]> {
   const findings: Finding[] = [];

@@ -1,6 +1,6 @@
 // Draws the latency of calls over time while a machine dies, with one panel for each system.
 import { COLORS, svgDocument } from "../pages.ts";
-import type { Anomaly } from "./audit.ts";
+import { countOf, DUPLICATES } from "./audit.ts";
 import { TIMELINE_STEP_MS } from "./cost.ts";
 import type { Trial } from "./measure.ts";
 
@@ -12,9 +12,6 @@ const TIME = { fromMs: -2_000, toMs: 8_000, tickMs: 1_000 };
 
 /** The latency axis is logarithmic, and starts at 1 ms. */
 const LATENCY = { maxMs: 10_000, ticks: { "1 ms": 1, "0.1 s": 100, "10 s": 10_000 } };
-
-/** What shows that two copies of a call have each been evaluated. */
-const DUPLICATES: readonly Anomaly[] = ["counted-twice", "refused-but-applied", "late-put"];
 
 export interface Panel {
   title: string;
@@ -54,12 +51,10 @@ function renderPanel({ title, color, trials }: Panel, top: number): string[] {
   }
 
   const failedCount = trials.reduce((sum, trial) => sum + trial.failedCount, 0);
-  const duplicates = trials
-    .flatMap(({ findings }) => findings)
-    .filter(({ anomaly }) => DUPLICATES.includes(anomaly));
+  const findings = trials.flatMap((trial) => trial.findings);
   const summary =
     `slowest ${(drawn.slowestMs / 1000).toFixed(2)} s, ` +
-    `${failedCount.toLocaleString("en-US")} failed, ${duplicates.length} duplicated`;
+    `${failedCount.toLocaleString("en-US")} failed, ${countOf(findings, DUPLICATES)} duplicated`;
 
   return [
     `<text x="${left}" y="${top - 9}" font-weight="bold">${title}</text>`,

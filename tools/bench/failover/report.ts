@@ -4,7 +4,7 @@ import { median } from "@dnd/harness";
 import { joinBlocks, table } from "@dnd/reference/markdown";
 import { type Environment, renderEnvironment } from "../comparison/environment.ts";
 import { COLORS, replaceResults, ROOT } from "../pages.ts";
-import type { Anomaly } from "./audit.ts";
+import { type Anomaly, countOf, DUPLICATES } from "./audit.ts";
 import { renderChart } from "./chart.ts";
 import { DEAD_MACHINE } from "./faults.ts";
 import type { Trial } from "./measure.ts";
@@ -21,12 +21,10 @@ const PANELS = [
   { system: tunedRedis, color: COLORS.secondary },
 ];
 
-const ANOMALY_COLUMNS: Record<Anomaly, string> = {
-  "counted-twice": "Counted twice",
-  "failed-but-applied": "Failed, but applied",
-  "refused-but-applied": "Refused, but applied",
-  "late-put": "Late puts",
-  lost: "Lost",
+const ANOMALY_COLUMNS: Record<string, readonly Anomaly[]> = {
+  Unknown: ["failed-but-applied"],
+  Duplicates: DUPLICATES,
+  Lost: ["lost"],
 };
 
 export interface Report extends Environment {
@@ -34,50 +32,33 @@ export interface Report extends Environment {
   trials: Trial[];
 }
 
-/** Formats the median, and the range unless it rounds to one number. */
-function describe(values: number[], decimals = 0, unit = ""): string {
-  const [low, middle, high] = [Math.min(...values), median(values), Math.max(...values)].map(
-    (value) => value.toFixed(decimals),
-  );
-  return `${middle}${unit}${low === high ? "" : ` (${low} to ${high})`}`;
-}
-
 export function renderTable({ trials }: Report): string {
   const cases = [...new Map(trials.map((trial) => [trial.fault + trial.system, trial])).values()];
   const rows = cases.map(({ fault, system }, index) => {
     const repeats = trials.filter((trial) => trial.fault === fault && trial.system === system);
-    const seconds = (figure: "slowestMs" | "gapMs") => {
-      const values = repeats.map((trial) => trial[figure] / 1000);
-      return describe(values, 2, " s");
-    };
-    const anomalyCounts = Object.keys(ANOMALY_COLUMNS).map((name) =>
-      repeats.map(({ findings }) => findings.filter(({ anomaly }) => anomaly === name).length),
+    const slowestMs = repeats.map((trial) => trial.slowestMs);
+    const gapsMs = repeats.map((trial) => trial.gapMs);
+    const seconds = [median(slowestMs), Math.max(...slowestMs), median(gapsMs)].map((ms) =>
+      (ms / 1000).toFixed(2),
     );
 
-    return [
-      fault === cases[index - 1]?.fault ? "" : fault,
-      system,
-      seconds("slowestMs"),
-      seconds("gapMs"),
-      describe(repeats.map(({ failedCount }) => failedCount)),
-      ...anomalyCounts.map((counts) => describe(counts)),
-    ];
+    const findings = repeats.flatMap((trial) => trial.findings);
+    const counts = [
+      repeats.reduce((sum, { failedCount }) => sum + failedCount, 0),
+      ...Object.values(ANOMALY_COLUMNS).map((anomalies) => countOf(findings, anomalies)),
+    ].map((count) => count.toLocaleString("en-US"));
+
+    return [fault === cases[index - 1]?.fault ? "" : fault, system, ...seconds, ...counts];
   });
 
-  const columns = [
-    "One node is",
-    "System and client",
-    "Slowest call",
-    "Longest gap",
-    "Failed calls",
-  ];
-  return table([...columns, ...Object.values(ANOMALY_COLUMNS)], rows);
+  const columns = ["One node is", "System and client", "Slowest call", "At worst", "Gap", "Failed"];
+  return table([...columns, ...Object.keys(ANOMALY_COLUMNS)], rows);
 }
 
 export async function publish(report: Report): Promise<void> {
   const environment = renderEnvironment(
     report,
-    "Each cell has the median and the range of three trials.",
+    "Times are in seconds, and medians of three trials, except for the worst. Counts are totals.",
   );
   const docs = join(ROOT, "packages/docs");
   const results = joinBlocks([environment, renderTable(report)]);

@@ -14,8 +14,8 @@ const TUNING_FLAGS = ["--heartbeat-interval=50", "--election-timeout=500"];
 /** Without a deadline, the client would never retry a call to a hung member. */
 const ATTEMPT_TIMEOUT_MS = 500;
 
-/** How long the client avoids a member at which a call has failed. */
-const AVOID_MS = 5000;
+/** How long the client avoids a member at which a call has failed: longer than a fault lasts. */
+const AVOID_MS = 15_000;
 
 interface EtcdPut extends PromiseLike<unknown> {
   value(value: number): EtcdPut;
