@@ -114,7 +114,8 @@ export function describeTtl(subject: () => KeyValue): void {
 
       const expiresAt = (await dnd.entry("ttl/long"))?.expiresAt;
       assert.ok(expiresAt !== undefined);
-      assert.ok(expiresAt >= startedAt + ttlMs && expiresAt <= Date.now() + ttlMs);
+      // A TTL counts from the client's estimate of the cluster's time, which can be slightly off.
+      assert.ok(expiresAt >= startedAt + ttlMs - 1_000 && expiresAt <= Date.now() + ttlMs + 1_000);
     });
 
     it("notifies watchers and removes a key when it expires", async () => {

@@ -86,7 +86,8 @@ function testKeyv({ load, separator, emptyKeys, negativeTtl, variants }: KeyvVer
     await pages.set("a", "A", ttlMs);
 
     const entry = await fixture.client.entry(`keyv/pages${separator}a`);
-    expect(entry?.expiresAt).to.be.within(startedAt + ttlMs, Date.now() + ttlMs);
+    // A TTL counts from the client's estimate of the cluster's time, which can be slightly off.
+    expect(entry?.expiresAt).to.be.within(startedAt + ttlMs - 1_000, Date.now() + ttlMs + 1_000);
   });
 
   it("reports whether a deleted key existed", async () => {
