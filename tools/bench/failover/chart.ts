@@ -13,7 +13,7 @@ const TIME = { fromMs: -2_000, toMs: 8_000, tickMs: 1_000 };
 /** The latency axis is logarithmic, and starts at 1 ms. */
 const LATENCY = { maxMs: 10_000, ticks: { "1 ms": 1, "0.1 s": 100, "10 s": 10_000 } };
 
-export interface Panel {
+interface Panel {
   title: string;
   color: string;
   /** The panel draws the one whose slowest call is the median, and counts the calls of all. */

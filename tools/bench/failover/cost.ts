@@ -12,7 +12,7 @@ export interface Cost {
   /** How many calls have failed with each message. */
   errors: Record<string, number>;
   /** The slowest call that began in each step. A step in which none began is left out. */
-  timeline: { atMs: number; slowestMs: number; failedCount: number }[];
+  timeline: { atMs: number; slowestMs: number }[];
 }
 
 /** Takes the calls of each worker, in their order. */
@@ -52,9 +52,8 @@ function timelineOf(calls: readonly Call[]): Cost["timeline"] {
   const steps = new Map<number, Cost["timeline"][number]>();
   for (const call of calls) {
     const atMs = TIMELINE_STEP_MS * Math.floor(call.startedAtMs / TIMELINE_STEP_MS);
-    const step = steps.get(atMs) ?? { atMs, slowestMs: 0, failedCount: 0 };
+    const step = steps.get(atMs) ?? { atMs, slowestMs: 0 };
     step.slowestMs = Math.max(step.slowestMs, latencyMsOf(call));
-    step.failedCount += isAcknowledged(call) ? 0 : 1;
     steps.set(atMs, step);
   }
   return [...steps.values()].sort((a, b) => a.atMs - b.atMs);

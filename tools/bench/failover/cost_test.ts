@@ -26,8 +26,8 @@ describe("the cost of a failure", () => {
   it("keeps the slowest call that began in each step", () => {
     const { timeline } = costOf([[call(-20, -15), call(10, 20)], [call(50, 450, "down")]]);
     expect(timeline).to.deep.equal([
-      { atMs: -100, slowestMs: 5, failedCount: 0 },
-      { atMs: 0, slowestMs: 400, failedCount: 1 },
+      { atMs: -100, slowestMs: 5 },
+      { atMs: 0, slowestMs: 400 },
     ]);
   });
 });

@@ -31,8 +31,7 @@ interface RedisDetails {
 }
 
 /** A slow operation. Its `id` counts up from 0. */
-export type SlowEntry = Messages["SlowOperation"] &
-  RedisDetails & { id: number; isContended: boolean };
+type SlowEntry = Messages["SlowOperation"] & RedisDetails & { id: number; isContended: boolean };
 
 /** An operation that has ended. */
 type Outcome = Pick<Trace, "command" | "key" | "sizeBytes" | "queuedMs"> &
