@@ -53,13 +53,18 @@ const SIGNATURES: { [Name in keyof Methods]: Signature<OptionsOf<Name>> } = {
     options: {
       ...SCAN,
       values: "a boolean",
+      raw: "a boolean",
       limit: "a number",
       cursor: "a string",
       delimiter: "a string",
       watch: "a boolean",
     },
   },
-  entries: { required: [], options: { ...SCAN, values: "a boolean" }, isStream: true },
+  entries: {
+    required: [],
+    options: { ...SCAN, values: "a boolean", raw: "a boolean" },
+    isStream: true,
+  },
   batch: { required: ["an array"], options: { ...LEVELS, ...CALL } },
   watch: {
     required: [],
@@ -67,6 +72,7 @@ const SIGNATURES: { [Name in keyof Methods]: Signature<OptionsOf<Name>> } = {
       prefix: "a string",
       key: "a string",
       values: "a boolean",
+      raw: "a boolean",
       after: "a string",
       signal: "an AbortSignal",
     },

@@ -129,7 +129,7 @@ export interface DeletePrefixOptions extends CallOptions {
 }
 
 /** Options for `entries()`. `timeoutMs` is for each page. */
-export interface EntriesOptions extends CallOptions {
+export interface EntriesOptions extends CallOptions, Pick<ReadOptions, "raw"> {
   /** Returns only keys with this prefix. Default: all keys. */
   prefix?: string;
   /** Includes each key's value. Default: false. */
@@ -158,7 +158,7 @@ export interface ListOptions extends EntriesOptions {
 }
 
 /** Options for `watch()`. */
-export interface WatchOptions {
+export interface WatchOptions extends Pick<ReadOptions, "raw"> {
   /** Watches only keys with this prefix. Default: all keys. */
   prefix?: string;
   /** Watches only this key. */

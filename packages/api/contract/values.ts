@@ -75,6 +75,22 @@ export function describeValues(subject: () => KeyValue): void {
       }
     });
 
+    it("returns the stored bytes for a raw list and a raw watch", async () => {
+      const dnd = subject();
+      const bytes = new TextEncoder().encode('{"price": 1.10, "id": 1234567890123456789}');
+      const options = { prefix: "raw/", values: true, raw: true };
+      const { watchCursor } = await dnd.list({ watch: true });
+      await dnd.put("raw/1", bytes, { contentType: JSON_TYPE });
+
+      const { items } = await dnd.list<Uint8Array>(options);
+      assert.deepEqual([...(items[0]?.value ?? [])], [...bytes]);
+      for await (const change of dnd.watch<Uint8Array>({ ...options, after: watchCursor })) {
+        assert.ok(change.type === "put");
+        assert.deepEqual([...(change.value ?? [])], [...bytes]);
+        break;
+      }
+    });
+
     it("rejects a value that cannot be encoded without loss", async () => {
       const dnd = subject();
       const cycle: unknown[] = [];

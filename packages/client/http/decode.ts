@@ -1,6 +1,7 @@
 // Converts responses of the HTTP API into the public result types.
 import {
   type BatchResult,
+  type BytesAsText,
   decodeValue,
   DndError,
   type Item,
@@ -93,13 +94,13 @@ export function decodeRawResult<T>(
 }
 
 /** Decodes the response to `GET /kv`. */
-export function decodePage<T>(response: ApiResponse): Page<T> {
+export function decodePage<T>(response: ApiResponse, options: { raw?: boolean } = {}): Page<T> {
   const body = decodeObject<{ items: WireItem[]; prefixes?: string[]; cursor?: string }>(
     response,
     "items",
   );
   const page: Page<T> = {
-    items: body.items.map((item) => decodeItem<T>(item)),
+    items: body.items.map((item) => decodeItem<T>(item, options)),
     prefixes: body.prefixes ?? [],
   };
   const watchCursor = response.headers.get("dnd-watch-cursor");
@@ -115,7 +116,10 @@ export function decodePage<T>(response: ApiResponse): Page<T> {
 }
 
 /** Decodes an item of a list, a watch or a batch. */
-export function decodeItem<T>(wireItem: WireItem): Item<T> {
+export function decodeItem<T>(
+  wireItem: WireItem,
+  { raw = false }: { raw?: boolean } = {},
+): Item<T> {
   const { key, etag, contentType, size, modified, expires } = wireItem;
   const item: Item<T> = {
     key,
@@ -127,7 +131,7 @@ export function decodeItem<T>(wireItem: WireItem): Item<T> {
   };
 
   if (wireItem.value !== undefined) {
-    item.value = decodeItemValue(wireItem) as T;
+    item.value = (raw ? textToBytes(wireItem as BytesAsText) : decodeItemValue(wireItem)) as T;
   }
 
   return item;

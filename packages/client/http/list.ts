@@ -26,7 +26,7 @@ export async function listPage<T>(
   transport: Transport,
   options: ListOptions & BulkOptions,
 ): Promise<Page<T>> {
-  const { prefix, limit, cursor, values, delimiter, watch, signal, timeoutMs } = options;
+  const { prefix, limit, cursor, values, raw, delimiter, watch, signal, timeoutMs } = options;
   const { r = transport.defaultLevel } = options;
   checkPrefix(prefix);
   const { timeout } = consistencyQuery({ r, timeoutMs }, transport.defaultTimeoutMs);
@@ -36,13 +36,13 @@ export async function listPage<T>(
     method: "GET",
     isWrite: false,
     isCheap: values !== true,
-    path: withQuery("/kv", { prefix, limit, cursor, values, delimiter, watch, r, timeout }),
+    path: withQuery("/kv", { prefix, limit, cursor, values, raw, delimiter, watch, r, timeout }),
     signal,
     timeoutMs,
     overloadTimeoutMs: options.overloadTimeoutMs,
   });
 
-  return decodePage<T>(response);
+  return decodePage<T>(response, options);
 }
 
 /** Fetches every page of a listing, each one only when the consumer asks for it. */

@@ -58,7 +58,7 @@ export async function* watchChanges<T>(
           yield { type: "reset", id: lastEventId, reason: "the connection was interrupted" };
         }
 
-        const change = decodeChange<T>(event, lastEventId);
+        const change = decodeChange<T>(event, lastEventId, options);
         if (change !== undefined) {
           yield change;
         }
@@ -82,8 +82,8 @@ export async function* watchChanges<T>(
 }
 
 function watchRequest(options: WatchOptions, lastEventId: string): ApiRequest {
-  const { prefix, key, values, signal } = options;
-  const path = withQuery("/watch", { prefix, key, values });
+  const { prefix, key, values, raw, signal } = options;
+  const path = withQuery("/watch", { prefix, key, values, raw });
   const headers: Record<string, string> = { accept: "text/event-stream" };
   if (lastEventId !== "") {
     headers["last-event-id"] = lastEventId;
@@ -100,14 +100,18 @@ function isTransient(error: unknown): boolean {
 }
 
 /** Returns undefined for a heartbeat, and for event types that a later release may add. */
-function decodeChange<T>({ type, data }: ServerSentEvent, id: string): Change<T> | undefined {
+function decodeChange<T>(
+  { type, data }: ServerSentEvent,
+  id: string,
+  options: WatchOptions,
+): Change<T> | undefined {
   if (data === undefined) {
     return undefined;
   }
 
   switch (type) {
     case "put":
-      return { type, id, ...decodeItem<T>(JSON.parse(data) as WireItem) };
+      return { type, id, ...decodeItem<T>(JSON.parse(data) as WireItem, options) };
     case "delete":
     case "expire": {
       const { key, etag } = JSON.parse(data) as WireItem;

@@ -241,3 +241,7 @@ export const cacheStatusSchema = z.strictObject({
   hitRatio: z.number().optional().describe("Absent without recent reads"),
   largeMissRatio: z.number().optional().describe("Share of recent misses above 16 KiB"),
 });
+
+export const rawParam = booleanParam
+  .default(false)
+  .describe("Return the exact bytes of JSON values too, in `utf8` or `base64`. Default: false");

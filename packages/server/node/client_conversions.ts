@@ -30,9 +30,9 @@ export function toExpiryProperty({ entry: { expiresAt } }: WriteAck): { expiresA
 
 export function toListedItem<T>(
   entry: ListedEntry,
-  { values = false }: { values?: boolean },
+  { values = false, raw }: { values?: boolean; raw?: boolean },
 ): client.Item<T> {
-  return values ? toDecodedItem<T>(entry) : (toItem(entry) as client.Item<T>);
+  return values ? toDecodedItem<T>(entry, { raw }) : (toItem(entry) as client.Item<T>);
 }
 
 export function toOperation(operation: client.BatchOperation): Operation {
@@ -75,7 +75,7 @@ export function toBatchResult<T>(result: OperationResult): client.BatchResult<T>
   return status === NO_CONTENT ? { status, version, existed: write?.existed } : { status, version };
 }
 
-export function toChange<T>(event: WatchEvent): client.Change<T> {
+export function toChange<T>(event: WatchEvent, options: { raw?: boolean }): client.Change<T> {
   if (event.type === "reset") {
     return event;
   }
@@ -87,5 +87,5 @@ export function toChange<T>(event: WatchEvent): client.Change<T> {
   if (value === undefined) {
     return { type, id, ...(item as client.Item<T>) };
   }
-  return { type, id, ...toDecodedItem<T>({ ...item, value }) };
+  return { type, id, ...toDecodedItem<T>({ ...item, value }, options) };
 }

@@ -439,7 +439,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
 
     for await (const { event } of watchEvents(this.#changes, options)) {
       if (event.type !== "heartbeat") {
-        yield toChange<T>(event);
+        yield toChange<T>(event, options);
       }
     }
   }

@@ -50,8 +50,15 @@ export function toDecodedItem<T>(
   return item;
 }
 
-/** Returns the JSON form of an item, which includes the value if one is given. */
-export function toWireItem(item: Item, value?: Uint8Array): WireItem {
+/**
+ * Returns the JSON form of an item, which includes the value if one is given. With `raw`, even a
+ * JSON value becomes a string, so that the reader's parser cannot change it.
+ */
+export function toWireItem(
+  item: Item,
+  value?: Uint8Array,
+  { raw = false }: { raw?: boolean } = {},
+): WireItem {
   const { key, version, contentType, size, modifiedAt, expiresAt } = item;
   const wireItem: WireItem = {
     key,
@@ -64,7 +71,10 @@ export function toWireItem(item: Item, value?: Uint8Array): WireItem {
     wireItem.expires = new Date(expiresAt).toISOString();
   }
 
-  return value === undefined ? wireItem : Object.assign(wireItem, toWireValue(value, contentType));
+  if (value === undefined) {
+    return wireItem;
+  }
+  return Object.assign(wireItem, raw ? bytesToText(value) : toWireValue(value, contentType));
 }
 
 /** Embeds JSON as itself where that is lossless, and any other value as text or base64. */

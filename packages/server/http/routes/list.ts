@@ -11,6 +11,7 @@ import {
   itemSchema,
   nameSchemas,
   prefixParam,
+  rawParam,
   readConsistencyParam,
   timeoutParam,
   writeConsistencyParam,
@@ -27,6 +28,7 @@ const listQuerySchema = z.strictObject({
     .default("")
     .describe("The `cursor` of the previous page, which must have had the same `prefix`"),
   values: booleanParam.default(false).describe("Include the values. Default: false"),
+  raw: rawParam,
   delimiter: z
     .string()
     .default("")
@@ -88,7 +90,7 @@ export function listRoute({ core, changes }: ApiContext): Route {
       }
 
       const items = page.entries.map((entry) =>
-        toWireItem(toItem(entry), query.values ? entry.value : undefined),
+        toWireItem(toItem(entry), query.values ? entry.value : undefined, query),
       );
       ctx.body = {
         items,

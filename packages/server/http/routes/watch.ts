@@ -9,7 +9,7 @@ import { toWireItem } from "../../services/item.ts";
 import { watchEvents, type WatcherOptions } from "../../services/watch/watch.ts";
 import type { ApiContext } from "../api_context.ts";
 import { defineRoute, type Route } from "../route.ts";
-import { booleanParam, prefixParam } from "../schemas.ts";
+import { booleanParam, prefixParam, rawParam } from "../schemas.ts";
 
 /** How long an `EventSource` should wait before it reconnects. */
 const RECONNECT_DELAY_MS = 1000;
@@ -18,6 +18,7 @@ const watchQuerySchema = z.strictObject({
   prefix: prefixParam,
   key: z.string().min(1).optional().describe("Watch only this key"),
   values: booleanParam.default(false).describe("Include the value in `put` events. Default: false"),
+  raw: rawParam,
   after: z
     .string()
     .min(1)
@@ -73,7 +74,7 @@ export function watchRoute(api: ApiContext): Route {
 
 async function* eventStream(
   changes: ChangeLog,
-  options: WatcherOptions,
+  options: WatcherOptions & { raw: boolean },
 ): AsyncGenerator<string | Buffer, void> {
   let comment = `: dnd\nretry: ${RECONNECT_DELAY_MS}\n`;
   let lastId = options.after;
@@ -84,8 +85,8 @@ async function* eventStream(
       // it has received no event yet, or if its last event has long left the change log.
       yield event.id === lastId ? `${comment}\n` : `${comment}id: ${event.id}\n\n`;
       comment = ":\n";
-    } else if (shared === undefined) {
-      yield formatEvent(event);
+    } else if (shared === undefined || options.raw) {
+      yield formatEvent(event, options.raw);
     } else {
       yield changes.cache.encodeOnce(shared, () => Buffer.from(formatEvent(event)));
     }
@@ -93,14 +94,15 @@ async function* eventStream(
   }
 }
 
-function formatEvent(event: WatchEvent): string {
-  return `event: ${event.type}\nid: ${event.id}\ndata: ${JSON.stringify(toEventData(event))}\n\n`;
+function formatEvent(event: WatchEvent, raw = false): string {
+  const data = JSON.stringify(toEventData(event, raw));
+  return `event: ${event.type}\nid: ${event.id}\ndata: ${data}\n\n`;
 }
 
-function toEventData(event: WatchEvent): object {
+function toEventData(event: WatchEvent, raw: boolean): object {
   switch (event.type) {
     case "put":
-      return toWireItem(event.item, event.value);
+      return toWireItem(event.item, event.value, { raw });
     case "delete":
     case "expire":
       return { key: event.item.key, etag: writeEtag(event.item.version) };
