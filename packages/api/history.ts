@@ -17,7 +17,7 @@ export interface History {
 export interface TrafficSample {
   /** The end of the interval. */
   time: string;
-  /** HTTP requests for keys, and Redis commands. Each operation of a batch counts as one. */
+  /** HTTP requests for keys, and Redis commands. Each entry of a batch or import counts as one. */
   requests: number;
   /** The requests that failed through no fault of the client: status 429 or 5xx over HTTP. */
   errors: number;

@@ -11,6 +11,7 @@ export const OTHER_OPERATIONS = {
   batch: { queue: undefined, isTraffic: true },
   list: { queue: "list", isTraffic: true },
   deletePrefix: { queue: "bulk", isTraffic: true },
+  /** Its route records each entry instead. */
   import: { queue: "bulk", isTraffic: false },
   export: { queue: "export", isTraffic: false },
   watch: { queue: undefined, isTraffic: false },

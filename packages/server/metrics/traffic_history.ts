@@ -14,7 +14,7 @@ const MAX_SAMPLES = 120;
 interface Outcome {
   requests: number;
   errors: number;
-  /** Absent if the node refused the request without working on it. */
+  /** Absent for an import, and if the node refused the request without working on it. */
   durationMs?: number;
 }
 

@@ -89,6 +89,13 @@ function toExportLine(entry: ListedEntry): ExportLine {
   return line;
 }
 
+interface ImportHooks {
+  /** Throws if the caller may not write an entry. */
+  authorize?: (operation: Operation) => void;
+  /** Receives the statuses of the entries, as each batch of them has been written. */
+  onBatch?: (results: readonly { status: number }[]) => void;
+}
+
 /**
  * Stores the lines of an export as new writes, in batches. A line that is invalid or cannot be
  * stored is listed in the result and does not stop the import. The import slows down while the
@@ -104,11 +111,7 @@ function toExportLine(entry: ListedEntry): ExportLine {
 export async function importLines(
   core: Core,
   lines: AsyncIterable<ExportLine | string | DndError> | Iterable<ExportLine | string>,
-  {
-    w = "quorum",
-    authorize,
-    ...options
-  }: ImportOptions & { authorize?: (operation: Operation) => void } = {},
+  { w = "quorum", authorize, onBatch, ...options }: ImportOptions & ImportHooks = {},
 ): Promise<ImportResult> {
   checkLevel(w);
   await requireCluster(core, requestFor(options));
@@ -144,6 +147,7 @@ export async function importLines(
       core.failures.recordIfRefusal({ code: failure.code, message: failure.detail });
     }
 
+    onBatch?.(results);
     task.advance(batch.length);
     batch = [];
     batchFailures = [];

@@ -3,6 +3,7 @@ import { BINARY_TYPE, type ExportFailure, type ImportResult, serializeExport } f
 import { z } from "zod";
 import type { Core } from "../../core/core.ts";
 import { hasImportFailed } from "../../metrics/operation_metrics.ts";
+import { isServerFailure } from "../../metrics/traffic_history.ts";
 import { callerOf } from "../../services/audit.ts";
 import { exportLines, exportLineSchema, importLines } from "../../services/backup.ts";
 import { toDndError } from "../../services/errors.ts";
@@ -88,7 +89,13 @@ export function exportRoute(core: Core): Route {
   });
 }
 
-export function importRoute({ core, access }: ApiContext): Route {
+export function importRoute({ core, access, metrics }: ApiContext): Route {
+  // An import can run for hours, so its entries count as traffic when they are written.
+  function onBatch(results: readonly { status: number }[]): void {
+    const failures = results.filter(({ status }) => isServerFailure(status));
+    metrics.traffic.record({ requests: results.length, errors: failures.length });
+  }
+
   return defineRoute({
     operationId: "importEntries",
     method: "post",
@@ -116,7 +123,7 @@ export function importRoute({ core, access }: ApiContext): Route {
     async handle(ctx, { lines, query }) {
       const authorize = access.authorizeOperations(ctx, "write");
       const { signal } = ctx.state.revocation;
-      const result = await importLines(core, lines(), { w: query.w, authorize, signal });
+      const result = await importLines(core, lines(), { w: query.w, authorize, onBatch, signal });
       ctx.state.hasFailed = hasImportFailed(result);
       ctx.body = result;
     },

@@ -45,11 +45,14 @@ describe("/cluster", () => {
 describe("/cluster/history", () => {
   // A node that has not reached its seed cannot serve a quorum.
   const api = useNode({ redisPort: 0, seeds: ["127.0.0.1:1"] });
+  const standalone = useNode();
 
-  async function totalsUntilNow(): Promise<{ requests: number; errors: number }> {
+  async function totalsUntilNow(target = api): Promise<{ requests: number; errors: number }> {
     const now = Date.now();
     while (true) {
-      const { traffic } = JSON.parse((await api.request("GET /cluster/history")).body) as History;
+      const { traffic } = JSON.parse(
+        (await target.request("GET /cluster/history")).body,
+      ) as History;
       if (traffic.some(({ time }) => Date.parse(time) > now)) {
         return {
           requests: traffic.reduce((sum, { requests }) => sum + requests, 0),
@@ -75,5 +78,13 @@ describe("/cluster/history", () => {
     redis.socket.destroy();
 
     expect(await totalsUntilNow()).to.deep.equal({ requests: 8, errors: 6 });
+  });
+
+  it("counts each entry of an import @slow", async () => {
+    const lines = Array.from({ length: 300 }, (_, index) => `{"key":"k${index}","value":"1"}`);
+
+    await standalone.request("POST /import", { body: lines.join("\n") });
+
+    expect(await totalsUntilNow(standalone)).to.deep.equal({ requests: 300, errors: 0 });
   });
 });
