@@ -154,6 +154,7 @@ export {
 export {
   readEtag,
   type WireEncoding,
+  type WireGrants,
   type WireItem,
   type WireOperation,
   type WirePartitions,

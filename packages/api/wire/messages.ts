@@ -22,6 +22,9 @@ export interface WireItem {
   value?: unknown;
 }
 
+/** The response to `GET /grants`: for each role, the key prefixes for which the caller has it. */
+export type WireGrants = Record<"read" | "write" | "admin", readonly string[]>;
+
 /** The response to `GET /partitions`. */
 export interface WirePartitions {
   /** Null while the node is waiting for a cluster. */

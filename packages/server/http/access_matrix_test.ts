@@ -38,6 +38,7 @@ const KEYS = ["app/a", "app", "app%2Fa", "other/app/a", "é %2F+*/a", "é / x/a"
 const PUBLIC_PATHS = /^\/(health|health\/ready|openapi\.json|docs|(docs|dashboard)\/{key})?$/;
 
 const ROUTING = "GET /partitions";
+const GRANTS = "GET /grants";
 
 interface Sample {
   role: Role;
@@ -164,10 +165,21 @@ describe("Access by route and credential", function () {
         }
       });
 
+      it("tells a token its own grants", async () => {
+        const { text } = await send(baseUrls[setup], GRANTS, { token: "write-app-read-other" });
+
+        expect(JSON.parse(text)).to.deep.equal({
+          read: ["app/", "other/"],
+          write: ["app/"],
+          admin: [],
+        });
+      });
+
       it("closes every other route without a sample to the tokens with a prefix", async () => {
         const tokens = Object.keys(CREDENTIALS).filter((token) => !isAllowed(token, "read", ""));
+        const openRoutes = [...Object.keys(SAMPLES), ROUTING, GRANTS];
 
-        for (const route of routes.filter((name) => !(name in SAMPLES) && name !== ROUTING)) {
+        for (const route of routes.filter((name) => !openRoutes.includes(name))) {
           for (const token of tokens) {
             const { status } = await send(baseUrls[setup], route, { token, key: "app/a" });
             expect(status, `${route} with ${token}`).to.equal(403);

@@ -24,6 +24,7 @@ import { incrementRoute, patchRoute } from "./routes/atomic.ts";
 import { exportRoute, importRoute, snapshotRoute } from "./routes/backup.ts";
 import { batchRoute } from "./routes/batch.ts";
 import { clusterRoutes } from "./routes/cluster.ts";
+import { grantsRoute } from "./routes/grants.ts";
 import { healthRoutes } from "./routes/health.ts";
 import { deleteRoute, getRoute, putRoute } from "./routes/kv.ts";
 import { deletePrefixRoute, listRoute } from "./routes/list.ts";
@@ -140,6 +141,7 @@ function createRoutes(api: ApiContext): { keyRoutes: Route[]; otherRoutes: Route
     ...clusterRoutes(api),
     ...ringRoutes(api),
     topRoute(api.core),
+    grantsRoute(),
     ...healthRoutes(api),
     ...docsRoutes(),
     ...dashboardRoutes(),
