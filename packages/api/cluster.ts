@@ -50,6 +50,8 @@ export interface Member {
   replaceAt: string | null;
   /** Whether this member is the responding node. */
   self: boolean;
+  /** Whether the member is handing off its partitions in order to leave the cluster. */
+  leaving: boolean;
   /** Whether the member's main thread is blocked. */
   stalled: boolean;
   /** Whether the member is running, but with another key or encryption setting than this node. */
@@ -61,12 +63,13 @@ export interface Member {
 }
 
 /** Names the state of a member, in the words that the command line and the dashboard share. */
-export function describeMemberState({ state, stalled, keyMismatch }: Member): string {
+export function describeMemberState({ state, leaving, stalled, keyMismatch }: Member): string {
   // The failure detector cannot tell a member with another key from one that is down.
   if (keyMismatch) {
     return "key mismatch";
   }
-  return stalled ? `${state}, stalled` : state;
+  const activity = leaving ? "leaving" : state;
+  return stalled ? `${activity}, stalled` : activity;
 }
 
 /**
@@ -208,6 +211,8 @@ export interface RingMember {
   assigned: number;
   /** The number of partitions of which the member has a complete replica. */
   inSync: number | null;
+  /** The number of partitions that the member has given up, but whose keys it still stores. */
+  purging: number | null;
   /** The number of keys that the member stores, excluding tombstones. */
   keys: number | null;
   /** The number of deleted or expired keys that the member has not purged yet. */

@@ -4,9 +4,15 @@ import { readFileSync } from "node:fs";
 import { basename } from "node:path";
 import { build } from "esbuild";
 
-// Preact's license must accompany every copy of its code.
-const preactLicenseUrl = new URL("LICENSE", import.meta.resolve("preact/package.json"));
-const preactLicense = readFileSync(preactLicenseUrl, "utf8");
+// The licenses of these libraries must accompany every copy of their code.
+const LICENSE_FILES = {
+  preact: new URL("LICENSE", import.meta.resolve("preact/package.json")),
+  filesize: new URL("../LICENSE", import.meta.resolve("filesize")),
+  ms: new URL("license.md", import.meta.resolve("ms")),
+};
+const licenses = Object.entries(LICENSE_FILES).map(
+  ([name, url]) => `/*! Includes ${name}.\n\n${readFileSync(url, "utf8")}*/`,
+);
 
 /** Returns the contents of each file, by name. */
 export async function bundle() {
@@ -19,7 +25,7 @@ export async function bundle() {
     format: "esm",
     target: "es2023",
     minify: true,
-    footer: { js: `/*! Includes Preact.\n\n${preactLicense}*/` },
+    footer: { js: licenses.join("\n") },
     write: false,
   });
 

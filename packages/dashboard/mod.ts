@@ -14,6 +14,8 @@
  * @module
  */
 export { describeCache } from "./cluster/describe_cache.ts";
-export { describeTask } from "./cluster/describe_task.ts";
-export { type ClusterState, summarize, type Summary } from "./cluster/summary.ts";
+export { describeTask, describeTasks, type TaskDescription } from "./cluster/describe_task.ts";
+export { estimateKeyCount, type KeyCount } from "./cluster/key_count.ts";
+export type { ClusterState } from "./cluster/summary/condition.ts";
+export { summarize, type Summary } from "./cluster/summary/summary.ts";
 export { type Dashboard, readDashboard, type WebFile } from "./read_dashboard.ts";

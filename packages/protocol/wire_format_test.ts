@@ -352,6 +352,7 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
       inSyncPartitions: bitmap,
       keyCount: 2 ** 32,
       pendingPartitions: 3,
+      purgingPartitions: 0,
       issues: [{ code: "disk-full", message: "m", member: "a" }],
       tasks: [],
       readsPerSecond: 1.5,

@@ -202,6 +202,7 @@ export class StaticCluster {
       inSyncPartitions: placement.states.inSync.toBytes(),
       keyCount: map.size,
       pendingPartitions: 0,
+      purgingPartitions: 0,
       issues: [],
       tasks: [],
       readsPerSecond: 0,

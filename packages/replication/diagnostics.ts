@@ -23,6 +23,8 @@ export interface MemberStatus extends DiskSample {
   inSyncPartitions: number;
   /** The number of partitions that it still has to bootstrap, catch up on, or hand off. */
   pendingPartitions: number;
+  /** The number of partitions that it has given up, but whose keys it has yet to delete. */
+  purgingPartitions: number;
   /** The number of keys with a value in its store. */
   keyCount: number;
   tombstoneCount: number;

@@ -15,6 +15,7 @@ function healthSeenBy(node: TestNode, issueCodes: string[] = []): Promise<Cluste
     inSyncPartitions: node.placement.states.inSync.toBytes(),
     keyCount: 0,
     pendingPartitions: 0,
+    purgingPartitions: 0,
     issues: issueCodes.map((code) => ({ code, message: code })),
     tasks: [],
     readsPerSecond: 0,

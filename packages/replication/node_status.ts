@@ -176,6 +176,7 @@ export class NodeStatus {
       keyCount: map.size,
       tombstoneCount: map.tombstoneCount,
       pendingPartitions: this.pendingPartitions,
+      purgingPartitions: placement.states.released.size,
       issues: await this.issues(),
       tasks: tasks.progress,
       cache: map.cache.status(),

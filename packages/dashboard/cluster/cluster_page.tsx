@@ -8,7 +8,7 @@ import { EventList } from "./event_list.tsx";
 import { IssueList } from "./issue_list.tsx";
 import { MemberTableView } from "./member_table.tsx";
 import { RingChart } from "./ring_chart.tsx";
-import { summarize, type Summary } from "./summary.ts";
+import { summarize, type Summary } from "./summary/summary.ts";
 import { TaskListView } from "./task_list.tsx";
 import { TrafficCharts } from "./traffic_charts.tsx";
 

@@ -3,18 +3,11 @@ import type { Issue, Member, Ring, RingMember } from "@dnd/api";
 
 const MAX_CLOCK_SKEW_MS = 1000;
 
-type Metric = "inSync" | "keys" | "readsPerSecond" | "writesPerSecond";
-
 /** An issue, and the members that report it. */
 export interface IssueGroup {
   id: string;
   issue: Issue;
   reporters: RingMember[];
-}
-
-/** Sums a metric over the members that reported it. */
-function sumMetric(members: readonly RingMember[], metric: Metric): number {
-  return members.reduce((sum, member) => sum + (member[metric] ?? 0), 0);
 }
 
 /** Returns the assigned replicas per key: the replication factor, or fewer in a small cluster. */
@@ -27,7 +20,8 @@ export function assignedReplicasPerKey(ring: Ring): number {
  * decimal, so that a few missing replicas are not rounded away.
  */
 export function liveReplicasPerKey(ring: Ring): number {
-  return Math.floor((10 * sumMetric(ring.members, "inSync")) / ring.partitions) / 10;
+  const replicaCount = ring.members.reduce((sum, { inSync }) => sum + (inSync ?? 0), 0);
+  return Math.floor((10 * replicaCount) / ring.partitions) / 10;
 }
 
 /** Checks whether a member has reported its status to the connected node. */
@@ -73,21 +67,6 @@ export function isCatchingUp({ assigned, inSync }: RingMember): boolean {
 /** Checks whether a member's clock differs from the connected node's enough to warn about it. */
 export function hasClockSkew({ clockOffsetMs }: Member): boolean {
   return clockOffsetMs !== null && Math.abs(clockOffsetMs) > MAX_CLOCK_SKEW_MS;
-}
-
-/**
- * Counts distinct keys from the members' key counts, which include every replica. The result is
- * exact if those counts cover all partitions equally often, and an extrapolation otherwise.
- */
-export function estimateKeyCount(ring: Ring): { count: number; isExact: boolean } {
-  const syncedMembers = ring.members.filter(({ assigned, inSync }) => (inSync ?? 0) >= assigned);
-  const partitionReplicas = sumMetric(syncedMembers, "inSync");
-  const keyReplicas = sumMetric(syncedMembers, "keys");
-
-  return {
-    count: (keyReplicas * ring.partitions) / Math.max(1, partitionReplicas),
-    isExact: ring.pendingPartitions === 0 && partitionReplicas % ring.partitions === 0,
-  };
 }
 
 /** Returns the members that report an issue with one of the codes. */

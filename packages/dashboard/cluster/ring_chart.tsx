@@ -1,14 +1,10 @@
 import type { Member, Ring, RingMember } from "@dnd/client";
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
-import { formatCount, formatReplicas } from "../shared/format.ts";
+import { formatCount, formatEstimate, formatRange, formatReplicas } from "../shared/format.ts";
 import { colorOf } from "../shared/member_colors.ts";
-import {
-  estimateKeyCount,
-  isCatchingUp,
-  isResponding,
-  liveReplicasPerKey,
-} from "./cluster_stats.ts";
+import { isCatchingUp, isResponding, liveReplicasPerKey } from "./cluster_stats.ts";
+import { estimateKeyCount } from "./key_count.ts";
 import { CENTER, layOutRing, VIEW_SIZE } from "./ring_layout.ts";
 
 const CAPTION_OFFSET = 23;
@@ -82,6 +78,12 @@ export function RingChart(props: RingChartProps): JSX.Element {
 }
 
 function formatKeyCount(ring: Ring): string {
-  const { count, isExact } = estimateKeyCount(ring);
-  return isExact ? formatCount(count) : `~${formatCount(Number(count.toPrecision(3)))}`;
+  const count = estimateKeyCount(ring);
+  if (count === undefined) {
+    return "–";
+  }
+  if (count.min < count.max) {
+    return formatRange(count.min, count.max);
+  }
+  return count.isExact ? formatCount(count.max) : formatEstimate(count.max);
 }

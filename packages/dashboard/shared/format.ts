@@ -1,26 +1,22 @@
+import { filesize } from "filesize";
+import ms from "ms";
+
 const MAX_LISTED_NAMES = 4;
 const JUST_NOW_MS = 5000;
-
-const SECOND = { seconds: 1, singular: "s", plural: "s" };
-const DURATION_UNITS = [
-  { seconds: 86_400, singular: "day", plural: "days" },
-  { seconds: 3600, singular: "hour", plural: "hours" },
-  { seconds: 60, singular: "min", plural: "min" },
-  SECOND,
-];
-
-const KILOBYTE = { bytes: 1e3, symbol: "kB" };
-const SIZE_UNITS = [
-  { bytes: 1e15, symbol: "PB" },
-  { bytes: 1e12, symbol: "TB" },
-  { bytes: 1e9, symbol: "GB" },
-  { bytes: 1e6, symbol: "MB" },
-  KILOBYTE,
-];
 
 /** Rounds a number and adds thousands separators: `20,464`. */
 export function formatCount(value: number): string {
   return Math.round(value).toLocaleString("en");
+}
+
+/** Formats a count that is sampled or extrapolated: `~20,500`. */
+export function formatEstimate(value: number): string {
+  return `~${value.toLocaleString("en", { maximumSignificantDigits: 3 })}`;
+}
+
+/** Formats the bounds of an unknown count: `15K–20K`. */
+export function formatRange(min: number, max: number): string {
+  return new Intl.NumberFormat("en", { notation: "compact" }).formatRange(min, max);
 }
 
 /** Formats a rate, with a decimal if it is low: `0.2`, `1,250`. */
@@ -52,26 +48,15 @@ export function formatNames(members: readonly { name: string }[]): string {
 
 /** Formats a size in decimal units: `24 B`, `1.50 kB`, `120 GB`. */
 export function formatBytes(size: number): string {
-  if (size < 1000) {
-    return `${size} B`;
-  }
-
-  // Rounding comes first, so that 999,999 bytes are 1.00 MB.
-  const rounded = Number(size.toPrecision(3));
-  const unit = SIZE_UNITS.find(({ bytes }) => rounded >= bytes) ?? KILOBYTE;
-  return `${(rounded / unit.bytes).toPrecision(3)} ${unit.symbol}`;
+  return filesize(size, { precision: size < 1000 ? 0 : 3 });
 }
 
-/** Formats a duration in the largest unit that fits, and as at least a second: `12 s`, `3 days`. */
+/** Rounds a duration to its largest unit, and to at least a second: `12 seconds`, `3 days`. */
 export function describeDuration(durationMs: number): string {
-  const seconds = Math.max(1, Math.round(durationMs / 1000));
-  const unit = DURATION_UNITS.find((candidate) => seconds >= candidate.seconds) ?? SECOND;
-  const count = Math.floor(seconds / unit.seconds);
-
-  return `${count} ${count === 1 ? unit.singular : unit.plural}`;
+  return ms(Math.max(1000, durationMs), { long: true });
 }
 
-/** Formats the time since a timestamp: `just now`, `5 min ago`. */
+/** Formats the time since a timestamp: `just now`, `5 minutes ago`. */
 export function formatAge(timestampMs: number): string {
   const ageMs = Date.now() - timestampMs;
   return ageMs < JUST_NOW_MS ? "just now" : `${describeDuration(ageMs)} ago`;

@@ -11757,6 +11757,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             GetStatusResponse.prototype.tombstoneCount = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             GetStatusResponse.prototype.diskReserveBytes = null;
             GetStatusResponse.prototype.cache = null;
+            GetStatusResponse.prototype.purgingPartitions = 0;
 
             let $oneOfFields;
 
@@ -11825,6 +11826,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(96).uint64(message.diskReserveBytes);
                 if (message.cache != null && $Object.hasOwnProperty.call(message, "cache"))
                     $root.dnd.v1.CacheStatus.encode(message.cache, writer.uint32(106).fork(), _depth + 1).ldelim();
+                if (message.purgingPartitions != null && $Object.hasOwnProperty.call(message, "purgingPartitions") && message.purgingPartitions !== 0)
+                    writer.uint32(112).uint32(message.purgingPartitions);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -11963,6 +11966,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._cache = "cache";
                             continue;
                         }
+                    case 14: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.purgingPartitions = value;
+                            else
+                                delete message.purgingPartitions;
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -12082,6 +12094,9 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         throw $TypeError(".dnd.v1.GetStatusResponse.cache: object expected");
                     message.cache = $root.dnd.v1.CacheStatus.fromObject(object.cache, _depth + 1);
                 }
+                if (object.purgingPartitions != null)
+                    if ($Number(object.purgingPartitions) !== 0)
+                        message.purgingPartitions = object.purgingPartitions >>> 0;
                 return message;
             };
 
@@ -12118,6 +12133,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         object.tombstoneCount = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
                     } else
                         object.tombstoneCount = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                    object.purgingPartitions = 0;
                 }
                 if (message.inSyncPartitions != null && $Object.hasOwnProperty.call(message, "inSyncPartitions"))
                     object.inSyncPartitions = options.bytes === $String ? $util.base64.encode(message.inSyncPartitions, 0, message.inSyncPartitions.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.inSyncPartitions) : message.inSyncPartitions;
@@ -12176,6 +12192,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         object.diskReserveBytes = options.longs === $String ? $util.Long.prototype.toString.call(message.diskReserveBytes) : options.longs === $Number ? new $util.LongBits(message.diskReserveBytes.low >>> 0, message.diskReserveBytes.high >>> 0).toNumber(true) : message.diskReserveBytes;
                 if (message.cache != null && $Object.hasOwnProperty.call(message, "cache"))
                     object.cache = $root.dnd.v1.CacheStatus.toObject(message.cache, options, _depth + 1);
+                if (message.purgingPartitions != null && $Object.hasOwnProperty.call(message, "purgingPartitions"))
+                    object.purgingPartitions = message.purgingPartitions;
                 return object;
             };
 

@@ -63,7 +63,7 @@ export const FIELD_TYPES: Record<string, Record<string, string>> = {
   AwaitHintsRequest: { memberIds: "string[]" },
   AwaitHintsResponse: { isPending: "bool" },
   GetStatusRequest: {  },
-  GetStatusResponse: { inSyncPartitions: "bytes", keyCount: "uint64", pendingPartitions: "uint32", issues: "Issue[]", readsPerSecond: "double", writesPerSecond: "double", diskUsedBytes: "uint64", diskAvailableBytes: "uint64", credentials: "CredentialStatus", tasks: "TaskProgress[]", tombstoneCount: "uint64", diskReserveBytes: "uint64", cache: "CacheStatus" },
+  GetStatusResponse: { inSyncPartitions: "bytes", keyCount: "uint64", pendingPartitions: "uint32", issues: "Issue[]", readsPerSecond: "double", writesPerSecond: "double", diskUsedBytes: "uint64", diskAvailableBytes: "uint64", credentials: "CredentialStatus", tasks: "TaskProgress[]", tombstoneCount: "uint64", diskReserveBytes: "uint64", cache: "CacheStatus", purgingPartitions: "uint32" },
   CacheStatus: { sizeBytes: "uint64", limitBytes: "uint64", full: "bool", hitRatio: "double", largeMissRatio: "double" },
   GetActivityRequest: {  },
   GetActivityResponse: { reads: "KeyUse[]", writes: "KeyUse[]", slowOperations: "SlowOperation[]", cache: "CacheStatus" },

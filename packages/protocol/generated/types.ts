@@ -3852,6 +3852,9 @@ export declare namespace dnd {
 
             /** The receiver's cache of records. Older releases omit it. */
             cache: (dnd.v1.CacheStatus|null);
+
+            /** The number of partitions that the receiver has given up, but whose keys it has yet to delete. */
+            purgingPartitions: number;
         }
 
         namespace GetStatusResponse {
@@ -3900,6 +3903,9 @@ export declare namespace dnd {
 
                 /** The receiver's cache of records. Older releases omit it. */
                 cache?: (dnd.v1.CacheStatus.$Properties|null);
+
+                /** The number of partitions that the receiver has given up, but whose keys it has yet to delete. */
+                purgingPartitions?: number;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

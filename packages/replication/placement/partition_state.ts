@@ -90,6 +90,13 @@ export class PartitionStates {
     return [...this.#purging];
   }
 
+  /** The partitions that this node has given up, and whose purge is running or about to start. */
+  get released(): PartitionSet {
+    return this.#select(
+      (partition) => this.stateOf(partition) === "absent" && this.isDraining(partition),
+    );
+  }
+
   /** The partitions whose handoff is in its last cycle. */
   get draining(): number[] {
     return [...this.#draining];

@@ -66,7 +66,7 @@ function digestOf({ digests }: VersionedMap): string {
 
 function describeMember(core: Core, member: GossipMember): Member {
   const { keyCheck, map, memberLog, replicator } = core;
-  const { http, webPort, group } = readMetadata(member);
+  const { http, webPort, group, leaving } = readMetadata(member);
   const dueInMs = replicator.membership.replacementDueInMs(member.id);
 
   return {
@@ -81,6 +81,8 @@ function describeMember(core: Core, member: GossipMember): Member {
     // `toJSON()` returns null for a delay that ends beyond the range of a date.
     replaceAt: dueInMs === undefined ? null : new Date(map.clock.now() + dueInMs).toJSON(),
     self: member.self,
+    // A member that has crashed during its handoff still has the flag, but is no longer leaving.
+    leaving: leaving === true && member.state === "alive",
     stalled: member.stalled,
     keyMismatch: keyCheck.differs(member.id),
     clockOffsetMs: replicator.status.clockOffsetOf(member.id) ?? null,

@@ -90,6 +90,7 @@ function describeMember(
     weight: weight ?? 1,
     assigned,
     inSync: status?.inSyncPartitions ?? null,
+    purging: status?.purgingPartitions ?? null,
     keys: status?.keyCount ?? null,
     tombstones: status?.tombstoneCount ?? null,
     diskUsedBytes: status?.diskUsedBytes ?? null,

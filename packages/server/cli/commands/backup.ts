@@ -9,7 +9,7 @@ import {
   invalidArgument,
   serializeExport,
 } from "@dnd/api";
-import type { Client } from "@dnd/client";
+import { estimateKeyCount } from "@dnd/dashboard";
 import type { Command } from "commander";
 import { writeBackup } from "../atomic_file.ts";
 import {
@@ -70,7 +70,8 @@ async function exportEntries(
   const stringify = !isPath(file) && process.stdout.isTTY ? toEscapedJson : JSON.stringify;
   await writeBackup(file ?? "-", async (write) => {
     if (prefix === undefined) {
-      progress.total = await estimateKeyCount(client).catch(ignoreRefusal);
+      const ring = await client.ring().catch(ignoreRefusal);
+      progress.total = ring && estimateKeyCount(ring)?.max;
     }
     for await (const chunk of serializeExport(entriesWithProgress(), { stringify })) {
       await write(chunk);
@@ -80,16 +81,6 @@ async function exportEntries(
   if (isPath(file)) {
     process.stderr.write(`Exported ${formatCount(progress.count, "entry", "entries")}\n`);
   }
-}
-
-/** Extrapolates the cluster's key count from the partitions that one node stores. */
-async function estimateKeyCount(client: Client): Promise<number> {
-  const [cluster, ring] = await Promise.all([client.cluster(), client.ring()]);
-  const inSyncPartitions = ring.members.find(({ id }) => id === cluster.node)?.inSync ?? 0;
-  if (inSyncPartitions === 0) {
-    return cluster.keys;
-  }
-  return Math.round((cluster.keys * ring.partitions) / inSyncPartitions);
 }
 
 /** The estimate only serves the progress bar, so the export itself decides whether to fail. */

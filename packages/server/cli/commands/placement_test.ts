@@ -20,6 +20,7 @@ const MEMBER: RingMember = {
   readsPerSecond: 2.5,
   writesPerSecond: 0,
   tombstones: 9,
+  purging: 0,
   credentials: null,
   issues: [],
 };

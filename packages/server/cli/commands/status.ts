@@ -7,7 +7,7 @@ import {
   type RingMember,
 } from "@dnd/api";
 import type { Client } from "@dnd/client";
-import { describeCache, describeTask, summarize } from "@dnd/dashboard";
+import { describeCache, describeTasks, summarize } from "@dnd/dashboard";
 import type { Command } from "commander";
 import {
   addClientCommand,
@@ -133,7 +133,7 @@ async function showStatus(client: Client, flags: ClientFlags): Promise<void> {
     ["What to do", ...toLines(remedy)],
     ...Object.entries(otherFacts).map(([label, text]) => [label, ...toLines(text)] as const),
     ["Issues", ...describeIssues(reporters)],
-    ["Tasks", ...ring.members.flatMap(describeTasks)],
+    ["Tasks", ...describeTasks(ring).map(({ text }) => text)],
     ["Cache", ...ring.members.flatMap(describeMemberCache)],
     ["Purge horizon", ...describeHorizon(ring, cluster)],
     ["Node", `${info.name}, version ${info.version}: ${nodeState}`],
@@ -164,10 +164,6 @@ function describeHorizon({ purgeHorizon }: Ring, { replacedMembers }: ClusterInf
       : `${new Date(purgeHorizon).toISOString()} (older tombstones are purged)`,
     ...replacedMembers.map(({ name }) => `held for ${name}, which was replaced and may return`),
   ];
-}
-
-function describeTasks({ name, tasks }: RingMember): string[] {
-  return tasks.map((task) => `${name}: ${describeTask(task)}`);
 }
 
 /** A node of an older release omits `cache`. */

@@ -44,6 +44,7 @@ const memberSchema = z.strictObject({
     .nullable()
     .describe("When this node will replace the member, if that is safe (RFC 3339); null if never"),
   self: z.boolean().describe("Whether the member is this node"),
+  leaving: z.boolean().describe("Whether the member is handing off its partitions to leave"),
   stalled: z.boolean().describe("Whether the member's event loop was blocked in the last 10 s"),
   keyMismatch: z
     .boolean()
@@ -85,7 +86,9 @@ const clusterInfoSchema = z.toZod<ClusterInfo>()(
 
 const trafficSampleSchema = z.strictObject({
   time: z.string().describe("End of the interval (RFC 3339)"),
-  requests: z.int().describe("HTTP requests for keys, operations of batches, and Redis commands"),
+  requests: z
+    .int()
+    .describe("HTTP requests for keys, operations of batches and imports, and Redis commands"),
   errors: z.int().describe("Those that failed with status 429 or 5xx, or its Redis equivalent"),
   p50Ms: z.number().nullable().describe("Median latency; null if none was measured"),
   p99Ms: z.number().nullable().describe("99th percentile of the latency; null likewise"),

@@ -46,6 +46,7 @@ const ringMemberSchema = z.strictObject({
   weight: z.number().describe("Relative share of the partitions"),
   assigned: z.int().describe("Number of partitions assigned to the member"),
   inSync: z.int().nullable().describe("Number of partitions that are in sync on the member"),
+  purging: z.int().nullable().describe("Number of partitions given up, but not yet deleted"),
   keys: z.int().nullable().describe("Number of keys on the member, excluding tombstones"),
   tombstones: z.int().nullable().describe("Number of deleted or expired keys not yet purged"),
   diskUsedBytes: z.int().nullable().describe("Size of the member's store on disk"),

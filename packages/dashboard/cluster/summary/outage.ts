@@ -1,8 +1,8 @@
 // Answers an operator's questions about members that are down: since when, which requests work,
 // what the cluster will do by itself, and what is left for the operator.
 import type { Member, Ring } from "@dnd/api";
-import { formatDateTime, describeDuration, formatNames } from "../shared/format.ts";
-import { isResponding, reportersOf } from "./cluster_stats.ts";
+import { formatDateTime, describeDuration, formatNames } from "../../shared/format.ts";
+import { isResponding, reportersOf } from "../cluster_stats.ts";
 
 /** Fewer replicas have no majority once one of them fails. */
 const MIN_FAULT_TOLERANT_REPLICAS = 3;

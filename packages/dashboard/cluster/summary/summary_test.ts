@@ -1,6 +1,7 @@
 import type { Member, Ring, RingMember } from "@dnd/client";
 import { expect } from "chai";
-import { type ClusterState, summarize } from "./summary.ts";
+import type { ClusterState } from "./condition.ts";
+import { summarize } from "./summary.ts";
 
 const NAMES = ["a", "b", "c", "d", "e"];
 const REPLICATION_FACTOR = 3;
@@ -47,6 +48,7 @@ function clusterState(overrides: Overrides = {}): ClusterState {
     stateSince: null,
     replaceAt: null,
     self: name === "a",
+    leaving: false,
     stalled: false,
     keyMismatch: false,
     clockOffsetMs: 0,
@@ -61,6 +63,7 @@ function clusterState(overrides: Overrides = {}): ClusterState {
     weight: 1,
     assigned: REPLICATION_FACTOR,
     inSync: REPLICATION_FACTOR,
+    purging: 0,
     keys: 1,
     diskUsedBytes: 0,
     diskReserveBytes: 0,
@@ -121,6 +124,18 @@ describe("summarize()", () => {
     expect(title).to.include("healthy");
     expect(facts).to.have.all.keys("Failure tolerance");
     expect(facts["Failure tolerance"]).to.match(/^1 member/);
+  });
+
+  it("names a leaving member instead of those that take over its partitions", () => {
+    const { title } = summarize(
+      clusterState({
+        ring: { pendingPartitions: 2 },
+        members: { e: { leaving: true } },
+        ringMembers: { b: { inSync: 2 } },
+      }),
+    );
+
+    expect(title).to.include("e is leaving");
   });
 
   it("blames DNS instead of the members whose names do not resolve", () => {

@@ -1,0 +1,129 @@
+// The checks for what does not fail requests yet: work in progress, and settings that need an
+// operator. Each returns the condition that it has found, or undefined.
+import type { IssueCode } from "@dnd/api";
+import { describeDuration, formatNames } from "../../shared/format.ts";
+import { groupIssues, hasClockSkew, isCatchingUp, reportersOf } from "../cluster_stats.ts";
+import type { ClusterState, Condition } from "./condition.ts";
+
+/** Advice on the layout of the cluster, which delays no transfer. */
+const LAYOUT_ISSUES: readonly IssueCode[] = ["shared-host", "uneven-groups"];
+
+export function checkClockSkew({ cluster }: ClusterState): Condition | undefined {
+  const skewedMember = cluster.members.find(hasClockSkew);
+  if (skewedMember === undefined) {
+    return undefined;
+  }
+
+  const offsetMs = skewedMember.clockOffsetMs ?? 0;
+  const skew = `${describeDuration(Math.abs(offsetMs))} ${offsetMs > 0 ? "ahead" : "behind"}`;
+  return {
+    severity: "warning",
+    headline: `the clock of ${skewedMember.name} is ${skew}`,
+    effect: "Last-write-wins may choose the earlier of two concurrent writes.",
+    remedy: "Synchronize the machine's clock with NTP.",
+  };
+}
+
+export function checkReloads({ ring }: ClusterState): Condition | undefined {
+  const failed = ring.members.filter(({ credentials }) => credentials?.lastReloadFailed);
+  if (failed.length === 0) {
+    return undefined;
+  }
+
+  return {
+    severity: "warning",
+    headline: `reloading the credentials has failed on ${formatNames(failed)}`,
+    effect: "The previous contents of an unusable file stay in use, and a restart would fail.",
+    remedy: "Correct the file that the node's log names, and send SIGHUP again.",
+  };
+}
+
+export function checkMemberCount({ ring }: ClusterState): Condition | undefined {
+  if (reportersOf(ring, "too-few-members").length === 0) {
+    return undefined;
+  }
+
+  return {
+    severity: "warning",
+    headline: `it has too few members for ${ring.replicas} replicas`,
+    effect: `Each key has only ${ring.members.length} replicas.`,
+    remedy: "Add a node with `dnd join`.",
+  };
+}
+
+export function checkPurgeHorizon({ cluster, ring }: ClusterState): Condition | undefined {
+  const issues = ring.members.flatMap((member) => member.issues);
+  const holderIds = new Set(
+    issues.filter(({ code }) => code === "purge-horizon-held").map(({ member }) => member),
+  );
+  if (holderIds.size === 0) {
+    return undefined;
+  }
+
+  const replaced = cluster.replacedMembers.find(({ id }) => holderIds.has(id));
+  const holders = [...cluster.members, ...cluster.replacedMembers].filter(({ id }) =>
+    holderIds.has(id),
+  );
+  return {
+    severity: "warning",
+    headline: `tombstones are accumulating because of ${formatNames(holders) || "a former member"}`,
+    effect: "They take disk space, and slow down scans and transfers.",
+    remedy:
+      replaced === undefined
+        ? "Remove the cause that the issues below name."
+        : `Restart ${replaced.name}. If it is lost for good, run \`dnd forget ${replaced.name}\`.`,
+  };
+}
+
+export function checkRebalancing({ cluster, ring }: ClusterState): Condition | undefined {
+  const leaving = cluster.members.filter((member) => member.leaving);
+  if (ring.pendingPartitions === 0 && leaving.length === 0) {
+    return undefined;
+  }
+
+  const headline =
+    describeActivity(leaving, "leaving") ??
+    describeActivity(ring.members.filter(isCatchingUp), "catching up") ??
+    "it is rebalancing";
+
+  if (groupIssues(ring).some(({ issue }) => !LAYOUT_ISSUES.includes(issue.code))) {
+    return { severity: "warning", headline, remedy: "Check the issues below, which may delay it." };
+  }
+  return { severity: "ok", headline, remedy: "Nothing. It finishes by itself." };
+}
+
+function describeActivity(
+  members: readonly { name: string }[],
+  activity: string,
+): string | undefined {
+  const verb = members.length === 1 ? "is" : "are";
+  return members.length === 0 ? undefined : `${formatNames(members)} ${verb} ${activity}`;
+}
+
+export function checkSharedHosts({ ring }: ClusterState): Condition | undefined {
+  // The headline of an unhealthy cluster reads as its cause, which a shared host is not.
+  if (ring.health !== "healthy" || reportersOf(ring, "shared-host").length === 0) {
+    return undefined;
+  }
+
+  return {
+    severity: "warning",
+    headline: "some partitions have a majority of their replicas on one host",
+    effect:
+      "If that host fails, their quorum requests fail. Losing its disks can lose quorum writes.",
+    remedy: "Spread the replicas over the hosts, as the issues below describe.",
+  };
+}
+
+export function checkGroups({ ring }: ClusterState): Condition | undefined {
+  if (ring.health !== "healthy" || reportersOf(ring, "uneven-groups").length === 0) {
+    return undefined;
+  }
+
+  return {
+    severity: "warning",
+    headline: "its replica groups are uneven",
+    effect: "Some members may get more than their share of the data and the load.",
+    remedy: "Correct what the issues below describe, restarting one node at a time.",
+  };
+}
