@@ -19,6 +19,8 @@ export interface RowRange {
   gte: string;
   lt: string;
   limit?: number;
+  /** Whether a scan starts with the greatest name. Default: false. */
+  reverse?: boolean | undefined;
 }
 
 export interface ScanRange extends RowRange {

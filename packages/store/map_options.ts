@@ -57,12 +57,22 @@ export interface SetOptions extends ConditionOptions {
   contentType?: string;
 }
 
-/** Options for `VersionedMap.entries`. */
-export interface MapEntriesOptions {
+/** Selects keys, and their order. Keys are compared by their UTF-8 bytes. */
+export interface KeyRange {
   /** Yields only keys that start with this prefix. */
-  prefix?: string;
-  /** Yields only keys that sort after this one. */
-  after?: string;
+  prefix?: string | undefined;
+  /** Yields only this key and greater ones, in either direction. */
+  start?: string | undefined;
+  /** Yields only keys that are less than this one, in either direction. */
+  end?: string | undefined;
+  /** Resumes after this key: with greater keys, or with lesser ones if `reverse` is set. */
+  after?: string | undefined;
+  /** Yields the greatest key first. Default: false. */
+  reverse?: boolean | undefined;
+}
+
+/** Options for `VersionedMap.entries`. */
+export interface MapEntriesOptions extends KeyRange {
   /** The maximum number of entries. Default: unlimited. */
   limit?: number;
   /**
@@ -108,7 +118,10 @@ export const SET_OPTION_TYPES: OptionTypes<SetOptions> = {
 
 export const ENTRIES_OPTION_TYPES: OptionTypes<MapEntriesOptions> = {
   prefix: "a string",
+  start: "a string",
+  end: "a string",
   after: "a string",
+  reverse: "a boolean",
   limit: "a number",
   snapshot: "a boolean",
 };

@@ -25,6 +25,7 @@ export type { DatabaseSnapshots, SnapshotFiles, StagedFiles } from "./database.t
 export type { IncomingSnapshot } from "./incoming_snapshot.ts";
 export { isSnapshotFile, type Level } from "./leveldb/open_database.ts";
 export type {
+  KeyRange,
   MapEntriesOptions,
   MapOptions,
   MergeOptions,

@@ -67,89 +67,108 @@ interface PageLimits {
  */
 export async function* scanPages(
   level: Level,
-  { gte, lt, limit = Infinity, values = true, extent }: ScanRange,
+  { gte, lt, reverse = false, limit = Infinity, values = true, extent }: ScanRange,
   run: <T>(read: () => Promise<T>) => Promise<T> = (read) => read(),
 ): AsyncGenerator<Row[]> {
   const firstPage = FIRST_PAGE[extent ?? "unknown"];
   let maxRows = firstPage.maxRows;
   let remaining = limit;
+  let unread: ScanRange = { gte, lt, reverse, values };
 
-  while (remaining > 0 && gte !== lt) {
+  while (remaining > 0 && sortsBefore(unread.gte, unread.lt)) {
     const limits = { ...firstPage, maxRows: Math.min(maxRows, remaining) };
-    const { rows, end } = await run(() => readCheckedPage(level, { gte, lt, values }, limits));
+    const { rows, range } = await run(() => readCheckedPage(level, unread, limits));
     if (rows.length > 0) {
       yield rows.slice(0, remaining);
       maxRows = Math.min(4 * rows.length, PAGE_ROWS);
     }
     remaining -= rows.length;
 
+    const rest = reverse ? { ...unread, lt: range.gte } : { ...unread, gte: range.lt };
+    if (rest.gte === rest.lt) {
+      return;
+    }
     // Resume right after the last row. Callers take it for the scan's position, so they would miss
-    // a row that is written between it and `end`. If its name is out of order, resume at `end`.
-    const next = successorOf(rows.at(-1)?.[0] ?? end);
-    const hasGap = end !== lt && sortsBefore(gte, next) && sortsBefore(next, end);
-    gte = hasGap ? next : end;
+    // a row that is written between it and the rest. Ignore a name that is out of order.
+    const [lastName] = rows.at(-1) ?? [];
+    unread = lastName !== undefined && includes(range, lastName) ? after(lastName, unread) : rest;
   }
 }
 
-/** Returns all rows of a range that precede `end`, from an iterator that has ended there. */
+/** Returns all rows of the first part of a range, from an iterator that has ended with that part. */
 async function readCheckedPage(
   level: Level,
   range: ScanRange,
   limits: PageLimits,
-): Promise<{ rows: Row[]; end: string }> {
+): Promise<{ rows: Row[]; range: RowRange }> {
   let page = await readRange(level, range, limits);
 
   // Read again, up to the first excess row. Double the limits, to leave room for concurrent writes.
   while (page.excess[0] !== undefined) {
-    range = { ...range, lt: boundaryAt(page.excess[0], range) };
+    range = before(boundaryAt(page.excess[0], range), range);
     page = await readRange(level, range, {
       maxRows: 2 * limits.maxRows,
       maxBytes: 2 * limits.maxBytes,
       tripRows: page.rows.length,
     });
   }
-  return { rows: page.rows, end: range.lt };
+  return { rows: page.rows, range };
 }
 
-/** Yields the rows of a range from one snapshot. The end of the range must be an unused name. */
+/** Yields the rows of a range from one snapshot. */
 export async function* scanSnapshot(
   level: Level,
-  { gte, lt }: RowRange,
+  { gte, lt, reverse = false }: RowRange,
   { isReadToEnd }: SnapshotScanOptions,
 ): AsyncGenerator<Row[]> {
   if (isReadToEnd) {
-    yield* scanAhead(level, { gte, lt });
+    yield* scanAhead(level, { gte, lt, reverse });
     return;
   }
 
   const { maxBytes } = FIRST_PAGE.unknown;
-  // Include `lt` in the range, because a seek beyond the range would read the end of the database.
-  const iterator = openRows(level, { gte, lt: successorOf(lt) }, maxBytes);
+  // Let a forward iterator include `lt`, because a seek beyond its range would read the end of the
+  // database. A row with that name is left out of the pages.
+  let unread: RowRange = { gte, lt: reverse ? lt : successorOf(lt), reverse };
+  const withoutEnd = (rows: Row[]) => (rows.at(-1)?.[0] === lt ? rows.slice(0, -1) : rows);
+  const iterator = openRows(level, unread, maxBytes);
   try {
     for (let { maxRows } = FIRST_PAGE.unknown; ; maxRows = PAGE_ROWS) {
       const { rows, excess } = await readPage(iterator, { maxRows, maxBytes });
       const lastRow = excess.at(-1);
       if (lastRow === undefined) {
-        yield rows;
+        yield withoutEnd(rows);
         return;
       }
 
       if (iterator.seek !== undefined) {
-        gte = successorOf(boundaryAt(lastRow, { gte, lt }));
-        iterator.seek(lt);
-        await iterator.nextv(1);
-        iterator.seek(gte);
+        const lastName = boundaryAt(lastRow, unread);
+        unread = after(lastName, unread);
+        iterator.seek(reverse ? gte : lt);
+        await skipToEnd(iterator);
+        // A name has no predecessor, so a reverse scan returns to its last row, and skips it.
+        iterator.seek(reverse ? lastName : unread.gte);
+        if (reverse) {
+          await iterator.nextv(1);
+        }
       }
-      yield [...rows, ...excess];
+      yield withoutEnd([...rows, ...excess]);
     }
   } finally {
     await iterator.close();
   }
 }
 
+/** Reads past the row, if any, that has the name of the range's bound. */
+async function skipToEnd(iterator: RowIterator): Promise<void> {
+  if ((await iterator.nextv(1)).length > 0) {
+    await iterator.nextv(1);
+  }
+}
+
 /** Yields unchecked pages. The thread pool reads the next one while the caller is busy. */
-async function* scanAhead(level: Level, { gte, lt }: RowRange): AsyncGenerator<Row[]> {
-  const iterator = openRows(level, { gte, lt }, READ_AHEAD_BYTES);
+async function* scanAhead(level: Level, range: RowRange): AsyncGenerator<Row[]> {
+  const iterator = openRows(level, range, READ_AHEAD_BYTES);
   try {
     let rows = await iterator.nextv(PAGE_ROWS);
     while (rows.length > 0) {
@@ -209,8 +228,23 @@ async function readPage(
   }
 }
 
-function boundaryAt([name]: Row, { gte, lt }: RowRange): string {
-  if (!sortsBefore(gte, name) || !sortsBefore(name, lt)) {
+/** Returns the part of a range that its scan reads before a name. */
+function before<T extends RowRange>(name: string, range: T): T {
+  return range.reverse === true ? { ...range, gte: successorOf(name) } : { ...range, lt: name };
+}
+
+/** Returns the part of a range that its scan reads after a name. */
+function after<T extends RowRange>(name: string, range: T): T {
+  return range.reverse === true ? { ...range, lt: name } : { ...range, gte: successorOf(name) };
+}
+
+function includes({ gte, lt }: RowRange, name: string): boolean {
+  return !sortsBefore(name, gte) && sortsBefore(name, lt);
+}
+
+function boundaryAt([name]: Row, range: RowRange): string {
+  const { gte, lt } = before(name, range);
+  if (!includes(range, name) || gte === lt) {
     // Fail, because with this name as its boundary, a scan would read the same rows forever.
     throw new Error("Corruption: the name of a row is out of order");
   }

@@ -4,8 +4,9 @@ import { BUCKET_COUNT } from "@dnd/protocol";
 import { expect } from "chai";
 import fc from "fast-check";
 import { editFile, openRawLevel } from "../_test_damage.ts";
-import { collectKeys, createDirectory, numberedKeys } from "../_test_utils.ts";
+import { collectKeys, createDirectory, InstrumentedLevel, numberedKeys } from "../_test_utils.ts";
 import type { Row } from "../database.ts";
+import { createEntry } from "../model/entry.ts";
 import { VersionedMap } from "../versioned_map.ts";
 import type { Level } from "./level.ts";
 import { scanPages, scanSnapshot } from "./scan.ts";
@@ -31,6 +32,9 @@ describe("A scan", () => {
   const scans: Record<string, (map: VersionedMap) => AsyncGenerator<unknown>> = {
     "a snapshot": (map) => map.entries({ limit: 1 }),
     values: (map) => map.entries({ limit: 1, snapshot: false }),
+    "a snapshot in reverse": (map) => map.entries({ limit: 1, reverse: true, end: "key3" }),
+    "values in reverse": (map) =>
+      map.entries({ limit: 1, reverse: true, end: "key3", snapshot: false }),
     "a bulk copy": (map) => map.reader.scanValues(),
     headers: (map) => map.reader.scanHeaderPages(0, BUCKET_COUNT),
   };
@@ -75,6 +79,60 @@ describe("A scan", () => {
     expect(copied).to.deep.equal(keys);
     expect(await collectKeys(map.entries({ snapshot: true }))).to.deep.equal(keys);
     expect(await collectKeys(map.entries({ snapshot: false }))).to.deep.equal(keys);
+  });
+});
+
+describe("A range of entries", () => {
+  // The last two letters sort differently in UTF-8 and in UTF-16.
+  const LETTERS = ["\0", "a", "b", "\uffff", "😀"];
+  const words = (length: number): string[] =>
+    length === 0 ? [""] : words(length - 1).flatMap((word) => LETTERS.map((next) => word + next));
+  const compare = (a: string, b: string) => Buffer.compare(Buffer.from(a), Buffer.from(b));
+  const KEYS = [1, 3, 4].flatMap(words).sort(compare);
+  const bound = fc.option(fc.string({ unit: fc.constantFrom(...LETTERS), maxLength: 4 }), {
+    nil: undefined,
+    freq: 2,
+  });
+
+  it("equals that of a sorted array, in either direction", async () => {
+    await using map = await VersionedMap.open();
+    // With values of this size, a page has only about 25 rows.
+    const value = new Uint8Array(10_000);
+    await map.merge(KEYS.map((key) => createEntry({ key, value }, Date.now())));
+    const ranges = fc.record({
+      prefix: fc.constantFrom("", "", ...LETTERS),
+      start: bound,
+      end: bound,
+      after: bound,
+      reverse: fc.boolean(),
+      snapshot: fc.boolean(),
+    });
+
+    const property = fc.asyncProperty(ranges, async (range) => {
+      const { prefix, start, end, after, reverse } = range;
+      const expected = (reverse ? KEYS.toReversed() : KEYS).filter(
+        (key) =>
+          key.startsWith(prefix) &&
+          (start === undefined || compare(key, start) >= 0) &&
+          (end === undefined || compare(key, end) < 0) &&
+          (after === undefined || compare(key, after) === (reverse ? -1 : 1)),
+      );
+      expect(await collectKeys(map.entries(range))).to.deep.equal(expected);
+    });
+    await fc.assert(property, { numRuns: 200 });
+  });
+
+  it("reads as few rows for the last 20 keys as for the first 20", async () => {
+    const level = new InstrumentedLevel();
+    await using map = await VersionedMap.open(level);
+    await Promise.all(numberedKeys(3000).map((key) => map.set(key, "value")));
+    const rowsFor = async (reverse: boolean) => {
+      const before = level.scannedRowCount;
+      await collectKeys(map.entries({ limit: 20, reverse, snapshot: false }));
+      return level.scannedRowCount - before;
+    };
+
+    expect(await rowsFor(true)).to.equal(await rowsFor(false));
   });
 });
 
