@@ -131,7 +131,7 @@ export function createClient(options: ClientOptions): Client {
   }
 
   const shared = {
-    token: options.token,
+    token: parseToken(options.token),
     timeoutMs: options.timeoutMs ?? DEFAULT_TIMEOUT_MS,
     http: createHttpClient(urls, options),
   };
@@ -169,11 +169,11 @@ export async function* downloadSnapshot(
   options: ClientOptions & { timeoutMs: number },
   query: { r?: ConsistencyLevel; partial?: boolean } = {},
 ): AsyncGenerator<Uint8Array, void> {
-  const { token, timeoutMs } = options;
+  const { timeoutMs } = options;
   const urls = options.urls.map(parseBaseUrl);
   const transport = new Transport({
     urls,
-    token,
+    token: parseToken(options.token),
     timeoutMs,
     http: createHttpClient(urls, options),
   });
@@ -209,6 +209,21 @@ function createHttpClient(urls: string[], options: ClientOptions): HttpClient {
     );
   }
   return createFetchClient(fetch);
+}
+
+/**
+ * Drops the whitespace around a token, such as the line ending of its file. A header that cannot be
+ * sent would otherwise make every node look unreachable.
+ */
+function parseToken(text: string | undefined): string | undefined {
+  const token = text?.trim();
+  if (token !== undefined && /[^ -~]/.test(token)) {
+    throw invalidArgument(
+      "Invalid token: it contains a line break, or another character that is not printable ASCII. " +
+        "Pass exactly one token",
+    );
+  }
+  return token;
 }
 
 /** Validates a node's URL and returns it without a query or trailing slash. */

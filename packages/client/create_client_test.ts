@@ -7,6 +7,12 @@ describe("createClient()", () => {
     expect(() => createClient({ urls: ["https://node"], ca: "", fetch })).to.throw(/ca, cert/);
   });
 
+  it("refuses a token that no header can carry, without showing it", () => {
+    expect(() => createClient({ urls: ["https://node"], token: "secret-1\nsecret-2" })).to.throw(
+      /^Invalid token(?!.*secret)/,
+    );
+  });
+
   it("refuses a certificate without its key, and the reverse", () => {
     for (const options of [{ cert: "pem" }, { key: "pem" }]) {
       expect(() => createClient({ urls: ["https://node"], ...options })).to.throw(/set both/);
@@ -22,6 +28,20 @@ describe("createClient()", () => {
 
 describe("Client", () => {
   const fixture = useScriptedNode();
+
+  it("ignores the line ending of a token", async () => {
+    const { node } = fixture;
+    let authorization: string | undefined;
+    node.respond((request, response) => {
+      authorization = request.headers.authorization;
+      response.writeHead(200, { etag: '"v1"' }).end();
+    });
+    await using client = createClient({ urls: [node.url], token: "secret-token\r\n" });
+
+    await client.put("k", 1);
+
+    expect(authorization).to.equal("Bearer secret-token");
+  });
 
   it("sends the consistency level with a timeout shorter than its own", async () => {
     const { node, client } = fixture;
