@@ -58,7 +58,7 @@ export interface KeyValue {
   touch(key: string, options?: TouchOptions): Promise<WriteResult | undefined>;
 
   /**
-   * Atomically adds to a JSON integer. An absent key starts at 0.
+   * Atomically adds to a JSON integer, or to a Redis counter. An absent key starts at 0.
    *
    * @throws {DndError} `wrong-type` for any other value, `out-of-range` if the sum is below `min`
    * or above `max`, and `overflow` if it is beyond the safe integers

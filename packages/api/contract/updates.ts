@@ -81,6 +81,15 @@ export function describeIncrement(subject: () => KeyValue): void {
       }
     });
 
+    it("adds to a counter that a Redis client has stored as text, and keeps it text", async () => {
+      const key = "redis/0/visits";
+      await subject().put(key, "41");
+
+      assert.equal((await subject().increment(key)).value, 42);
+      assert.equal((await subject().batch([{ op: "increment", key }]))[0]?.value, 43);
+      assert.equal(await subject().get(key), "43");
+    });
+
     it("stays within the safe integers", async () => {
       const by = Number.MIN_SAFE_INTEGER;
       assert.equal((await subject().increment("count/large", { by })).value, by);

@@ -18,6 +18,9 @@ import { errorPrefix } from "./recorded_response.ts";
 /** A JSON number (RFC 8259, section 6), with optional whitespace around it. */
 const JSON_NUMBER = /^[ \t\r\n]*(-?)((?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)[ \t\r\n]*$/;
 
+/** The keys of the Redis ports, which begin with the number of their database. */
+const REDIS_KEY = /^redis\/\d+\//;
+
 /** The longest value that an increment decodes. It rejects a longer one cheaply, unread. */
 const MAX_COUNTER_BYTES = 1024;
 
@@ -105,9 +108,12 @@ function incremented(
   { key, by = 1, min = -Infinity, max = Infinity }: WriteOperation & { op: "increment" },
   current: StoredValue | undefined,
 ): Uint8Array {
+  if (current !== undefined && !isRedisCounter(key, current)) {
+    checkIsJson(key, current);
+  }
   const count = current === undefined ? 0 : integerOf(current);
   if (count === undefined) {
-    throw refusal("wrong-type", key, "its value is not a JSON integer");
+    throw refusal("wrong-type", key, "its value is not an integer");
   }
 
   const sum = count + by;
@@ -124,10 +130,8 @@ function incremented(
 
 /** Reads a JSON integer in any notation, such as `1e3` or `1.0`. It may not be a safe integer. */
 function integerOf(current: StoredValue): number | undefined {
-  const isShortJson =
-    current.value.length <= MAX_COUNTER_BYTES && isJsonType(contentTypeOf(current));
-  const text = isShortJson ? decodeUtf8(current.value) : undefined;
-  const [, sign, digits] = JSON_NUMBER.exec(text ?? "") ?? [];
+  const text = shortTextOf(current);
+  const [, sign, digits] = JSON_NUMBER.exec(text) ?? [];
   if (digits === undefined) {
     return undefined;
   }
@@ -141,14 +145,32 @@ function integerOf(current: StoredValue): number | undefined {
   return sign === "-" ? -magnitude : magnitude;
 }
 
+/** Redis has no type for numbers, so its clients store a counter as text. */
+function isRedisCounter(key: string, current: StoredValue): boolean {
+  return REDIS_KEY.test(key) && /^-?\d+$/.test(shortTextOf(current));
+}
+
+/** Returns an empty string for a value that is too long for a counter, or is not UTF-8. */
+function shortTextOf({ value }: StoredValue): string {
+  return value.length <= MAX_COUNTER_BYTES ? (decodeUtf8(value) ?? "") : "";
+}
+
+function checkIsJson(key: string, current: StoredValue): void {
+  const contentType = contentTypeOf(current);
+  if (!isJsonType(contentType)) {
+    const reason = `its value is stored as ${contentType}. Store it as application/json first`;
+    throw refusal("wrong-type", key, reason);
+  }
+}
+
 function patched(
   { key, value: patch, selectDocument }: WriteOperation & { op: "patch" },
   current: StoredValue | undefined,
   draft: JsonDraft,
   maxBytes: number,
 ): Uint8Array {
-  if (current !== undefined && !isJsonType(contentTypeOf(current))) {
-    throw refusal("wrong-type", key, "its value is not JSON");
+  if (current !== undefined) {
+    checkIsJson(key, current);
   }
 
   let value: Uint8Array | undefined;

@@ -1,7 +1,7 @@
 // The services work on encoded entries, and `KeyValue` on decoded values. These conversions make an
 // embedded node return exactly what the HTTP client returns.
 import type * as client from "@dnd/api";
-import { encodePatch, encodeValue, invalidArgument } from "@dnd/api";
+import { encodePatch, encodeValue, invalidArgument, JSON_TYPE } from "@dnd/api";
 import type { ListedEntry, Operation, WriteAck } from "@dnd/replication";
 import type { OperationResult } from "../services/batch.ts";
 import type { WatchEvent } from "../services/watch/watch_event.ts";
@@ -19,8 +19,13 @@ export function toUpdateResult<T>(
   result: WriteAck,
   options: { raw?: boolean } = {},
 ): client.UpdateResult<T> {
-  const value = toDecodedItem<T>(result.entry, options).value as T;
+  const value = toNewValue<T>(result, options);
   return { ...toWriteResult(result), value, ...toExpiryProperty(result) };
+}
+
+/** The result of an increment is a number, even if the counter is stored as text for Redis. */
+function toNewValue<T>({ entry }: WriteAck, options: { raw?: boolean } = {}): T {
+  return toDecodedItem<T>({ ...entry, contentType: JSON_TYPE }, options).value as T;
 }
 
 /** Returns the property `expiresAt`, which is absent without a TTL. */
@@ -68,7 +73,7 @@ export function toBatchResult<T>(result: OperationResult): client.BatchResult<T>
     return {
       status,
       version,
-      value: toDecodedItem<T>(write.entry).value,
+      value: toNewValue<T>(write),
       ...toExpiryProperty(write),
     };
   }

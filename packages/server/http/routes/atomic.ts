@@ -40,7 +40,8 @@ export function incrementRoute(core: Core): Route {
     operationId: "incrementValue",
     summary: "Increment a counter",
     description:
-      "Atomically adds to a JSON integer. An absent key starts at 0. Any other value results in " +
+      "Atomically adds to a JSON integer, or to a counter of Redis clients. An absent key starts at " +
+      "0. Any other value results in " +
       "409 `wrong-type`, a sum outside `min` and `max` in 409 `out-of-range`, and one beyond the " +
       "safe integers in 409 `overflow`. Send an `Idempotency-Key` if you may have to repeat the " +
       "request.",
