@@ -9,20 +9,32 @@ import { type JsonLimits, parseBoundedJson, validate } from "./validation.ts";
 /** An entry has about twenty tokens. The margin lets the schema explain ordinary mistakes. */
 const LINE_LIMITS: JsonLimits = { maxTokens: 1_000, remedy: "each line must be one entry" };
 
+const timeSchema = z.iso.datetime({
+  offset: true,
+  error:
+    "expected an RFC 3339 time with its zone, such as 2029-03-04T10:00:00Z or 2029-03-04T11:00:00+01:00",
+});
+
 /** A line of an export that holds an entry. */
 export const exportEntrySchema = z.strictObject({
   key: z.string(),
   encoding: z.enum(["utf8", "base64"]).default("utf8"),
   value: z.string(),
   contentType: z.string().default("application/json"),
-  expires: z.iso.datetime().optional(),
+  expires: timeSchema.optional(),
   etag: z.string().optional(),
 });
 
 const importLineSchema = exportEntrySchema.extend({
   encoding: z.enum(["json", "utf8", "base64"]).optional(),
   value: z.unknown().optional(),
-  expiresAt: z.int().optional(),
+  // RFC 3339 also allows a lower-case `t` or `z`, and a space between the date and the time.
+  expires: z
+    .string()
+    .transform((text) => text.toUpperCase().replace(" ", "T"))
+    .pipe(timeSchema)
+    .nullish(),
+  expiresAt: z.int().nullish(),
   // An import is a new write, so it ignores these, as it does `etag`.
   version: z.string().optional(),
   size: z.int().optional(),
@@ -52,7 +64,8 @@ export function parseImportLine(
       : decodeBytes({ encoding, value: parseString(valueText, encoding) });
   checkValueSize(bytes, maxValueBytes);
 
-  const expiresAt = expires === undefined ? line.expiresAt : Date.parse(expires);
+  const expiresAt =
+    typeof expires === "string" ? Date.parse(expires) : (line.expiresAt ?? undefined);
   return { key, ...encodeValue(bytes, contentType), expiresAt };
 }
 

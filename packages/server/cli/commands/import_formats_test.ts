@@ -101,6 +101,31 @@ describe("dnd import of a list with values", () => {
     expect(stderr).to.include("values=true");
   });
 
+  it("reads an expiry time in every notation of RFC 3339", async () => {
+    const times = [
+      "2029-03-04T10:00:00+00:00",
+      "2029-03-04t10:00:00z",
+      "2029-03-04 11:30:00.000000+01:30",
+    ];
+    await importText(
+      toLines(times.map((expires) => ({ key: `k/${expires}`, value: "1", expires }))),
+    );
+
+    const { items } = await target.list();
+    expect(items).to.have.length(times.length);
+    items.forEach(({ expiresAt }) =>
+      expect(expiresAt).to.be.closeTo(Date.UTC(2029, 2, 4, 10), 1000),
+    );
+  });
+
+  it("refuses an expiry time without a zone", async () => {
+    const { stderr } = await importText(
+      '{"key":"k/0","value":"1","expires":"2029-03-04T10:00:00"}',
+    );
+
+    expect(stderr).to.include("zone");
+  });
+
   it("reports expired entries as skipped", async () => {
     // The client needs two requests for this many lines.
     const line = '{"key":"k/0","value":"1","expires":"2020-01-01T00:00:00Z"}\n';
