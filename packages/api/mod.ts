@@ -140,6 +140,7 @@ export {
   JSON_TYPE,
   TEXT_TYPE,
 } from "./value/media_type.ts";
+export { decodeText } from "./value/text.ts";
 
 // The formats of the HTTP API.
 export { type BytesAsText, bytesToText, textToBytes } from "./wire/bytes_as_text.ts";

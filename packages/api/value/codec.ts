@@ -12,6 +12,7 @@ import {
   TEXT_TYPE,
 } from "./media_type.ts";
 import type { StoredValue } from "./stored_value.ts";
+import { decodeText } from "./text.ts";
 
 /** `Uint8Array<ArrayBuffer>`, in a form that TypeScript understands before version 5.7. */
 type Bytes = ReturnType<Uint8Array["slice"]>;
@@ -26,7 +27,8 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true, fatal: true });
  * JSON's conventions apply: `toJSON()` is called, so a `Date` becomes a string; a class instance
  * becomes its public fields; undefined properties are omitted; -0 becomes 0.
  *
- * @param contentType overrides the media type. Strings and bytes are stored verbatim under it.
+ * @param contentType overrides the media type. Strings and bytes are stored verbatim under it,
+ *   except that JSON loses a byte order mark.
  * @throws {DndError} `invalid-argument` if encoding would lose data, as for a `Map`, `Set`, `NaN`,
  *   bigint, function, cycle or lone surrogate; `invalid-json` if the content does not match a JSON
  *   media type; `unsupported-media-type` if the media type is malformed
@@ -39,10 +41,10 @@ export function encodeValue(
 
   if (typeof value === "string" || isBytes(value)) {
     const bytes = typeof value === "string" ? encodeText(value) : new Uint8Array(value);
-    if (isJsonType(contentType)) {
-      checkJson(bytes, contentType);
-    }
-    return { value: bytes, contentType };
+    return {
+      value: isJsonType(contentType) ? toStoredJson(bytes, contentType) : bytes,
+      contentType,
+    };
   }
 
   if (!isJsonType(contentType)) {
@@ -58,18 +60,13 @@ export function encodeValue(
  * @throws {DndError} as {@linkcode encodeValue}
  */
 export function encodePatch(patch: unknown): Bytes {
-  // `encodeValue` would treat a bare string as JSON that is already serialized.
-  const value = typeof patch === "string" ? JSON.stringify(patch) : patch;
-  try {
-    return encodeValue(value, "application/json").value;
-  } catch (cause) {
-    if (!(cause instanceof DndError && cause.code === "invalid-json")) {
-      throw cause;
-    }
-    // The original message suggests another media type, which a patch cannot have.
-    const message = 'Invalid patch: expected JSON, such as {"name": "Jack"}';
-    throw new DndError(cause.code, message, { cause });
+  if (!isBytes(patch)) {
+    return encoder.encode(stringifyJson(patch));
   }
+
+  const text = decodeText(patch, "The patch", { code: "invalid-json" });
+  checkJson(text, (reason) => `Invalid patch: ${reason}. Expected JSON such as {"name": "Jack"}`);
+  return encoder.encode(text);
 }
 
 /**
@@ -124,13 +121,23 @@ function encodeText(text: string): Bytes {
   return encoder.encode(text);
 }
 
-function checkJson(bytes: Uint8Array, contentType: string): void {
+/** Validates JSON text, and drops its byte order mark, which the readers' parsers would refuse. */
+function toStoredJson(bytes: Bytes, contentType: string): Bytes {
+  const text = decodeText(bytes, `The ${contentType} value`, { code: "invalid-json" });
+  checkJson(text, (reason) => {
+    const remedy = "Correct it, or declare another type, such as Content-Type: text/plain";
+    return `Cannot store the value as ${contentType}: ${reason}. ${remedy}`;
+  });
+
+  // Valid JSON begins with ASCII, so any other first byte belongs to the mark.
+  return (bytes[0] ?? 0) < 0x80 ? bytes : encoder.encode(text);
+}
+
+function checkJson(text: string, describe: (reason: string) => string): void {
   try {
-    parseJson(decoder.decode(bytes));
+    parseJson(text);
   } catch (cause) {
     const reason = cause instanceof RangeError ? cause.message : "it is not valid JSON";
-    const remedy = "Correct it, or declare another type, such as Content-Type: text/plain";
-    const message = `Cannot store the value as ${contentType}: ${reason}. ${remedy}`;
-    throw new DndError("invalid-json", message, { cause });
+    throw new DndError("invalid-json", describe(reason), { cause });
   }
 }

@@ -1,6 +1,13 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { decodeValue, encodeValue, hasInexactNumber, isTextType, MAX_JSON_DEPTH } from "../mod.ts";
+import {
+  decodeValue,
+  encodePatch,
+  encodeValue,
+  hasInexactNumber,
+  isTextType,
+  MAX_JSON_DEPTH,
+} from "../mod.ts";
 
 const STRING_WITH_BRACKETS = JSON.stringify('"[[');
 const DEEPEST_JSON = "[".repeat(MAX_JSON_DEPTH) + STRING_WITH_BRACKETS + "]".repeat(MAX_JSON_DEPTH);
@@ -36,6 +43,22 @@ describe("the value codec", () => {
 
   it("rejects a value that is nested too deeply", () => {
     assert.throws(() => encodeValue([JSON.parse(DEEPEST_JSON)]), /nested more than/);
+  });
+
+  it("drops a byte order mark from JSON, and from no other value", () => {
+    const bytes = new TextEncoder().encode('\ufeff{"limit": 3}');
+
+    assert.deepEqual(encodeValue(bytes, "application/json").value, bytes.slice(3));
+    assert.deepEqual(encodePatch(bytes), bytes.slice(3));
+    assert.deepEqual(encodeValue(bytes, "text/csv").value, bytes);
+  });
+
+  it("names the encoding as the cause if JSON is not UTF-8", () => {
+    const error = { code: "invalid-json", message: /not valid UTF-8/ };
+    for (const bytes of [Uint8Array.of(0xff, 0xfe, 0x31, 0), Uint8Array.of(0x22, 0xfc, 0x22)]) {
+      assert.throws(() => encodeValue(bytes, "application/json"), error);
+      assert.throws(() => encodePatch(bytes), error);
+    }
   });
 
   it("returns bytes that do not match their media type unchanged", () => {

@@ -1,7 +1,7 @@
 import { constants, X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
-import { invalidArgument } from "@dnd/api";
+import { decodeText, invalidArgument } from "@dnd/api";
 import { Keyring, type Messages } from "@dnd/protocol";
 import type { NodeSettings } from "../options.ts";
 import { ClientCa } from "./client_ca.ts";
@@ -115,10 +115,10 @@ async function loadTlsFiles(
   }
 
   try {
-    const ca = tlsClientCa === undefined ? undefined : await readFile(tlsClientCa, "utf8");
+    const ca = tlsClientCa === undefined ? undefined : await readText(tlsClientCa);
     const tls = {
-      cert: await readFile(tlsCert),
-      key: tlsKey && (await readFile(tlsKey)),
+      cert: await readText(tlsCert),
+      key: tlsKey && (await readText(tlsKey)),
       ca,
       secureOptions: ca === undefined ? undefined : ONE_FULL_HANDSHAKE,
     };
@@ -151,9 +151,13 @@ async function loadFile<T>(
   }
 
   try {
-    return parse(await readFile(path, "utf8"));
+    return parse(await readText(path));
   } catch (error) {
     const message = `Cannot load the ${kind} file ${path}: ${(error as Error).message}`;
     throw invalidArgument(message, error);
   }
+}
+
+async function readText(path: string): Promise<string> {
+  return decodeText(await readFile(path), "The file");
 }

@@ -1,4 +1,4 @@
-import { type ChildProcessWithoutNullStreams, fork } from "node:child_process";
+import { type ChildProcessWithoutNullStreams, fork, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { createServer, type RequestListener } from "node:http";
@@ -6,6 +6,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
+import { fileURLToPath } from "node:url";
 import { run } from "./run.ts";
 
 const PROGRAM_URL = new URL("../../bin/dnd.js", import.meta.url);
@@ -32,8 +33,21 @@ export interface DndProcess {
 /** Starts the real `dnd` program in a child process. */
 export function spawnDnd(...args: string[]): DndProcess {
   const options = { silent: true, execArgv: LISTEN_ON_IPC };
-  const child = fork(PROGRAM_URL, args, options) as ChildProcessWithoutNullStreams;
+  return collectOutput(fork(PROGRAM_URL, args, options) as ChildProcessWithoutNullStreams);
+}
 
+/** Starts a shell script, in which `dnd` is the real program, and talks to the node at `url`. */
+export function spawnShell(
+  script: string,
+  { url, cwd }: { url: string; cwd?: string },
+): DndProcess {
+  const env = { ...process.env, DND_URL: url };
+  const prelude = 'program=$1; dnd() { "$0" "$program" "$@"; }';
+  const args = ["-c", `${prelude}; ${script}`, process.execPath, fileURLToPath(PROGRAM_URL)];
+  return collectOutput(spawn("sh", args, { env, cwd }));
+}
+
+function collectOutput(child: ChildProcessWithoutNullStreams): DndProcess {
   let stdout = "";
   let stderr = "";
   child.stdout.setEncoding("utf8").on("data", (chunk: string) => (stdout += chunk));

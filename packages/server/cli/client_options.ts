@@ -1,9 +1,9 @@
 // The options shared by every command that sends requests to a running node.
-import { readFileSync } from "node:fs";
 import { type ConsistencyLevel, DEFAULT_TIMEOUT_MS, parseDuration } from "@dnd/api";
 import { type Client, type ClientOptions, createClient } from "@dnd/client";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { bracketIpv6, loopbackAddress } from "../addresses.ts";
+import { readTextFile } from "./text_input.ts";
 
 const DEFAULT_URLS = [`http://${bracketIpv6(loopbackAddress())}:6080`];
 
@@ -109,6 +109,6 @@ function parseConsistencyFlag(text: string): ConsistencyLevel {
   return Number(text);
 }
 
-export function readOptionalFile(path: string | undefined): Buffer | undefined {
-  return path === undefined ? undefined : readFileSync(path);
+export function readOptionalFile(path: string | undefined): string | undefined {
+  return path === undefined ? undefined : readTextFile(path);
 }

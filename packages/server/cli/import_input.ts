@@ -1,8 +1,8 @@
 // Reads, verifies and filters the input of `dnd import`, without a node.
-import { isUtf8 } from "node:buffer";
 import type { Readable } from "node:stream";
 import {
   addImportFailure,
+  decodeText,
   ExportVerifier,
   type ImportResult,
   invalidArgument,
@@ -33,15 +33,8 @@ export async function* readEntryLines(
     const bytes = Buffer.from(rawLine, "latin1");
     lineNumber++;
     progress.add(bytes.length + 1);
-    if (!isUtf8(bytes)) {
-      throw invalidArgument(
-        `Cannot import: line ${lineNumber} is not valid UTF-8. Decompress or convert the input, ` +
-          "or use another export if it is damaged",
-      );
-    }
 
-    // `trim()` also removes the byte order mark that some editors put before the first line.
-    const line = bytes.toString().trim();
+    const line = decodeText(bytes, `Cannot import: line ${lineNumber}`).trim();
     const isEntry = verifier.read(line) === "entry";
     if (isEmpty && line !== "") {
       checkFirstLine(line);

@@ -7,6 +7,7 @@ import { escapeControls, toEscapedJson } from "./escape.ts";
 import { ExitCode, exitCodeOf } from "./exit_code.ts";
 import { print } from "./output.ts";
 import { markOwnArguments } from "./own_arguments.ts";
+import { checkEncoding } from "./text_input.ts";
 
 interface CommandModule {
   /** The names and aliases of the commands that can run with only this module loaded. */
@@ -74,6 +75,7 @@ export async function run(args: readonly string[], options: RunOptions = {}): Pr
   let commandLine = withDefaultCommand(args);
 
   try {
+    checkEncoding(args);
     const program = await createProgram(commandLine[0]);
     commandLine = markOwnArguments(program, commandLine);
     await runProgram(program, commandLine);

@@ -1,55 +1,68 @@
-// Conversions between stored values and what the command line reads and prints.
-import { isUtf8 } from "node:buffer";
-import { decodeValue, hasInexactNumber, isJsonType } from "@dnd/api";
-import { escapeControls } from "./escape.ts";
+// How the command line prints stored values. JSON is never parsed and serialized again, which would
+// round 64-bit ids, turn `1.10` into `1.1`, and reorder the members whose names are integers.
+import { decodeValue, hasInexactNumber, isJsonType, scanJson } from "@dnd/api";
+import { escapeControls, escapeJson, toEscapedJson } from "./escape.ts";
 import { formatCount } from "./output.ts";
 
-/** A value in `--json` output. With `encoding`, `value` is a string that holds the stored bytes. */
-export interface JsonValueFields {
-  encoding?: "base64" | "utf8";
-  value: unknown;
+/** An item whose value was read with the option `raw`. */
+interface RawItem {
+  contentType: string;
+  value?: Uint8Array;
 }
 
-/** Chooses the media type for a value that was given without `--type`. */
-export function detectContentType(bytes: Uint8Array): string {
-  if (!isUtf8(bytes)) {
-    return "application/octet-stream";
-  }
-
-  try {
-    JSON.parse(Buffer.from(bytes).toString());
-    return "application/json";
-  } catch {
-    return "text/plain; charset=utf-8";
-  }
-}
-
-/** Prepares a decoded value for `--json` output. Binary values are encoded as base64. */
-export function valueToJson(value: unknown): JsonValueFields {
-  if (value instanceof Uint8Array) {
-    return { encoding: "base64", value: Buffer.from(value).toString("base64") };
-  }
-  return { value };
+/** Formats a value as one line. A binary value is shown as its size. */
+export function formatValue(item: RawItem): string {
+  const content = contentOf(item);
+  return content.kind === "binary"
+    ? formatCount(content.bytes.length, "byte")
+    : escapeControls(content.kind === "json" ? toOneLine(content.text) : content.text);
 }
 
 /**
- * Prepares stored bytes for `--json` output without losing information. A JSON document stays text
- * if parsing would round one of its numbers, such as a 64-bit id.
+ * Formats a result and its value as one line of JSON. With the field `encoding`, the value is a
+ * string that holds the stored bytes. That is also so for JSON with a number that the reader's
+ * parser would round.
  */
-export function storedValueToJson(bytes: Uint8Array, contentType: string): JsonValueFields {
-  const value = decodeValue(bytes, contentType);
-  if (value instanceof Uint8Array || !isJsonType(contentType)) {
-    return valueToJson(value);
+export function formatJsonWithValue(
+  { value, ...fields }: { value?: Uint8Array },
+  contentType: string,
+): string {
+  const content = contentOf({ value, contentType });
+  if (content.kind === "binary") {
+    return toEscapedJson({
+      ...fields,
+      encoding: "base64",
+      value: content.bytes.toString("base64"),
+    });
   }
-
-  const text = Buffer.from(bytes).toString();
-  return hasInexactNumber(text) ? { encoding: "utf8", value: text } : { value };
+  if (content.kind === "text") {
+    return toEscapedJson({ ...fields, value: content.text });
+  }
+  if (hasInexactNumber(content.text)) {
+    return toEscapedJson({ ...fields, encoding: "utf8", value: content.text });
+  }
+  return `${toEscapedJson(fields).slice(0, -1)},"value":${escapeJson(toOneLine(content.text))}}`;
 }
 
-/** Formats a decoded value as one line. A binary value is shown as its size. */
-export function previewValue(value: unknown): string {
-  if (value instanceof Uint8Array) {
-    return formatCount(value.length, "byte");
+/** A value that does not match its media type counts as binary. */
+function contentOf({
+  value = new Uint8Array(),
+  contentType,
+}: RawItem): { kind: "json" | "text"; text: string } | { kind: "binary"; bytes: Buffer } {
+  const bytes = Buffer.from(value);
+  if (decodeValue(bytes, contentType) instanceof Uint8Array) {
+    return { kind: "binary", bytes };
   }
-  return escapeControls(typeof value === "string" ? value : JSON.stringify(value));
+  return { kind: isJsonType(contentType) ? "json" : "text", text: bytes.toString() };
+}
+
+/** Removes the whitespace between the tokens of JSON text, if it has line breaks or tabs. */
+function toOneLine(json: string): string {
+  if (!/[\r\n\t]/.test(json)) {
+    return json;
+  }
+
+  const tokens: string[] = [];
+  scanJson(json, (start, end) => tokens.push(json.slice(start, end)));
+  return tokens.join("");
 }

@@ -1,9 +1,9 @@
-import { readFileSync } from "node:fs";
 import process from "node:process";
 import { type Command, Option } from "commander";
 import type { CheckResult } from "../doctor/check.ts";
 import { ExitCode } from "../exit_code.ts";
 import { printJson, printLabelled } from "../output.ts";
+import { readTextFile } from "../text_input.ts";
 
 const DEFAULT_GOSSIP_PORT = 5000;
 
@@ -56,6 +56,6 @@ async function runChecks(address: string, flags: DoctorFlags): Promise<CheckResu
   ]);
 
   const { cluster, keyFile } = flags;
-  const keyring = keyFile === undefined ? undefined : Keyring.parse(readFileSync(keyFile, "utf8"));
+  const keyring = keyFile === undefined ? undefined : Keyring.parse(readTextFile(keyFile));
   return diagnose(parseHostPort(address, DEFAULT_GOSSIP_PORT), { cluster, keyring });
 }

@@ -1,12 +1,9 @@
-import { readFileSync } from "node:fs";
 import process from "node:process";
-import { buffer } from "node:stream/consumers";
 import {
   type ConsistencyLevel,
   type Increment,
   type Item,
-  readEtag,
-  textToBytes,
+  JSON_TYPE,
   type TouchOptions,
 } from "@dnd/api";
 import { type Command, InvalidArgumentError, Option } from "commander";
@@ -18,11 +15,16 @@ import {
   createClientFromFlags,
   parseDurationFlag,
 } from "../client_options.ts";
+import { exitWhenOutputCloses } from "../closed_output.ts";
 import { ExitCode } from "../exit_code.ts";
-import { escapeControls, escapeJson, escapeLines } from "../escape.ts";
+import { escapeControls, escapeJson, escapeLines, toEscapedJson } from "../escape.ts";
 import { formatCount, print, printJson, printNotice } from "../output.ts";
 import { Progress } from "../progress.ts";
-import { detectContentType, previewValue, storedValueToJson, valueToJson } from "../values.ts";
+import { detectContentType, readValue } from "../value_input.ts";
+import { formatJsonWithValue, formatValue } from "../values.ts";
+
+/** The largest page that a node returns. */
+const PAGE_SIZE = 1000;
 
 interface KeyFlags extends ClientFlags {
   consistency?: ConsistencyLevel;
@@ -33,6 +35,10 @@ interface WriteFlags extends KeyFlags {
   ifAbsent?: boolean;
   /** In milliseconds. */
   ttl?: number;
+}
+
+interface ListFlags extends KeyFlags {
+  values?: boolean;
 }
 
 interface PutFlags extends WriteFlags {
@@ -50,8 +56,9 @@ export function register(program: Command): void {
 
   addConditionalCommand(program, "put <key> [value]")
     .alias("set")
-    .description("store a value under a key")
-    .option("--file <file>", "read the value from a file (default: standard input)")
+    .summary("store a value under a key")
+    .description("store a value under a key; the value - is standard input")
+    .option("--file <file>", "read the value from a file")
     .option("--type <type>", "media type (default: detect JSON, text or binary)")
     .option("--ttl <duration>", "time to live, such as 90, 15m, 2h or 7d", parseDurationFlag)
     .addOption(consistencyOption())
@@ -70,8 +77,11 @@ export function register(program: Command): void {
     .action(increment);
 
   addConditionalCommand(program, "patch <key> [patch]")
-    .description("atomically apply a JSON Merge Patch, and print the new document")
-    .option("--file <file>", "read the patch from a file (default: standard input)")
+    .summary("atomically apply a JSON Merge Patch, and print the new document")
+    .description(
+      "atomically apply a JSON Merge Patch, and print the new document; the patch - is standard input",
+    )
+    .option("--file <file>", "read the patch from a file")
     .option("--ttl <duration>", "a new time to live (default: keep it)", parseDurationFlag)
     .addOption(consistencyOption())
     .addHelpText("after", `\nExample: dnd patch user/1 '{"city": "Oslo", "phone": null}'`)
@@ -103,7 +113,7 @@ export function register(program: Command): void {
     .alias("list")
     .description("list keys")
     .option("--values", "also print the values; with --json, in a form that `dnd import` reads")
-    .addOption(consistencyOption("one"))
+    .addOption(consistencyOption())
     .addHelpText("after", "\nExample: dnd ls user/")
     .action(list);
 
@@ -150,7 +160,7 @@ async function get(key: string, flags: KeyFlags): Promise<void> {
 
   const { value = new Uint8Array(), contentType } = entry;
   if (flags.json) {
-    await printJson({ ...entry, ...storedValueToJson(value, contentType) });
+    await print(`${formatJsonWithValue(entry, contentType)}\n`);
     return;
   }
 
@@ -163,13 +173,8 @@ async function get(key: string, flags: KeyFlags): Promise<void> {
   await print(`${escapeLines(text)}\n`);
 }
 
-async function put(
-  key: string,
-  value: string | undefined,
-  flags: PutFlags,
-  command: Command,
-): Promise<void> {
-  const bytes = await readValue(value, command);
+async function put(key: string, value: string | undefined, flags: PutFlags): Promise<void> {
+  const bytes = await readValue(value, flags);
   const result = await createClientFromFlags(flags).put(key, bytes, {
     contentType: flags.type ?? detectContentType(bytes),
     ...toWriteOptions(flags),
@@ -213,36 +218,16 @@ function parseSafeInteger(text: string): number {
   return Number(text);
 }
 
-async function patch(
-  key: string,
-  text: string | undefined,
-  flags: PutFlags,
-  command: Command,
-): Promise<void> {
-  const bytes = await readValue(text, command);
+async function patch(key: string, text: string | undefined, flags: PutFlags): Promise<void> {
+  const bytes = await readValue(text, flags);
   const options = { raw: true, ...toWriteOptions(flags) };
   const result = await createClientFromFlags(flags).patch<Uint8Array>(key, bytes, options);
 
   if (flags.json) {
-    await printJson({ ...result, ...storedValueToJson(result.value, "application/json") });
+    await print(`${formatJsonWithValue(result, JSON_TYPE)}\n`);
   } else {
     await print(`${escapeJson(Buffer.from(result.value).toString())}\n`);
   }
-}
-
-async function readValue(argument: string | undefined, command: Command): Promise<Uint8Array> {
-  const { file } = command.opts<PutFlags>();
-  if (argument !== undefined && file !== undefined) {
-    command.error("Pass either a value or --file, not both", { exitCode: ExitCode.usage });
-  }
-
-  if (file !== undefined) {
-    return readFileSync(file);
-  }
-  if (argument === undefined || argument === "-") {
-    return buffer(process.stdin);
-  }
-  return Buffer.from(argument);
 }
 
 async function deleteKey(key: string, flags: WriteFlags): Promise<void> {
@@ -270,57 +255,36 @@ async function deletePrefix(prefix: string, flags: KeyFlags): Promise<void> {
 }
 
 /** Prints a table on a terminal, and bare keys to a pipe. */
-async function list(
-  prefix: string | undefined,
-  flags: KeyFlags & { values?: boolean },
-): Promise<void> {
-  if (flags.values) {
-    return listValues(prefix, flags);
-  }
-
-  const isTable = process.stdout.isTTY && !flags.json;
+async function list(prefix: string | undefined, flags: ListFlags): Promise<void> {
+  const { values, json, consistency: r } = flags;
+  const isTable = process.stdout.isTTY && !json && !values;
   if (isTable) {
     await print(formatListRow({ size: "SIZE", modified: "MODIFIED", key: "KEY" }));
   }
 
-  const entries = createClientFromFlags(flags).entries({ prefix, r: flags.consistency });
-  for await (const entry of entries) {
-    const key = escapeControls(entry.key);
-    if (flags.json) {
-      await printJson(entry);
-    } else if (isTable) {
-      const modified = new Date(entry.modifiedAt).toISOString();
-      await print(formatListRow({ size: String(entry.size), modified, key }));
-    } else {
-      await print(`${key}\n`);
+  const client = createClientFromFlags(flags);
+  const options = { prefix, r, values, raw: values, limit: PAGE_SIZE };
+  let cursor: string | undefined;
+  do {
+    const page = await client.list<Uint8Array>({ ...options, cursor });
+    for (const item of page.items) {
+      await print(isTable ? formatTableItem(item) : `${formatItem(item, flags)}\n`);
     }
-  }
+    cursor = page.cursor;
+  } while (cursor !== undefined);
 }
 
-/** Prints each key and its value on one line. It reads an export, which has the exact bytes. */
-async function listValues(prefix: string | undefined, flags: KeyFlags): Promise<void> {
-  const { consistency: r = "one" } = flags;
-  const { versionTime } = await import("@dnd/store/replica");
-
-  for await (const line of createClientFromFlags(flags).export({ prefix, r })) {
-    const { key, contentType, expires } = line;
-    const bytes = textToBytes(line);
-    const version = readEtag(line.etag);
-    const item: Item = {
-      key,
-      version,
-      contentType,
-      size: bytes.length,
-      modifiedAt: Math.floor(versionTime(version)),
-      expiresAt: expires === undefined ? undefined : Date.parse(expires),
-    };
-
-    const json = storedValueToJson(bytes, contentType);
-    const preview = previewValue(json.encoding === "base64" ? bytes : json.value);
-    await (flags.json
-      ? printJson({ ...item, ...json })
-      : print(`${escapeControls(key)}\t${preview}\n`));
+function formatItem(item: Item<Uint8Array>, { values, json }: ListFlags): string {
+  if (json) {
+    return values ? formatJsonWithValue(item, item.contentType) : toEscapedJson(item);
   }
+  const key = escapeControls(item.key);
+  return values ? `${key}\t${formatValue(item)}` : key;
+}
+
+function formatTableItem({ key, size, modifiedAt }: Item): string {
+  const modified = new Date(modifiedAt).toISOString();
+  return formatListRow({ size: String(size), modified, key: escapeControls(key) });
 }
 
 /** The listing is streamed, so its column widths are fixed instead of measured. */
@@ -329,13 +293,18 @@ function formatListRow(row: { size: string; modified: string; key: string }): st
 }
 
 async function watch(prefix: string | undefined, flags: ClientFlags): Promise<void> {
-  for await (const change of createClientFromFlags(flags).watch({ prefix, values: true })) {
-    if (flags.json) {
-      await printJson(change.type === "put" ? { ...change, ...valueToJson(change.value) } : change);
+  const client = createClientFromFlags(flags);
+  exitWhenOutputCloses();
+
+  for await (const change of client.watch<Uint8Array>({ prefix, values: true, raw: true })) {
+    if (flags.json && change.type === "put") {
+      await print(`${formatJsonWithValue(change, change.contentType)}\n`);
+    } else if (flags.json) {
+      await printJson(change);
     } else if (change.type === "reset") {
       printNotice(`dnd: Some changes may have been missed: ${change.reason}`);
     } else {
-      const value = change.type === "put" ? `  ${previewValue(change.value)}` : "";
+      const value = change.type === "put" ? `  ${formatValue(change)}` : "";
       await print(`${change.type.padEnd(6)}  ${escapeControls(change.key)}${value}\n`);
     }
   }

@@ -1,6 +1,11 @@
+import { once } from "node:events";
+import process from "node:process";
+import { setTimeout as sleep } from "node:timers/promises";
 import { expect } from "chai";
 import { useNode } from "../../http/_test_utils.ts";
-import { type CommandResult, runDnd } from "../_test_utils.ts";
+import { type CommandResult, runDnd, spawnDnd, spawnShell } from "../_test_utils.ts";
+
+const JSON_TEXT = { contentType: "application/json" };
 
 describe("key-value commands", () => {
   const api = useNode();
@@ -65,12 +70,51 @@ describe("key-value commands", () => {
   });
 
   it("ls --values prints each key and its exact value on one line", async () => {
-    await api.node.put("v/id", "[9007199254740993]", { contentType: "application/json" });
+    await api.node.put("v/id", "[9007199254740993]", JSON_TEXT);
+    await api.node.put("v/price", '{\n  "b": 1.10,\n  "1": 1e3\n}', JSON_TEXT);
     await api.node.put("v/text", "a b");
 
     const { stdout } = await dnd("ls", "v/", "--values");
 
-    expect(stdout).to.equal("v/id\t[9007199254740993]\nv/text\ta b\n");
+    expect(stdout).to.equal('v/id\t[9007199254740993]\nv/price\t{"b":1.10,"1":1e3}\nv/text\ta b\n');
+  });
+
+  it("--json keeps the spelling of numbers", async () => {
+    await api.node.put("price", "[1.10]", JSON_TEXT);
+
+    const results = await Promise.all([
+      dnd("get", "price", "--json"),
+      dnd("ls", "price", "--values", "--json"),
+    ]);
+
+    results.forEach(({ stdout }) => expect(stdout).to.include('"value":[1.10]}'));
+  });
+
+  it("watch prints values as they are stored, and ends with its reader", async function () {
+    if (process.platform !== "linux") {
+      this.skip();
+    }
+    const value = '{"id":1234567890123456789,"price":1.10,"hash":12e3456}';
+    const { child, result } = spawnShell("dnd watch w/ | head -1", { url: api.address });
+
+    // The writes end with the first line, so that a second one cannot reveal the closed pipe.
+    const firstLine = once(child.stdout, "data");
+    do {
+      await api.node.put("w/1", value, JSON_TEXT);
+    } while (!(await Promise.race([firstLine, sleep(300)])));
+
+    expect(await result).to.deep.equal({
+      exitCode: 0,
+      stdout: `put     w/1  ${value}\n`,
+      stderr: "",
+    });
+  });
+
+  it("watch ends if its parent closes the output, without any change", async () => {
+    const { child, result } = spawnDnd("watch", "quiet/", "--url", api.address);
+    child.stdout.destroy();
+
+    expect(await result).to.include({ exitCode: 0, stderr: "" });
   });
 
   it("incr fails instead of crossing a bound", async () => {

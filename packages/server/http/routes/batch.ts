@@ -2,6 +2,7 @@
 import { setImmediate } from "node:timers/promises";
 import {
   BINARY_TYPE,
+  decodeText,
   type DndErrorCode,
   encodeValue,
   invalidArgument,
@@ -208,7 +209,9 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
       const isReadOnly = ops.every((operation) => kindOf(operation) === "read");
       const authorize = access.authorizeOperations(ctx, isReadOnly ? "read" : "write");
 
-      const sourceTexts = ops.some(embedsJson) ? findInexactValues(bytes.toString()) : undefined;
+      const sourceTexts = ops.some(embedsJson)
+        ? findInexactValues(decodeText(bytes, "The request body"))
+        : undefined;
       const parse = (operation: WireOperation, index: number) => {
         authorize(operation);
         return toOperation(core, operation, sourceTexts?.get(index));

@@ -25,6 +25,15 @@ describe("/kv/{key}", () => {
       expect(get.headers["content-type"]).to.equal("application/json");
     });
 
+    it("stores JSON without its byte order mark", async () => {
+      // A large body has a buffer of its own, which the route prefers to a copy.
+      for (const json of ["[1]", `[${" ".repeat(MAX_VALUE_BYTES - 10)}1]`]) {
+        await api.request("PUT /kv/marked", { body: `\ufeff${json}` });
+
+        expect((await api.request("GET /kv/marked")).body).to.equal(json);
+      }
+    });
+
     it("preserves any other content type, with its parameters", async () => {
       const contentType = 'text/csv; charset="utf-8"; header=present';
       const headers = { "Content-Type": contentType };

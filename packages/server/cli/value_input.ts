@@ -1,0 +1,97 @@
+// Where the value of `dnd put` and `dnd patch` comes from, and which media type it gets.
+//
+// A shell drops an unquoted variable that is empty, so `dnd put $key $value` can arrive without a
+// value. Standard input is then the rest of the enclosing loop's input, or nothing. Neither may
+// replace the key's value.
+import { isUtf8 } from "node:buffer";
+import { fstatSync, readFileSync, statSync } from "node:fs";
+import process from "node:process";
+import { buffer } from "node:stream/consumers";
+import { BINARY_TYPE, invalidArgument, JSON_TYPE, TEXT_TYPE } from "@dnd/api";
+
+/** The byte order marks of UTF-16, in hexadecimal. */
+const UTF16_MARKS = ["fffe", "feff"];
+
+/**
+ * Returns the bytes of the argument, of `--file`, or of standard input.
+ *
+ * @throws {DndError} `invalid-argument` if there is no value, or more than one
+ */
+export async function readValue(
+  argument: string | undefined,
+  { file }: { file?: string },
+): Promise<Uint8Array> {
+  if (argument !== undefined && file !== undefined) {
+    throw invalidArgument("Pass either a value or --file, not both");
+  }
+  if (file !== undefined) {
+    return readFileSync(file);
+  }
+  if (argument !== undefined && argument !== "-") {
+    return Buffer.from(argument);
+  }
+
+  if (argument === undefined && !hasOwnInput()) {
+    throw invalidArgument(
+      "The value is missing. Pass it as an argument, in quotes if it may be empty, or pass - to " +
+        "read standard input",
+    );
+  }
+  const bytes = await buffer(process.stdin);
+  if (bytes.length === 0) {
+    throw invalidArgument(
+      'The value is missing: standard input is empty. Pass "" if you mean that',
+    );
+  }
+  return bytes;
+}
+
+/**
+ * Whether standard input was redirected for this command: it is a file that nobody has begun to
+ * read, or a pipe that the parent process does not read as well.
+ */
+function hasOwnInput(): boolean {
+  try {
+    const input = fstatSync(process.stdin.fd);
+    if (input.isFile()) {
+      return /^pos:\s+0$/m.test(readFileSync("/proc/self/fdinfo/0", "latin1"));
+    }
+    const parentInput = statSync(`/proc/${process.ppid}/fd/0`);
+    return input.dev !== parentInput.dev || input.ino !== parentInput.ino;
+  } catch {
+    // Only Linux can tell, and only for a parent of the same user. Otherwise, `-` is required.
+    return false;
+  }
+}
+
+/**
+ * Chooses the media type for a value that was given without `--type`.
+ *
+ * @throws {DndError} `invalid-argument` if the value is text, but not UTF-8. Stored as bytes, it
+ * would be unreadable for the applications that expect text or JSON.
+ */
+export function detectContentType(bytes: Uint8Array): string {
+  const isJson = hasJsonSyntax(bytes);
+  if (isUtf8(bytes)) {
+    return isJson ? JSON_TYPE : TEXT_TYPE;
+  }
+
+  if (isJson || UTF16_MARKS.includes(Buffer.from(bytes.subarray(0, 2)).toString("hex"))) {
+    throw invalidArgument(
+      "The value is text, but not valid UTF-8. If its encoding is UTF-16 or Windows-1252, convert " +
+        `it to UTF-8. To store its bytes as they are, pass --type ${BINARY_TYPE}`,
+    );
+  }
+  return BINARY_TYPE;
+}
+
+/** A commit hash such as `12e3456` is not taken for a number, which parsers would read as infinite. */
+function hasJsonSyntax(bytes: Uint8Array): boolean {
+  try {
+    const value: unknown = JSON.parse(new TextDecoder().decode(bytes));
+    return typeof value !== "number" || Number.isFinite(value);
+  } catch {
+    // The result reports the syntax error.
+    return false;
+  }
+}
