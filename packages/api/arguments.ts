@@ -5,6 +5,9 @@ import { MAX_KEY_BYTES } from "./limits.ts";
 import type { ConsistencyLevel, Increment, Preconditions } from "./options.ts";
 import { isWellFormed } from "./value/codec.ts";
 
+/** The consistency levels that have a name, from the weakest to the strongest. */
+export const LEVEL_NAMES = ["one", "prefer-quorum", "quorum", "all"] as const;
+
 const MAX_LEVEL = 255;
 
 /** How much of an invalid key an error message quotes. */
@@ -45,9 +48,9 @@ export function checkLevel(level: ConsistencyLevel = "one"): void {
   const isValid =
     typeof level === "number"
       ? Number.isInteger(level) && level >= 1 && level <= MAX_LEVEL
-      : level === "one" || level === "quorum" || level === "all";
+      : LEVEL_NAMES.includes(level);
   if (!isValid) {
-    const remedy = `use one, quorum, all, or an integer from 1 to ${MAX_LEVEL}`;
+    const remedy = `use ${LEVEL_NAMES.join(", ")}, or an integer from 1 to ${MAX_LEVEL}`;
     throw invalidArgument(`Cannot use the consistency level ${String(level)}: ${remedy}`);
   }
 }

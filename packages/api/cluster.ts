@@ -227,7 +227,9 @@ export interface RingMember {
   readsPerSecond: number | null;
   /** A moving average of the client writes that the member coordinates. */
   writesPerSecond: number | null;
-  /** The member's cache of records. Also null if the member is of an older release. */
+  /** The requests that the member has answered without a majority. Absent if there are none. */
+  degraded?: DegradedRequests;
+  /** The member's cache of records. */
   cache: CacheStatus | null;
   /** The keys and the certificate that the member has loaded. */
   credentials: CredentialStatus | null;
@@ -235,6 +237,14 @@ export interface RingMember {
   issues: Issue[];
   /** Its long background work, one item for each kind. Empty if it is unreachable. */
   tasks: TaskProgress[];
+}
+
+/** The requests at the level `prefer-quorum` that a node has answered without a majority. */
+export interface DegradedRequests {
+  /** Their number since the node started. */
+  count: number;
+  /** How long ago the latest one was answered, in milliseconds. */
+  latestAgeMs: number;
 }
 
 /** A node's cache of records. Its ratios, from 0 to 1, are those of the last few seconds. */

@@ -35,6 +35,7 @@ export type {
   CacheStatus,
   ClusterInfo,
   CredentialStatus,
+  DegradedRequests,
   Health,
   Issue,
   IssueCode,
@@ -73,6 +74,7 @@ export type {
 export type {
   BatchResult,
   Change,
+  Degradable,
   DeleteResult,
   Item,
   Lock,
@@ -116,6 +118,7 @@ export {
   checkLevel,
   checkPreconditions,
   checkPrefix,
+  LEVEL_NAMES,
 } from "./arguments.ts";
 export { MAX_TAG_AGE_MS, MAX_TAG_LEAD_MS, type RepeatTag, UUID_V7_PATTERN } from "./repeats.ts";
 export { guardMethods } from "./method_guards.ts";
@@ -153,6 +156,7 @@ export {
   serializeExport,
 } from "./wire/export_format.ts";
 export {
+  DEGRADED_HEADER,
   readEtag,
   type WireEncoding,
   type WireGrants,

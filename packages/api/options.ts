@@ -2,8 +2,12 @@
  * How many replicas must respond to a read or acknowledge a write: R and W in section 4.5 of the
  * Dynamo paper. `quorum` is a majority of the key's replicas. A number must be at least 1, and
  * every level above one also waits for a majority.
+ *
+ * `prefer-quorum` is a quorum for as long as a majority can answer. Otherwise it settles for the
+ * nodes that it can reach, and its result has `degraded: true`. It is the level of a call that
+ * names none, unless the client or the node has the option `consistency`.
  */
-export type ConsistencyLevel = number | "one" | "quorum" | "all";
+export type ConsistencyLevel = number | "one" | "prefer-quorum" | "quorum" | "all";
 
 /** Options that every call accepts. */
 export interface CallOptions {
@@ -18,7 +22,7 @@ export interface CallOptions {
 
 /** Options for `get()` and `entry()`. */
 export interface ReadOptions extends CallOptions {
-  /** How many replicas must respond. The newest version among them wins. Default: `one`. */
+  /** How many replicas must respond. The newest version wins. Default: `prefer-quorum`. */
   r?: ConsistencyLevel;
   /**
    * Returns the stored bytes instead of decoding them, for example to keep large JSON numbers that
@@ -41,8 +45,9 @@ export interface Preconditions {
 /** Options for `delete()`, shared by the other single-key writes. */
 export interface WriteOptions extends CallOptions, Preconditions {
   /**
-   * How many replicas must have the write on disk before the call resolves. Default: `one`. An
-   * atomic update, which is a write that depends on the current value, needs at least a majority.
+   * How many replicas must have the write on disk before the call resolves. An atomic update,
+   * which is a write that depends on the current value, needs at least a majority at every level.
+   * Default: `prefer-quorum`.
    */
   w?: ConsistencyLevel;
 }
@@ -93,7 +98,7 @@ export interface PatchOptions extends WriteOptions, Pick<ReadOptions, "raw"> {
 /** Options for `update()`. The timeout covers the reads and writes of all attempts. */
 export interface UpdateOptions
   extends CallOptions, Pick<ReadOptions, "raw">, Pick<PutOptions, "w" | "contentType"> {
-  /** The consistency level of each read. Default: the same as `w`. */
+  /** The consistency level of each read. Default: `quorum`, or `w` if that is higher. */
   r?: ConsistencyLevel;
   /** A new time to live in milliseconds. By default the key keeps its expiry time. */
   ttlMs?: number;
@@ -122,7 +127,7 @@ export interface LockOptions {
 
 /** Options for `deletePrefix()`. `timeoutMs` is for each step, and by default up to 30 s. */
 export interface DeletePrefixOptions extends CallOptions {
-  /** How many replicas must list the keys, and acknowledge each delete. Default: `one`. */
+  /** How many replicas must list the keys, and acknowledge each delete. Default: `quorum`. */
   w?: ConsistencyLevel;
   /** Called after each page of deletes, with the number of keys deleted so far. */
   onProgress?: (deleted: number) => void;
@@ -137,7 +142,7 @@ export interface EntriesOptions extends CallOptions, Pick<ReadOptions, "raw"> {
   /**
    * How many replicas of every partition must respond. With `quorum`, a page reflects every quorum
    * write and delete that was acknowledged before, or fails with `quorum-unavailable`.
-   * Default: `one`.
+   * Default: `prefer-quorum`.
    */
   r?: ConsistencyLevel;
 }

@@ -1,8 +1,17 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { DndErrorCode, WriteOutcome } from "./errors.ts";
 
+/** A result that may come from fewer than a majority of the replicas. */
+export interface Degradable {
+  /**
+   * Present if the level `prefer-quorum` has settled for less than a majority. A degraded read may
+   * be stale. A degraded write is on fewer replicas, and other nodes may not show it yet.
+   */
+  degraded?: true;
+}
+
 /** The result of a successful write. */
-export interface WriteResult {
+export interface WriteResult extends Degradable {
   /** The key's new version. Pass it as `ifMatch` to make the next write conditional on this one. */
   version: string;
   /** The number of replicas that had the write on disk when the coordinator responded. */
@@ -50,7 +59,7 @@ export interface Lock {
 }
 
 /** A key with its metadata and, if requested, its value. */
-export interface Item<T = unknown> {
+export interface Item<T = unknown> extends Degradable {
   key: string;
   /** Versions of a key compare as strings, and the greatest one wins. */
   version: string;
@@ -66,7 +75,7 @@ export interface Item<T = unknown> {
 }
 
 /** One page of a listing. */
-export interface Page<T = unknown> {
+export interface Page<T = unknown> extends Degradable {
   items: Item<T>[];
   /** With the option `delimiter`, the common prefixes on this page. Each ends in the delimiter. */
   prefixes: string[];
@@ -77,7 +86,7 @@ export interface Page<T = unknown> {
 }
 
 /** The result of one operation in a batch. */
-export interface BatchResult<T = unknown> {
+export interface BatchResult<T = unknown> extends Degradable {
   /** The HTTP status that the operation would have had as a separate request. */
   status: number;
   /** For a successful write, the key's new version. */

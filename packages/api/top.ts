@@ -11,7 +11,7 @@ export interface Top {
   writes: BusyKey[];
   /** The last 128 operations that exceeded a member's `--slow-threshold`, newest first. */
   slowOperations: SlowOperation[];
-  /** The cache of each member, with its name. Members of an older release are left out. */
+  /** The cache of each member, with its name. */
   caches: (CacheStatus & { node: string })[];
   /** The names of the members that did not answer, and whose clients are therefore left out. */
   unreachable: string[];

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { EventEmitter } from "node:events";
-import { DndError, type StoredValue } from "@dnd/api";
+import { type ConsistencyLevel, DndError, type StoredValue } from "@dnd/api";
 import { Pacer, setTimerSource, sleep, TaskList, type WorkContext } from "@dnd/async";
 import { type Entry, partitionOf, type RpcName } from "@dnd/protocol";
 import { VersionedMap } from "@dnd/store";
@@ -14,6 +14,7 @@ import { MemoryLevel } from "memory-level";
 import { update } from "./atomic/update.ts";
 import { ClientRequest } from "./client_request.ts";
 import { createComponents, type NodeComponents } from "./components.ts";
+import { atLevel, type Consistency } from "./coordinator/levels.ts";
 import {
   type ExecuteOptions,
   soleResult,
@@ -483,6 +484,11 @@ export function briefly(): TimeLimit {
   return timeLimit(1_000);
 }
 
+/** The consistency of one operation, for the functions below the coordinator. */
+export function at(level: ConsistencyLevel, { signal }: TimeLimit = patiently()): Consistency {
+  return atLevel(level, signal);
+}
+
 /** Resolves to the error of a request that must fail. */
 export async function failureOf(request: Promise<unknown>): Promise<DndError> {
   const error: unknown = await request.then(
@@ -510,13 +516,14 @@ export async function fill(map: VersionedMap, count: number): Promise<string[]> 
 
 type TestOptions = ExecuteOptions & { signal: AbortSignal };
 
-/** Coordinates one unconditional write. */
+/** Coordinates one unconditional write, by default at the level `one`. */
 export async function put(
   node: TestNode,
   content: StoredValue & { key: string },
-  { ttlMs, ...options }: TestOptions & { ttlMs?: number },
+  { ttlMs, w = "one", signal, request = new ClientRequest() }: TestOptions & { ttlMs?: number },
 ): Promise<WriteAck> {
-  return soleResult(await write(node, content.key, [{ op: "put", ttlMs, ...content }], options));
+  const run = [{ op: "put" as const, ttlMs, ...content }];
+  return soleResult(await write(node, content.key, run, atLevel(w, signal), request));
 }
 
 /** Coordinates one update. */

@@ -116,6 +116,9 @@ export class ClientRequest<T extends RequestTrace = RequestTrace> {
   /** After this time, by `performance.now()`, a network client's request leaves no queue. */
   readonly startBy: number;
   readonly #deadline: Deadline | undefined;
+  /** The request of which this one is a part. */
+  #whole: ClientRequest | undefined;
+  #isDegraded = false;
 
   constructor(options: ClientRequestOptions<T> = {}) {
     const now = performance.now();
@@ -147,6 +150,16 @@ export class ClientRequest<T extends RequestTrace = RequestTrace> {
     return this.client?.hasLeft() === true;
   }
 
+  /** Whether the answer, or that of a part, has settled for less than a majority. */
+  get isDegraded(): boolean {
+    return this.#isDegraded;
+  }
+
+  markDegraded(): void {
+    this.#isDegraded = true;
+    this.#whole?.markDegraded();
+  }
+
   /** Returns the request for a part of this one, whose time in the queues begins now. */
   part(
     options: Pick<ClientRequestOptions<T>, "signal" | "isBatched" | "deadline" | "trace">,
@@ -162,7 +175,9 @@ export class ClientRequest<T extends RequestTrace = RequestTrace> {
       attempt,
       trace,
     };
-    return new ClientRequest(Object.assign(inherited, options));
+    const part = new ClientRequest<T>(Object.assign(inherited, options));
+    part.#whole = this;
+    return part;
   }
 
   /**

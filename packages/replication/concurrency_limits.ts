@@ -47,8 +47,8 @@ const MAX_UNMEASURED_ROUNDS = 4;
 /** What is known of an operation before it starts. */
 export interface OperationClass {
   kind: OperationKind;
-  /** `r` for a read, and otherwise `w`. Undefined for the default. */
-  level: ConsistencyLevel | undefined;
+  /** `r` for a read, and otherwise `w`. */
+  level: ConsistencyLevel;
   /** The size of the values that it carries. */
   bytes: number;
 }
@@ -191,7 +191,7 @@ export class ConcurrencyLimits {
     return round().finally(() => bulkhead.release(share));
   }
 
-  #bulkheadOf({ kind, level = "one", bytes }: OperationClass): Bulkhead {
+  #bulkheadOf({ kind, level, bytes }: OperationClass): Bulkhead {
     const replicas = awaitedReplicas(level);
     switch (kind) {
       case "read":
@@ -216,5 +216,5 @@ function awaitedReplicas(level: ConsistencyLevel): "one" | "quorum" | "all" {
   if (level === "one" || level === 1) {
     return "one";
   }
-  return level === "quorum" ? "quorum" : "all";
+  return level === "quorum" || level === "prefer-quorum" ? "quorum" : "all";
 }

@@ -1,6 +1,6 @@
 // What operators see of replication: the status of each member, and the replicas of a key.
 import type { Issue, TaskProgress } from "@dnd/api";
-import { type EntryHeader, partitionOf } from "@dnd/protocol";
+import { type EntryHeader, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import { checkKey, headerOf, isLive } from "@dnd/store/replica";
 import type { NodeContext } from "./context.ts";
 import type { DiskSample } from "./disk_sampler.ts";
@@ -33,6 +33,7 @@ export interface MemberStatus extends DiskSample {
   /** The client requests that it coordinates, averaged over the last few seconds. */
   readsPerSecond: number;
   writesPerSecond: number;
+  degraded?: StatusResponse["degraded"];
   cache?: StatusResponse["cache"];
   credentials?: StatusResponse["credentials"];
 }
@@ -114,7 +115,25 @@ export async function collectClusterStatus(
 
   const reachable = new Map([...responses].map(([id, status]) => [id, toMemberReplicas(status)]));
   const members = new Map([...responses].map(([id, status]) => [id, toMemberStatus(status)]));
-  return { ...assessHealth(placement, reachable), members };
+  const assessment = assessHealth(placement, reachable);
+
+  // A restarted member counts in quorums at once, but the writes that it has missed lack a replica.
+  const isRepairing = [...members.values()].some(({ issues }) =>
+    issues.some(({ code }) => code === "catching-up"),
+  );
+  const health = isRepairing && assessment.health === "healthy" ? "degraded" : assessment.health;
+  return { ...assessment, health, members };
+}
+
+/** Describes the progress of a node that is copying its partitions, or repairing them. */
+export function catchingUpIssue(pendingPartitions: number, recordCount: number): Issue {
+  const format = (count: number) => count.toLocaleString("en-US");
+  const progress = `${format(pendingPartitions)} of ${format(PARTITION_COUNT)} partitions pending`;
+
+  return {
+    code: "catching-up",
+    message: `Catching up: ${progress} (keys and tombstones stored: ${format(recordCount)})`,
+  };
 }
 
 /** Reads a key's version from each member that its partition is assigned to or registered on. */

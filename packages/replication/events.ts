@@ -41,6 +41,8 @@ export interface ReplicationEvents {
   rejection: [reason: RejectionReason];
   /** A client request has failed with `quorum-unavailable`. */
   quorumFailure: [operation: "read" | "write"];
+  /** A request at `prefer-quorum` has been answered without a quorum. */
+  degraded: [operation: "read" | "write"];
   /** This node has received operations that their client may have sent before. */
   repeat: [count: number];
   /** A delayed write was refused, because it would have undone a newer one. */

@@ -4,6 +4,7 @@ import { expect } from "chai";
 import { MemoryLevel } from "memory-level";
 import {
   applyOperation,
+  at,
   fill,
   patiently,
   put,
@@ -82,9 +83,7 @@ describe("Reads of large values", () => {
     const fetch = mock.method(RemoteReplica.prototype, "fetch").mock;
 
     for (const r of ["one", "quorum"] as const) {
-      expect((await read(node, "large", { r, ...patiently() }))?.value).to.have.length(
-        value.length,
-      );
+      expect((await read(node, "large", at(r)))?.value).to.have.length(value.length);
     }
     expect(fetch.callCount()).to.equal(0);
   });

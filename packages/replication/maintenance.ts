@@ -64,6 +64,7 @@ export class MaintenanceLoop {
   readonly #running: Promise<void>;
   #lastCycleError: Error | undefined;
   #hasCaughtUp = false;
+  #hasBeenInSync = false;
   #hasWakeUpRequest = false;
   #interruptSleep = (): void => {};
 
@@ -108,7 +109,7 @@ export class MaintenanceLoop {
     return ALL_PARTITIONS.filter(isPending).length;
   }
 
-  /** How many of its assigned partitions this node cannot serve yet. */
+  /** How many of its assigned partitions this node still has to bootstrap or catch up on. */
   get partitionsBehind(): number {
     const { placement } = this.#context;
     if (!placement.hasJoined) {
@@ -120,7 +121,15 @@ export class MaintenanceLoop {
     return ALL_PARTITIONS.filter(isBehind).length;
   }
 
-  /** Whether this node has, at some point since it started, served all its assigned partitions. */
+  /** Whether, at some point since it started, all its assigned partitions have been in sync. */
+  get hasBeenInSync(): boolean {
+    const { placement } = this.#context;
+    const isInSyncIfAssigned = (partition: number) =>
+      placement.states.isInSync(partition) || !placement.isAssigned(partition);
+    return this.#hasBeenInSync || (placement.hasJoined && ALL_PARTITIONS.every(isInSyncIfAssigned));
+  }
+
+  /** Whether, at some point since it started, all its assigned partitions have been caught up. */
   get hasCaughtUp(): boolean {
     return this.#hasCaughtUp || this.partitionsBehind === 0;
   }
@@ -157,6 +166,7 @@ export class MaintenanceLoop {
   /** Records that this node has joined another cluster, with which it has yet to catch up. */
   clusterChanged(): void {
     this.#hasCaughtUp = false;
+    this.#hasBeenInSync = false;
   }
 
   /** Restarts the discovery period, and ignores the results of the running repair sessions. */
@@ -200,6 +210,7 @@ export class MaintenanceLoop {
       }
 
       this.#hasCaughtUp = this.hasCaughtUp;
+      this.#hasBeenInSync = this.hasBeenInSync;
       await this.#sleep(delayMs);
     }
   }
@@ -243,7 +254,7 @@ export class MaintenanceLoop {
     }
 
     if (this.#discovery.isComplete) {
-      this.#serveIsolatedPartitions(sessions, { isDiskFull: !canPull });
+      this.#catchUpIsolated(sessions, { isDiskFull: !canPull });
     }
 
     const hasProgressed = await this.#rebalancer.finishTransfers(
@@ -293,10 +304,10 @@ export class MaintenanceLoop {
 
   /**
    * Marks a lagging partition as caught up if its other replicas are all down or bootstrapping, so
-   * that reads at `r=one` stay available and the node becomes ready. With a full disk, this node
-   * may have refused writes for days, so only partitions without any other replica qualify.
+   * that nothing waits for a repair that cannot happen. With a full disk, this node may have
+   * refused writes for days, so only partitions without any other replica qualify.
    */
-  #serveIsolatedPartitions(
+  #catchUpIsolated(
     sessions: CycleResult["sessions"],
     { isDiskFull }: { isDiskFull: boolean },
   ): void {

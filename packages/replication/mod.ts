@@ -65,8 +65,7 @@ export {
   REJECTIONS,
   type RequestTrace,
 } from "./client_request.ts";
-export type { OperationClass } from "./concurrency_limits.ts";
-export { needsQuorum } from "./coordinator/levels.ts";
+export { needsQuorum, strictLevel } from "./coordinator/levels.ts";
 export type { CountRequest } from "./coordinator/ranges/count.ts";
 export { partitionAt, type ScanResult } from "./coordinator/ranges/scan.ts";
 export {
@@ -81,7 +80,12 @@ export {
   type WriteAck,
   type WriteOperation,
 } from "./coordinator/operation.ts";
-export type { ClusterStatus, MemberStatus, ReplicaReport } from "./diagnostics.ts";
+export {
+  catchingUpIssue,
+  type ClusterStatus,
+  type MemberStatus,
+  type ReplicaReport,
+} from "./diagnostics.ts";
 export { REJECTION_REASONS, type RejectionReason, type ReplicationEvents } from "./events.ts";
 export type { FoundingHandlers } from "./handlers.ts";
 export type { ClusterHealth } from "./health.ts";
@@ -105,7 +109,7 @@ export type { ListRequest, ListResult } from "./replica/list_page.ts";
 export type { QuarantineOptions } from "./replica/quarantine.ts";
 export type { ScanRequest } from "./replica/scan_page.ts";
 export { Replicator, type ReplicatorOptions } from "./replicator.ts";
-export { RequestCoordinator } from "./request_coordinator.ts";
+export { RequestCoordinator, type RequestedOperation } from "./request_coordinator.ts";
 export type { PeerIdentity } from "./rpc/http.ts";
 export { RpcClient } from "./rpc/rpc_client.ts";
 export type { ConnectionLimits } from "./rpc/connection_table.ts";

@@ -1,7 +1,9 @@
 import type { Issue } from "@dnd/api";
 import type { Messages, RpcResponse } from "@dnd/protocol";
 import type { RunningComponents } from "./components.ts";
+import { needsQuorum } from "./coordinator/levels.ts";
 import {
+  catchingUpIssue,
   type ClusterStatus,
   collectClusterStatus,
   inspectKey,
@@ -12,7 +14,7 @@ import { DiskSampler } from "./disk_sampler.ts";
 import { type ClusterHealth, memoizeHealth } from "./health.ts";
 import type { ReachOptions } from "./heartbeat/heartbeats.ts";
 import type { Link } from "./link/link.ts";
-import { PartitionSet } from "./placement/partition_set.ts";
+import { ALL_PARTITIONS, PartitionSet } from "./placement/partition_set.ts";
 import type { RequestCoordinator } from "./request_coordinator.ts";
 
 /** The timeout of `GetActivity`. It is long, because the member of interest may be overloaded. */
@@ -43,6 +45,7 @@ export class NodeStatus {
   readonly #options: StatusOptions;
   readonly #diskSampler: DiskSampler;
   readonly #assessHealth: ReturnType<typeof memoizeHealth>;
+  #hasReconnected = false;
 
   constructor(context: RunningComponents, coordinator: RequestCoordinator, options: StatusOptions) {
     this.#context = context;
@@ -75,7 +78,30 @@ export class NodeStatus {
     return this.#context.maintenance.hasCaughtUp;
   }
 
-  /** How many of its assigned partitions this node cannot serve yet. */
+  /**
+   * Whether this node has become able to serve its default level. Once true, it stays true.
+   *
+   * A quorum needs replicas that are in sync, and finds the writes that this one has missed on the
+   * others. That does not hold at the level `one`. Nor does it with two replicas, where the other
+   * has gone on alone, and may be the next to stop.
+   */
+  get hasBecomeReady(): boolean {
+    const { placement, maintenance, heartbeats, pauses } = this.#context;
+    const needsRepair =
+      !needsQuorum(this.#coordinator.defaultLevel) || placement.preferenceList(0).length === 2;
+    if (maintenance.hasCaughtUp || needsRepair) {
+      return maintenance.hasCaughtUp;
+    }
+
+    // Give the peers time to learn that this node is back, before a rollout stops the next one.
+    const reachesAll = () =>
+      placement.isSoleMember ||
+      heartbeats.reachableMembers().size > Math.max(1, placement.peers.length);
+    this.#hasReconnected ||= !pauses.isReconnecting || reachesAll();
+    return this.#hasReconnected && maintenance.hasBeenInSync;
+  }
+
+  /** How many of its assigned partitions this node still has to bootstrap or catch up on. */
   get partitionsBehind(): number {
     return this.#context.maintenance.partitionsBehind;
   }
@@ -98,11 +124,21 @@ export class NodeStatus {
       code === "peer-unreachable" && others.some((other) => other.member === member);
 
     return [
+      ...this.#catchUpIssues(),
       ...others,
       ...this.#context.maintenance.issues.filter((issue) => !isExplained(issue)),
       ...local,
       ...this.#context.clockSync.issues,
     ];
+  }
+
+  /** Reports the writes that a restarted node has missed, which a rolling restart waits for. */
+  #catchUpIssues(): Issue[] {
+    const { map, placement, maintenance } = this.#context;
+    const isLagging = (partition: number) => placement.states.stateOf(partition) === "lagging";
+    return !maintenance.hasCaughtUp && ALL_PARTITIONS.some(isLagging)
+      ? [catchingUpIssue(maintenance.partitionsBehind, map.recordCount)]
+      : [];
   }
 
   /** The version of a key on each of its replicas. */
@@ -162,7 +198,7 @@ export class NodeStatus {
       return undefined;
     }
     const response = rpc.to(peer).call("GetActivity", {}, { timeoutMs: ACTIVITY_TIMEOUT_MS });
-    // Ignore the error, as from an older release. The caller lists the members without an answer.
+    // Ignoring the error is safe: the caller lists the members without an answer.
     return response.catch(() => undefined);
   }
 
@@ -182,6 +218,7 @@ export class NodeStatus {
       cache: map.cache.status(),
       credentials: this.#options.credentials?.(),
       ...this.#coordinator.rates,
+      degraded: this.#coordinator.degraded,
     };
   }
 }

@@ -7,6 +7,9 @@
 // - It has waited as long as a pause, while this node was cut off from its key's majority.
 // - It is unconditional, and its own first phase, or a commit that it has waited for, took as long.
 //
+// The last two do not apply to a degraded write, which has had to wait before it could give up on
+// its quorum, and which must succeed on a lone node.
+//
 // Queueing and contention alone make no write overdue, or an overloaded node would refuse every
 // update of a counter that is busy on all nodes.
 //
@@ -32,21 +35,26 @@ const MAX_REMEMBERED_STAMPS = 100_000;
 
 /** Checks the writes of one request on one key. */
 export interface OverdueGuard {
-  /** Records how long the first phase of an unconditional write has taken. */
-  recordFirstPhase(durationMs: number): void;
-  /** Returns why the writes are overdue by now, if they are. */
-  overdueCause(): Delay["cause"];
+  /** Records how the first phase of an unconditional write has gone. */
+  recordFirstPhase(phase: FirstPhase): void;
+  /** Whether the process has been paused since the request may have been sent. */
+  hasSatThroughPause(): boolean;
   /** Returns the error that refuses a write, if it must not replace this version of its key. */
   refusalOf(version: string): DndError | undefined;
   /** Receives the version of each write that is not refused. */
   recordVersion(version: string): void;
 }
 
+interface FirstPhase {
+  durationMs: number;
+  isDegraded: boolean;
+}
+
 interface GuardedWrite {
   key: string;
   kind: "write" | "update";
   receivedAt: number;
-  firstPhaseMs: number;
+  firstPhase?: FirstPhase;
 }
 
 /** Whether this node has been cut off from most of a key's replicas since a monotonic time. */
@@ -89,10 +97,10 @@ export class OverdueWrites {
     if (request?.client === undefined) {
       return undefined;
     }
-    const write = { key, kind, receivedAt: request.receivedAt, firstPhaseMs: 0 };
+    const write: GuardedWrite = { key, kind, receivedAt: request.receivedAt };
     return {
-      recordFirstPhase: (durationMs) => void (write.firstPhaseMs = durationMs),
-      overdueCause: () => this.#delayOf(write)?.cause,
+      recordFirstPhase: (phase) => void (write.firstPhase = phase),
+      hasSatThroughPause: () => this.#delayOf(write)?.cause === "pause",
       refusalOf: (version) => this.#refusalOf(key, version, this.#delayOf(write)),
       recordVersion: (version) => this.#recordVersion(version, this.#delayOf(write)),
     };
@@ -114,9 +122,13 @@ export class OverdueWrites {
     return { since: receivedAt + CONCURRENT_MS, cause: isOverdue ? "hold-up" : undefined };
   }
 
-  #wasHeldUp({ key, kind, receivedAt, firstPhaseMs }: GuardedWrite): boolean {
+  #wasHeldUp({ key, kind, receivedAt, firstPhase }: GuardedWrite): boolean {
+    if (firstPhase?.isDegraded === true) {
+      return false;
+    }
+
     const hadSlowDisk = this.#slowCommitAt >= receivedAt || this.#map.writer.isStalled;
-    const wasSlow = firstPhaseMs >= MIN_PAUSE_MS || hadSlowDisk;
+    const wasSlow = (firstPhase?.durationMs ?? 0) >= MIN_PAUSE_MS || hadSlowDisk;
     // Peers also seem silent to a node that is too busy to read their responses.
     const wasSplit = this.#wasCutOff(key, receivedAt) && !this.#pauses.hasLaggedSince(receivedAt);
     return (kind === "write" && wasSlow) || wasSplit;

@@ -18,6 +18,9 @@ const MAX_CHECK_GAP_MS = 500;
 const MIN_DRAIN_MS = 1_000;
 const MAX_DRAIN_MS = 5_000;
 
+/** How long the peers have to reach a node that has started or resumed. */
+const RECONNECT_MS = 2_000;
+
 /** A request that is older than all of these is judged by the oldest. */
 const MAX_PAUSES = 16;
 
@@ -45,6 +48,7 @@ export class PauseDetector {
   #runningAt: number | undefined;
   #checkedAt = Infinity;
   #laggedAt = -Infinity;
+  #resumedAt = -Infinity;
   #timer: NodeJS.Timeout | undefined;
   #drainTimer: NodeJS.Timeout | undefined;
 
@@ -52,7 +56,14 @@ export class PauseDetector {
     this.#idleTimeMs = idleTimeMs;
   }
 
+  /** Whether this node has started or resumed so recently that its peers may not know it yet. */
+  get isReconnecting(): boolean {
+    this.recordProgress();
+    return performance.now() - this.#resumedAt < RECONNECT_MS;
+  }
+
   start(): void {
+    this.recordStart();
     this.#runningAt = performance.now();
     this.#checkedAt = this.#runningAt;
     this.#timer = setInterval(() => {
@@ -67,6 +78,11 @@ export class PauseDetector {
     this.#runningAt = undefined;
     clearInterval(this.#timer);
     clearTimeout(this.#drainTimer);
+  }
+
+  /** Notes that this node begins to look for its peers. */
+  recordStart(): void {
+    this.#resumedAt = performance.now();
   }
 
   onResume(listener: (durationMs: number) => void): void {
@@ -88,6 +104,7 @@ export class PauseDetector {
       return;
     }
 
+    this.#resumedAt = now;
     // A backlog that was still in the sockets when this pause began dates from the previous one.
     const previous = this.#pauses.at(-1);
     const isContinued = previous !== undefined && previous.drainedAt > startedAt;

@@ -16,11 +16,11 @@ import { NodeStatus, type StatusOptions } from "./node_status.ts";
 import { Placement } from "./placement/placement.ts";
 import { type SealOptions, PlacementSeal } from "./placement/placement_seal.ts";
 import type { Quarantine } from "./replica/quarantine.ts";
-import { RequestCoordinator } from "./request_coordinator.ts";
+import { type CoordinatorOptions, RequestCoordinator } from "./request_coordinator.ts";
 import type { RpcHandler } from "./rpc/transport.ts";
 
 export interface ReplicatorOptions
-  extends ComponentOptions, SealOptions, MaintenanceOptions, StatusOptions {
+  extends ComponentOptions, CoordinatorOptions, SealOptions, MaintenanceOptions, StatusOptions {
   /** Pass the same one to the store, so that all long work takes turns. Default: a new one. */
   pacer?: Pacer;
   /** Pass the same list to the store, so that the status shows its tasks. Default: a new one. */
@@ -63,7 +63,7 @@ export class Replicator {
     const context = createComponents(placement, this.events, { ...options, pacer, tasks });
     const components = startComponents(context, options);
     this.#components = components;
-    this.coordinator = new RequestCoordinator(context, components.startupGate);
+    this.coordinator = new RequestCoordinator(context, components.startupGate, options);
     this.membership = new Membership(components, { ...options, isNewcomer });
     this.status = new NodeStatus(components, this.coordinator, options);
     this.changeFeed = context.changeFeed;

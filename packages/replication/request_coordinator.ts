@@ -3,9 +3,12 @@
 // within the deadline of its `ClientRequest`.
 import {
   checkLevel,
+  type ConsistencyLevel,
   DEADLINE_GRACE_MS,
   DEFAULT_TIMEOUT_MS,
+  type DegradedRequests,
   DndError,
+  hasCode,
   invalidArgument,
   kindOf,
   type OperationWith,
@@ -26,7 +29,7 @@ import type { OperationClass } from "./concurrency_limits.ts";
 import type { NodeContext } from "./context.ts";
 import { isBlocked } from "./coordinator/blocked.ts";
 import { paceWrites } from "./coordinator/bulk_writes.ts";
-import { needsQuorum } from "./coordinator/levels.ts";
+import { atLevel, type Consistency, needsQuorum } from "./coordinator/levels.ts";
 import { list } from "./coordinator/one/list.ts";
 import { isCached } from "./coordinator/one/read.ts";
 import {
@@ -42,7 +45,7 @@ import {
 import { listQuorum } from "./coordinator/quorum/list.ts";
 import { count, type CountRequest } from "./coordinator/ranges/count.ts";
 import { scan, type ScanResult } from "./coordinator/ranges/scan.ts";
-import { type HeaderReadOptions, read, readHeader } from "./coordinator/read.ts";
+import { read, readHeader } from "./coordinator/read.ts";
 import type { StartupGate } from "./coordinator/startup_gate.ts";
 import { timeForTags } from "./coordinator/tags.ts";
 import { write } from "./coordinator/write.ts";
@@ -58,7 +61,22 @@ type CoordinatorContext = NodeContext & { readonly updates: UpdateQueue };
 
 type ReadOptions = Pick<ExecuteOptions, "r" | "request">;
 
+/** What a front end knows of an operation, whose level may be the node's default. */
+export type RequestedOperation = Omit<OperationClass, "level"> & {
+  level: ConsistencyLevel | undefined;
+};
+
+export interface CoordinatorOptions {
+  /** The level of a read, a list or a write that names none. Default: `prefer-quorum`. */
+  consistency?: ConsistencyLevel | undefined;
+}
+
+/** The work of one request. It runs again if a starting node could not serve it yet. */
+type Work<T> = (consistency: Consistency) => Promise<T>;
+
 interface CoordinateOptions {
+  /** Default: the node's level. */
+  level?: ConsistencyLevel | undefined;
   /** Absent for a request for many keys, and for an update, whose round takes the share. */
   operationClass?: OperationClass & { key: string };
   /** The partition that the request writes to. Absent for a read. */
@@ -76,6 +94,8 @@ export class RequestCoordinator {
    * in-sync replica of the key.
    */
   readonly operationCounts = { replica: 0, "non-replica": 0 };
+  /** The level of requests that name none. */
+  readonly defaultLevel: ConsistencyLevel;
   readonly #context: CoordinatorContext;
   readonly #startupGate: StartupGate;
   readonly #readRate = new EwmaRate();
@@ -85,9 +105,16 @@ export class RequestCoordinator {
     graceMs: DEADLINE_GRACE_MS,
   });
   #requestsInFlight = 0;
+  #degradedCount = 0;
+  #lastDegradedAt = 0;
   #readCount = 0;
 
-  constructor(context: CoordinatorContext, startupGate: StartupGate) {
+  constructor(
+    context: CoordinatorContext,
+    startupGate: StartupGate,
+    options: CoordinatorOptions = {},
+  ) {
+    this.defaultLevel = options.consistency ?? "prefer-quorum";
     this.#context = context;
     this.#startupGate = startupGate;
   }
@@ -125,7 +152,8 @@ export class RequestCoordinator {
     const kind = kindOf(first);
     checkLevel(r);
     checkLevel(w);
-    const operationClass = { key, kind, level: kind === "read" ? r : w, bytes: 0 };
+    const level = (kind === "read" ? r : w) ?? this.defaultLevel;
+    const operationClass = { key, kind, level, bytes: 0 };
     for (const [position, operation] of run.entries()) {
       checkOperation(operation, maxValueBytes);
       if (position > 0 && !continuesRun(run[position - 1] as T, operation)) {
@@ -138,9 +166,8 @@ export class RequestCoordinator {
     this.#countOperations(key, run.length, request);
     const context = this.#begin(request);
     if (kind === "read") {
-      const entry = await this.#coordinate(request, (signal) => read(context, key, { r, signal }), {
-        operationClass,
-      });
+      const work = (consistency: Consistency) => read(context, key, consistency);
+      const entry = await this.#coordinate(request, work, { level, operationClass });
       return run.map(() => ({ status: "fulfilled", value: entry as ResultOf<T> }));
     }
 
@@ -150,12 +177,13 @@ export class RequestCoordinator {
     const results = await (kind === "write"
       ? this.#coordinate(
           request,
-          (signal) => write(context, key, writes as UnconditionalWrite[], { w, request, signal }),
-          { operationClass, writesTo },
+          (consistency) =>
+            write(context, key, writes as UnconditionalWrite[], consistency, request),
+          { level, operationClass, writesTo },
         )
       : this.#coordinate(
           request,
-          (signal) =>
+          ({ signal }) =>
             update(context, key, writes, { w, maxValueBytes, request, isFollowed, signal }),
           { writesTo },
         ));
@@ -165,20 +193,24 @@ export class RequestCoordinator {
   /**
    * Like a `get`, with the same guarantees and errors, for a caller that does not need the value.
    * Resolves to undefined if the key is absent, deleted or expired.
+   *
+   * @param options.includeType includes the content type. Default: false.
    */
   async readHeader(
     key: string,
-    options: ReadOptions & Pick<HeaderReadOptions, "includeType"> = {},
+    options: ReadOptions & { includeType?: boolean } = {},
   ): Promise<EntryHeader | undefined> {
-    const { r, includeType, request = new ClientRequest() } = options;
-    checkLevel(r);
+    const { r: level = this.defaultLevel, includeType, request = new ClientRequest() } = options;
+    checkLevel(level);
     checkOperation({ op: "get", key });
     this.#readRate.record();
     this.#countOperations(key, 1, request);
     const context = this.#begin(request);
-    const work = (signal: AbortSignal) => readHeader(context, key, { r, includeType, signal });
+    const detail = includeType === true ? "type" : "header";
+    const work = (consistency: Consistency) => readHeader(context, key, consistency, detail);
     return this.#coordinate(request, work, {
-      operationClass: { key, kind: "read", level: r, bytes: 0 },
+      level,
+      operationClass: { key, kind: "read", level, bytes: 0 },
     });
   }
 
@@ -196,7 +228,7 @@ export class RequestCoordinator {
     this.#readRate.record();
     const context = this.#begin(request);
     const page = { ...query, priority: context.priority };
-    return this.#coordinate(request, (signal) => scan(context, page, { r, signal }));
+    return this.#coordinate(request, ({ signal }) => scan(context, page, { r, signal }));
   }
 
   /**
@@ -216,7 +248,7 @@ export class RequestCoordinator {
     this.#readRate.record();
     const listPage = needsQuorum(query.r ?? "one") ? listQuorum : list;
     const context = this.#begin(request);
-    return this.#coordinate(request, (signal) => listPage(context, query, signal));
+    return this.#coordinate(request, ({ signal }) => listPage(context, query, signal));
   }
 
   /**
@@ -283,13 +315,19 @@ export class RequestCoordinator {
   }
 
   /** Whether such operations arrive faster than they end. A server should refuse new ones then. */
-  isOverloaded(operation: OperationClass): boolean {
-    return this.#context.limits.isOverloaded(operation);
+  isOverloaded({ kind, level = this.defaultLevel, bytes }: RequestedOperation): boolean {
+    return this.#context.limits.isOverloaded({ kind, level, bytes });
   }
 
   /** The requests that this node has coordinated, averaged over the last few seconds. */
   get rates(): { readsPerSecond: number; writesPerSecond: number } {
     return { readsPerSecond: this.#readRate.perSecond, writesPerSecond: this.#writeRate.perSecond };
+  }
+
+  /** The requests that this node has answered without a quorum. Undefined if there are none. */
+  get degraded(): DegradedRequests | undefined {
+    const latestAgeMs = Math.round(performance.now() - this.#lastDegradedAt);
+    return this.#degradedCount === 0 ? undefined : { count: this.#degradedCount, latestAgeMs };
   }
 
   #countOperations(key: string, count: number, { priority, attempt = 1 }: ClientRequest): void {
@@ -315,7 +353,7 @@ export class RequestCoordinator {
   /** Runs work for a request. The result settles by the deadline, although the work may go on. */
   #coordinate<T>(
     request: ClientRequest,
-    work: (signal: AbortSignal) => Promise<T>,
+    work: Work<T>,
     options: CoordinateOptions = {},
   ): Promise<T> {
     const run = (signal: AbortSignal) => this.#run(request, work, signal, options);
@@ -325,13 +363,15 @@ export class RequestCoordinator {
   /** Takes work through the limits, the startup gate and the quarantine. */
   async #run<T>(
     request: ClientRequest,
-    work: (signal: AbortSignal) => Promise<T>,
+    work: Work<T>,
     signal: AbortSignal,
-    { operationClass, writesTo }: CoordinateOptions,
+    { level = this.defaultLevel, operationClass, writesTo }: CoordinateOptions,
   ): Promise<T> {
     const { limits, quarantine } = this.#context;
     const isReadOnly = writesTo === undefined;
-    const guarded = () => quarantine.guard(() => work(signal), { isReadOnly });
+    let consistency: Consistency | undefined;
+    const attempt = () => work((consistency = atLevel(level, signal)));
+    const guarded = () => quarantine.guard(attempt, { isReadOnly });
     const start = () => this.#startupGate.run(guarded, { signal, writesTo });
 
     // Limit the requests here, because the limits and the startup gate would queue any number.
@@ -348,23 +388,40 @@ export class RequestCoordinator {
         await new Promise((resolve) => setImmediate(resolve));
       }
 
-      if (operationClass === undefined) {
-        return await start();
-      }
-      return await limits.run(operationClass, start, {
-        request,
-        signal,
-        isBlocked: (stage) => isBlocked(this.#context, operationClass, stage),
-        isCached: () =>
-          isReadOnly && isCached(this.#context, operationClass.key, operationClass.level),
-      });
+      const result = await (operationClass === undefined
+        ? start()
+        : limits.run(operationClass, start, {
+            request,
+            signal,
+            isBlocked: (stage) => isBlocked(this.#context, operationClass, stage),
+            isCached: () =>
+              isReadOnly && !needsQuorum(level) && isCached(this.#context, operationClass.key),
+          }));
+      this.#reportIfDegraded(request, consistency, isReadOnly);
+      return result;
     } catch (cause) {
-      if (cause instanceof DndError && cause.code === "quorum-unavailable") {
+      if (hasCode(cause, "quorum-unavailable")) {
         this.#context.events.emit("quorumFailure", isReadOnly ? "read" : "write");
+      } else if (hasCode(cause, "superseded")) {
+        // This refusal is an answer too, which a majority might not have given.
+        this.#reportIfDegraded(request, consistency, isReadOnly);
       }
       throw cause;
     } finally {
       this.#requestsInFlight--;
+    }
+  }
+
+  #reportIfDegraded(
+    request: ClientRequest,
+    consistency: Consistency | undefined,
+    isReadOnly: boolean,
+  ): void {
+    if (consistency?.isDegraded === true) {
+      request.markDegraded();
+      this.#degradedCount++;
+      this.#lastDegradedAt = performance.now();
+      this.#context.events.emit("degraded", isReadOnly ? "read" : "write");
     }
   }
 }

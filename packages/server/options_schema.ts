@@ -125,6 +125,14 @@ export const optionsSchema = z.strictObject({
     placeholder: "host[:port]",
     defaultDescription: "the advertised host",
   }),
+  consistency: oneOf("prefer-quorum", "quorum", "one")
+    .default("prefer-quorum")
+    .meta({
+      description:
+        "Consistency level of the reads, lists and writes that name none. prefer-quorum uses a " +
+        "majority while one can answer, and otherwise what is reachable",
+      placeholder: "level",
+    }),
   redisConsistency: oneOf("quorum", "one").default("quorum").meta({
     description: "Consistency level of the commands of Redis clients",
     placeholder: "level",

@@ -5,6 +5,9 @@ import type { OperationName } from "../operations.ts";
 import type { Increment } from "../options.ts";
 import type { RepeatTag } from "../repeats.ts";
 
+/** The response header, always with the value `true`, of an answer from less than a majority. */
+export const DEGRADED_HEADER = "Dnd-Degraded";
+
 /** How `value` is represented: as the JSON value itself, as UTF-8 text, or in base64. */
 export type WireEncoding = "json" | "utf8" | "base64";
 
@@ -64,6 +67,7 @@ export interface WireResult extends Partial<WireItem> {
   detail?: string;
   outcome?: WriteOutcome;
   retryAfterMs?: number;
+  degraded?: true;
 }
 
 /**

@@ -11758,6 +11758,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             GetStatusResponse.prototype.diskReserveBytes = null;
             GetStatusResponse.prototype.cache = null;
             GetStatusResponse.prototype.purgingPartitions = 0;
+            GetStatusResponse.prototype.degraded = null;
 
             let $oneOfFields;
 
@@ -11788,6 +11789,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(GetStatusResponse.prototype, "_cache", {
                 get: $util.oneOfGetter($oneOfFields = ["cache"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(GetStatusResponse.prototype, "_degraded", {
+                get: $util.oneOfGetter($oneOfFields = ["degraded"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -11828,6 +11835,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     $root.dnd.v1.CacheStatus.encode(message.cache, writer.uint32(106).fork(), _depth + 1).ldelim();
                 if (message.purgingPartitions != null && $Object.hasOwnProperty.call(message, "purgingPartitions") && message.purgingPartitions !== 0)
                     writer.uint32(112).uint32(message.purgingPartitions);
+                if (message.degraded != null && $Object.hasOwnProperty.call(message, "degraded"))
+                    $root.dnd.v1.DegradedRequests.encode(message.degraded, writer.uint32(122).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -11975,6 +11984,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 delete message.purgingPartitions;
                             continue;
                         }
+                    case 15: {
+                            if (wireType !== 2)
+                                break;
+                            message.degraded = $root.dnd.v1.DegradedRequests.decode(reader, reader.size(), $undefined, _depth + 1, message.degraded);
+                            message._degraded = "degraded";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -12097,6 +12113,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (object.purgingPartitions != null)
                     if ($Number(object.purgingPartitions) !== 0)
                         message.purgingPartitions = object.purgingPartitions >>> 0;
+                if (object.degraded != null) {
+                    if (!$util.isObject(object.degraded))
+                        throw $TypeError(".dnd.v1.GetStatusResponse.degraded: object expected");
+                    message.degraded = $root.dnd.v1.DegradedRequests.fromObject(object.degraded, _depth + 1);
+                }
                 return message;
             };
 
@@ -12194,6 +12215,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.cache = $root.dnd.v1.CacheStatus.toObject(message.cache, options, _depth + 1);
                 if (message.purgingPartitions != null && $Object.hasOwnProperty.call(message, "purgingPartitions"))
                     object.purgingPartitions = message.purgingPartitions;
+                if (message.degraded != null && $Object.hasOwnProperty.call(message, "degraded"))
+                    object.degraded = $root.dnd.v1.DegradedRequests.toObject(message.degraded, options, _depth + 1);
                 return object;
             };
 
@@ -12202,6 +12225,174 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             };
 
             return GetStatusResponse;
+        })();
+
+        v1.DegradedRequests = (function() {
+
+            const DegradedRequests = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            DegradedRequests.prototype.count = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            DegradedRequests.prototype.latestAgeMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+            DegradedRequests.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.count != null && $Object.hasOwnProperty.call(message, "count") && (typeof message.count === "object" ? message.count.low || message.count.high : message.count !== 0))
+                    writer.uint32(8).uint64(message.count);
+                if (message.latestAgeMs != null && $Object.hasOwnProperty.call(message, "latestAgeMs") && (typeof message.latestAgeMs === "object" ? message.latestAgeMs.low || message.latestAgeMs.high : message.latestAgeMs !== 0))
+                    writer.uint32(16).uint64(message.latestAgeMs);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            DegradedRequests.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.DegradedRequests();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.count = value;
+                            else
+                                delete message.count;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.latestAgeMs = value;
+                            else
+                                delete message.latestAgeMs;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            DegradedRequests.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.DegradedRequests)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.DegradedRequests: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.DegradedRequests();
+                if (object.count != null)
+                    if (typeof object.count === "object" ? object.count.low || object.count.high : $Number(object.count) !== 0)
+                        if ($util.Long)
+                            message.count = $util.Long.fromValue(object.count, true);
+                        else if (typeof object.count === "string")
+                            message.count = $parseInt(object.count, 10);
+                        else if (typeof object.count === "number")
+                            message.count = object.count;
+                        else if (typeof object.count === "object")
+                            message.count = new $util.LongBits(object.count.low >>> 0, object.count.high >>> 0).toNumber(true);
+                if (object.latestAgeMs != null)
+                    if (typeof object.latestAgeMs === "object" ? object.latestAgeMs.low || object.latestAgeMs.high : $Number(object.latestAgeMs) !== 0)
+                        if ($util.Long)
+                            message.latestAgeMs = $util.Long.fromValue(object.latestAgeMs, true);
+                        else if (typeof object.latestAgeMs === "string")
+                            message.latestAgeMs = $parseInt(object.latestAgeMs, 10);
+                        else if (typeof object.latestAgeMs === "number")
+                            message.latestAgeMs = object.latestAgeMs;
+                        else if (typeof object.latestAgeMs === "object")
+                            message.latestAgeMs = new $util.LongBits(object.latestAgeMs.low >>> 0, object.latestAgeMs.high >>> 0).toNumber(true);
+                return message;
+            };
+
+            DegradedRequests.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults) {
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.count = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.count = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.latestAgeMs = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.latestAgeMs = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                }
+                if (message.count != null && $Object.hasOwnProperty.call(message, "count"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.count = typeof message.count === "number" ? $BigInt(message.count) : $util.Long.fromBits(message.count.low >>> 0, message.count.high >>> 0, true).toBigInt();
+                    else if (typeof message.count === "number")
+                        object.count = options.longs === $String ? $String(message.count) : message.count;
+                    else
+                        object.count = options.longs === $String ? $util.Long.prototype.toString.call(message.count) : options.longs === $Number ? new $util.LongBits(message.count.low >>> 0, message.count.high >>> 0).toNumber(true) : message.count;
+                if (message.latestAgeMs != null && $Object.hasOwnProperty.call(message, "latestAgeMs"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.latestAgeMs = typeof message.latestAgeMs === "number" ? $BigInt(message.latestAgeMs) : $util.Long.fromBits(message.latestAgeMs.low >>> 0, message.latestAgeMs.high >>> 0, true).toBigInt();
+                    else if (typeof message.latestAgeMs === "number")
+                        object.latestAgeMs = options.longs === $String ? $String(message.latestAgeMs) : message.latestAgeMs;
+                    else
+                        object.latestAgeMs = options.longs === $String ? $util.Long.prototype.toString.call(message.latestAgeMs) : options.longs === $Number ? new $util.LongBits(message.latestAgeMs.low >>> 0, message.latestAgeMs.high >>> 0).toNumber(true) : message.latestAgeMs;
+                return object;
+            };
+
+            DegradedRequests.prototype.toJSON = function() {
+                return DegradedRequests.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return DegradedRequests;
         })();
 
         v1.CacheStatus = (function() {

@@ -3850,11 +3850,14 @@ export declare namespace dnd {
             /** The part of `disk_used_bytes` that is set aside for a full disk. Absent if it is unknown. */
             diskReserveBytes: (number|null);
 
-            /** The receiver's cache of records. Older releases omit it. */
+            /** The receiver's cache of records. */
             cache: (dnd.v1.CacheStatus|null);
 
             /** The number of partitions that the receiver has given up, but whose keys it has yet to delete. */
             purgingPartitions: number;
+
+            /** The client requests that the receiver has answered without a quorum. Absent if there are none. */
+            degraded: (dnd.v1.DegradedRequests|null);
         }
 
         namespace GetStatusResponse {
@@ -3901,11 +3904,14 @@ export declare namespace dnd {
                 /** The part of `disk_used_bytes` that is set aside for a full disk. Absent if it is unknown. */
                 diskReserveBytes?: (number|null);
 
-                /** The receiver's cache of records. Older releases omit it. */
+                /** The receiver's cache of records. */
                 cache?: (dnd.v1.CacheStatus.$Properties|null);
 
                 /** The number of partitions that the receiver has given up, but whose keys it has yet to delete. */
                 purgingPartitions?: number;
+
+                /** The client requests that the receiver has answered without a quorum. Absent if there are none. */
+                degraded?: (dnd.v1.DegradedRequests.$Properties|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -3913,6 +3919,51 @@ export declare namespace dnd {
 
             /** Shape of a GetStatusResponse. */
             type $Shape = dnd.v1.GetStatusResponse.$Properties;
+        }
+
+        /**
+         * Properties of a DegradedRequests.
+         * @deprecated Use dnd.v1.DegradedRequests.$Properties instead.
+         */
+        interface IDegradedRequests extends dnd.v1.DegradedRequests.$Properties {
+        }
+
+        /** The requests at the level prefer-quorum that a node has answered without a quorum. */
+        class DegradedRequests {
+
+            /**
+             * Constructs a new DegradedRequests.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.DegradedRequests.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Their number since the node started. */
+            count: number;
+
+            /** How long ago the latest one was answered. */
+            latestAgeMs: number;
+        }
+
+        namespace DegradedRequests {
+
+            /** Properties of a DegradedRequests. */
+            interface $Properties {
+
+                /** Their number since the node started. */
+                count?: number;
+
+                /** How long ago the latest one was answered. */
+                latestAgeMs?: number;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a DegradedRequests. */
+            type $Shape = dnd.v1.DegradedRequests.$Properties;
         }
 
         /**
@@ -4039,7 +4090,7 @@ export declare namespace dnd {
             /** At most 128 operations, newest first. */
             slowOperations: dnd.v1.SlowOperation[];
 
-            /** The receiver's cache of records. Older releases omit it. */
+            /** The receiver's cache of records. */
             cache: (dnd.v1.CacheStatus|null);
         }
 
@@ -4057,7 +4108,7 @@ export declare namespace dnd {
                 /** At most 128 operations, newest first. */
                 slowOperations?: dnd.v1.SlowOperation.$Properties[];
 
-                /** The receiver's cache of records. Older releases omit it. */
+                /** The receiver's cache of records. */
                 cache?: (dnd.v1.CacheStatus.$Properties|null);
 
                 /** Unknown fields preserved while decoding when enabled */

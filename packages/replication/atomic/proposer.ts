@@ -4,9 +4,9 @@ import { DndError, hasCode } from "@dnd/api";
 import { partitionOf, type PaxosMessage } from "@dnd/protocol";
 import { diskFullError, versionTime } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
-import { requiredResponses } from "../coordinator/levels.ts";
+import { atLevel, requiredResponses } from "../coordinator/levels.ts";
 import { readRepair } from "../coordinator/quorum/read_repair.ts";
-import { commitToQuorum, countAcks } from "../coordinator/quorum/write.ts";
+import { countAcks, replicateToQuorum } from "../coordinator/quorum/write.ts";
 import { findCurrentState } from "../paxos/current_state.ts";
 import { adoptedResults, mayPrepare, needsAccept, proposalFor } from "../paxos/proposer.ts";
 import { RECEIPT_BOUNDS, Receipts } from "../paxos/receipts.ts";
@@ -35,13 +35,14 @@ export async function propose(
   key: string,
   commands: readonly PendingUpdate[],
   signal: AbortSignal,
-  { awaitsAllReplicas, onRetry }: PollOptions & { onRetry?: () => void } = {},
+  { awaitsOwnVote, onRetry }: PollOptions & { onRetry?: () => void } = {},
 ): Promise<Decided> {
   const { map, placement } = context;
   const selfId = placement.self.id;
   const required = requiredResponses(placement, "quorum", partitionOf(key));
+  const quorum = atLevel("quorum", signal);
   const poll = (message: PaxosMessage) =>
-    pollQuorum(context, message, { required, signal, awaitsAllReplicas });
+    pollQuorum(context, message, { required, signal, awaitsOwnVote });
 
   const ballots = new Ballots(map.clock, signal, onRetry);
   const ownAttempts = new Map<string, Decided["results"]>();
@@ -65,7 +66,7 @@ export async function propose(
     };
     const current = findCurrentState(votes, times);
     const { kind, partialWrite } = current;
-    const writeBack = async () => partialWrite && readRepair(context, partialWrite, signal);
+    const writeBack = async () => partialWrite && readRepair(context, partialWrite, quorum);
 
     // If only some voters have the newest entry, write it back to a majority first. A later quorum
     // could otherwise miss the entry that this round has built on or reported. A committed entry
@@ -126,7 +127,7 @@ export async function propose(
     }
 
     // 4. Commit.
-    const acks = await commitToQuorum(context, entry, required, signal);
+    const acks = await replicateToQuorum(context, entry, quorum);
     return { entry, results: earlierResults ?? results, acked: countAcks(key, acks, required) };
   }
 

@@ -5,6 +5,7 @@ import { Clock, nextVersion } from "@dnd/store/replica";
 import { expect } from "chai";
 import {
   applyOperation,
+  at,
   blackhole,
   briefly,
   failureOf,
@@ -45,7 +46,7 @@ function replace(node: TestNode, text: string, options: ExecuteOptions & PutOpti
 }
 
 function quorumRead(node: TestNode): Promise<Entry | undefined> {
-  return read(node, "k", { r: "quorum", ...patiently() });
+  return read(node, "k", at("quorum"));
 }
 
 async function registersOf({ map }: TestNode): Promise<string[]> {

@@ -31,7 +31,7 @@ export async function tryReadOnly(
   signal: AbortSignal,
 ): Promise<Decided | undefined> {
   const { clock } = context.map;
-  const readQuorum = () => readStored(context, key, "quorum", signal);
+  const readQuorum = () => readStored(context, key, signal);
   const local = await readLocalCopy(context, key);
   if (local === undefined && commands.every(({ request }) => request.likelyEffect === "read")) {
     // Without a local copy, this node cannot check for a pending proposal, so it answers only if

@@ -108,9 +108,9 @@ export class RegisterSweeper {
   }
 
   async #finish({ key, value }: Entry, signal: AbortSignal): Promise<void> {
-    // Wait for all replicas. A quorum without this one might miss the proposal, and not finish it.
+    // Wait for this node's vote. A quorum without it might miss the proposal, and not finish it.
     const finish = (deadline: AbortSignal) =>
-      propose(this.#context, ownerOf(key), [], deadline, { awaitsAllReplicas: true });
+      propose(this.#context, ownerOf(key), [], deadline, { awaitsOwnVote: true });
     const transferMs = (value?.length ?? 0) / MIN_BYTES_PER_MS;
     const timeoutMs = Math.min(RPC_TIMEOUT_MS + transferMs, BALLOT_LIFETIME_MS);
     // Ignoring a failure is safe: the proposal stays, and the next sweep tries again.

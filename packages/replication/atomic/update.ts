@@ -1,20 +1,17 @@
 // An *atomic update* is a write that depends on the current value: a conditional write, `touch`,
 // `increment`, `patch` or `modify`. Each is a change function (change.ts), waits in the queue of
 // its key (update_queue.ts), and is decided by Paxos (proposer.ts). It needs a majority of the
-// replicas at every consistency level.
-//
-// Below `quorum`, which includes the default, the Prepare also waits briefly for the other
-// replicas. That lets an update build on a write at `w=one` that has reached only one of them. An
-// update that does not wait for them, and changes nothing, needs no round (read_only_update.ts).
+// replicas at every consistency level, and never degrades. One that changes nothing may need no
+// round (read_only_update.ts).
 import { type ConsistencyLevel, DndError, hasCode } from "@dnd/api";
 import { offAbort, onAbort } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../context.ts";
 import { awaitSecondClock } from "../coordinator/absent_key.ts";
-import { needsQuorum, requiredResponses } from "../coordinator/levels.ts";
+import { atLevel, needsQuorum, requiredResponses, strictLevel } from "../coordinator/levels.ts";
 import type { ExecuteOptions, WriteAck, WriteOperation } from "../coordinator/operation.ts";
-import { queryQuorum } from "../coordinator/quorum/read.ts";
 import { countAcks, replicateToQuorum } from "../coordinator/quorum/write.ts";
+import { findCurrent } from "../coordinator/read.ts";
 import { checkKeepsReceipts } from "../coordinator/tags.ts";
 import { toClientEntry } from "../replica/replica.ts";
 import { reportsWrite } from "./evaluate.ts";
@@ -37,8 +34,7 @@ export async function update(
   const { map, placement, updates, events, overdueWrites } = context;
   const { w, maxValueBytes = Infinity, request: clientRequest } = options;
   const isLevelOne = w !== undefined && !needsQuorum(w);
-  const awaitsAllReplicas = w === undefined || isLevelOne;
-  const level = awaitsAllReplicas ? "quorum" : w;
+  const level = isLevelOne ? "quorum" : strictLevel(w);
   const hasKeys = run.some((operation) => operation.op !== "modify" && operation.idempotencyKey);
   if (hasKeys) {
     checkKeepsReceipts(context, key);
@@ -53,7 +49,7 @@ export async function update(
   const confirm = async (committed: Entry) => {
     const acks =
       confirmations.get(committed) ??
-      replicateToQuorum(context, committed, required, options.signal);
+      replicateToQuorum(context, committed, atLevel(level, options.signal));
     confirmations.set(committed, acks);
     return countAcks(key, await acks, required);
   };
@@ -72,7 +68,7 @@ export async function update(
     // tombstone were purged while an absent replica kept an older one.
     request.mayLeaveShortTombstone = operation.op === "increment" && isLevelOne;
 
-    const result = await updates.submit(request, { signal, awaitsAllReplicas, clientRequest });
+    const result = await updates.submit(request, { signal, clientRequest });
     const { status, outcome, entry } = result;
     if (status === "refused") {
       const reason = (outcome as PromiseRejectedResult).reason as DndError;
@@ -114,7 +110,7 @@ async function awaitReplicas(
 
   if (required > majority || map.clock.isAlone) {
     // Query the replicas first, so that the update fails without any effect if too few are up.
-    await queryQuorum(context, key, required, signal);
+    await findCurrent(context, key, atLevel(level, signal));
     // Wait for a peer's time. Ballots and TTLs depend on the clock, and this node's may be wrong.
     await awaitSecondClock(context, signal);
   }

@@ -21,7 +21,8 @@ import type { ClientRequest } from "../client_request.ts";
 import type { RoundSize } from "../concurrency_limits.ts";
 import type { NodeContext } from "../context.ts";
 import { isBlocked } from "../coordinator/blocked.ts";
-import { queryOne } from "../coordinator/one/read.ts";
+import { atLevel } from "../coordinator/levels.ts";
+import { findCurrent } from "../coordinator/read.ts";
 import { valueSizeOf } from "../replica/replica.ts";
 import type { UpdateRequest } from "./change.ts";
 import type { PendingUpdate, CommandResult, Decided } from "./evaluate.ts";
@@ -42,8 +43,6 @@ interface SubmitOptions {
   signal: AbortSignal;
   /** Is asked whenever the update leaves a queue. Default: the update is never refused. */
   clientRequest?: ClientRequest | undefined;
-  /** Whether the Prepare should briefly wait for the replicas beyond a majority. Default: false. */
-  awaitsAllReplicas?: boolean;
 }
 
 interface QueuedCommand extends PendingUpdate, Omit<SubmitOptions, "signal"> {
@@ -158,8 +157,8 @@ export class UpdateQueue {
       // A replica needs the header for the round anyway, and then finds it in its cache. If the
       // lookup fails, assume a small value: the round reports the error if it persists.
       measureValue: () =>
-        queryOne(this.#context, key, signal).then(
-          ({ record }) => (record === undefined ? 0 : valueSizeOf(record)),
+        findCurrent(this.#context, key, atLevel("one", signal)).then(
+          (record) => (record === undefined ? 0 : valueSizeOf(record)),
           () => 0,
         ),
     };
@@ -204,13 +203,10 @@ export class UpdateQueue {
     commands: readonly QueuedCommand[],
     signal: AbortSignal,
   ): Promise<Decided> {
-    // Try to decide the batch with a quorum read, unless an update waits for all replicas. Such an
-    // update must see a write at `w=one` that only a minority has, which the read could miss.
-    // A read can neither find nor leave a receipt.
-    const awaitsAllReplicas = commands.some((command) => command.awaitsAllReplicas);
+    // Try to decide the batch with a quorum read, which can neither find nor leave a receipt.
     const isLikelyWrite = commands.some(({ request }) => request.likelyEffect === "write");
     const needsReceipts = commands.some(({ request }) => needsReceipt(request.copy));
-    if (!awaitsAllReplicas && !isLikelyWrite && !needsReceipts) {
+    if (!isLikelyWrite && !needsReceipts) {
       const decided = await tryReadOnly(this.#context, key, commands, signal);
       if (decided !== undefined) {
         return decided;
@@ -219,7 +215,7 @@ export class UpdateQueue {
 
     const onRetry = () =>
       commands.forEach(({ clientRequest }) => clientRequest?.trace?.recordConflict?.());
-    return propose(this.#context, key, commands, signal, { awaitsAllReplicas, onRetry });
+    return propose(this.#context, key, commands, signal, { onRetry });
   }
 }
 

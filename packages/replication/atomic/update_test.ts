@@ -1,5 +1,6 @@
 import { expect } from "chai";
 import {
+  at,
   put,
   applyOperation,
   blackhole,
@@ -46,7 +47,7 @@ describe("applyOperation", () => {
     await applyOperation(outsider, touch, patiently());
     cluster.network.update(second.id, { isAlive: true });
 
-    expect(await read(outsider, "k", { r: "all", ...patiently() })).to.equal(undefined);
+    expect(await read(outsider, "k", at("all"))).to.equal(undefined);
   });
 
   it("builds on a write that has reached only another replica", async () => {
@@ -88,15 +89,6 @@ describe("applyOperation", () => {
     const result = await applyOperation(roles.first, touch, { w: "one", ...patiently() });
 
     expect(result).to.include({ required: 2 });
-  });
-
-  it("is seen by the next plain read, although the coordinator's own store hangs", async () => {
-    const { first } = roles;
-    first.map.merge = blackhole;
-
-    await applyOperation(first, { op: "put", ...textEntry("k", "new") }, patiently());
-
-    expect(textOf(await read(first, "k", patiently()))).to.equal("new");
   });
 
   it("leaves an update out of its round if its client has left", async () => {

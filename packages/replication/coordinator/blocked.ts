@@ -5,18 +5,19 @@ import type { ConsistencyLevel, OperationKind } from "@dnd/api";
 import { partitionOf } from "@dnd/protocol";
 import type { Stage } from "../bulkhead.ts";
 import { type NodeContext, replicaOf } from "../context.ts";
+import { isOutOfReach } from "./availability.ts";
 import { majorityOf, needsQuorum } from "./levels.ts";
 
 interface KeyOperation {
   key: string;
   kind: OperationKind;
-  level: ConsistencyLevel | undefined;
+  level: ConsistencyLevel;
 }
 
 /** Whether an operation needs more of the key's replicas than are working. */
 export function isBlocked(
   context: NodeContext,
-  { key, kind, level = "one" }: KeyOperation,
+  { key, kind, level }: KeyOperation,
   stage: Stage,
 ): boolean {
   const { map, placement } = context;
@@ -38,7 +39,12 @@ export function isBlocked(
       replicaOf(context, id)?.isResponsive === true &&
       (kind === "read" || hasWorkingDisk(context, id)),
   );
-  return workingIds.length < awaitedCount(level, replicaIds.length);
+  // An operation that may degrade does not wait for the replicas that are known to be gone.
+  const mayDegrade = level === "prefer-quorum";
+  const reachableCount = mayDegrade
+    ? replicaIds.filter((id) => !isOutOfReach(context, id)).length
+    : Infinity;
+  return workingIds.length < Math.min(awaitedCount(level, replicaIds.length), reachableCount);
 }
 
 /** Whether a majority of a key's replicas may have been out of reach since a monotonic time. */
@@ -65,6 +71,7 @@ function awaitedCount(level: ConsistencyLevel, replicaCount: number): number {
   switch (level) {
     case "one":
       return 1;
+    case "prefer-quorum":
     case "quorum":
       return majorityOf(replicaCount);
     case "all":

@@ -17,13 +17,11 @@ import { hasValue, supersedes } from "@dnd/store/replica";
 import { type NodeContext, type Replica, replicaOf } from "../context.ts";
 import { gatherResponses } from "../peers/gather_responses.ts";
 import type { ReplicaReadOptions } from "../peers/read_queue.ts";
-import type { RemoteReplica } from "../peers/remote_replica.ts";
 import { unreadableError } from "../replica/read.ts";
 import {
   type FoundRecord,
   type KeyRecord,
   omitsValue,
-  type PlainResponse,
   type ReadDetail,
   type ReadResponse,
   toEntry,
@@ -61,13 +59,8 @@ export class KeyRead {
     if (replica === this.#context.localReplica) {
       this.#localRead = response;
     }
-    return this.#withValueIfFailed(replica, response, options);
-  }
-
-  /** Like {@linkcode ask}, for a peer that may answer alone if it is caught up. */
-  askPlain(peer: RemoteReplica, options: ReplicaReadOptions): Promise<PlainResponse> {
-    const response = peer.readPlain(this.key, this.detail, options);
-    return this.#withValueIfFailed(peer, response, options);
+    // Require the value from a replica that has failed a fetch, or it would be chosen again.
+    return this.#failed?.has(replica) === true ? withValue(replica, response, options) : response;
   }
 
   /** Looks the key up on a replica whose value is needed only if it is newer than another's. */
@@ -135,15 +128,6 @@ export class KeyRead {
     return entry;
   }
 
-  /** Requires the value from a replica that has failed a fetch, or it would be chosen again. */
-  #withValueIfFailed<T extends FoundRecord>(
-    replica: Replica,
-    response: Promise<T>,
-    options: ReplicaReadOptions,
-  ): Promise<T> {
-    return this.#failed?.has(replica) === true ? withValue(replica, response, options) : response;
-  }
-
   async #fetchFrom(
     source: Replica,
     header: EntryHeader,
@@ -186,11 +170,11 @@ export function newestResponse(
 }
 
 /** Completes a lookup by fetching the value that it has omitted. */
-async function withValue<T extends FoundRecord>(
+async function withValue(
   replica: Replica,
-  lookup: Promise<T>,
+  lookup: Promise<ReadResponse>,
   options: ReplicaReadOptions,
-): Promise<T> {
+): Promise<ReadResponse> {
   const response = await lookup;
   const { record } = response;
   if (record === undefined || !omitsValue(record)) {

@@ -1,9 +1,29 @@
 // What a consistency level asks for. `one/` implements the level `one`, and `quorum/` all others.
+// The default, `prefer-quorum`, is `quorum` with a way out: see quorum/prefer_quorum.ts.
 import { type ConsistencyLevel, DndError } from "@dnd/api";
 import type { Placement } from "../placement/placement.ts";
 
+/** What one operation asks of the replicas, and whether it has had to settle for less. */
+export interface Consistency {
+  readonly level: ConsistencyLevel;
+  /** Ends the wait for replicas. */
+  readonly signal: AbortSignal;
+  /** Set once any step at `prefer-quorum` has gone on without a quorum. */
+  isDegraded: boolean;
+}
+
+/** Begins an operation at a level. */
+export function atLevel(level: ConsistencyLevel, signal: AbortSignal): Consistency {
+  return { level, signal, isDegraded: false };
+}
+
+/** Returns the level of work that must fail without a majority, unless it asks for `one`. */
+export function strictLevel(level: ConsistencyLevel = "quorum"): ConsistencyLevel {
+  return level === "prefer-quorum" ? "quorum" : level;
+}
+
 /**
- * Whether a level needs a quorum. `quorum` does so even with a replication factor of one, because
+ * Whether a level asks for a quorum. `quorum` does so even with a replication factor of one, since
  * previous replicas may not have handed the partition off yet.
  */
 export function needsQuorum(level: ConsistencyLevel): boolean {
@@ -32,7 +52,7 @@ export function requiredResponses(
   if (level === "all") {
     return replicaCount;
   }
-  if (level === "quorum") {
+  if (level === "quorum" || level === "prefer-quorum") {
     return majorityOf(replicaCount);
   }
   if (Number(level) > replicaCount) {

@@ -75,9 +75,9 @@ export type Operation = { op: "get"; key: string } | WriteOperation;
 
 /** Options of `RequestCoordinator.execute`. */
 export interface ExecuteOptions {
-  /** How many replicas must respond to a read. Default: `one`. */
+  /** How many replicas must respond to a read. Default: the node's level. */
   r?: ConsistencyLevel;
-  /** How many replicas must store a write. Default: `one`. An update needs at least a majority. */
+  /** How many must store a write. Default: the node's level. An update needs a majority. */
   w?: ConsistencyLevel;
   /** The largest value to put, or to produce by a patch. Default: the store's limit of 16 MiB. */
   maxValueBytes?: number;
@@ -96,7 +96,7 @@ export interface WriteAck {
   entry: Entry;
   /** Whether the key had a value before. */
   existed: boolean;
-  /** How many replicas had stored the write when it was acknowledged. */
+  /** How many replicas had stored the write when it was acknowledged. Fallbacks do not count. */
   acked: number;
   /** How many the consistency level required. */
   required: number;

@@ -1,7 +1,7 @@
 import { sleep } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
-import { blackhole, briefly, failureOf, patiently, StaticCluster, textOf } from "../_test_utils.ts";
+import { at, blackhole, briefly, failureOf, StaticCluster, textOf } from "../_test_utils.ts";
 import { read, readHeader } from "./read.ts";
 
 describe("read", () => {
@@ -20,30 +20,38 @@ describe("read", () => {
       await first.map.set("k", "new");
       cluster.stop(...cluster.nodes.filter((node) => node !== second));
 
-      expect(textOf(await read(second, "k", patiently()))).to.equal("old");
+      expect(textOf(await read(second, "k", at("one")))).to.equal("old");
     });
 
-    it("reads from a peer if the local replica is lagging", async () => {
+    it("lets a lagging replica answer alone", async () => {
+      const { second } = roles;
+      second.placement.transition("markLagging", [partitionOf("k")]);
+
+      expect(await read(second, "k", at("one"))).to.equal(undefined);
+      expect(cluster.network.rpcs).to.deep.equal([]);
+    });
+
+    it("reads from a peer if the local replica is out of sync", async () => {
       const { first, second } = roles;
       await first.map.set("k", "new");
-      second.placement.transition("markLagging", [partitionOf("k")]);
+      second.placement.transition("markOutOfSync", [partitionOf("k")]);
       cluster.stop(roles.third);
 
-      expect(textOf(await read(second, "k", patiently()))).to.equal("new");
+      expect(textOf(await read(second, "k", at("one")))).to.equal("new");
     });
 
-    it("does not confirm an absence with a local read from before it caught up", async () => {
+    it("does not confirm an absence with a local read from before its bootstrap", async () => {
       const { first, second } = roles;
       const entry = await first.map.set("k", "value");
-      second.placement.transition("markLagging", [partitionOf("k")]);
+      second.placement.transition("markOutOfSync", [partitionOf("k")]);
       cluster.network.intercept = async () => {
         await sleep(10);
         await second.map.merge([entry]);
-        second.placement.transition("catchUp", [partitionOf("k")]);
+        second.placement.transition("finishBootstrap", [partitionOf("k")]);
         await blackhole();
       };
 
-      expect(await failureOf(read(second, "k", patiently()))).to.include({ code: "not-ready" });
+      expect(textOf(await read(second, "k", at("one")))).to.equal("value");
     });
 
     it("hedges to the other replicas if the preferred one does not respond", async () => {
@@ -51,14 +59,14 @@ describe("read", () => {
       await third.map.merge([await second.map.set("k", "value")]);
       cluster.network.intercept = ({ to }) => (to === first.id ? blackhole() : undefined);
 
-      expect(textOf(await read(outsider, "k", patiently()))).to.equal("value");
+      expect(textOf(await read(outsider, "k", at("one")))).to.equal("value");
     });
 
     it("fails rather than report a key as absent if no replica is reachable", async () => {
       const { first, second, third, outsider } = roles;
       cluster.stop(first, second, third);
 
-      expect(await failureOf(read(outsider, "k", patiently()))).to.include({ code: "not-ready" });
+      expect(await failureOf(read(outsider, "k", at("one")))).to.include({ code: "not-ready" });
     });
   });
 
@@ -69,7 +77,7 @@ describe("read", () => {
       await second.map.set("k", "new");
       cluster.stop(third);
 
-      expect(textOf(await read(outsider, "k", { r: "quorum", ...patiently() }))).to.equal("new");
+      expect(textOf(await read(outsider, "k", at("quorum")))).to.equal("new");
     });
 
     it("lets a newer tombstone override a value", async () => {
@@ -78,7 +86,7 @@ describe("read", () => {
       await second.map.delete("k");
       cluster.stop(third);
 
-      expect(await read(outsider, "k", { r: "quorum", ...patiently() })).to.equal(undefined);
+      expect(await read(outsider, "k", at("quorum"))).to.equal(undefined);
     });
 
     it("repairs outdated replicas before it responds", async () => {
@@ -86,7 +94,7 @@ describe("read", () => {
       await first.map.set("k", "new");
       cluster.stop(third);
 
-      await read(outsider, "k", { r: "quorum", ...patiently() });
+      await read(outsider, "k", at("quorum"));
       expect(second.map.get("k")).to.equal("new");
     });
 
@@ -96,7 +104,7 @@ describe("read", () => {
       await second.map.set("k", "new");
       cluster.stop(third);
 
-      expect(textOf(await read(first, "k", { r: "quorum", ...patiently() }))).to.equal("new");
+      expect(textOf(await read(first, "k", at("quorum")))).to.equal("new");
       expect(first.map.get("k")).to.equal("new");
       expect(cluster.network.rpcs.map(({ name }) => name)).to.deep.equal(["Read"]);
     });
@@ -106,7 +114,7 @@ describe("read", () => {
       await first.map.set("k", "new");
       cluster.stop(third);
 
-      await readHeader(outsider, "k", { r: "quorum", ...patiently() });
+      await readHeader(outsider, "k", at("quorum"), "header");
       expect(second.map.get("k")).to.equal("new");
     });
 
@@ -115,12 +123,11 @@ describe("read", () => {
         const { first, second, third, outsider } = roles;
         const entry = await first.map.set("k", Buffer.alloc(size));
         await Promise.all([second.map.merge([entry]), third.map.merge([entry])]);
-        const options = { r: "quorum" as const, ...patiently() };
 
         const [header, typed, whole] = await Promise.all([
-          readHeader(outsider, "k", options),
-          readHeader(outsider, "k", { ...options, includeType: true }),
-          read(outsider, "k", options),
+          readHeader(outsider, "k", at("quorum"), "header"),
+          readHeader(outsider, "k", at("quorum"), "type"),
+          read(outsider, "k", at("quorum")),
         ]);
 
         expect(header).to.include({ size });
@@ -140,7 +147,7 @@ describe("read", () => {
         channel.fetch = async (...args) => (fetchCount++ === 0 ? old : fetch(...args));
       }
 
-      const found = await read(outsider, "k", { r: "quorum", ...patiently() });
+      const found = await read(outsider, "k", at("quorum"));
       expect(found?.version).to.equal(entry.version);
     });
 
@@ -154,7 +161,7 @@ describe("read", () => {
         }
       };
 
-      const error = await failureOf(read(outsider, "k", { r: "quorum", ...briefly() }));
+      const error = await failureOf(read(outsider, "k", at("quorum", briefly())));
       expect(error).to.include({ code: "quorum-unavailable" });
     });
 
@@ -163,7 +170,7 @@ describe("read", () => {
       const entry = await first.map.set("k", "value");
       await Promise.all([second.map.merge([entry]), third.map.merge([entry])]);
 
-      await read(outsider, "k", { r: "all", ...patiently() });
+      await read(outsider, "k", at("all"));
       expect(cluster.network.rpcs.map(({ name }) => name)).not.to.include("Replicate");
     });
 
@@ -171,7 +178,7 @@ describe("read", () => {
       const { first, second, third } = roles;
       cluster.stop(second, third);
 
-      const error = await failureOf(read(first, "k", { r: "quorum", ...briefly() }));
+      const error = await failureOf(read(first, "k", at("quorum", briefly())));
       expect(error).to.include({ code: "quorum-unavailable" });
     });
   });

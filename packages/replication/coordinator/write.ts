@@ -12,20 +12,24 @@ import { DndError } from "@dnd/api";
 import { performance } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import { createEntry, firstStamp, isLive } from "@dnd/store/replica";
+import type { ClientRequest } from "../client_request.ts";
 import type { NodeContext } from "../context.ts";
 import { MIN_PAUSE_MS } from "../pause_detector.ts";
 import { isWithinWindow } from "../paxos/receipts.ts";
 import type { KeyRecord } from "../replica/replica.ts";
 import { awaitSecondClock, firstVersion } from "./absent_key.ts";
-import { needsQuorum, requiredResponses } from "./levels.ts";
-import { queryEvery, queryOne } from "./one/read.ts";
-import { sloppyWrite } from "./one/write.ts";
-import type { ExecuteOptions, WriteAck, WriteOperation } from "./operation.ts";
-import { queryQuorum } from "./quorum/read.ts";
-import { commitToQuorum, countAcks } from "./quorum/write.ts";
+import { withSafeGrace, writeToFallbacks } from "./fallbacks.ts";
+import { type Consistency, needsQuorum, requiredResponses } from "./levels.ts";
+import { writeToOne } from "./one/write.ts";
+import type { WriteAck, WriteOperation } from "./operation.ts";
+import { countAcks, replicateToQuorum } from "./quorum/write.ts";
+import { findCurrent } from "./read.ts";
 import { outdatedError, outOfWindowError } from "./tags.ts";
 
 type UnconditionalWrite = WriteOperation & { op: "put" | "delete" };
+
+/** On how many disks a degraded write is stored, if that many nodes are reachable. */
+const DEGRADED_DISK_COUNT = 2;
 
 /**
  * Coordinates a run of unconditional writes of one key. They share both phases, and their outcome.
@@ -34,36 +38,31 @@ export async function write(
   context: NodeContext,
   key: string,
   run: readonly UnconditionalWrite[],
-  { w = "one", request, signal }: ExecuteOptions & { signal: AbortSignal },
+  consistency: Consistency,
+  request: ClientRequest,
 ): Promise<PromiseFulfilledResult<WriteAck>[]> {
   const { map, placement, overdueWrites } = context;
+  const { level, signal } = consistency;
   const requestedAt = map.clock.now();
   const partition = partitionOf(key);
-  const required = requiredResponses(placement, w, partition);
+  const required = requiredResponses(placement, level, partition);
 
   // A timestamp already keeps a late write from undoing a newer one.
   const hasTimestamps = run[0]?.timestamp !== undefined;
   const guard = hasTimestamps ? undefined : overdueWrites.guardFor(key, request, "write");
 
   const startedAt = performance.now();
-  let stored = needsQuorum(w)
-    ? await queryQuorum(context, key, required, signal)
-    : (await queryOne(context, key, signal)).record;
+  let stored = await findCurrent(context, key, consistency);
   const durationMs = performance.now() - startedAt;
-  guard?.recordFirstPhase(durationMs);
-
-  // An overdue write must see what was written meanwhile. It asks again if it has asked only one
-  // replica, or if the responses may predate a pause.
-  const cause = guard?.overdueCause();
-  if (cause !== undefined && !needsQuorum(w)) {
-    const hasResumed = cause === "pause";
-    const remainingMs = request?.remainingMs ?? Infinity;
-    stored = await queryEvery(context, key, stored, { signal, hasResumed, remainingMs });
-  } else if (cause === "pause" && durationMs >= MIN_PAUSE_MS) {
-    stored = await queryQuorum(context, key, required, signal);
+  // An overdue write must see what was written meanwhile, so ask again if the responses may predate
+  // a pause.
+  if (durationMs >= MIN_PAUSE_MS && guard?.hasSatThroughPause() === true) {
+    stored = await findCurrent(context, key, consistency);
   }
+  guard?.recordFirstPhase({ durationMs, isDegraded: consistency.isDegraded });
 
-  const isFirstQuorumWrite = needsQuorum(w) && stored === undefined;
+  const hasAskedQuorum = needsQuorum(level) && !consistency.isDegraded;
+  const isFirstQuorumWrite = hasAskedQuorum && stored === undefined;
   if (isFirstQuorumWrite) {
     await awaitSecondClock(context, signal);
   }
@@ -88,20 +87,22 @@ export async function write(
     if (isFirstQuorumWrite && replaces === undefined && operation.timestamp === undefined) {
       entry.version = firstVersion(map.clock, requestedAt);
     }
+    if (consistency.isDegraded && entry.shortTombstone === true) {
+      // The replicas that were not reached may have an older value, which would outlast it.
+      entry.shortTombstone = false;
+    }
     guard?.recordVersion(entry.version);
-    entries.push(entry);
+    entries.push(hasAskedQuorum ? entry : withSafeGrace(context, entry));
   }
   if (stored !== undefined && hasTimestamps) {
-    checkNotSuperseded(context, entries, stored, request?.attempt);
+    checkNotSuperseded(context, entries, stored, request.attempt);
   }
 
   // Send every entry, although the last one supersedes the others, so that watchers see them all.
   const writes = entries.map((entry) =>
-    needsQuorum(w)
-      ? commitToQuorum(context, entry, required, signal).then((acks) =>
-          countAcks(key, acks, required),
-        )
-      : sloppyWrite(context, entry, signal).then(() => 1),
+    needsQuorum(level)
+      ? writeToQuorum(context, entry, consistency, required)
+      : writeToOne(context, entry, signal),
   );
   const acked = await (writes.length === 1 ? (writes[0] as Promise<number>) : lastOf(writes));
 
@@ -110,6 +111,29 @@ export async function write(
     const existed = isLive(position === 0 ? stored : entries[position - 1], map.clock.now());
     return { status: "fulfilled", value: { entry, existed, acked, required, replicas } };
   });
+}
+
+/** The second phase above the level `one`. Returns how many replicas have stored the entry. */
+async function writeToQuorum(
+  context: NodeContext,
+  entry: Entry,
+  consistency: Consistency,
+  required: number,
+): Promise<number> {
+  const result = await replicateToQuorum(context, entry, consistency);
+  if (result.reachedQuorum || !result.isAccepted) {
+    return countAcks(entry.key, result, required);
+  }
+
+  const { memberIds: holderIds, localError } = result;
+  const { signal } = consistency;
+  await writeToFallbacks(context, entry, {
+    wantedCount: Math.min(required, DEGRADED_DISK_COUNT),
+    holderIds,
+    localError,
+    signal,
+  });
+  return holderIds.length;
 }
 
 /** @throws {DndError} `outdated` unless this node can tell that the timestamp is recent */

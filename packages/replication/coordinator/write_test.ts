@@ -3,6 +3,7 @@ import { partitionOf } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import {
+  at,
   put,
   blackhole,
   briefly,
@@ -46,7 +47,7 @@ describe("write", () => {
       await put(outsider, entry, patiently());
 
       expect(nodesWithKey()).not.to.have.length(0);
-      expect(textOf(await read(outsider, "k", patiently()))).to.equal("value");
+      expect(textOf(await read(outsider, "k", at("one")))).to.equal("value");
     });
 
     it("is stored locally, before any RPC has timed out, if all peers are silent", async () => {

@@ -203,7 +203,7 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
       return;
     }
 
-    this.#reports.merge(response.reports, sentAt, peer.id);
+    this.#reports.merge(response.reports, sentAt);
     const digest = map.digests && combineDigests(map.digests.partitions, shared);
     const isSameDigest = digest !== undefined && Buffer.compare(digest, response.digest) === 0;
     this.emit("response", {

@@ -35,6 +35,8 @@ export class CircuitBreaker {
   readonly #probeSlots: Semaphore;
   #failure: Error | undefined;
   #openedAt = 0;
+  /** When the silence or the failure began that has opened the circuit. */
+  #failingSince = 0;
   #responseCount = 0;
   #fastRequestsInFlight = 0;
   /** When the peer last responded, or when the wait for fast requests began, if that was later. */
@@ -70,6 +72,11 @@ export class CircuitBreaker {
   /** How long the peer has been silent while a fast request is in flight, or 0 without one. */
   get silenceMs(): number {
     return this.#fastRequestsInFlight > 0 ? performance.now() - this.#silentSince : 0;
+  }
+
+  /** Like {@linkcode silenceMs}, but it goes on counting once the requests have failed. */
+  get unansweredMs(): number {
+    return this.#failure === undefined ? this.silenceMs : performance.now() - this.#failingSince;
   }
 
   /** Whether the circuit has been open, or the peer silent for long, at any time since this one. */
@@ -128,6 +135,7 @@ export class CircuitBreaker {
   }
 
   #open(failure: Error): void {
+    this.#failingSince = performance.now() - this.unansweredMs;
     this.#openedAt = this.openedAt ?? performance.now();
     this.#failure = failure;
     if (!this.#isProbing) {

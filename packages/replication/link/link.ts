@@ -44,6 +44,9 @@ export const RPC_TIMEOUT_MS: number = DEFAULT_TIMEOUT_MS / 2;
  */
 export const OUTAGE_CONFIRMATION_MS = 750;
 
+/** Scales the estimated time to connect, so that jitter does not make a distant peer silent. */
+const CONNECT_MARGIN = 1.25;
+
 assertInvariant(
   EXECUTING_NOTICE_MS + PROGRESS_INTERVAL_MS <= SILENCE_THRESHOLD_MS,
   "a peer that is executing a request says so before it counts as silent",
@@ -131,6 +134,21 @@ export class Link {
   /** How long the peer has been silent while a fast request is in flight, or 0 without one. */
   get silenceMs(): number {
     return this.#breaker.silenceMs;
+  }
+
+  /** Whether gossip has reported the peer as down for longer than a rolling restart explains. */
+  get isDown(): boolean {
+    return this.#downAt !== undefined && performance.now() - this.#downAt > OUTAGE_CONFIRMATION_MS;
+  }
+
+  /**
+   * Whether the peer has been asked, and has sent nothing at all for the time that confirms an
+   * outage. A distant peer also gets the round trips that a new connection takes.
+   */
+  get hasStoppedAnswering(): boolean {
+    const { unansweredMs } = this.#breaker;
+    const limitMs = Math.max(OUTAGE_CONFIRMATION_MS, CONNECT_MARGIN * this.#latency.connectMs);
+    return unansweredMs > limitMs;
   }
 
   /** What the responses have shown of the peer's distance and load. */

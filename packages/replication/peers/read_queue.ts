@@ -20,13 +20,7 @@ import {
 import type { CallOptions } from "../link/link.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import { unreadableError } from "../replica/read.ts";
-import type {
-  FoundRecord,
-  KeyRecord,
-  PlainResponse,
-  ReadDetail,
-  ReadResponse,
-} from "../replica/replica.ts";
+import type { KeyRecord, ReadDetail, ReadResponse } from "../replica/replica.ts";
 import { batchPriority } from "../rpc/transport.ts";
 import { MEDIUM_VALUE_BYTES } from "../size_classes.ts";
 
@@ -63,19 +57,11 @@ interface SharedFetch {
 
 type Send = (request: RpcRequest<"Read">, options?: CallOptions) => Promise<RpcResponse<"Read">>;
 
-/** Builds a response. `isCovered` tells whether the peer's status lists the key's partition. */
-type ToResponse<T> = (record: KeyRecord | undefined, isCovered: boolean) => T;
-
 export class ReadQueue {
-  /** Queues a lookup that asks whether the peer is in sync. */
-  readonly lookUp: BatchQueue<Lookup, ReadResponse> = this.#createLookupQueue(
-    { requireCaughtUp: false },
-    (record, isInSync) => ({ record, isInSync, memberId: this.#memberId }),
-  );
-  /** Queues a lookup that asks whether the peer is caught up. */
-  readonly lookUpPlain: BatchQueue<Lookup, PlainResponse> = this.#createLookupQueue(
-    { requireCaughtUp: true },
-    (record, isCaughtUp) => ({ record, isCaughtUp, memberId: this.#memberId }),
+  /** Queues a lookup. */
+  readonly lookUp: BatchQueue<Lookup, ReadResponse> = batched(
+    (lookups: Lookup[]) => this.#sendLookups(lookups),
+    { sizeOf: ({ key }) => key.length, transitMs: () => this.#transitMs(), lingers: true },
   );
   readonly #memberId: string;
   readonly #send: Send;
@@ -122,17 +108,6 @@ export class ReadQueue {
     return this.#fetches.has(idOf(header));
   }
 
-  #createLookupQueue<T extends FoundRecord>(
-    options: { requireCaughtUp: boolean },
-    toResponse: ToResponse<T>,
-  ): BatchQueue<Lookup, T> {
-    return batched((lookups: Lookup[]) => this.#sendLookups(lookups, options, toResponse), {
-      sizeOf: ({ key }) => key.length,
-      transitMs: () => this.#transitMs(),
-      lingers: true,
-    });
-  }
-
   #createFetchQueue(): BatchQueue<Fetch, Entry | undefined> {
     const run = (fetches: Fetch[]) => {
       const results = this.#sendFetches(fetches, () => (running.progressAt = performance.now()));
@@ -144,11 +119,7 @@ export class ReadQueue {
     return batched(run, { sizeOf: ({ header }) => header.size ?? 0, maxQueuedBytes: Infinity });
   }
 
-  async #sendLookups<T>(
-    lookups: Lookup[],
-    { requireCaughtUp }: { requireCaughtUp: boolean },
-    toResponse: ToResponse<T>,
-  ): Promise<ItemResult<T>[]> {
+  async #sendLookups(lookups: Lookup[]): Promise<ItemResult<ReadResponse>[]> {
     const keys = { header: new Set<string>(), type: new Set<string>() };
     const versionByKey = new Map<string, string>();
     for (const { key, detail, knownVersion } of lookups) {
@@ -164,7 +135,6 @@ export class ReadQueue {
       headerKeys: [...keys.header],
       keys: [...keys.type],
       omitValues: true,
-      requireCaughtUp,
       allowUnreadable: true,
       priority: batchPriority(lookups),
     });
@@ -186,9 +156,11 @@ export class ReadQueue {
       if (unreadable.has(key)) {
         return unreadableError();
       }
-      return detail === "type" && remaining.has(key)
-        ? DEFERRED
-        : toResponse(records.get(key), covered.has(partitionOf(key)));
+      if (detail === "type" && remaining.has(key)) {
+        return DEFERRED;
+      }
+      const isInSync = covered.has(partitionOf(key));
+      return { record: records.get(key), isInSync, memberId: this.#memberId };
     });
   }
 

@@ -1,5 +1,6 @@
 // Another node as a replica. The link delivers its RPCs, and this file keeps them safe: no response
 // is used before the routing tables are equal, and no entry moves to or from an outdated store.
+import { DndError } from "@dnd/api";
 import {
   batched,
   type BatchQueue,
@@ -30,7 +31,6 @@ import type { Placement } from "../placement/placement.ts";
 import type { Quarantine } from "../replica/quarantine.ts";
 import { unansweredKeys, unreadableError } from "../replica/read.ts";
 import type {
-  PlainResponse,
   ReadDetail,
   ReadResponse,
   ReplicaResponse,
@@ -185,7 +185,7 @@ export class RemoteReplica {
       this.#node.events.emit("rejection", "send-queue-full");
       this.#node.hints.add(this.#link.peer.id, entry.key);
       const message = `Cannot replicate to ${displayName(this.#link.peer)}: its send queue is full`;
-      return Promise.reject(new Error(message));
+      return Promise.reject(new DndError("too-many-requests", message));
     }
 
     const routingDigest = this.#routingDigestFor(entry);
@@ -212,15 +212,6 @@ export class RemoteReplica {
     knownVersion = "",
   ): Promise<ReadResponse> {
     return this.#reads.lookUp({ key, detail, knownVersion, priority: options.priority }, options);
-  }
-
-  /** Looks a key up at `r=one`, after this node's pending writes of it, which it must not miss. */
-  readPlain(key: string, detail: ReadDetail, options: ReplicaReadOptions): Promise<PlainResponse> {
-    const lookup = { key, detail, knownVersion: "", priority: options.priority };
-    const lookUp = () => this.#reads.lookUpPlain(lookup, options);
-    return this.#writes.has(key)
-      ? this.awaitPendingWrites(key, options.signal).then(lookUp)
-      : lookUp();
   }
 
   /** Reads the current entry of a key whose lookup has omitted the value, if the peer still can. */

@@ -3,6 +3,7 @@ import { decode, encode } from "@dnd/protocol";
 import { createEntry, nextVersion } from "@dnd/store/replica";
 import { expect } from "chai";
 import {
+  at,
   put,
   failureOf,
   patiently,
@@ -83,7 +84,7 @@ describe("RemoteReplica", () => {
 
     for (const text of ["1", "2", "3"]) {
       await put(outsider, textEntry("key", text), { w: "quorum", ...patiently() });
-      await read(outsider, "key", { r: "quorum", ...patiently() });
+      await read(outsider, "key", at("quorum"));
     }
     resume();
 

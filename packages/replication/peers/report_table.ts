@@ -93,7 +93,7 @@ export class ReportTable {
    *
    * @param sentAt the monotonic time at which the peer was asked
    */
-  merge(reports: readonly Messages["MemberReport"][], sentAt: number, senderId: string): void {
+  merge(reports: readonly Messages["MemberReport"][], sentAt: number): void {
     // Consider only the first report of each live peer, however often the response lists it.
     const remainingIds = new Set(this.#livePeerIds);
 
@@ -104,10 +104,7 @@ export class ReportTable {
       if (remainingIds.delete(report.memberId) && isYounger && isWithinLimits(report, ageMs)) {
         // Copy the bitmap. It is a view of the response, and would keep all of that in memory.
         const inSyncPartitions = PartitionSet.fromBytes(report.inSyncPartitions).toBytes();
-        // Let only the member itself change `isDiskSlow`. An older release relays reports without
-        // that field, and would clear it again and again.
-        const { isDiskSlow } = report.memberId === senderId ? report : (known?.report ?? report);
-        this.#store({ ...report, inSyncPartitions, isDiskSlow }, observedAt);
+        this.#store({ ...report, inSyncPartitions }, observedAt);
       }
     }
   }
@@ -139,6 +136,5 @@ function toLine(report: MemberReport): string {
   const { memberId, inSyncPartitions, isWritable, unreachableIds, hintedIds } = report;
   const bitmap = Buffer.from(inSyncPartitions).toString("hex");
   const line = [memberId, bitmap, isWritable, unreachableIds.join(), hintedIds.join()].join(" ");
-  // Mention the disk only if it is slow, so that the digest matches that of releases without it.
   return report.isDiskSlow ? `${line} slow` : line;
 }

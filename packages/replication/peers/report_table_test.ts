@@ -31,36 +31,25 @@ describe("ReportTable", () => {
 
     for (const ordered of [reports, reports.toReversed()]) {
       const table = tableOf("a");
-      ordered.forEach((report) => table.merge([report], performance.now(), "b"));
+      ordered.forEach((report) => table.merge([report], performance.now()));
       expect(table.get("b")).to.include({ isWritable: false });
     }
   });
 
   it("takes no report of itself, or of a member that is down", () => {
     const table = tableOf("a");
-    table.merge([reportOf("b")], performance.now(), "b");
+    table.merge([reportOf("b")], performance.now());
     table.setLivePeers(new Set(["c"]));
 
-    table.merge([reportOf("a", { isWritable: false }), reportOf("b")], performance.now(), "b");
+    table.merge([reportOf("a", { isWritable: false }), reportOf("b")], performance.now());
 
     expect(table.get("a")).to.include({ isWritable: true });
     expect(table.get("b")).to.equal(undefined);
   });
 
-  it("keeps a slow disk that a relayed report omits, until the member itself clears it", () => {
-    const table = tableOf("a");
-    table.merge([reportOf("b", { isDiskSlow: true })], performance.now(), "b");
-
-    table.merge([reportOf("b", { isWritable: false })], performance.now(), "c");
-    expect(table.get("b")).to.include({ isDiskSlow: true, isWritable: false });
-
-    table.merge([reportOf("b")], performance.now(), "b");
-    expect(table.get("b")).to.include({ isDiskSlow: false });
-  });
-
   it("takes one report of a member from each response", () => {
     const table = tableOf("a");
-    table.merge([reportOf("b"), reportOf("b", { isWritable: false })], performance.now(), "b");
+    table.merge([reportOf("b"), reportOf("b", { isWritable: false })], performance.now());
 
     expect(table.get("b")).to.include({ isWritable: true });
   });
@@ -73,7 +62,7 @@ describe("ReportTable", () => {
   for (const [excess, fields] of Object.entries(excesses)) {
     it(`ignores a report with ${excess}`, () => {
       const table = tableOf("a");
-      table.merge([reportOf("b", fields), reportOf("c")], performance.now(), "b");
+      table.merge([reportOf("b", fields), reportOf("c")], performance.now());
 
       expect(table.all().map(({ memberId }) => memberId)).to.deep.equal(["a", "c"]);
     });
@@ -81,7 +70,7 @@ describe("ReportTable", () => {
 
   it("keeps no more of a bitmap than there are partitions", () => {
     const table = tableOf("a");
-    table.merge([reportOf("b", { inSyncPartitions: new Uint8Array(1e6) })], performance.now(), "b");
+    table.merge([reportOf("b", { inSyncPartitions: new Uint8Array(1e6) })], performance.now());
 
     expect(table.get("b")?.inSyncPartitions.buffer.byteLength).to.equal(128);
   });
@@ -90,8 +79,8 @@ describe("ReportTable", () => {
     const [first, second] = [tableOf("a"), tableOf("b")];
     expect(first.digest).to.not.equal(second.digest);
 
-    first.merge(second.all(), performance.now(), "b");
-    second.merge(first.all(), performance.now(), "b");
+    first.merge(second.all(), performance.now());
+    second.merge(first.all(), performance.now());
 
     expect(first.digest).to.equal(second.digest);
   });
@@ -101,7 +90,7 @@ describe("ReportTable", () => {
     expect(table.mayHaveHints("b", ["a"])).to.equal(true);
 
     const hintedIds = Array.from({ length: MAX_IDS_PER_LIST }, (_, index) => `member${index}`);
-    table.merge([reportOf("b"), reportOf("c", { hintedIds })], performance.now(), "b");
+    table.merge([reportOf("b"), reportOf("c", { hintedIds })], performance.now());
 
     expect(table.mayHaveHints("b", ["a"])).to.equal(false);
     expect(table.mayHaveHints("c", ["a"])).to.equal(true);

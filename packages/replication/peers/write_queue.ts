@@ -125,11 +125,6 @@ export class WriteQueue {
     return write.response;
   }
 
-  /** Whether a write of this key is queued or in flight. */
-  has(key: string): boolean {
-    return this.#latest.has(key);
-  }
-
   /** Resolves once the writes queued so far, of one key or of all, have succeeded or failed. */
   async settled(key?: string): Promise<void> {
     if (key !== undefined) {

@@ -8,15 +8,16 @@
 //     any state                       +---------------------------- lagging
 //                                  markOutOfSync (also from caught-up)
 //
-//     state           accepts writes   in sync: counts in quorums   serves `r=one` alone
-//     absent          no               no                           no
-//     bootstrapping   yes              no                           no
-//     lagging         yes              yes                          no
-//     caught-up       yes              yes                          yes
+//     state           accepts writes   in sync: answers reads, counts in quorums
+//     absent          no               no
+//     bootstrapping   yes              no
+//     lagging         yes              yes
+//     caught-up       yes              yes
 //
 // A lagging replica was restarted or paused, or its disk has refused a write, so it may have missed
-// recent writes. It still counts in quorums, because it has every write that it acknowledged, and
-// that is all a quorum relies on. A bootstrapping replica counts only if all replicas respond.
+// recent writes, and is repaired first. It still counts in quorums, because it has every write that
+// it acknowledged, and that is all a quorum relies on. A bootstrapping replica counts only if all
+// replicas respond.
 //
 // In any state a partition can also be *draining*, between `startDraining` and `stopDraining`. It
 // then refuses writes, so that its contents stay fixed during the last cycle of a handoff, and no

@@ -220,9 +220,9 @@ export class Placement {
   }
 
   /**
-   * Records that this node lacks some writes, because its disk refused them or was too slow. It has
-   * not acknowledged them, so it still counts in quorums. Their partitions start to lag, unless no
-   * other replica is alive to answer reads at `r=one`.
+   * Records that this node lacks some writes, because its disk has refused them. It has not
+   * acknowledged them, so it still counts in quorums. Their partitions start to lag, and so are
+   * repaired first, unless no other replica is alive.
    */
   markMissed(writes: readonly { key: string }[]): void {
     const partitions = writes

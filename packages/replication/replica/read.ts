@@ -119,7 +119,7 @@ export async function handleRead(
 ): Promise<RpcResponse<"Read">> {
   const { map, placement } = context;
   const { keys, headerKeys, lookups } = request;
-  const covered = trackCoverage(placement, request);
+  const covered = trackCoverage(placement);
   const isSuspect = trackSuspects(context);
   const response: RpcResponse<"Read"> = {
     entries: [],

@@ -59,9 +59,6 @@ export interface FoundRecord {
 
 export type ReadResponse = FoundRecord & ReplicaResponse;
 
-/** A response at `r=one`. Only a caught-up replica can confirm alone that a key is absent. */
-export type PlainResponse = FoundRecord & { isCaughtUp: boolean };
-
 export interface VoteResponse extends ReplicaResponse {
   vote: Vote;
 }

@@ -20,7 +20,7 @@ export function describeHealth(ring: Ring): string {
       return health;
     case "degraded":
       return underReplicatedPartitions === 0
-        ? `${health} (a member has a slow disk)`
+        ? `${health} (a member is catching up, or has a slow disk)`
         : `${health} (${underReplicatedPartitions} of ${partitions} partitions under-replicated)`;
     case "unavailable":
       return `${health} (${unavailablePartitions} of ${partitions} partitions without a reachable replica)`;

@@ -1,7 +1,10 @@
-// A node is ready when it has caught up once since it started, its storage works, and it has the
-// key of its cluster. The failure of other members cannot make it unready, or one failure would
-// take every node out of its load balancer. A member serves requests before it is ready, too:
-// readiness is a signal for routing and rolling restarts.
+// A node is ready when it has become able to serve its default consistency level, its storage
+// works, and it has the key of its cluster. That takes its initial copy, but usually not the repair
+// of the writes that it missed while it was down, which can take minutes for a large store.
+//
+// The failure of other members cannot make it unready, or one failure would take every node out of
+// its load balancer. A member serves requests before it is ready, too: readiness is a signal for
+// routing and rolling restarts.
 //
 // A balancer whose clients need quorums can ask for a stricter check, which a node fails if it is
 // cut off from its peers. Missing quorums alone do not show that: if one of two replica groups
@@ -10,7 +13,7 @@
 import { setTimeout } from "node:timers/promises";
 import { DndError, type Issue, type IssueCode, type Readiness } from "@dnd/api";
 import { PARTITION_COUNT } from "@dnd/protocol";
-import type { ReachOptions, Replicator } from "@dnd/replication";
+import { catchingUpIssue, type ReachOptions, type Replicator } from "@dnd/replication";
 import type { VersionedMap } from "@dnd/store";
 import type { Core } from "./core.ts";
 import type { Lifecycle } from "./startup/lifecycle.ts";
@@ -33,7 +36,6 @@ const MAX_PEER_SILENCE_MS = 2_000;
 
 const UNREADY_CODES: readonly IssueCode[] = [
   "awaiting-cluster",
-  "catching-up",
   "disk-full",
   "disk-stalled",
   "key-mismatch",
@@ -55,10 +57,10 @@ export async function checkReadiness(
   const isAlone = !membership.peers.some(({ isAlive }) => isAlive);
 
   const issues: Issue[] = await replicator.status.issues();
-  const isWaiting = issues.some(({ code }) => code === "awaiting-cluster");
+  const isExplained = issues.some(({ code }) => ["awaiting-cluster", "catching-up"].includes(code));
   // A store can turn out to be outdated long after the start, and the node then refuses requests.
-  const isBehind = !replicator.status.hasCaughtUp || replicator.quarantine.isOutdated;
-  if (isBehind && !isWaiting) {
+  const isBehind = !replicator.status.hasBecomeReady || replicator.quarantine.isOutdated;
+  if (isBehind && !isExplained) {
     issues.unshift(catchingUpIssue(replicator.status.partitionsBehind, map.recordCount));
   }
   if (quorum) {
@@ -69,7 +71,7 @@ export async function checkReadiness(
     }
   }
 
-  const ready = !issues.some(({ code }) => UNREADY_CODES.includes(code));
+  const ready = !isBehind && !issues.some(({ code }) => UNREADY_CODES.includes(code));
   const readiness: Readiness = { ready };
   if (ready && isAlone) {
     readiness.alone = true;
@@ -110,7 +112,7 @@ export function logReadiness(core: Core, lifecycle: Lifecycle): void {
     if (!ready) {
       core.logger.warn({ issues }, `not ready: ${joinMessages(issues)}`);
     } else if (!wasReady) {
-      core.logger.info({}, "ready: this node has caught up, and its storage works");
+      core.logger.info({}, "ready: this node has its data, and its storage works");
     }
     wasReady = ready;
   };
@@ -142,16 +144,6 @@ function lacksQuorums(
     replicator.status.reachableReplicas(reach).size < (membership.peers.length + 1) / 2;
   const { inMinority, otherwise } = MAX_SHARE_WITHOUT_QUORUM;
   return partitionsWithoutQuorum / PARTITION_COUNT > (isInMinority ? inMinority : otherwise);
-}
-
-function catchingUpIssue(pendingPartitions: number, recordCount: number): Issue {
-  const format = (count: number) => count.toLocaleString("en-US");
-  const progress = `${format(pendingPartitions)} of ${format(PARTITION_COUNT)} partitions pending`;
-
-  return {
-    code: "catching-up",
-    message: `Catching up: ${progress} (keys and tombstones stored: ${format(recordCount)})`,
-  };
 }
 
 function noQuorumIssue(partitionCount: number): Issue {

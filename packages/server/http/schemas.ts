@@ -2,6 +2,8 @@
 //
 // `z.toZod<T>()` makes the compiler check that a schema matches the client's type `T` exactly.
 import {
+  DEGRADED_HEADER,
+  LEVEL_NAMES,
   type DndErrorCode,
   type Issue,
   ISSUE_CODES,
@@ -59,10 +61,10 @@ const secondsAsMs = z
   .max(MAX_TTL_SECONDS)
   .transform((seconds) => seconds * 1000);
 
-const consistencyName = z.enum(["one", "quorum", "all"]);
+const consistencyName = z.enum(LEVEL_NAMES);
 
 export const consistencyLevel = z.union([consistencyName, integerParam(1, 255)], {
-  error: "expected one, quorum, all or an integer from 1 to 255",
+  error: `expected ${LEVEL_NAMES.join(", ")} or an integer from 1 to 255`,
 });
 
 /** `ttl` in a query, parsed to milliseconds. */
@@ -108,14 +110,24 @@ export const timeoutParam = durationMs
 export const writeConsistencyParam = consistencyLevel
   .optional()
   .describe(
-    "Write consistency level: how many replicas must persist the write. Default: one, or a " +
-      "majority for an update, which depends on the current value. An update needs a " +
-      "majority at every level",
+    "Write consistency level: how many replicas must persist the write. An update, which " +
+      "depends on the current value, needs a majority at every level. Default: the node's " +
+      "`--consistency`, which is prefer-quorum",
   );
 
 export const readConsistencyParam = consistencyLevel
   .optional()
-  .describe("Read consistency level: how many replicas must respond. Default: one");
+  .describe(
+    "Read consistency level: how many replicas must respond. Default: the node's " +
+      "`--consistency`, which is prefer-quorum",
+  );
+
+const DEGRADED_DESCRIPTION = "`true` if prefer-quorum has settled for less than a majority";
+
+export const degradedSchema = z.literal(true).optional().describe(DEGRADED_DESCRIPTION);
+
+/** The documentation of the header that every response at `prefer-quorum` can have. */
+export const DEGRADED_HEADERS = { [DEGRADED_HEADER]: DEGRADED_DESCRIPTION };
 
 const IDEMPOTENCY_KEY_ERROR = "expected a UUID of version 7. Generate a new one for each write";
 const TIMESTAMP_ERROR = "expected whole microseconds since the Unix epoch";

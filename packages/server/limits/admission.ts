@@ -9,7 +9,7 @@ import type { BatchOptions, OperationKind } from "@dnd/api";
 import { performance, Semaphore, setImmediate, withTimeout } from "@dnd/async";
 import {
   type ClientRequest,
-  type OperationClass,
+  type RequestedOperation,
   REJECTIONS,
   type RequestCoordinator,
 } from "@dnd/replication";
@@ -33,7 +33,7 @@ const QUEUES = {
 export type QueueName = Exclude<keyof typeof QUEUES, "small" | "large" | "backpressured">;
 
 /** The queue of a request for many keys, or the class of an operation on one. */
-export type RequestClass = QueueName | OperationClass;
+export type RequestClass = QueueName | RequestedOperation;
 
 /** Operations above this size wait apart from the others, because starting one takes long. */
 export const LARGE_REQUEST_BYTES = 256 * 1024;
@@ -45,7 +45,11 @@ const TIME_SLICE_MS = 10;
 const ACCEPT_PAUSE_MS = 100;
 
 /** Returns the class of an operation that carries this many bytes. */
-export function classOf(kind: OperationKind, { r, w }: BatchOptions, bytes = 0): OperationClass {
+export function classOf(
+  kind: OperationKind,
+  { r, w }: BatchOptions,
+  bytes = 0,
+): RequestedOperation {
   return { kind, level: kind === "read" ? r : w, bytes };
 }
 

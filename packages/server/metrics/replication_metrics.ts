@@ -96,6 +96,14 @@ function registerQuorumMetrics(registry: Registry, { replicator }: Core): void {
   });
   replicator.events.on("quorumFailure", (operation) => quorumFailures.inc({ operation }));
 
+  const degraded = registerLabelledCounter(registry, {
+    name: "dnd_degraded_requests_total",
+    help: "Number of requests at prefer-quorum that this node has answered without a majority",
+    label: "operation",
+    values: ["read", "write"],
+  });
+  replicator.events.on("degraded", (operation) => degraded.inc({ operation }));
+
   const readRepairs = new Counter({
     name: "dnd_read_repairs_total",
     help: "Number of reads that found and repaired outdated replicas",

@@ -10,6 +10,14 @@ import { toDecodedItem, toItem } from "../services/item.ts";
 /** The status of a successful delete, the only operation that reports `existed`. */
 const NO_CONTENT = 204;
 
+/** Adds the property `degraded` to a result, if that is degraded. */
+export function withDegraded<T extends object>(
+  result: T,
+  { isDegraded }: { isDegraded?: boolean },
+): T & client.Degradable {
+  return isDegraded === true ? { ...result, degraded: true } : result;
+}
+
 export function toWriteResult(result: WriteAck): client.WriteResult {
   const { entry, acked, required, replicas } = result;
   return { version: entry.version, acked, required, replicas };
@@ -58,6 +66,10 @@ export function toOperation(operation: client.BatchOperation): Operation {
 }
 
 export function toBatchResult<T>(result: OperationResult): client.BatchResult<T> {
+  return withDegraded(describeResult<T>(result), result);
+}
+
+function describeResult<T>(result: OperationResult): client.BatchResult<T> {
   const { status, entry, write, error } = result;
 
   if (error !== undefined) {
@@ -65,7 +77,7 @@ export function toBatchResult<T>(result: OperationResult): client.BatchResult<T>
     return { status, error: outcome === undefined ? { code, detail } : { code, detail, outcome } };
   }
   if (entry !== undefined) {
-    return { status, item: toDecodedItem<T>(entry) };
+    return { status, item: withDegraded(toDecodedItem<T>(entry), result) };
   }
 
   const version = write?.entry.version;

@@ -48,8 +48,15 @@ import {
   toOperation,
   toUpdateResult,
   toWriteResult,
+  withDegraded,
 } from "./client_conversions.ts";
 import type { Shutdown } from "./shutdown.ts";
+
+/** The result of an operation, with the request that tells whether it is degraded. */
+interface Answer<T> {
+  result: T;
+  request: ClientRequest;
+}
 
 interface NodeComponents {
   core: Core;
@@ -101,13 +108,16 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   /** These bypass the gate, so that an accepted `update()` or `lock()` can take all its steps. */
   readonly #steps: LockTarget["store"] = {
     entry: async <T>(key: string, options: client.ReadOptions = {}) => {
-      const entry = await this.#execute({ op: "get", key }, options);
-      return entry && toDecodedItem<T>(entry, { raw: options.raw });
+      const { result, request } = await this.#execute({ op: "get", key }, options);
+      return result && withDegraded(toDecodedItem<T>(result, { raw: options.raw }), request);
     },
-    put: async (key, value, options = {}) => toWriteResult(await this.#write(key, value, options)),
+    put: async (key, value, options = {}) => {
+      const { result, request } = await this.#write(key, value, options);
+      return withDegraded(toWriteResult(result), request);
+    },
     delete: async (key, options = {}) => {
-      const result = await this.#execute({ ...options, op: "delete", key }, options);
-      return { ...toWriteResult(result), existed: result.existed };
+      const { result, request } = await this.#execute({ ...options, op: "delete", key }, options);
+      return withDegraded({ ...toWriteResult(result), existed: result.existed }, request);
     },
   };
 
@@ -164,7 +174,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     options: client.TouchOptions = {},
   ): Promise<client.WriteResult | undefined> {
     try {
-      const result = await this.#gate.run(() =>
+      const { result } = await this.#gate.run(() =>
         this.#execute({ ...options, op: "touch", key }, options),
       );
       return toWriteResult(result);
@@ -180,7 +190,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     key: string,
     options: client.IncrementOptions = {},
   ): Promise<client.UpdateResult<number>> {
-    const result = await this.#gate.run(() =>
+    const { result } = await this.#gate.run(() =>
       this.#execute({ ...options, op: "increment", key }, options),
     );
     return toUpdateResult(result);
@@ -192,7 +202,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     options: client.PatchOptions = {},
   ): Promise<client.UpdateResult<T>> {
     const value = encodePatch(patch);
-    const result = await this.#gate.run(() =>
+    const { result } = await this.#gate.run(() =>
       this.#execute({ ...options, op: "patch", key, value }, options),
     );
     return toUpdateResult(result, options);
@@ -204,7 +214,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     options: client.UpdateOptions = {},
   ): Promise<client.UpdateResult<T>> {
     const write = async (value: unknown, writeOptions: client.PutOptions) => {
-      const result = await this.#write(key, value, { ...writeOptions, keepTtl: true });
+      const { result } = await this.#write(key, value, { ...writeOptions, keepTtl: true });
       return { ...toWriteResult(result), ...toExpiryProperty(result) };
     };
 
@@ -398,7 +408,10 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     return this.close();
   }
 
-  #execute<T extends Operation>(operation: T, options: client.BatchOptions): Promise<ResultOf<T>> {
+  async #execute<T extends Operation>(
+    operation: T,
+    options: client.BatchOptions,
+  ): Promise<Answer<ResultOf<T>>> {
     const { r, w, timeoutMs, signal } = options;
     const trace = new Trace(operation.op);
     // The key has not been validated yet.
@@ -409,7 +422,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
 
     const request = new ClientRequest({ timeoutMs, signal, trace });
     const result = execute(this.#core, operation, { r, w, request });
-    return this.#calls.record(result, { signal, trace });
+    return { result: await this.#calls.record(result, { signal, trace }), request };
   }
 
   async #runBatch(
@@ -448,7 +461,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     key: string,
     value: unknown,
     options: client.PutOptions & { keepTtl?: boolean },
-  ): Promise<WriteAck> {
+  ): Promise<Answer<WriteAck>> {
     const content = encodeValue(value, options.contentType);
     return this.#execute({ ...options, op: "put", key, ...content }, options);
   }

@@ -59,6 +59,8 @@ export interface OperationResult {
   /** The result of a write. Its entry has a value only after an increment or a patch. */
   write?: WriteAck;
   error?: DndError;
+  /** Whether the answer has settled for less than a majority. */
+  isDegraded?: boolean;
 }
 
 /** The limits of a batch from the network. An embedded caller has none. */
@@ -315,13 +317,19 @@ class Batch {
 
     const operations = limitDocuments(run, MAX_RESPONSE_BYTES - this.#responseBytes);
     const options = { r, w, maxValueBytes, request, isFollowed };
-    const outcomes = await coordinator.executeRun(operations, options);
+    const outcomes = await coordinator.executeRun(operations, options).catch((reason: unknown) => {
+      // Keep a degraded refusal as the result of each operation, so that it gets its mark.
+      if (!request.isDegraded) {
+        throw reason;
+      }
+      return run.map(() => ({ status: "rejected", reason }) as const);
+    });
     const [first] = outcomes;
     if (isRead && first?.status === "fulfilled") {
       const valueBytes = (first.value as Entry | undefined)?.value?.length ?? 0;
       request.trace?.recordValue?.(valueBytes * run.length);
     }
-    return outcomes.map((outcome, position) => {
+    const results = outcomes.map((outcome, position) => {
       const operation = run[position] as Operation;
       if (outcome.status === "rejected") {
         return toFailedResult(operation, withTimeoutAdvice(toDndError(outcome.reason)));
@@ -330,6 +338,7 @@ class Batch {
         ? this.#toReadResult(operation, outcome.value as Entry | undefined)
         : this.#toWriteResult(operation, outcome.value as WriteAck);
     });
+    return request.isDegraded ? results.map((each) => ({ ...each, isDegraded: true })) : results;
   }
 
   #toReadResult(get: Operation, entry: Entry | undefined): OperationResult {

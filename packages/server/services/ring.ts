@@ -98,6 +98,7 @@ function describeMember(
     diskAvailableBytes: status?.diskAvailableBytes ?? null,
     readsPerSecond: status === undefined ? null : roundToTenths(status.readsPerSecond),
     writesPerSecond: status === undefined ? null : roundToTenths(status.writesPerSecond),
+    ...(status?.degraded && { degraded: status.degraded }),
     cache: status?.cache ?? null,
     credentials: status?.credentials === undefined ? null : describeCredentials(status.credentials),
     issues: status?.issues ?? [],

@@ -18,6 +18,7 @@ import {
   offAbort,
   onAbort,
   performance,
+  setImmediate,
   setInterval,
   setTimeout,
 } from "@dnd/async";
@@ -35,8 +36,10 @@ import { countQuorum, countReplicas, isQuorum, type ReplicaCounts } from "./tall
 export interface QuorumResult<T = ReplicaResponse> {
   responses: T[];
   reachedQuorum: boolean;
-  /** Whether one of the responses is from this node. */
-  includesSelf: boolean;
+  /** The ids of the members that have responded, in the same order. */
+  memberIds: string[];
+  /** The error of this node's own replica, if that has failed. */
+  localError: Error | undefined;
   /** Names the replicas that did not count, each with the reason. Empty if there is a quorum. */
   shortfall: string;
   /** The code with which to report a missed quorum. */
@@ -48,6 +51,16 @@ interface Outcomes {
   responses: Map<string, ReplicaResponse>;
   /** The error of the latest attempt, if that has failed. */
   errors: Map<string, Error>;
+}
+
+/** A call that has no quorum yet. */
+export interface CallState extends Outcomes {
+  request: Pick<QuorumRequest, "kind" | "required">;
+  /** The members that accept writes for the partition. */
+  registered: readonly string[];
+  /** The members that the partition is assigned to. */
+  assigned: readonly string[];
+  waitedMs: number;
 }
 
 export interface QuorumRequest<T = ReplicaResponse> {
@@ -66,6 +79,8 @@ export interface QuorumRequest<T = ReplicaResponse> {
   hedgeDelayMs?: number;
   /** Selects replicas to await even after a quorum, for up to 250 ms while they are responsive. */
   alsoAwaits?: ((memberId: string) => boolean) | undefined;
+  /** Decides when to end without a quorum. Default: once too many replicas have failed. */
+  shouldGiveUp?: ((context: NodeContext, call: CallState) => boolean) | undefined;
 }
 
 const RETRY_DELAY_MS = 200;
@@ -106,7 +121,10 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
   #firstChoice: string[] | undefined;
   /** The `changeCount` of the routing table when the call began, or last started over. */
   #askedAt: number;
+  readonly #startedAt = performance.now();
   #outstanding = 0;
+  /** The progress of the second look at the sockets, which precedes giving up by `shouldGiveUp`. */
+  #lastLook: "none" | "pending" | "done" = "none";
   #isOverdue = false;
   #hasGraceEnded = false;
 
@@ -131,7 +149,7 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
   /** Ends the call if it is decided, and otherwise contacts the replicas that are due. */
   advance(): void {
     const { placement, rpc } = this.#context;
-    const { kind, partition, required, signal, send } = this.#request;
+    const { kind, partition, required, signal, send, shouldGiveUp } = this.#request;
     const registered = placement.routingTable.replicasOf(partition);
     const assigned = placement.preferenceList(partition);
 
@@ -146,7 +164,8 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
     // Do not declare the quorum lost until the first recheck, or until all responses are in. The
     // error would otherwise list healthy replicas, whose responses are on their way, as missing.
     const mayGiveUp = this.#isOverdue || (this.errors.size > 0 && this.#outstanding === 0);
-    const checkedIds = mayGiveUp ? [...new Set([...registered, ...assigned])] : [];
+    const checksFailures = mayGiveUp && shouldGiveUp === undefined;
+    const checkedIds = checksFailures ? [...new Set([...registered, ...assigned])] : [];
     const failed = checkedIds.filter((id) => hasFailed(this.#context, id, this));
     const verdict = countQuorum(
       { registered, assigned, responses: this.responses, failed, isForOneKey: kind !== "page" },
@@ -154,7 +173,9 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
     );
 
     const isDecided =
-      verdict === "lost" || (verdict === "won" && !this.#awaitsStragglers(registered));
+      verdict === "won"
+        ? !this.#awaitsStragglers(registered)
+        : verdict === "lost" || this.#hasGivenUp(registered, assigned);
     if (isDecided || signal.aborted || (mayGiveUp && rpc.isClosed)) {
       this.#finish(verdict === "won");
       return;
@@ -179,6 +200,36 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
           record(error instanceof Error ? error : new Error(String(error))),
         );
       }
+    }
+  }
+
+  /**
+   * Whether `shouldGiveUp` holds, and has held before the event loop last read the sockets. After
+   * the loop was blocked, peers look silent although their responses have arrived.
+   */
+  #hasGivenUp(registered: readonly string[], assigned: readonly string[]): boolean {
+    const request = this.#request;
+    if (request.shouldGiveUp === undefined || this.#lastLook === "pending") {
+      return false;
+    }
+
+    const { responses, errors } = this;
+    const waitedMs = performance.now() - this.#startedAt;
+    const call = { request, registered, assigned, responses, errors, waitedMs };
+    if (!request.shouldGiveUp(this.#context, call)) {
+      this.#lastLook = "none";
+    } else if (this.#lastLook === "none") {
+      this.#lastLook = "pending";
+      // The first callback may still belong to this turn of the loop, but the second cannot.
+      setImmediate(() => setImmediate(() => this.#endLastLook()));
+    }
+    return this.#lastLook === "done";
+  }
+
+  #endLastLook(): void {
+    this.#lastLook = "done";
+    if (this.#caller !== undefined) {
+      this.#reconsider();
     }
   }
 
@@ -273,7 +324,8 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
     this.#caller?.resolve({
       responses,
       reachedQuorum,
-      includesSelf: this.responses.has(placement.self.id),
+      memberIds: [...this.responses.keys()],
+      localError: this.errors.get(placement.self.id),
       shortfall: reachedQuorum ? "" : describeShortfall(this.#context, this.#request, this),
       errorCode: isFull ? "storage-full" : "quorum-unavailable",
     });
@@ -362,7 +414,8 @@ export function countCovering(
  * Whether it is pointless to wait for a replica, because it is unreachable or its storage has
  * failed. One that is overloaded, bootstrapping or draining has not failed: a retry may succeed.
  */
-function hasFailed({ placement, rpc }: NodeContext, id: string, outcomes: Outcomes): boolean {
+function hasFailed(context: NodeContext, id: string, outcomes: Outcomes): boolean {
+  const { placement, rpc } = context;
   if (outcomes.responses.get(id)?.isInSync === true) {
     return false;
   }
@@ -373,10 +426,15 @@ function hasFailed({ placement, rpc }: NodeContext, id: string, outcomes: Outcom
   }
 
   const error = outcomes.errors.get(id);
+  return error !== undefined && isStorageFailure(context, id, error);
+}
+
+/** Whether a replica's error shows that its storage has failed, so that a retry is pointless. */
+export function isStorageFailure({ placement }: NodeContext, id: string, error: Error): boolean {
   if (isRpcError(error)) {
     return error.code === "internal" || error.code === "storage-full";
   }
-  return id === placement.self.id && error !== undefined && !isOverload(error);
+  return id === placement.self.id && !isOverload(error);
 }
 
 function describeShortfall(

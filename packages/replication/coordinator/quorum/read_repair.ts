@@ -5,38 +5,28 @@
 // by one quorum read and missed by the next. This is the write-back phase of Attiya, Bar-Noy and
 // Dolev, "Sharing Memory Robustly in Message-Passing Systems", 1995, which Cassandra calls blocking
 // read repair. It makes quorum operations linearizable per key.
-import { type ConsistencyLevel, DndError } from "@dnd/api";
-import { type Entry, partitionOf } from "@dnd/protocol";
+import { DndError } from "@dnd/api";
+import type { Entry } from "@dnd/protocol";
 import type { NodeContext } from "../../context.ts";
-import { requiredResponses } from "../levels.ts";
-import { type ReplicateOptions, replicateToQuorum } from "./write.ts";
+import type { Consistency } from "../levels.ts";
+import { replicateToQuorum } from "./write.ts";
 
 /**
- * Writes the newest entry or tombstone of a quorum read back to a majority of the replicas, or to
- * as many as `level` requires.
+ * Writes the newest entry or tombstone of a quorum read back to the replicas.
  *
+ * @param holderIds the in-sync replicas that already have it
  * @throws {DndError} `quorum-unavailable` or `storage-full`
  */
 export async function readRepair(
   context: NodeContext,
   newest: Entry,
-  signal: AbortSignal,
-  { level = "quorum", ...options }: ReplicateOptions & { level?: ConsistencyLevel } = {},
+  consistency: Consistency,
+  holderIds?: readonly string[],
 ): Promise<void> {
-  const partition = partitionOf(newest.key);
-  const required = requiredResponses(context.placement, level, partition);
-
   context.events.emit("readRepair");
-  const { reachedQuorum, shortfall, errorCode } = await replicateToQuorum(
-    context,
-    newest,
-    required,
-    signal,
-    options,
-  );
-  if (!reachedQuorum) {
-    const reason = `read repair did not reach ${required} replicas (${shortfall})`;
-    const message = `Cannot read ${JSON.stringify(newest.key)}: ${reason}`;
-    throw new DndError(errorCode, message);
+  const result = await replicateToQuorum(context, newest, consistency, holderIds);
+  if (!result.isAccepted) {
+    const reason = `read repair did not reach a quorum (${result.shortfall})`;
+    throw new DndError(result.errorCode, `Cannot read ${JSON.stringify(newest.key)}: ${reason}`);
   }
 }

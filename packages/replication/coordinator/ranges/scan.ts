@@ -32,7 +32,6 @@ import {
 } from "../quorum/call.ts";
 import { LIST_HEDGE_DELAY_MS } from "../quorum/list.ts";
 import { readDisputed } from "../quorum/read.ts";
-import type { CoordinatorReadOptions } from "../read.ts";
 
 const POSITIONS_PER_PARTITION = BUCKETS_PER_PARTITION * POSITIONS_PER_BUCKET;
 
@@ -69,7 +68,7 @@ interface Coverage {
 export async function scan(
   context: NodeContext,
   { prefix, position, count, substring, priority, repairsDeletes }: ScanRequest,
-  { r = "one", signal }: CoordinatorReadOptions,
+  { r = "one", signal }: { r?: ConsistencyLevel | undefined; signal: AbortSignal },
 ): Promise<ScanResult> {
   if (!isWellFormed(prefix) || !Number.isSafeInteger(position) || Number.isNaN(count)) {
     const expected = "a well-formed prefix, a safe integer as the position, and a count";

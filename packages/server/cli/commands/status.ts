@@ -69,6 +69,7 @@ async function checkCluster(client: Client): Promise<void> {
     const message = [
       `It is not safe to stop a member: the cluster is ${describeHealth(ring)}, ` +
         `and its failure tolerance is ${describeTolerance(ring)}`,
+      ...describeIssuesWithCode(ring, "catching-up"),
       ...describeIssuesWithCode(ring, "slow-disk"),
     ].join(". ");
     throw new CommandError({ code: "check-failed", message }, ExitCode.failure);
@@ -107,6 +108,9 @@ async function showStatus(client: Client, flags: ClientFlags): Promise<void> {
       tombstones,
       purgeHorizon: ring.purgeHorizon,
       credentials: ring.members.map(({ id, name, credentials }) => ({ id, name, ...credentials })),
+      degraded: ring.members.flatMap(({ id, name, degraded }) =>
+        degraded ? [{ id, name, ...degraded }] : [],
+      ),
       caches: ring.members.flatMap(({ id, name, cache }) =>
         cache ? [{ id, name, ...cache }] : [],
       ),
@@ -166,7 +170,6 @@ function describeHorizon({ purgeHorizon }: Ring, { replacedMembers }: ClusterInf
   ];
 }
 
-/** A node of an older release omits `cache`. */
 function describeMemberCache({ name, cache }: RingMember): string[] {
   return cache ? [`${name}: ${describeCache(cache)}`] : [];
 }

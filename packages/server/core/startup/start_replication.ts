@@ -88,6 +88,7 @@ export async function startReplication(context: StartupContext): Promise<Replica
     transport: rpcClient.send,
     spansRegions: settings.profile === "wan",
     lastInMajorityAt,
+    consistency: settings.consistency,
     quarantineLocation: (cutoff) => dataDir && quarantinePath(dataDir, cutoff),
     hasDeparted: (memberId) => membership.hasDeparted(memberId),
     replacement: replacementOptions(settings, membership),

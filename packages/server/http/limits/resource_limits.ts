@@ -17,6 +17,8 @@
 import {
   type BatchOptions,
   DEFAULT_TIMEOUT_MS,
+  DEGRADED_HEADER,
+  LEVEL_NAMES,
   kindOf,
   type OperationKind,
   OPERATIONS,
@@ -117,7 +119,15 @@ export class ResourceLimits {
       const tryReserve = (extraBytes: number) => lease.tryResize(lease.bytes + extraBytes);
       const handle = async () => {
         const input = { query, headers: head.headers, body, bytes, lines, tryReserve, request };
-        const chunks = await route.handle(ctx, input);
+        let chunks;
+        try {
+          chunks = await route.handle(ctx, input);
+        } finally {
+          // An error can be a degraded answer too, such as that a key is absent.
+          if (request.isDegraded) {
+            ctx.res.setHeader(DEGRADED_HEADER, "true");
+          }
+        }
         if (chunks !== undefined) {
           await stream(ctx, chunks);
           lease.release();
@@ -185,7 +195,9 @@ function peekLevels(queryString: string): BatchOptions {
   const parameters = new URLSearchParams(queryString);
   const [r, w] = ["r", "w"].map((name) => {
     const text = parameters.get(name) ?? undefined;
-    return text === undefined || text === "one" || text === "quorum" ? text : Number(text);
+    return text === undefined
+      ? text
+      : (LEVEL_NAMES.find((level) => level === text) ?? Number(text));
   });
   return { r, w };
 }

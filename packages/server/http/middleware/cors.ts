@@ -1,4 +1,4 @@
-import { DndError, MAX_VALUE_BYTES_HEADER } from "@dnd/api";
+import { DEGRADED_HEADER, DndError, MAX_VALUE_BYTES_HEADER } from "@dnd/api";
 import type { NodeSettings } from "../../options.ts";
 import type { RequestContext } from "../request_context.ts";
 
@@ -17,6 +17,7 @@ const ALLOWED_HEADERS = [
 ].join(", ");
 
 const EXPOSED_HEADERS = [
+  DEGRADED_HEADER,
   "Dnd-Existed",
   "Dnd-Expires",
   "Dnd-Node",

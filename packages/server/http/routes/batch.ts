@@ -34,6 +34,7 @@ import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
   ackedSchema,
   attemptParam,
+  degradedSchema,
   errorCodeSchema,
   idempotencyKeyField,
   incrementFields,
@@ -155,6 +156,7 @@ const resultSchema = z.toZod<WireResult>()(
     detail: z.string().optional().describe("Error message, if the operation failed"),
     outcome: outcomeSchema.optional(),
     retryAfterMs: z.number().optional().describe("Like Retry-After, but in milliseconds"),
+    degraded: degradedSchema,
   }),
 );
 
@@ -371,6 +373,11 @@ async function* inTurns(chunks: Iterable<Buffer>): AsyncGenerator<Buffer, void> 
 }
 
 function toWireResult(result: OperationResult, operation?: WireOperation): WireResult {
+  const wireResult = describeResult(result, operation);
+  return result.isDegraded === true ? { ...wireResult, degraded: true } : wireResult;
+}
+
+function describeResult(result: OperationResult, operation?: WireOperation): WireResult {
   const { status, entry, write, error } = result;
 
   if (entry?.value !== undefined) {

@@ -49,8 +49,9 @@ export function healthRoutes({ core, metrics }: ApiContext): Route[] {
       path: "/health/ready",
       summary: "Check readiness",
       description:
-        "Succeeds once the node has caught up on the partitions assigned to it, unless its disk " +
-        "is full or stalled, or its key differs from the cluster's. The failure of other members " +
+        "Succeeds once the node has copied the partitions assigned to it, unless its disk " +
+        "is full or stalled, or its key differs from the cluster's. With `--consistency one` or " +
+        "two replicas, it also waits for the writes that it has missed. The failure of other members " +
         "makes it unready only with `quorum=true`; `GET /ring` reports the health of the " +
         "cluster. Use it for load balancer checks and rolling restarts.",
       role: "public",

@@ -13,6 +13,7 @@ import { withoutCopy } from "../limits/request_body.ts";
 import { bodyContentType, defineRoute, keyFromPath, keyRoute, type Route } from "../route.ts";
 import {
   attemptParam,
+  DEGRADED_HEADERS,
   idempotencyKeyHeader,
   preconditionHeader,
   readConsistencyParam,
@@ -79,7 +80,7 @@ export function putRoute(core: Core, method: keyof typeof PUT_VARIANTS): Route {
       200: {
         description: "The required replicas have persisted the value",
         contentType: "text/plain",
-        headers: WRITE_RESULT_HEADERS,
+        headers: { ...WRITE_RESULT_HEADERS, ...DEGRADED_HEADERS },
       },
     },
     async handle(ctx, { query, headers, bytes, request }) {
@@ -122,11 +123,12 @@ export function getRoute(core: Core): Route {
           ETag: "The version of the value",
           "Last-Modified": "Time of the last write",
           "Dnd-Expires": "Expiry time (RFC 3339), if the key has a TTL",
+          ...DEGRADED_HEADERS,
         },
       },
       304: {
         description: "The current version matches If-None-Match",
-        headers: { ETag: "The version of the value" },
+        headers: { ETag: "The version of the value", ...DEGRADED_HEADERS },
       },
     },
     async handle(ctx, { query, request }) {
@@ -170,7 +172,11 @@ export function deleteRoute(core: Core): Route {
     responses: {
       204: {
         description: "The required replicas have persisted the tombstone",
-        headers: { ...WRITE_RESULT_HEADERS, "Dnd-Existed": "`true` if the key had a value" },
+        headers: {
+          ...WRITE_RESULT_HEADERS,
+          ...DEGRADED_HEADERS,
+          "Dnd-Existed": "`true` if the key had a value",
+        },
       },
     },
     async handle(ctx, { query, headers, request }) {

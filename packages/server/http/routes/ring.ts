@@ -57,6 +57,13 @@ const ringMemberSchema = z.strictObject({
   diskAvailableBytes: z.int().nullable().describe("Free disk space for new values"),
   readsPerSecond: z.number().nullable().describe("Recent rate of client reads"),
   writesPerSecond: z.number().nullable().describe("Recent rate of client writes"),
+  degraded: z
+    .strictObject({
+      count: z.int().describe("Their number since the member started"),
+      latestAgeMs: z.int().describe("How long ago the latest one was answered"),
+    })
+    .optional()
+    .describe("The requests that the member has answered without a majority, if any"),
   cache: cacheStatusSchema.nullable(),
   credentials: credentialStatusSchema.nullable().describe("Loaded keys and certificate"),
   issues: z.array(issueSchema).describe("Problems that block replication or rebalancing"),
@@ -68,7 +75,8 @@ const ringSchema = z.toZod<Ring>()(
     health: z
       .enum(["healthy", "degraded", "unavailable"])
       .describe(
-        "`degraded` if a partition is under-replicated or a disk is slow, `unavailable` if a partition has no replica",
+        "`degraded` if a partition is under-replicated, a member is catching up or a disk is " +
+          "slow, `unavailable` if a partition has no replica",
       ),
     underReplicatedPartitions: z
       .int()

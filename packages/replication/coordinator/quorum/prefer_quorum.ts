@@ -1,0 +1,94 @@
+// The default level, `prefer-quorum`. It is a quorum operation for as long as a majority of the
+// replicas can answer. Otherwise it settles for the replicas that can, and is marked as *degraded*.
+//
+// A strict quorum would refuse writes when most nodes are gone, which is what Dynamo exists to
+// avoid. Dynamo's sloppy quorum stays writable, but does not tell its client when it has become
+// sloppy. Here, an answer without the mark has the guarantees of a strict quorum, because it is one.
+//
+// The policy applies to each step of an operation: a lookup, a write, or a page of a list. A step
+// that has degraded is never repeated, and neither is the operation, which would give a write a
+// second version. Paxos calls `awaitQuorum` directly, and so never degrades.
+import type { NodeContext } from "../../context.ts";
+import { OUTAGE_CONFIRMATION_MS } from "../../link/link.ts";
+import type { ReplicaResponse } from "../../replica/replica.ts";
+import { isOverload } from "../../rpc/transport.ts";
+import { isDiskStalled, isOutOfReach } from "../availability.ts";
+import { type Consistency, requiredResponses } from "../levels.ts";
+import {
+  awaitQuorum,
+  type CallState,
+  isStorageFailure,
+  type QuorumRequest,
+  type QuorumResult,
+} from "./call.ts";
+import { countQuorum } from "./tally.ts";
+
+type LevelRequest<T> = Pick<QuorumRequest<T>, "kind" | "partition" | "send" | "hedgeDelayMs">;
+
+export interface LevelResult<T = ReplicaResponse> extends QuorumResult<T> {
+  /** Whether the caller may go on: with a quorum, or degraded. It may then have no response. */
+  isAccepted: boolean;
+}
+
+/** Like `awaitQuorum`, for a level above `one`. It marks `consistency` if the step degrades. */
+export async function awaitLevel<T extends ReplicaResponse>(
+  context: NodeContext,
+  consistency: Consistency,
+  { kind, partition, send, hedgeDelayMs }: LevelRequest<T>,
+): Promise<LevelResult<T>> {
+  const { level, signal } = consistency;
+  const mayDegrade = level === "prefer-quorum";
+  const result = await awaitQuorum(context, {
+    kind,
+    partition,
+    required: requiredResponses(context.placement, level, partition),
+    signal,
+    send,
+    hedgeDelayMs,
+    shouldGiveUp: mayDegrade ? hasHeardAllAvailable : undefined,
+  });
+
+  // Fail at the deadline, because the missing replicas were only slow.
+  const isDegraded = mayDegrade && !result.reachedQuorum && !signal.aborted;
+  consistency.isDegraded ||= isDegraded;
+  return Object.assign(result, { isAccepted: result.reachedQuorum || isDegraded });
+}
+
+/** Whether waiting would yield neither a quorum nor the first response of an available replica. */
+function hasHeardAllAvailable(context: NodeContext, call: CallState): boolean {
+  const { request, registered, assigned, responses, errors, waitedMs } = call;
+  const isAwaited = (id: string) => !responses.has(id) && isAvailable(context, id, call);
+  if (registered.some((id) => isAwaited(id) && !errors.has(id))) {
+    return false;
+  }
+
+  // The other available replicas have refused for now, or are about to register for the partition.
+  // Wait for them only if they could complete a quorum.
+  const mayRegister = waitedMs <= OUTAGE_CONFIRMATION_MS;
+  const awaited = (mayRegister ? [...registered, ...assigned] : registered).filter(isAwaited);
+  const bestCase = {
+    registered: [...new Set([...registered, ...awaited])],
+    assigned,
+    responses: new Map([...responses, ...awaited.map((id) => [id, { isInSync: true }] as const)]),
+    failed: [],
+    isForOneKey: request.kind !== "page",
+  };
+  return countQuorum(bestCase, request.required) !== "won";
+}
+
+/** Whether a replica that has not responded may still do so. */
+function isAvailable(context: NodeContext, id: string, call: CallState): boolean {
+  const { request, errors, waitedMs } = call;
+  const isWrite = request.kind === "write";
+  if (isOutOfReach(context, id) || isDiskStalled(context, id, { isWrite, waitedMs })) {
+    return false;
+  }
+
+  const error = errors.get(id);
+  if (error === undefined || isOverload(error)) {
+    return true;
+  }
+  // Any other refusal may pass, as when a partition is draining or a connection was reset.
+  const mayPass = waitedMs <= OUTAGE_CONFIRMATION_MS || context.pauses.isReconnecting;
+  return mayPass && !isStorageFailure(context, id, error);
+}
