@@ -5,7 +5,7 @@
  * ```ts
  * import { createNode } from "@dnd/server";
  *
- * const node = await createNode();
+ * const node = await createNode({ ephemeral: true });
  * await node.put("user1", { name: "Jack" });
  * console.log(await node.get("user1")); // { name: "Jack" }
  * await node.close();

@@ -40,9 +40,9 @@ export type Logger = Record<
 
 /**
  * The options of `createNode()`: the flags of `dnd start` in camelCase, plus those below.
- * Unlike the command, an embedded node is ephemeral unless `dataDir` is set, picks a free peer
- * port, and by default opens no HTTP port and caches only 32 MiB. `dnd start --help` describes each
- * flag.
+ * Unlike the command, an embedded node needs either `dataDir` or `ephemeral: true`, picks a free
+ * peer port, and by default opens no HTTP port and caches only 32 MiB. `dnd start --help` describes
+ * each flag.
  */
 export interface NodeOptions extends OptionsInput {
   /** Serves the HTTP API. `port` defaults to 0, which picks a free port, and `webPort` to "off". */
@@ -82,11 +82,17 @@ export function resolveNodeOptions(nodeOptions: NodeOptions): NodeSettings {
     );
   }
 
+  if (options.dataDir === undefined && (options.ephemeral ?? false) === false) {
+    throw invalidArgument(
+      "Cannot create a node without knowing where to keep its data. Set dataDir to a directory, " +
+        "or set ephemeral: true if the keys may be lost when their nodes stop",
+    );
+  }
+
   const httpPort = http === undefined ? "off" : (http.port ?? 0);
   const settings = resolveSettings({
     ...options,
     port: options.port ?? 0,
-    ephemeral: options.ephemeral ?? options.dataDir === undefined,
     serverPort: options.serverPort ?? httpPort,
     webPort: options.webPort ?? http?.webPort ?? "off",
     serverAddress: options.serverAddress ?? http?.address,

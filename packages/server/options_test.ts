@@ -1,3 +1,4 @@
+import { inspect } from "node:util";
 import { expect } from "chai";
 import process from "node:process";
 import { resolveNodeOptions, resolveSettings } from "./options.ts";
@@ -127,8 +128,14 @@ describe("resolveSettings", () => {
 });
 
 describe("resolveNodeOptions", () => {
-  it("defaults to an ephemeral node with a free peer port and no HTTP port", () => {
-    expect(resolveNodeOptions({})).to.include({
+  for (const options of [{}, { dataDir: undefined }, { ephemeral: false }, { port: 5000 }]) {
+    it(`names both ways to keep the data, if it is given ${inspect(options)}`, () => {
+      expect(() => resolveNodeOptions(options)).to.throw(/dataDir.*ephemeral: true/);
+    });
+  }
+
+  it("defaults to a free peer port and no HTTP port", () => {
+    expect(resolveNodeOptions({ ephemeral: true })).to.include({
       port: 0,
       ephemeral: true,
       serverPort: "off",
@@ -143,7 +150,7 @@ describe("resolveNodeOptions", () => {
   });
 
   it("opens only the server port for the http option", () => {
-    const settings = resolveNodeOptions({ http: { port: 7000 } });
+    const settings = resolveNodeOptions({ ephemeral: true, http: { port: 7000 } });
 
     expect(settings).to.include({ serverPort: 7000, webPort: "off" });
   });

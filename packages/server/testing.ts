@@ -66,7 +66,9 @@ export async function createTestCluster(options: TestClusterOptions = {}): Promi
     while (nodes.length < nodeCount) {
       const [firstNode] = nodes;
       const seeds = firstNode === undefined ? [] : [firstNode.gossipAddress];
-      nodes.push(await createNode({ profile: "local", ...nodeOptions, now, seeds }));
+      nodes.push(
+        await createNode({ profile: "local", ...nodeOptions, ephemeral: true, now, seeds }),
+      );
     }
     await Promise.all(nodes.map((node) => waitUntilJoined(node, nodeCount)));
     await Promise.all(nodes.map(waitUntilBalanced));

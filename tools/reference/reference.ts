@@ -35,7 +35,7 @@ export async function renderReference(): Promise<string> {
 }
 
 async function inspectNode(): Promise<{ openApi: OpenApiDocument; metricsText: string }> {
-  await using node = await createNode({ http: {} });
+  await using node = await createNode({ ephemeral: true, http: {} });
 
   const response = await fetch(`http://${node.httpAddress}/openapi.json`);
   const openApi = (await response.json()) as OpenApiDocument;

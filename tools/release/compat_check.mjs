@@ -37,7 +37,7 @@ const SINGLE_NODE_PROGRAM = `
 import { createClient } from "@dnd/client";
 import { createNode } from "@dnd/server";
 
-const node = await createNode({ http: { port: 0 } });
+const node = await createNode({ ephemeral: true, http: { port: 0 } });
 await createClient({ urls: ["http://" + node.httpAddress] }).put("greeting", "hello", { w: "all" });
 await node.close();
 `;
@@ -46,8 +46,8 @@ await node.close();
 const CLUSTER_PROGRAM = `
 import { createNode } from "@dnd/server";
 
-const first = await createNode({ http: { port: 0 } });
-const second = await createNode({ seeds: [first.gossipAddress] });
+const first = await createNode({ ephemeral: true, http: { port: 0 } });
+const second = await createNode({ ephemeral: true, seeds: [first.gossipAddress] });
 await second.ready();
 await first.put("greeting", "hello", { w: "all" });
 const greeting = await second.get("greeting", { r: "all" });

@@ -22,8 +22,13 @@ describe("the status of a node's credentials", () => {
     await writeFile(keyFile, KEY);
     await copyFile(testdataPath("cert.pem"), tlsCert);
     const expiry = new Date(new X509Certificate(await readFile(tlsCert)).validTo);
-    await using node = await createNode({ keyFile, tlsCert, tlsKey: testdataPath("key.pem") });
-    await using peer = await createNode({ keyFile, seeds: [node.gossipAddress] });
+    await using node = await createNode({
+      ephemeral: true,
+      keyFile,
+      tlsCert,
+      tlsKey: testdataPath("key.pem"),
+    });
+    await using peer = await createNode({ ephemeral: true, keyFile, seeds: [node.gossipAddress] });
 
     const newKey = randomBytes(32).toString("base64");
     const [newFingerprint] = Keyring.parse(newKey).fingerprints;
@@ -67,7 +72,12 @@ describe("the status of a node's credentials", () => {
     const tlsCert = join(directory(), "cert.pem");
     await writeFile(keyFile, KEY);
     await copyFile(testdataPath("cert.pem"), tlsCert);
-    await using node = await createNode({ keyFile, tlsCert, tlsKey: testdataPath("key.pem") });
+    await using node = await createNode({
+      ephemeral: true,
+      keyFile,
+      tlsCert,
+      tlsKey: testdataPath("key.pem"),
+    });
     expect(await node.metrics()).to.include(FINGERPRINT);
 
     // A node does not verify its own certificate, so editing the date can stand in for a renewal.

@@ -15,8 +15,9 @@ describe("a command with the wrong port or scheme @slow", () => {
   before(async () => {
     const keyFile = join(directory(), "cluster.key");
     writeFileSync(keyFile, randomBytes(32).toString("base64"));
-    plain = await createNode({ http: {}, redisPort: 0 });
+    plain = await createNode({ ephemeral: true, http: {}, redisPort: 0 });
     secure = await createNode({
+      ephemeral: true,
       keyFile,
       redisPort: 0,
       http: {},

@@ -15,7 +15,7 @@ describe("dnd with a token that has a prefix @slow", function () {
   before(async () => {
     const tokenFile = join(directory(), "tokens");
     await writeFile(tokenFile, "write app-token app/");
-    node = await createNode({ http: {}, tokenFile });
+    node = await createNode({ ephemeral: true, http: {}, tokenFile });
     await Promise.all([node.put("app/a", 1), node.put("other/a", 2)]);
   });
 

@@ -57,7 +57,7 @@ describe("readiness of a new node whose seeds do not respond", () => {
   beforeEach(async () => {
     silentSeed = createSocket("udp4").bind(0, "127.0.0.1");
     await once(silentSeed, "listening");
-    node = await createNode({ seeds: [`127.0.0.1:${silentSeed.address().port}`] });
+    node = await createNode({ ephemeral: true, seeds: [`127.0.0.1:${silentSeed.address().port}`] });
   });
   afterEach(async () => {
     await node.close();

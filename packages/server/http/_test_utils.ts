@@ -34,7 +34,7 @@ export interface ApiFixture {
 export function useNode(options: NodeOptions = {}): ApiFixture {
   let node: DndNode;
   before(async () => {
-    node = await createNode({ http: {}, ...options });
+    node = await createNode({ ephemeral: options.dataDir === undefined, http: {}, ...options });
   });
   after(() => node.close());
 

@@ -106,7 +106,7 @@ describe("Access by route and credential", function () {
       grants.map(([role, prefix]) => `${role} ${token} ${prefix && JSON.stringify(prefix)}`),
     );
     await writeFile(tokenFile, [...lines, "admin admin-all"].join("\n"));
-    node = await createNode({ http: {}, tokenFile });
+    node = await createNode({ ephemeral: true, http: {}, tokenFile });
     await node.ready();
 
     const router = new Router().use("/app", node.routes());

@@ -35,7 +35,7 @@ describe("client certificates", () => {
     tlsClientCa = join(directory(), "ca.pem");
     await writeFile(tlsClientCa, CA + OTHER_CA);
     const serverFiles = { tlsCert: testdataPath("cert.pem"), tlsKey: testdataPath("key.pem") };
-    node = await createNode({ http: {}, ...serverFiles, tlsClientCa });
+    node = await createNode({ ephemeral: true, http: {}, ...serverFiles, tlsClientCa });
     address = httpAddressOf(node);
   });
 

@@ -49,7 +49,7 @@ for (const [title, [status, headers, body]] of Object.entries(RESPONSES)) {
     let requestCount: number;
 
     before(async () => {
-      node = await createNode({ name: "db1", serverPort: 0 });
+      node = await createNode({ ephemeral: true, name: "db1", serverPort: 0 });
       await node.put("k", "stored");
       proxy = createServer(({ url }, response) => {
         requestCount += Number(url !== "/health/ready?quorum=true");

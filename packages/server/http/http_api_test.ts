@@ -24,6 +24,7 @@ describe("HttpApi in another server", () => {
       logged.push({ level, message });
     };
     node = await createNode({
+      ephemeral: true,
       logger: {
         trace: log("trace"),
         debug: log("debug"),

@@ -24,7 +24,7 @@ async function start(name: string, options: NodeOptions) {
   const discard = () => {};
   const logger = { trace: discard, debug: discard, info: discard, warn: discard, error: discard };
   references.set(name, new WeakRef(logger));
-  return createNode({ ...options, logger });
+  return createNode({ ephemeral: options.dataDir === undefined, ...options, logger });
 }
 
 async function useHttp(): Promise<void> {

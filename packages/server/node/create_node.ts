@@ -30,11 +30,11 @@ const SILENT_LOGGER: Logger = {
 };
 
 /**
- * Starts a node in this process. Without options, the node is standalone and ephemeral, and opens
- * no HTTP port.
+ * Starts a node in this process. It needs either a `dataDir`, or `ephemeral: true`, with which its
+ * data is gone when it stops. Without other options, it is standalone, and opens no HTTP port.
  *
  * Resolves once the ports are bound. Use {@linkcode DndNode.ready} to wait until the node has
- * joined its cluster and caught up.
+ * joined its cluster and copied its data.
  *
  * @throws {DndError} `invalid-argument` for invalid options or an unusable data directory;
  *   `EADDRINUSE` if a port is in use
@@ -44,7 +44,7 @@ const SILENT_LOGGER: Logger = {
  * ```ts
  * import { createNode } from "@dnd/server";
  *
- * const node = await createNode();
+ * const node = await createNode({ ephemeral: true });
  * await node.ready();
  * await node.put("user1", { name: "Jack" });
  * console.log(await node.get("user1")); // { name: "Jack" }

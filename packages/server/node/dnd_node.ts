@@ -285,7 +285,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   }
 
   /**
-   * Resolves once the node has joined its cluster and caught up. Rejects with `not-ready` after
+   * Resolves once the node has joined its cluster and has its data. Rejects with `not-ready` after
    * `timeoutMs`, for example if the node has never reached a seed. The node then keeps trying.
    *
    * Rejects at once with `invalid-argument`, and closes the node, if it has a `dataDir` and the

@@ -11,18 +11,18 @@ describe("DndNode", () => {
   const resources: AsyncDisposable[] = [];
   after(() => Promise.all(resources.map(async (resource) => resource[Symbol.asyncDispose]())));
 
-  keyValueContract("an embedded node", () => createNode());
+  keyValueContract("an embedded node", () => createNode({ ephemeral: true }));
 
   for (const autoBatch of [true, false]) {
     keyValueContract(`a client ${autoBatch ? "with" : "without"} batching`, async () => {
-      const node = await createNode({ http: {} });
+      const node = await createNode({ ephemeral: true, http: {} });
       resources.push(node);
       return createClient({ urls: [`http://${node.httpAddress}`], autoBatch });
     });
   }
 
   keyValueContract("a mounted API", async () => {
-    const node = await createNode();
+    const node = await createNode({ ephemeral: true });
     const router = new Router().use("/dnd", node.routes());
     const server = new Koa().use(router.routes()).listen(0, "127.0.0.1");
     resources.push(node, server);
@@ -35,7 +35,7 @@ describe("DndNode", () => {
 
 describe("The last member of a cluster", () => {
   it("warns that no node has taken over its keys when it leaves", async () => {
-    const node = await createNode();
+    const node = await createNode({ ephemeral: true });
 
     const { warning } = await node.leave();
 

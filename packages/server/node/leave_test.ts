@@ -14,7 +14,9 @@ describe("A node that leaves under load", function () {
   /** Increments counters through a leaving node, each until its first error. */
   async function leaveClusterOf(size: number) {
     while (nodes.length < size) {
-      nodes.push(await createNode({ seeds: nodes.map((node) => node.gossipAddress) }));
+      nodes.push(
+        await createNode({ ephemeral: true, seeds: nodes.map((node) => node.gossipAddress) }),
+      );
     }
     const [staying, leaving] = nodes as [DndNode, DndNode];
     await Promise.all(nodes.map((node) => node.ready(GENEROUS_TIMEOUT)));

@@ -8,7 +8,8 @@ import { findLocalExposure } from "./local_exposure.ts";
 
 describe("findLocalExposure", () => {
   const directory = useTemporaryDirectory();
-  const warningsFor = (options: NodeOptions) => findLocalExposure(resolveNodeOptions(options));
+  const warningsFor = (options: NodeOptions) =>
+    findLocalExposure(resolveNodeOptions({ ephemeral: options.dataDir === undefined, ...options }));
 
   it("warns of tokens without a cluster key", async () => {
     expect(String(await warningsFor({ tokenFile: "tokens" }))).to.include("--key-file");

@@ -30,7 +30,7 @@ describe("Shutdown", function () {
   async function startCluster(size: number) {
     while (nodes.length < size) {
       const seeds = nodes.map((node) => node.gossipAddress);
-      nodes.push(await createNode({ seeds, serverPort: 0 }));
+      nodes.push(await createNode({ ephemeral: true, seeds, serverPort: 0 }));
     }
     const [staying, stopping] = [nodes[0], nodes.at(-1)] as [DndNode, DndNode];
     await Promise.all(nodes.map((node) => node.ready(GENEROUS_TIMEOUT)));

@@ -95,7 +95,11 @@ export function useRedisNodes(): (options?: NodeOptions) => Promise<RedisFixture
   });
 
   return async (options) => {
-    const node = await createNode({ redisPort: 0, ...options });
+    const node = await createNode({
+      ephemeral: options?.dataDir === undefined,
+      redisPort: 0,
+      ...options,
+    });
     nodes.push(node);
     const address = node.redisAddress ?? "off";
 

@@ -23,13 +23,19 @@ describe("The Redis port", function () {
     const { address } = await start();
     const redisPort = Number(address.split(":")[1]);
 
-    await assert.rejects(createNode({ redisPort }), { code: "EADDRINUSE" });
-    await assert.rejects(createNode({ redisPort, serverPort: redisPort }), /must be different/);
-    await assert.rejects(createNode({ redisPort: 0, serverAddress: "0.0.0.0" }), /tokenFile/);
+    await assert.rejects(createNode({ ephemeral: true, redisPort }), { code: "EADDRINUSE" });
+    await assert.rejects(
+      createNode({ ephemeral: true, redisPort, serverPort: redisPort }),
+      /must be different/,
+    );
+    await assert.rejects(
+      createNode({ ephemeral: true, redisPort: 0, serverAddress: "0.0.0.0" }),
+      /tokenFile/,
+    );
   });
 
   it("answers LOADING until the node has started", async () => {
-    const settings = resolveNodeOptions({ redisPort: 0 });
+    const settings = resolveNodeOptions({ ephemeral: true, redisPort: 0 });
     const server = new RedisServer(await Credentials.load(settings));
     await server.open(0, settings.serverAddress);
 

@@ -132,7 +132,7 @@ describe("an import that has to wait", function () {
   }
 
   it("keeps the exact expiry time", async () => {
-    await using node = await createNode();
+    await using node = await createNode({ ephemeral: true });
     const expiresAt = Date.now() + 3_600_000;
 
     await node.import(slowly(expiresAt));
@@ -141,7 +141,7 @@ describe("an import that has to wait", function () {
   });
 
   it("skips an entry that expires meanwhile", async () => {
-    await using node = await createNode();
+    await using node = await createNode({ ephemeral: true });
     await node.put("session", "current");
 
     const result = await node.import(slowly(Date.now() + WAIT_MS / 2));
@@ -175,13 +175,13 @@ describe("an export that races with ascending keys", function () {
   }
 
   it("fails with the remedy, and skips no entry", async () => {
-    await using node = await createNode();
+    await using node = await createNode({ ephemeral: true });
 
     await rejects(race(node, node, "1"), { code: "timeout", message: /written faster/ });
   });
 
   it("tells a slow HTTP client the remedy @slow", async () => {
-    await using node = await createNode({ http: {} });
+    await using node = await createNode({ ephemeral: true, http: {} });
     const client = createClient({ urls: [`http://${node.httpAddress}`] });
     // The initial keys must not fit in the buffers of the sockets.
     const value = JSON.stringify("x".repeat(8_000));

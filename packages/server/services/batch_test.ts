@@ -155,7 +155,7 @@ describe("DndNode.batch", () => {
 
   for (const op of ["touch", "get"] as const) {
     it(`does not process a document for each patch and ${op} once its response is full`, async () => {
-      await using node = await createNode();
+      await using node = await createNode({ ephemeral: true });
       const text = "x".repeat(900_000);
       await node.put("a", { text });
       const operations = Array.from({ length: 300 }, (_, index): BatchOperation[] => [
@@ -174,7 +174,7 @@ describe("DndNode.batch", () => {
   }
 
   it("parses a document once for any number of refused patches", async () => {
-    await using node = await createNode();
+    await using node = await createNode({ ephemeral: true });
     const text = "x".repeat(2 ** 20 - 20);
     await node.put("a", { text });
     const tooLarge = { op: "patch", key: "a", value: { more: "x".repeat(100) } } as const;
@@ -193,7 +193,7 @@ describe("DndNode.batch", () => {
   });
 
   it("applies more bytes of patches than the queue of their key holds", async () => {
-    await using node = await createNode();
+    await using node = await createNode({ ephemeral: true });
     const patch = { op: "patch", key: "a", value: { text: "x".repeat(1_000_000) } } as const;
     const patches = Array.from({ length: 80 }, () => patch);
 
@@ -203,7 +203,7 @@ describe("DndNode.batch", () => {
   });
 
   it("reports malformed operations as not applied, and runs the rest", async () => {
-    await using node = await createNode();
+    await using node = await createNode({ ephemeral: true });
     const operations = [
       { op: "remove", key: "a" },
       { op: "modify", key: "a" },

@@ -44,7 +44,7 @@ export function useNode(): NodeFixture {
   let app: TestApp;
 
   beforeEach(async () => {
-    node = await createNode();
+    node = await createNode({ ephemeral: true });
     await node.ready();
     fixture.interceptor = undefined;
     app = await serveApp((request, response) => {

@@ -36,7 +36,7 @@ async function get(server: Server, path: string): Promise<string> {
   return body;
 }
 
-const client = await createNode();
+const client = await createNode({ ephemeral: true });
 await client.ready();
 
 await new Keyv({ store: new KeyvDnd(client) }).set("a", 1);

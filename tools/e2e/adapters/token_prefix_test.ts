@@ -21,7 +21,7 @@ describe("A client whose token has a prefix", function () {
 
   before(async () => {
     await writeFile(tokenFile, "write app-token app/");
-    node = await createNode({ http: {}, tokenFile });
+    node = await createNode({ ephemeral: true, http: {}, tokenFile });
     const urls = [`http://${node.httpAddress}`];
     client = createClient({ urls, token: "app-token", timeoutMs: TEST_TIMEOUT_MS });
     await client.ready();

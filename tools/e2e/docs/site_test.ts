@@ -12,7 +12,7 @@ describe("The documentation in a browser", function () {
 
   before(async function () {
     browser = await launchBrowser(this);
-    node = await createNode({ http: {} });
+    node = await createNode({ ephemeral: true, http: {} });
     page = await browser.newPage();
     page.setDefaultTimeout(DEADLINE_MS);
   });

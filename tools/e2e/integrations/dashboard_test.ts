@@ -177,7 +177,7 @@ describe("The dashboard in a browser", function () {
     let url: string;
 
     before(async () => {
-      node = await createNode({ http: { webPort: 0 } });
+      node = await createNode({ ephemeral: true, http: { webPort: 0 } });
       url = `http://${node.webAddress}`;
     });
 
@@ -290,7 +290,7 @@ describe("The dashboard in a browser", function () {
 
     before(async () => {
       await writeFile(tokenFile, "read reader-token\nadmin admin-token\nread app-token app/\n");
-      node = await createNode({ http: { webPort: 0 }, tokenFile });
+      node = await createNode({ ephemeral: true, http: { webPort: 0 }, tokenFile });
       await node.put("readme", "Hello");
       await node.put("app/1", 1);
     });

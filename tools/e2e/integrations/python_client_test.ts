@@ -25,7 +25,7 @@ describe("The peer port of a live node", () => {
   let node: DndNode;
 
   before(async () => {
-    node = await createNode();
+    node = await createNode({ ephemeral: true });
     await node.ready(GENEROUS_TIMEOUT);
   });
 

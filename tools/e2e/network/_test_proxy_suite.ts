@@ -69,7 +69,7 @@ function useProxiedNode(program: ProxyProgram, configure: (node: string) => stri
   let node: DndNode | undefined;
 
   before(async () => {
-    node = await createNode({ http: {}, allowHost: [HOST_NAME] });
+    node = await createNode({ ephemeral: true, http: {}, allowHost: [HOST_NAME] });
     await proxy.start(program, configure(String(node.httpAddress)));
   });
   after(async () => {

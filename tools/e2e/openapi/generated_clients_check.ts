@@ -55,7 +55,7 @@ describe("Tools that read the OpenAPI document", function () {
   after(() => directory && rm(directory, { recursive: true, force: true }));
 
   beforeEach(async () => {
-    node = await createNode({ http: { port: 0 } });
+    node = await createNode({ ephemeral: true, http: { port: 0 } });
     await node.ready(GENEROUS_TIMEOUT);
     url = `http://${node.httpAddress}`;
 

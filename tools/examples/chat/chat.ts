@@ -15,7 +15,7 @@ const MESSAGE_TTL_MS = 24 * 60 * 60 * 1000;
 
 const page = await readFile(new URL("../../chat/chat.html", import.meta.url));
 
-const node = await createNode({ seeds: process.argv.slice(2) });
+const node = await createNode({ ephemeral: true, seeds: process.argv.slice(2) });
 await node.ready();
 
 const server = createServer((request, response) => {

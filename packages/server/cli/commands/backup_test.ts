@@ -27,7 +27,7 @@ describe("backup and restore", () => {
   let file: string;
 
   before(async () => {
-    node = await createNode({ http: {} });
+    node = await createNode({ ephemeral: true, http: {} });
     await node.ready();
     url = `http://${node.httpAddress}`;
 

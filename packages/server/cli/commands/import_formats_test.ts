@@ -20,7 +20,10 @@ describe("dnd import of a list with values", () => {
   let target: DndNode;
 
   before(async () => {
-    [source, target] = await Promise.all([createNode({ http: {} }), createNode({ http: {} })]);
+    [source, target] = await Promise.all([
+      createNode({ ephemeral: true, http: {} }),
+      createNode({ ephemeral: true, http: {} }),
+    ]);
     for (const [index, [value, contentType]] of VALUES.entries()) {
       await source.put(`k/${index}`, value, { contentType, ttlMs: index === 0 ? 1e7 : undefined });
     }

@@ -61,7 +61,7 @@ describe("the integrity of an import", () => {
   }
 
   before(async () => {
-    source = await createNode({ http: {} });
+    source = await createNode({ ephemeral: true, http: {} });
     await source.put("account/a/1", "balance=1005");
     await source.put("account/b/1", "balance=7");
     await source.put("number", " 12345678901234567890.10\n", { contentType: "application/json" });
@@ -79,7 +79,7 @@ describe("the integrity of an import", () => {
   after(() => source.close());
 
   beforeEach(async () => {
-    target = await createNode({ http: {} });
+    target = await createNode({ ephemeral: true, http: {} });
   });
 
   afterEach(() => target.close());

@@ -17,7 +17,7 @@ describe("dnd lock @slow", () => {
   let node: DndNode;
 
   beforeEach(async () => {
-    node = await createNode({ http: {} });
+    node = await createNode({ ephemeral: true, http: {} });
     await node.ready();
   });
   afterEach(() => node.close());
@@ -59,7 +59,7 @@ describe("dnd lock @slow", () => {
   });
 
   it("fails over between several URLs", async () => {
-    const stopped = await createNode({ http: {} });
+    const stopped = await createNode({ ephemeral: true, http: {} });
     await stopped.close();
     const urls = `--url=${stopped.httpAddress},${node.httpAddress}`;
 

@@ -41,7 +41,12 @@ async function forget(query: string) {
 
 describe("dnd members", () => {
   it("shows the group of each member", async () => {
-    await using node = await createNode({ name: "db1", group: "blue", serverPort: 0 });
+    await using node = await createNode({
+      ephemeral: true,
+      name: "db1",
+      group: "blue",
+      serverPort: 0,
+    });
 
     const { stdout } = await runDnd("members", `--url=${node.httpAddress}`);
 
@@ -109,7 +114,7 @@ describe("A destructive command with a slip", () => {
 
   for (const slip of slips) {
     it(`is refused: dnd ${slip}`, async () => {
-      await using node = await createNode({ serverPort: 0 });
+      await using node = await createNode({ ephemeral: true, serverPort: 0 });
       await node.put("k", 1);
 
       const commandLine = slip.replace("URL", String(node.httpAddress));

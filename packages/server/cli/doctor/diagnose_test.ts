@@ -80,8 +80,8 @@ describe("diagnose()", () => {
       await writeFile(keyFile, key);
       await writeFile(tokenFile, `admin ${generateKey()}`);
 
-      plainNode = await createNode({ http: {}, tokenFile });
-      encryptedNode = await createNode({ http: {}, tokenFile, keyFile });
+      plainNode = await createNode({ ephemeral: true, http: {}, tokenFile });
+      encryptedNode = await createNode({ ephemeral: true, http: {}, tokenFile, keyFile });
     });
 
     after(() => Promise.all([plainNode.close(), encryptedNode.close()]));

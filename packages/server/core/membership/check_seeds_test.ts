@@ -38,6 +38,6 @@ describe("checkSeeds", () => {
   });
 
   it("is applied to the seeds of createNode()", async () => {
-    await rejects(createNode({ seeds: ["203.0.113.7:5000"] }), REMOTE_SEED_ERROR);
+    await rejects(createNode({ ephemeral: true, seeds: ["203.0.113.7:5000"] }), REMOTE_SEED_ERROR);
   });
 });

@@ -86,8 +86,8 @@ describe("Nodes that name their machines", function () {
 
   it("report a majority on one of two machines, in their metrics and in a check", async () => {
     const shared = `${"long.".repeat(49)}name`;
-    await using alone = await createNode({ machine: `${shared}2`, http: {} });
-    const options = { machine: shared, seeds: [alone.gossipAddress] };
+    await using alone = await createNode({ ephemeral: true, machine: `${shared}2`, http: {} });
+    const options = { ephemeral: true, machine: shared, seeds: [alone.gossipAddress] };
     await using first = await createNode(options);
     await using second = await createNode(options);
 

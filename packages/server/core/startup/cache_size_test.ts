@@ -32,7 +32,7 @@ describe("The size of a node's cache", () => {
       const log = (_: object, message = "") => void lines.push(message);
       const logger = { trace: log, debug: log, info: log, warn: log, error: log };
 
-      await (await createNode({ ...options, logger })).close();
+      await (await createNode({ ...options, ephemeral: true, logger })).close();
 
       expect(lines).to.include(`caching up to ${sizeMib} MiB of records`);
     });
@@ -49,12 +49,15 @@ describe("The size of a node's cache", () => {
     it(`is refused as ${Object.values(options).join()}`, async () => {
       const message = new RegExp(Object.values(options).join());
 
-      await rejects(createNode(options), { code: "invalid-argument", message });
+      await rejects(createNode({ ...options, ephemeral: true }), {
+        code: "invalid-argument",
+        message,
+      });
     });
   }
 
   it("shows in the metrics, with the hits of a complete cache", async () => {
-    await using node = await createNode();
+    await using node = await createNode({ ephemeral: true });
     await node.put("user/1", "Jack");
     const read = async (series: string) =>
       Number((await node.metrics()).split(`\n${series} `)[1]?.split("\n")[0]);

@@ -51,7 +51,7 @@ describe("requests during startup", () => {
     await using cluster = await createTestCluster({ nodes: 4 });
     await cluster.nodes[0]?.put("old", 1, { w: "all" });
     const seeds = cluster.nodes.map(({ gossipAddress }) => gossipAddress);
-    await using node = await createNode({ profile: "local", seeds });
+    await using node = await createNode({ ephemeral: true, profile: "local", seeds });
 
     const writeAndReadBack = async (key: string) => {
       for (let value = 0; value < 10; value++) {
@@ -70,7 +70,7 @@ describe("requests during startup", () => {
   describe("while the seeds are unreachable", () => {
     let node: DndNode;
     beforeEach(async () => {
-      node = await createNode({ seeds: UNREACHABLE_SEEDS });
+      node = await createNode({ ephemeral: true, seeds: UNREACHABLE_SEEDS });
     });
     afterEach(() => node.close());
 
@@ -95,9 +95,9 @@ describe("a node on Bun", () => {
 
   it("starts only without seeds", async () => {
     process.versions["bun"] = "1.0.0";
-    await using node = await createNode();
+    await using node = await createNode({ ephemeral: true });
 
-    await assert.rejects(createNode({ seeds: [node.gossipAddress] }), refusal);
+    await assert.rejects(createNode({ ephemeral: true, seeds: [node.gossipAddress] }), refusal);
   });
 
   it("refuses a data directory that has peers", async () => {

@@ -20,7 +20,7 @@ describe("token authentication", () => {
   beforeEach(async () => {
     tokenFile = join(directory(), "tokens");
     await writeFile(tokenFile, "read readtoken\nwrite writetoken\nadmin admintoken\n");
-    node = await createNode({ http: {}, tokenFile });
+    node = await createNode({ ephemeral: true, http: {}, tokenFile });
   });
 
   afterEach(() => node.close());
@@ -115,7 +115,7 @@ describe("token authentication", () => {
     await node.reload();
 
     expect(await statusWithToken("readtoken", "GET /kv")).to.equal(401);
-    await assert.rejects(createNode({ tokenFile }), /has no tokens/);
+    await assert.rejects(createNode({ ephemeral: true, tokenFile }), /has no tokens/);
   });
 
   describe("when a reload removes, demotes or narrows a token", () => {

@@ -77,7 +77,12 @@ describe("DndNode.watch", () => {
     afterEach(() => cluster.close());
 
     function startJoiningNode(): Promise<DndNode> {
-      return createNode({ profile: "local", replicas: 1, seeds: [seed.gossipAddress] });
+      return createNode({
+        ephemeral: true,
+        profile: "local",
+        replicas: 1,
+        seeds: [seed.gossipAddress],
+      });
     }
 
     async function writeNewKeys(node: DndNode): Promise<void> {
