@@ -38,30 +38,31 @@ const OPERATIONS = {
 } satisfies Record<string, (key: string) => Operation>;
 
 // prettier-ignore
-const BUDGETS: [keyof typeof OPERATIONS, "default" | "quorum", KeyState, Cost][] = [
+const BUDGETS: [keyof typeof OPERATIONS, "one" | "default" | "quorum", KeyState, Cost][] = [
   //                                      RPCs  commits  reads  rows  promises
-  ["get",       "default", "cached",      [0,    0,       0,     0,    21]],
+  ["get",       "one",     "cached",      [0,    0,       0,     0,    21]],
+  ["get",       "default", "cached",      [1,    0,       0,     0,    56]],
   ["get",       "quorum",  "cached",      [1,    0,       0,     0,    56]],
-  ["get",       "quorum",  "absent",      [1,    0,       0,     0,    58]],
-  ["put",       "default", "cached",      [2,    3,       0,     0,    223]],
-  ["put",       "quorum",  "cached",      [3,    3,       0,     0,    262]],
-  ["put",       "quorum",  "absent",      [3,    3,       0,     0,    256]],
-  ["delete",    "quorum",  "cached",      [3,    3,       0,     0,    262]],
-  ["touch",     "quorum",  "cached",      [6,    9,       0,     0,    685]],
-  ["touch",     "quorum",  "absent",      [1,    0,       0,     0,    93]],
-  ["increment", "default", "cached",      [6,    9,       0,     0,    683]],
-  ["increment", "quorum",  "absent",      [6,    9,       0,     0,    681]],
-  ["patch",     "quorum",  "cached",      [6,    9,       0,     0,    681]],
-  ["modify",    "quorum",  "cached",      [6,    9,       0,     0,    685]],
-  ["create",    "quorum",  "absent",      [6,    9,       0,     0,    685]],
-  ["create",    "quorum",  "cached",      [1,    0,       0,     0,    91]],
-  ["create",    "default", "cached",      [2,    3,       0,     0,    303]],
-  ["get",       "default", "on disk",     [0,    0,       1,     1,    41]],
-  ["get",       "quorum",  "on disk",     [1,    0,       2,     2,    91]],
-  ["get",       "quorum",  "not on disk", [1,    0,       3,     3,    107]],
-  ["put",       "quorum",  "on disk",     [3,    3,       3,     3,    300]],
-  ["touch",     "quorum",  "on disk",     [6,    9,       9,     12,   857]],
-  ["increment", "quorum",  "not on disk", [6,    9,       10,    12,   863]],
+  ["get",       "default", "absent",      [1,    0,       0,     0,    58]],
+  ["put",       "one",     "cached",      [2,    3,       0,     0,    224]],
+  ["put",       "default", "cached",      [3,    3,       0,     0,    261]],
+  ["put",       "quorum",  "cached",      [3,    3,       0,     0,    261]],
+  ["put",       "default", "absent",      [3,    3,       0,     0,    255]],
+  ["delete",    "default", "cached",      [3,    3,       0,     0,    261]],
+  ["touch",     "default", "cached",      [6,    9,       0,     0,    683]],
+  ["touch",     "default", "absent",      [1,    0,       0,     0,    93]],
+  ["increment", "default", "cached",      [6,    9,       0,     0,    679]],
+  ["increment", "default", "absent",      [6,    9,       0,     0,    679]],
+  ["patch",     "default", "cached",      [6,    9,       0,     0,    679]],
+  ["modify",    "default", "cached",      [6,    9,       0,     0,    683]],
+  ["create",    "default", "absent",      [6,    9,       0,     0,    683]],
+  ["create",    "default", "cached",      [1,    0,       0,     0,    91]],
+  ["get",       "one",     "on disk",     [0,    0,       1,     1,    41]],
+  ["get",       "default", "on disk",     [1,    0,       2,     2,    91]],
+  ["get",       "default", "not on disk", [1,    0,       3,     3,    107]],
+  ["put",       "default", "on disk",     [3,    3,       3,     3,    299]],
+  ["touch",     "default", "on disk",     [6,    9,       9,     12,   855]],
+  ["increment", "default", "not on disk", [6,    9,       10,    12,   861]],
 ];
 
 /** Background work can only add to a count, so the lowest of several is the operation's own. */

@@ -87,11 +87,12 @@ describe("Operations that wait for a failed part", () => {
     await coordinator.execute(putOf("cached"), { w: "all" });
 
     await whileDiskHangs(node, async () => {
-      flood(node, KEYS.slice(0, 400).map(putOf));
+      flood(node, KEYS.slice(0, 400).map(putOf), { w: "one" });
       await sleep(10);
 
       expect(textOf(await coordinator.execute({ op: "get", key: "cached" }))).to.equal("Jack");
-      expect(await coordinator.execute(putOf("rerouted"))).to.include({ acked: 1 });
+      expect(await coordinator.execute(putOf("rerouted"), { w: "one" })).to.include({ acked: 1 });
+      expect(await coordinator.execute(putOf("rerouted"))).to.include({ acked: 2 });
     });
   });
 

@@ -134,7 +134,8 @@ describe("Reads of large values", () => {
     const touches = keys.map((key) => applyOperation(node, { op: "touch", key }, patiently()));
     await sleep(1_000);
 
-    expect(sum(await trips())).to.be.within(1, 12);
+    // Eight rounds fit. Each reads its value to predict the result, and again for its vote.
+    expect(sum(await trips())).to.be.within(1, 16);
     await Promise.all(touches);
   });
 });

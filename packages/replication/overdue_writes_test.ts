@@ -3,6 +3,7 @@ import { sleep } from "@dnd/async";
 import { decode } from "@dnd/protocol";
 import { expect } from "chai";
 import {
+  blackhole,
   failureOf,
   PausableNode,
   type RecordedRpc,
@@ -16,10 +17,10 @@ import type { WriteOperation } from "./coordinator/operation.ts";
 import { StartupGate } from "./coordinator/startup_gate.ts";
 import { RequestCoordinator } from "./request_coordinator.ts";
 
-type Level = "one" | "quorum";
+type Level = "prefer-quorum" | "quorum";
 
 const KEY = "k";
-const LEVELS = ["one", "quorum"] as const;
+const LEVELS = ["prefer-quorum", "quorum"] as const;
 const CLIENT: NetworkClient = { hasBackpressure: true, hasLeft: () => false };
 
 /** Longer than a node without a measure of its idle time takes to drain its sockets. */
@@ -212,10 +213,8 @@ for (const role of ["first", "outsider"] as const) {
             kind === "write"
               ? { "phase 1": (rpc) => !isReplicate(rpc), "phase 2": isReplicate }
               : { Prepare: isPaxos, Accept: isAccept, Commit: isReplicate };
-          // A replica needs no RPC for the first phase at `one`.
-          const isLocal = (step: string) => step === "phase 1" && role === "first" && w === "one";
 
-          for (const [step, matches] of Object.entries(steps).filter(([each]) => !isLocal(each))) {
+          for (const [step, matches] of Object.entries(steps)) {
             for (const leaves of ["before", "after"] as const) {
               it(`undoes nothing if its ${step} is sent ${leaves} a pause`, async () => {
                 // A write that is being replicated cannot be refused. It sorts before a later
@@ -328,6 +327,17 @@ for (const role of ["first", "outsider"] as const) {
       ]);
     });
 
+    it("refuses no write for having waited until it could degrade", async () => {
+      cluster.network.intercept = ({ from, to }) =>
+        from === node.id || to === node.id ? blackhole() : undefined;
+      const receivedAt = performance.now();
+      await send(putOf("1"), "prefer-quorum");
+      await send(putOf("2"), "prefer-quorum");
+      await send(putOf("3"), "prefer-quorum", { receivedAt });
+
+      expect(node.map.get(KEY)).to.equal("3");
+    });
+
     it("applies a pipeline after a split, if nobody else has written its key", async () => {
       const receivedAt = performance.now();
       await Promise.all([splitAround(), send(putOf("1"), "quorum")]);
@@ -361,7 +371,7 @@ for (const role of ["first", "outsider"] as const) {
 
     it("refuses a write of a key that has been deleted meanwhile", async () => {
       await pauseAround({ op: "delete", key: KEY });
-      await failureOf(send(putOf("older"), "one"));
+      await failureOf(send(putOf("older"), "prefer-quorum"));
       expect(await finalText()).to.equal(undefined);
     });
 

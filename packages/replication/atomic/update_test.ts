@@ -58,9 +58,9 @@ describe("applyOperation", () => {
     expect(textOf(entry)).to.equal("new");
   });
 
-  it("waits for a slow replica only briefly, and not at all at quorum", async () => {
+  it("does not wait for a slow replica, at any level up to quorum", async () => {
     const { third, outsider } = roles;
-    const durationMs = async (w?: "quorum") => {
+    const durationMs = async (w?: "one" | "quorum") => {
       const startedAt = performance.now();
       await applyOperation(outsider, touch, { w, ...patiently() });
       return performance.now() - startedAt;
@@ -72,10 +72,11 @@ describe("applyOperation", () => {
     setInterval(() => void channel.call("Read", {}), 50);
 
     expect(await durationMs("quorum")).to.be.below(50);
-    expect(await durationMs()).to.be.within(250, 299);
+    expect(await durationMs("one")).to.be.below(50);
+    expect(await durationMs()).to.be.below(50);
   });
 
-  for (const w of [undefined, "one", 1] as const) {
+  for (const w of [undefined, "prefer-quorum", "one", 1] as const) {
     it(`fails without a majority at the level ${w ?? "that is the default"}`, async () => {
       cluster.stop(roles.second, roles.third);
 

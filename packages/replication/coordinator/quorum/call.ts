@@ -36,11 +36,13 @@ import { countQuorum, countReplicas, isQuorum, type ReplicaCounts } from "./tall
 export interface QuorumResult<T = ReplicaResponse> {
   responses: T[];
   reachedQuorum: boolean;
+  /** Whether the caller may go on: with a quorum, or by its compromise, even without a response. */
+  isAccepted: boolean;
   /** The ids of the members that have responded, in the same order. */
   memberIds: string[];
   /** The error of this node's own replica, if that has failed. */
   localError: Error | undefined;
-  /** Names the replicas that did not count, each with the reason. Empty if there is a quorum. */
+  /** Names the replicas that did not count, each with the reason. Empty if it is accepted. */
   shortfall: string;
   /** The code with which to report a missed quorum. */
   errorCode: "quorum-unavailable" | "storage-full";
@@ -51,6 +53,12 @@ interface Outcomes {
   responses: Map<string, ReplicaResponse>;
   /** The error of the latest attempt, if that has failed. */
   errors: Map<string, Error>;
+}
+
+/** How a caller settles for the responses so far. prefer_quorum.ts has the only such rule. */
+export interface Compromise {
+  isDue(context: NodeContext, call: CallState): boolean;
+  onAccept(): void;
 }
 
 /** A call that has no quorum yet. */
@@ -79,8 +87,8 @@ export interface QuorumRequest<T = ReplicaResponse> {
   hedgeDelayMs?: number;
   /** Selects replicas to await even after a quorum, for up to 250 ms while they are responsive. */
   alsoAwaits?: ((memberId: string) => boolean) | undefined;
-  /** Decides when to end without a quorum. Default: once too many replicas have failed. */
-  shouldGiveUp?: ((context: NodeContext, call: CallState) => boolean) | undefined;
+  /** Lets the call succeed without a quorum. Default: it fails once too many replicas have. */
+  compromise?: Compromise | undefined;
 }
 
 const RETRY_DELAY_MS = 200;
@@ -123,7 +131,7 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
   #askedAt: number;
   readonly #startedAt = performance.now();
   #outstanding = 0;
-  /** The progress of the second look at the sockets, which precedes giving up by `shouldGiveUp`. */
+  /** The progress of the second look at the sockets, which precedes a compromise. */
   #lastLook: "none" | "pending" | "done" = "none";
   #isOverdue = false;
   #hasGraceEnded = false;
@@ -149,7 +157,7 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
   /** Ends the call if it is decided, and otherwise contacts the replicas that are due. */
   advance(): void {
     const { placement, rpc } = this.#context;
-    const { kind, partition, required, signal, send, shouldGiveUp } = this.#request;
+    const { kind, partition, required, signal, send, compromise } = this.#request;
     const registered = placement.routingTable.replicasOf(partition);
     const assigned = placement.preferenceList(partition);
 
@@ -164,7 +172,7 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
     // Do not declare the quorum lost until the first recheck, or until all responses are in. The
     // error would otherwise list healthy replicas, whose responses are on their way, as missing.
     const mayGiveUp = this.#isOverdue || (this.errors.size > 0 && this.#outstanding === 0);
-    const checksFailures = mayGiveUp && shouldGiveUp === undefined;
+    const checksFailures = mayGiveUp && compromise === undefined;
     const checkedIds = checksFailures ? [...new Set([...registered, ...assigned])] : [];
     const failed = checkedIds.filter((id) => hasFailed(this.#context, id, this));
     const verdict = countQuorum(
@@ -173,11 +181,14 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
     );
 
     const isDecided =
-      verdict === "won"
-        ? !this.#awaitsStragglers(registered)
-        : verdict === "lost" || this.#hasGivenUp(registered, assigned);
+      verdict === "lost" || (verdict === "won" && !this.#awaitsStragglers(registered));
     if (isDecided || signal.aborted || (mayGiveUp && rpc.isClosed)) {
       this.#finish(verdict === "won");
+      return;
+    }
+    if (verdict === "pending" && this.#isCompromiseDue(registered, assigned)) {
+      compromise?.onAccept();
+      this.#finish(false, { isAccepted: true });
       return;
     }
     if (verdict === "won") {
@@ -204,19 +215,19 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
   }
 
   /**
-   * Whether `shouldGiveUp` holds, and has held before the event loop last read the sockets. After
+   * Whether the compromise is due, and was so before the event loop last read the sockets. After
    * the loop was blocked, peers look silent although their responses have arrived.
    */
-  #hasGivenUp(registered: readonly string[], assigned: readonly string[]): boolean {
+  #isCompromiseDue(registered: readonly string[], assigned: readonly string[]): boolean {
     const request = this.#request;
-    if (request.shouldGiveUp === undefined || this.#lastLook === "pending") {
+    if (request.compromise === undefined || this.#lastLook === "pending") {
       return false;
     }
 
     const { responses, errors } = this;
     const waitedMs = performance.now() - this.#startedAt;
     const call = { request, registered, assigned, responses, errors, waitedMs };
-    if (!request.shouldGiveUp(this.#context, call)) {
+    if (!request.compromise.isDue(this.#context, call)) {
       this.#lastLook = "none";
     } else if (this.#lastLook === "none") {
       this.#lastLook = "pending";
@@ -298,7 +309,7 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
     );
   }
 
-  #finish(reachedQuorum: boolean): void {
+  #finish(reachedQuorum: boolean, { isAccepted = reachedQuorum } = {}): void {
     const { placement } = this.#context;
     const { partition, required, signal } = this.#request;
     clearInterval(this.#recheckTimer);
@@ -324,9 +335,10 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
     this.#caller?.resolve({
       responses,
       reachedQuorum,
+      isAccepted,
       memberIds: [...this.responses.keys()],
       localError: this.errors.get(placement.self.id),
-      shortfall: reachedQuorum ? "" : describeShortfall(this.#context, this.#request, this),
+      shortfall: isAccepted ? "" : describeShortfall(this.#context, this.#request, this),
       errorCode: isFull ? "storage-full" : "quorum-unavailable",
     });
 

@@ -25,33 +25,27 @@ import { countQuorum } from "./tally.ts";
 
 type LevelRequest<T> = Pick<QuorumRequest<T>, "kind" | "partition" | "send" | "hedgeDelayMs">;
 
-export interface LevelResult<T = ReplicaResponse> extends QuorumResult<T> {
-  /** Whether the caller may go on: with a quorum, or degraded. It may then have no response. */
-  isAccepted: boolean;
-}
-
 /** Like `awaitQuorum`, for a level above `one`. It marks `consistency` if the step degrades. */
-export async function awaitLevel<T extends ReplicaResponse>(
+export function awaitLevel<T extends ReplicaResponse>(
   context: NodeContext,
   consistency: Consistency,
   { kind, partition, send, hedgeDelayMs }: LevelRequest<T>,
-): Promise<LevelResult<T>> {
+): Promise<QuorumResult<T>> {
   const { level, signal } = consistency;
-  const mayDegrade = level === "prefer-quorum";
-  const result = await awaitQuorum(context, {
+  const required = requiredResponses(context.placement, level, partition);
+  const compromise =
+    level === "prefer-quorum"
+      ? { isDue: hasHeardAllAvailable, onAccept: () => void (consistency.isDegraded = true) }
+      : undefined;
+  return awaitQuorum(context, {
     kind,
     partition,
-    required: requiredResponses(context.placement, level, partition),
+    required,
     signal,
     send,
     hedgeDelayMs,
-    shouldGiveUp: mayDegrade ? hasHeardAllAvailable : undefined,
+    compromise,
   });
-
-  // Fail at the deadline, because the missing replicas were only slow.
-  const isDegraded = mayDegrade && !result.reachedQuorum && !signal.aborted;
-  consistency.isDegraded ||= isDegraded;
-  return Object.assign(result, { isAccepted: result.reachedQuorum || isDegraded });
 }
 
 /** Whether waiting would yield neither a quorum nor the first response of an available replica. */

@@ -5,7 +5,7 @@ import { type Entry, partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../../context.ts";
 import type { Consistency } from "../levels.ts";
 import { countInSync, type QuorumResult } from "./call.ts";
-import { awaitLevel, type LevelResult } from "./prefer_quorum.ts";
+import { awaitLevel } from "./prefer_quorum.ts";
 
 /**
  * Sends an entry to all replicas, and waits until as many as the level requires have stored it.
@@ -18,7 +18,7 @@ export function replicateToQuorum(
   entry: Entry,
   consistency: Consistency,
   holderIds?: readonly string[],
-): Promise<LevelResult> {
+): Promise<QuorumResult> {
   context.hints.addForDownReplicas(entry.key);
 
   return awaitLevel(context, consistency, {
