@@ -397,8 +397,8 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a list shows a ballot": {
     file: "replication/replica/list_page.ts",
-    original: "...toClientEntry(entry)",
-    replacement: "...entry",
+    original: "withoutBallot(version)",
+    replacement: "version",
     caughtBy: "invisible-registers",
   },
   "consensus: the change feed shows a ballot": {
