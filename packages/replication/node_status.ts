@@ -14,6 +14,7 @@ import { DiskSampler } from "./disk_sampler.ts";
 import { type ClusterHealth, memoizeHealth } from "./health.ts";
 import type { ReachOptions } from "./heartbeat/heartbeats.ts";
 import type { Link } from "./link/link.ts";
+import type { Peer } from "./peer.ts";
 import { ALL_PARTITIONS, PartitionSet } from "./placement/partition_set.ts";
 import type { RequestCoordinator } from "./request_coordinator.ts";
 
@@ -86,19 +87,24 @@ export class NodeStatus {
    * has gone on alone, and may be the next to stop.
    */
   get hasBecomeReady(): boolean {
-    const { placement, maintenance, heartbeats, pauses } = this.#context;
+    const { placement, maintenance, pauses } = this.#context;
     const needsRepair =
       !needsQuorum(this.#coordinator.defaultLevel) || placement.preferenceList(0).length === 2;
-    if (maintenance.hasCaughtUp || needsRepair) {
-      return maintenance.hasCaughtUp;
-    }
+    const hasData = needsRepair ? maintenance.hasCaughtUp : maintenance.hasBeenInSync;
 
-    // Give the peers time to learn that this node is back, before a rollout stops the next one.
-    const reachesAll = () =>
-      placement.isSoleMember ||
-      heartbeats.reachableMembers().size > Math.max(1, placement.peers.length);
-    this.#hasReconnected ||= !pauses.isReconnecting || reachesAll();
-    return this.#hasReconnected && maintenance.hasBeenInSync;
+    // Give the peers time to learn that this node is back. A rollout would otherwise stop the next
+    // member while they still take this one for down, and their requests would degrade.
+    this.#hasReconnected ||= !pauses.isReconnecting || this.#isReachedByAll;
+    return hasData && this.#hasReconnected;
+  }
+
+  get #isReachedByAll(): boolean {
+    const { placement, reports } = this.#context;
+    const reachesThisNode = ({ id }: Peer) =>
+      reports.get(id)?.unreachableIds.includes(placement.self.id) === false;
+    return placement.peers.length === 0
+      ? placement.isSoleMember
+      : placement.peers.every(reachesThisNode);
   }
 
   /** How many of its assigned partitions this node still has to bootstrap or catch up on. */

@@ -1648,7 +1648,10 @@ export declare namespace dnd {
             /** The keys to read. An empty list is a valid way to check that a node is reachable. */
             keys: string[];
 
-            /** The receiver may ignore this, and a caller should not set it. */
+            /**
+             * Leaves the partitions for which the receiver is lagging out of `status.in_sync_partitions`. Set
+             * this when reading for a client, because a lagging replica may return an outdated result.
+             */
             requireCaughtUp: boolean;
 
             /** Further keys, of which only the headers are wanted. */
@@ -1684,7 +1687,10 @@ export declare namespace dnd {
                 /** The keys to read. An empty list is a valid way to check that a node is reachable. */
                 keys?: string[];
 
-                /** The receiver may ignore this, and a caller should not set it. */
+                /**
+                 * Leaves the partitions for which the receiver is lagging out of `status.in_sync_partitions`. Set
+                 * this when reading for a client, because a lagging replica may return an outdated result.
+                 */
                 requireCaughtUp?: boolean;
 
                 /** Further keys, of which only the headers are wanted. */
@@ -2182,7 +2188,7 @@ export declare namespace dnd {
             /** Selects keys that start with this prefix. */
             prefix: string;
 
-            /** Selects keys that follow this one in the order of the list. Empty for the first page. */
+            /** Selects keys greater than this one. Empty for the first page. */
             after: string;
 
             /**
@@ -2197,10 +2203,10 @@ export declare namespace dnd {
             /** Whether to return the values. */
             includeValues: boolean;
 
-            /** Selects keys up to and including this one, in the order of the list. */
+            /** Selects keys less than or equal to this one. */
             upTo: (string|null);
 
-            /** Must be true. Without it, a receiver may leave out the partitions for which it is lagging. */
+            /** Also covers the partitions for which the receiver is lagging. */
             allowLagging: (boolean|null);
 
             /** See "Priorities" in SPEC.md. Default: `client`. */
@@ -2208,15 +2214,6 @@ export declare namespace dnd {
 
             /** The approximate size limit of the page. A single entry may exceed it. Default: 4 MiB. */
             maxBytes: (number|null);
-
-            /** Lists the greatest key first. The caller must check `is_reversed`. */
-            reverse: (boolean|null);
-
-            /**
-             * Keys that are equal up to and including the first delimiter after the prefix have a *common
-             * prefix*. The receiver may list only the first key of each, and without its value.
-             */
-            delimiter: (string|null);
         }
 
         namespace ListRequest {
@@ -2227,7 +2224,7 @@ export declare namespace dnd {
                 /** Selects keys that start with this prefix. */
                 prefix?: string;
 
-                /** Selects keys that follow this one in the order of the list. Empty for the first page. */
+                /** Selects keys greater than this one. Empty for the first page. */
                 after?: string;
 
                 /**
@@ -2242,10 +2239,10 @@ export declare namespace dnd {
                 /** Whether to return the values. */
                 includeValues?: boolean;
 
-                /** Selects keys up to and including this one, in the order of the list. */
+                /** Selects keys less than or equal to this one. */
                 upTo?: (string|null);
 
-                /** Must be true. Without it, a receiver may leave out the partitions for which it is lagging. */
+                /** Also covers the partitions for which the receiver is lagging. */
                 allowLagging?: (boolean|null);
 
                 /** See "Priorities" in SPEC.md. Default: `client`. */
@@ -2253,15 +2250,6 @@ export declare namespace dnd {
 
                 /** The approximate size limit of the page. A single entry may exceed it. Default: 4 MiB. */
                 maxBytes?: (number|null);
-
-                /** Lists the greatest key first. The caller must check `is_reversed`. */
-                reverse?: (boolean|null);
-
-                /**
-                 * Keys that are equal up to and including the first delimiter after the prefix have a *common
-                 * prefix*. The receiver may list only the first key of each, and without its value.
-                 */
-                delimiter?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2301,9 +2289,6 @@ export declare namespace dnd {
              * caller must ask other replicas for the rest.
              */
             status: (dnd.v1.ReplicaStatus|null);
-
-            /** Confirms `reverse`. A receiver that does not know that field lists in ascending order. */
-            isReversed: (boolean|null);
         }
 
         namespace ListResponse {
@@ -2322,9 +2307,6 @@ export declare namespace dnd {
                  * caller must ask other replicas for the rest.
                  */
                 status?: (dnd.v1.ReplicaStatus.$Properties|null);
-
-                /** Confirms `reverse`. A receiver that does not know that field lists in ascending order. */
-                isReversed?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2553,9 +2535,6 @@ export declare namespace dnd {
 
             /** Keys that are not selected. */
             excludedKeys: string[];
-
-            /** See "Priorities" in SPEC.md. Default: `paced`. */
-            priority: (string|null);
         }
 
         namespace CountRequest {
@@ -2574,9 +2553,6 @@ export declare namespace dnd {
 
                 /** Keys that are not selected. */
                 excludedKeys?: string[];
-
-                /** See "Priorities" in SPEC.md. Default: `paced`. */
-                priority?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2619,9 +2595,6 @@ export declare namespace dnd {
 
             /** The page is complete only for `in_sync_partitions`, which were in sync for the whole count. */
             status: (dnd.v1.ReplicaStatus|null);
-
-            /** A partition set: the partitions for which the receiver is lagging. */
-            laggingPartitions: (Uint8Array|null);
         }
 
         namespace CountResponse {
@@ -2643,9 +2616,6 @@ export declare namespace dnd {
 
                 /** The page is complete only for `in_sync_partitions`, which were in sync for the whole count. */
                 status?: (dnd.v1.ReplicaStatus.$Properties|null);
-
-                /** A partition set: the partitions for which the receiver is lagging. */
-                laggingPartitions?: (Uint8Array|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -31,6 +31,11 @@ export async function pollQuorum(
   const known = isPrepare ? await readKnownValue(context, message.key) : undefined;
   const request = known === undefined ? message : { ...message, knownVersion: known.version };
 
+  // Once one disk is full, wait for all votes. The proposer can then tell whether enough disks have
+  // space, and fail before an Accept that would leave the outcome unknown.
+  let hasFullDisk = false;
+  const alsoAwaits = (id: string) => hasFullDisk || (awaitsOwnVote && id === placement.self.id);
+
   const checkVote = (response: VoteResponse) => {
     const { isDiskFull, abstention } = response.vote;
     if (isDiskFull === true && !isPrepare) {
@@ -40,6 +45,7 @@ export async function pollQuorum(
       throw new DndError("unavailable", abstention);
     }
     restoreKnownValues(response.vote, known);
+    hasFullDisk ||= isDiskFull === true;
     return response;
   };
 
@@ -48,7 +54,7 @@ export async function pollQuorum(
     partition,
     required,
     signal,
-    alsoAwaits: awaitsOwnVote ? (id) => id === placement.self.id : undefined,
+    alsoAwaits,
     send: (replica) => replica.vote(request).then(checkVote),
   });
 

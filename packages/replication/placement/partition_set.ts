@@ -12,7 +12,6 @@ const BITMAP_BYTES = PARTITION_COUNT / 8;
 export class PartitionSet {
   readonly #bitmap = new Uint8Array(BITMAP_BYTES);
   #isEmpty: boolean | undefined;
-  #size: number | undefined;
 
   static of(partitions: Iterable<number>): PartitionSet {
     const set = new PartitionSet();
@@ -33,8 +32,7 @@ export class PartitionSet {
   }
 
   get size(): number {
-    this.#size ??= this.toArray().length;
-    return this.#size;
+    return this.toArray().length;
   }
 
   get isEmpty(): boolean {
@@ -48,7 +46,7 @@ export class PartitionSet {
   }
 
   intersection(other: PartitionSet): PartitionSet {
-    if (other === this || other === EVERY_PARTITION) {
+    if (other === this) {
       return this;
     }
     const common = this.#bitmap.map((byte, index) => byte & (other.#bitmap[index] ?? 0));
@@ -64,5 +62,3 @@ export class PartitionSet {
     return this.#bitmap;
   }
 }
-
-export const EVERY_PARTITION: PartitionSet = PartitionSet.of(ALL_PARTITIONS);

@@ -31,7 +31,6 @@ export async function countLocal(
     keyCount: selected.length,
     expiringCount: selected.filter(({ expiresAt }) => expiresAt !== undefined).length,
     nextCursor,
-    laggingPartitions: placement.states.lagging.toBytes(),
     status: replicaStatus(placement, covered()),
   });
 

@@ -120,9 +120,9 @@ export class PageBuilder {
 /** Returns this node's page. It is also the handler of the `Scan` RPC. */
 export async function scanLocal(
   context: ReplicaContext,
-  request: ScanRequest,
+  request: ScanRequest & { requireCaughtUp: boolean },
 ): Promise<ReplicaPage> {
-  const covered = trackCoverage(context.placement);
+  const covered = trackCoverage(context.placement, request);
   const range = await inTurn(context, () => readPage(context, request));
   return { ...range, covered: covered() };
 }

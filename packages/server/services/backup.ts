@@ -18,7 +18,7 @@ import {
 } from "@dnd/api";
 import { SLICE_ENTRIES } from "@dnd/async";
 import type { ListedEntry } from "@dnd/protocol";
-import { needsQuorum, strictLevel, type NetworkClient, type Operation } from "@dnd/replication";
+import { needsQuorum, type NetworkClient, type Operation } from "@dnd/replication";
 import { checkTtl } from "@dnd/store/replica";
 import { z } from "zod";
 import type { Core } from "../core/core.ts";
@@ -53,10 +53,9 @@ export const exportLineSchema = z.union([
  */
 export async function* exportLines(
   core: Core,
-  { prefix = "", ...options }: ExportOptions & { client?: NetworkClient | undefined },
+  { prefix = "", r = "quorum", ...options }: ExportOptions & { client?: NetworkClient | undefined },
 ): AsyncGenerator<ExportLine, void> {
-  checkLevel(options.r);
-  const r = strictLevel(options.r);
+  checkLevel(r);
 
   try {
     const pages = scanAsTask(core, prefix, { ...options, kind: "export", r, values: true });

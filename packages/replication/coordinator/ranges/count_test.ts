@@ -2,7 +2,6 @@ import { sleep } from "@dnd/async";
 import { decode } from "@dnd/protocol";
 import { expect } from "chai";
 import {
-  at,
   applyOperation,
   blackhole,
   failureOf,
@@ -23,9 +22,7 @@ describe("count", () => {
   afterEach(() => cluster[Symbol.asyncDispose]());
 
   const countKeys = (request?: Partial<CountRequest>) =>
-    count(cluster.node(0), { prefix: "a/", r: "quorum", ...request }, (survey) =>
-      survey(at(request?.r ?? "quorum")),
-    );
+    count(cluster.node(0), { prefix: "a/", r: "quorum", ...request });
 
   it("continues over many pages, also between buckets that are listed", async () => {
     cluster = await StaticCluster.create(1);
