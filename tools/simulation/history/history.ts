@@ -1,6 +1,6 @@
-import { DndError } from "@dnd/api";
+import { DndError, kindOf } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
-import { type ChangeFunction, type ClientRequest, type Replicator } from "@dnd/replication";
+import { type ChangeFunction, ClientRequest, type Replicator } from "@dnd/replication";
 import { assertNoProgrammingError } from "../cluster/errors.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { assertFitForClients } from "../cluster/registers.ts";
@@ -13,18 +13,21 @@ import type { RepeatableWrite, RepeatingClient } from "./repeating_client.ts";
 /** An operation that a client can repeat. */
 export type Write = Exclude<Operation, { kind: "read" | "modify" }>;
 
-/** Sends quorum operations on one key, which starts out absent, and records their outcomes. */
+/**
+ * Sends operations on one key, which starts out absent, and records their outcomes. A degraded read
+ * is left out, and a degraded write counts like one that has timed out. Nothing else is excused.
+ */
 export class History {
   readonly key: string;
   /** The version in the latest response that had one. */
   lastVersion = "";
-  readonly #chooseUpdateLevel: () => "quorum" | undefined;
+  readonly #chooseLevel: () => "quorum" | undefined;
   readonly #calls: Call[] = [];
   #eventCount = 0;
 
-  /** @param chooseUpdateLevel returns the `w` of each update */
-  constructor(key: string, chooseUpdateLevel: () => "quorum" | undefined = () => "quorum") {
-    this.#chooseUpdateLevel = chooseUpdateLevel;
+  /** @param chooseLevel returns the level of each operation, or undefined for the default */
+  constructor(key: string, chooseLevel: () => "quorum" | undefined = () => "quorum") {
+    this.#chooseLevel = chooseLevel;
     this.key = key;
   }
 
@@ -36,7 +39,7 @@ export class History {
   /** Sends an operation through a node that is up. A request that fails is an outcome too. */
   async call(node: SimulatedNode, operation: Operation, timeoutMs?: number): Promise<Outcome> {
     const { replicator } = node;
-    const request = timeoutMs === undefined ? undefined : requestWithin(timeoutMs);
+    const request = timeoutMs === undefined ? new ClientRequest() : requestWithin(timeoutMs);
     const call = this.#begin(operation);
 
     const [result] = await Promise.allSettled([this.#send(replicator, operation, request)]);
@@ -47,7 +50,7 @@ export class History {
       // The process has ended, so its response never reaches the client.
       return call.outcome;
     }
-    return this.#end(call, result);
+    return request.isDegraded ? call.outcome : this.#end(call, result);
   }
 
   /** Sends a write through a client that repeats it. All its copies count as one call. */
@@ -57,8 +60,10 @@ export class History {
     timeoutMs?: number,
   ): Promise<Outcome> {
     const call = this.#begin(operation);
-    const options = { w: this.#levelOf(operation), timeoutMs };
-    const write = client.write(toWriteOperation(this.key, operation), options);
+    const sent = toWriteOperation(this.key, operation);
+    // The client does not tell whether an answer is degraded, which only an update never is.
+    const w = kindOf(sent) === "update" ? this.#chooseLevel() : "quorum";
+    const write = client.write(sent, { w, timeoutMs });
     const [result] = await Promise.allSettled([write.then(({ entry }) => entry)]);
 
     const outcome = this.#end(call, result);
@@ -107,25 +112,20 @@ export class History {
   async #send(
     { coordinator }: Replicator,
     operation: Operation,
-    request: ClientRequest | undefined,
+    request: ClientRequest,
   ): Promise<Entry | number | undefined> {
     const { key } = this;
-    const options = { w: this.#levelOf(operation), request };
+    const level = this.#chooseLevel();
+    const options = { r: level, w: level, request };
 
     switch (operation.kind) {
       case "read":
-        return coordinator.execute({ op: "get", key }, { r: "quorum", request });
+        return coordinator.execute({ op: "get", key }, options);
       case "modify":
         return coordinator.execute({ op: "modify", key, change: changeFor(operation) }, options);
       default:
         return (await coordinator.execute(toWriteOperation(key, operation), options)).entry;
     }
-  }
-
-  #levelOf(operation: Operation): "quorum" | undefined {
-    const isUnconditionalWrite =
-      operation.kind === "write" && (operation.ifMatch ?? operation.ifNoneMatch) === undefined;
-    return isUnconditionalWrite ? "quorum" : this.#chooseUpdateLevel();
   }
 }
 

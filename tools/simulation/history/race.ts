@@ -8,7 +8,7 @@ import type { RepeatingClient } from "./repeating_client.ts";
 const MAX_COMPLETED_CALLS = 30;
 const MAX_UNKNOWN_CALLS = 8;
 
-/** Random quorum operations of every kind, which compete for one key at a time. */
+/** Random operations of every kind, which compete for one key at a time. */
 export class Race {
   readonly #prefix: string;
   readonly #histories: History[] = [];
@@ -55,14 +55,14 @@ export class Race {
   }
 
   #addHistory(): History {
-    const history = new History(`${this.#prefix}/${this.#histories.length}`, randomUpdateLevel);
+    const history = new History(`${this.#prefix}/${this.#histories.length}`, randomLevel);
     this.#histories.push(history);
     return history;
   }
 }
 
-/** An update without a level has the guarantees of `quorum`. */
-function randomUpdateLevel(): "quorum" | undefined {
+/** An operation without a level has the guarantees of `quorum`, unless it is degraded. */
+function randomLevel(): "quorum" | undefined {
   return chance(1 / 2) ? "quorum" : undefined;
 }
 

@@ -22,16 +22,15 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "refusal-from-stale-copy",
   },
   "read-only update: the read asks one replica": {
-    file: "replication/atomic/read_only_update.ts",
-    original: '"quorum", signal',
-    replacement: '"one", signal',
+    file: "replication/coordinator/read.ts",
+    original: 'keyRead, atLevel("quorum", signal)',
+    replacement: 'keyRead, atLevel("one", signal)',
     caughtBy: "refusal-from-stale-copy",
   },
   "read-only update: the record is not repaired": {
-    file: "replication/atomic/read_only_update.ts",
-    original: '() => readStored(context, key, "quorum", signal)',
-    replacement:
-      'async () => (await import("../coordinator/quorum/read.js")).readDisputed(context, key, "value", {}, signal)',
+    file: "replication/coordinator/read.ts",
+    original: "isFromQuorum && !isUnanimous(responses, found)",
+    replacement: "false",
     caughtBy: "refusal-from-partial-delete",
   },
   "read-only update: only the first command counts": {
@@ -52,12 +51,6 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "decided",
     caughtBy: "refusal-of-expired-value",
   },
-  "read-only update: it does not await all replicas": {
-    file: "replication/atomic/update_queue.ts",
-    original: "!awaitsAllReplicas &&",
-    replacement: "",
-    caughtBy: "refusal-after-plain-write",
-  },
 
   // The steps of a round
   "consensus: a create gets a fresh stamp": {
@@ -69,9 +62,9 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a result is reported before its commit": {
     file: "replication/atomic/proposer.ts",
-    original: "const acks = await commitToQuorum(",
+    original: "const acks = await replicateToQuorum(",
     replacement:
-      "const acks = { responses: Array(required).fill({ isInSync: true }), reachedQuorum: true }; void commitToQuorum(",
+      "const acks = { responses: Array(required).fill({ isInSync: true }), reachedQuorum: true }; void replicateToQuorum(",
     caughtBy: "slow-commit",
   },
   "consensus: an accepted proposal is not adopted": {
@@ -373,7 +366,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a sweep does not finish an abandoned proposal": {
     file: "replication/atomic/register_sweeper.ts",
-    original: "propose(this.#context, ownerOf(key), [], deadline, { awaitsAllReplicas: true })",
+    original: "propose(this.#context, ownerOf(key), [], deadline, { awaitsOwnVote: true })",
     replacement: "Promise.resolve()",
     caughtBy: "idle-registers",
   },
@@ -397,8 +390,8 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a list shows a ballot": {
     file: "replication/replica/list_page.ts",
-    original: "withoutBallot(version)",
-    replacement: "version",
+    original: "...toClientEntry(entry)",
+    replacement: "...entry",
     caughtBy: "invisible-registers",
   },
   "consensus: the change feed shows a ballot": {

@@ -38,12 +38,6 @@ export const DAMAGE_MUTANTS: Record<string, Mutant> = {
     replacement: "",
     caughtBy: "revealed-in-responses",
   },
-  "a damaged node updates a suspect value as a fallback": {
-    file: "replication/atomic/poll.ts",
-    original: "isSuspect(entry)",
-    replacement: "false",
-    caughtBy: "revealed-on-former-replica",
-  },
   "a damaged node stays damaged after its handoff": {
     file: "replication/replica/suspect_values.ts",
     original: "states.clearDamaged(handedOff);",

@@ -174,7 +174,7 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     caughtBy: "passes-in-future",
   },
   "horizon: a slow clock dates a delete before the horizon": {
-    file: "replication/coordinator/one/write.ts",
+    file: "replication/coordinator/fallbacks.ts",
     original: "map.clock.isUnsupported",
     replacement: "false",
     caughtBy: "delete-behind-horizon",

@@ -16,6 +16,7 @@ import { LINK_MUTANTS } from "./link_mutants.ts";
 import { LONG_WORK_MUTANTS } from "./long_work_mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { OVERDUE_WRITE_MUTANTS } from "./overdue_write_mutants.ts";
+import { PREFER_QUORUM_MUTANTS } from "./prefer_quorum_mutants.ts";
 import { QUORUM_MUTANTS } from "./quorum_mutants.ts";
 import { READ_MUTANTS } from "./read_mutants.ts";
 import { REPEAT_MUTANTS } from "./repeat_mutants.ts";
@@ -49,15 +50,15 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "full-disk-mixed-batch",
   },
   "a quorum read returns a value that full disks have refused": {
-    file: "replication/coordinator/quorum/read.ts",
+    file: "replication/coordinator/read.ts",
     original: "refusedVersion = newest.version;",
     replacement: "return newest;",
     caughtBy: "full-disk-partial-write",
   },
   "a list from full disks includes deleted keys": {
-    file: "replication/coordinator/ranges/list.ts",
-    original: "agreedEntry(copies) ??",
-    replacement: "copies.find(Boolean) ??",
+    file: "replication/coordinator/quorum/list.ts",
+    original: "isUnanimous ? entry : undefined",
+    replacement: "entry",
     caughtBy: "full-disk-missed-delete",
   },
   "a full disk fails an anti-entropy session": {
@@ -256,8 +257,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "options.savedPlacement.subarray(4)",
     caughtBy: "corrupted-placement",
   },
-  "data loss: a damaged replica serves plain reads on its own": {
-    file: "replication/coordinator/one/read.ts",
+  "data loss: a damaged replica serves reads on its own": {
+    file: "replication/coordinator/read.ts",
     original: "placement.states.isDamaged(partition)",
     replacement: "false",
     caughtBy: "damaged-replica-alone",
@@ -290,8 +291,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "a quorum write does not read the current version from a quorum": {
     file: "replication/coordinator/write.ts",
-    original: "? await queryQuorum(context, key, required, signal)",
-    replacement: '? await map.reader.read(key, "header")',
+    original: "let stored = await findCurrent(context, key, consistency);",
+    replacement: 'let stored = await map.reader.read(key, "header");',
     caughtBy: "write-after-fast-clock",
   },
   "a quorum read skips the write-back": {
@@ -303,70 +304,76 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
 
   // Plain reads and sloppy writes
   "no fallback stores a write while the replicas are down": {
-    file: "replication/coordinator/one/write.ts",
-    original: "acks.length === 0",
-    replacement: "false",
+    file: "replication/coordinator/fallbacks.ts",
+    original: "of rankFallbacks(context, partition)",
+    replacement: "of []",
     caughtBy: "sloppy-write",
   },
   "a read does not consult the fallback": {
-    file: "replication/coordinator/one/read.ts",
-    original: "fallback === undefined ? replicas : [...replicas, fallback]",
-    replacement: "replicas",
+    file: "replication/coordinator/fallbacks.ts",
+    original: "peer && keyRead.ask(rpc.to(peer), { signal, priority })",
+    replacement: "undefined",
     caughtBy: "sloppy-write",
   },
   "a key is reported as absent without an in-sync replica": {
-    file: "replication/coordinator/one/read.ts",
-    original: "!hasQuorum()",
-    replacement: "false",
+    file: "replication/coordinator/read.ts",
+    original: "isUnchecked || !isLive(newestResponse(context, responses).record, map.clock.now())",
+    replacement: "isUnchecked",
     caughtBy: "unreachable-replica",
   },
   "export: one replica decides at quorum": {
-    file: "replication/coordinator/ranges/cover.ts",
-    original: "!this.#suffice(partition, pages)",
-    replacement: "pages.length === 0",
+    file: "replication/coordinator/quorum/list.ts",
+    original: "isCoveredByQuorum(placement, pages, partition, requiredFor(partition))",
+    replacement: "[...pages.values()].some(({ covered }) => covered.has(partition))",
     caughtBy: "export-through-outdated-replica",
   },
   "export: a key that any replica lists is returned": {
-    file: "replication/coordinator/ranges/list.ts",
-    original: "copy !== undefined && copy.version === first?.version",
-    replacement: "copy === undefined || copy.version === (first ?? copy).version",
+    file: "replication/coordinator/quorum/list.ts",
+    original: "copies.length === replicaCount",
+    replacement: "true",
     caughtBy: "export-through-outdated-replica",
   },
   "export: the versions of a key are not compared": {
-    file: "replication/coordinator/ranges/list.ts",
-    original: " && copy.version === first?.version",
-    replacement: "",
+    file: "replication/coordinator/quorum/list.ts",
+    original: "version === entry?.version",
+    replacement: "true",
     caughtBy: "export-through-outdated-replica",
   },
   "export: every replica sends its values": {
-    file: "replication/coordinator/ranges/list.ts",
+    file: "replication/coordinator/quorum/list.ts",
     original: "includeValues: false",
     replacement: "includeValues: true",
     caughtBy: "export-traffic",
   },
   "prefix delete: a majority decides at all": {
-    file: "replication/coordinator/ranges/cover.ts",
-    original: "this.#consistency.level, partition)",
-    replacement: '"quorum", partition)',
+    file: "replication/coordinator/quorum/list.ts",
+    original: "requiredResponses(placement, r, partition)",
+    replacement: 'requiredResponses(placement, "quorum", partition)',
     caughtBy: "list-at-all",
   },
   "prefix delete: a partial delete is not repaired": {
-    file: "replication/coordinator/ranges/disputed.ts",
+    file: "replication/coordinator/quorum/read.ts",
     original: "repairsDeletes === true",
     replacement: "false",
     caughtBy: "list-after-partial-delete",
   },
   "prefix delete: a partial delete is repaired only on a majority at all": {
-    file: "replication/coordinator/ranges/disputed.ts",
-    original: "toEntry(newest), consistency)",
-    replacement: 'toEntry(newest), { ...consistency, level: "quorum" })',
+    file: "replication/coordinator/quorum/read.ts",
+    original: "{ level: r }",
+    replacement: "{}",
     caughtBy: "list-after-partial-delete",
   },
   "prefix delete: FLUSHDB skips a partial delete": {
     file: "replication/coordinator/ranges/scan.ts",
-    original: "repairsDeletes: request.repairsDeletes",
-    replacement: "repairsDeletes: false",
+    original: "repairsDeletes === true && needsQuorum(r)",
+    replacement: "false",
     caughtBy: "scan-after-partial-delete",
+  },
+  "count: an isolated node answers at quorum": {
+    file: "replication/coordinator/ranges/count.ts",
+    original: "isCoveredByQuorum(placement, surveyed, partition, required)",
+    replacement: "true",
+    caughtBy: "count-through-outdated-replica",
   },
   "count: a caught-up replica is not preferred": {
     file: "replication/coordinator/ranges/count.ts",
@@ -380,9 +387,15 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "false",
     caughtBy: "count-during-rebalancing",
   },
+  "scan: one replica decides at quorum": {
+    file: "replication/coordinator/ranges/scan.ts",
+    original: "isCoveredByQuorum(placement, pages, partition, required)",
+    replacement: "covering.length > 0",
+    caughtBy: "scan-through-outdated-replica",
+  },
   "scan: a key that any replica lists is returned": {
     file: "replication/coordinator/ranges/scan.ts",
-    original: "listings.get(key) !== coverage.pagesOf(partitionOf(key)).length",
+    original: "listings.get(key) !== pagesOf(key).length",
     replacement: "false",
     caughtBy: "scan-through-outdated-replica",
   },
@@ -400,20 +413,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "true",
     caughtBy: "run-of-writes",
   },
-  "a coordinator stays caught up without its own write": {
-    file: "replication/coordinator/quorum/write.ts",
-    original: "!result.includesSelf",
-    replacement: "false",
-    caughtBy: "quorum-write-visibility",
-  },
 
   // Updates
-  "update: a coordinator ignores its own sloppy write": {
-    file: "replication/atomic/poll.ts",
-    original: "!isFallback",
-    replacement: "true",
-    caughtBy: "update-after-sloppy-write",
-  },
   "update: a skew is mistaken for a reservation": {
     file: "replication/paxos/ballots.ts",
     original: "latest - earliest",
@@ -425,24 +426,6 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     original: "> spareCount",
     replacement: "> Infinity",
     caughtBy: "full-disk-update",
-  },
-  "update: the default level waits only for a majority": {
-    file: "replication/atomic/update.ts",
-    original: "awaitsAllReplicas, clientRequest",
-    replacement: "awaitsAllReplicas: isLevelOne",
-    caughtBy: "update-after-plain-write",
-  },
-  "update: the level one waits only for a majority": {
-    file: "replication/atomic/update.ts",
-    original: "awaitsAllReplicas, clientRequest",
-    replacement: "awaitsAllReplicas: w === undefined",
-    caughtBy: "update-after-plain-write",
-  },
-  "update: a commit does not wait for the local store": {
-    file: "replication/coordinator/quorum/write.ts",
-    original: "id === placement.self.id",
-    replacement: "false",
-    caughtBy: "update-visibility",
   },
   "update: a delete skips an expired value": {
     file: "replication/atomic/change.ts",
@@ -517,6 +500,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   ...STORAGE_MUTANTS,
   ...CACHE_MUTANTS,
   ...DAMAGE_MUTANTS,
+  ...PREFER_QUORUM_MUTANTS,
   ...QUORUM_MUTANTS,
   ...READ_MUTANTS,
   ...LONG_WORK_MUTANTS,
@@ -527,6 +511,12 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/placement/partition_state.ts",
     original: 'this.stateOf(partition) === "caught-up"',
     replacement: "this.isInSync(partition)",
+    caughtBy: "lagging-first-replica",
+  },
+  "a lagging replica tells a coordinator that it has caught up": {
+    file: "replication/replica/replica.ts",
+    original: "requireCaughtUp ? states.caughtUp : states.inSync",
+    replacement: "states.inSync",
     caughtBy: "lagging-first-replica",
   },
   "a restart discards the saved placement": {

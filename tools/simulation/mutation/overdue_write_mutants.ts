@@ -58,22 +58,9 @@ export const OVERDUE_WRITE_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "overdue writes: a first phase from before the pause is trusted": {
     file: "replication/coordinator/write.ts",
-    original: "stored = await queryQuorum(context, key, required, signal);",
-    replacement: "",
-    caughtBy: "pause-during-first-phase",
-  },
-  "overdue writes: a write at one trusts the paused replica": {
-    file: "replication/coordinator/write.ts",
-    original: "cause !== undefined && !needsQuorum(w)",
+    original: "guard?.hasSatThroughPause() === true",
     replacement: "false",
-    caughtBy: "backlog-after-pause",
-  },
-  "overdue writes: a write at one asks only the fastest replica": {
-    file: "replication/coordinator/one/read.ts",
-    original: "isSufficient: () => false, shouldGiveUp: () => rpc.areAllUnresponsive([...awaited])",
-    replacement:
-      "isSufficient: () => true, shouldGiveUp: () => rpc.areAllUnresponsive([...awaited])",
-    caughtBy: "newer-write-on-one-replica",
+    caughtBy: "pause-during-first-phase",
   },
   "overdue writes: a newer update is overlooked": {
     file: "replication/overdue_writes.ts",
@@ -154,9 +141,9 @@ export const OVERDUE_WRITE_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "write-across-split",
   },
   "overdue writes: a slow first phase holds nothing up": {
-    file: "replication/coordinator/write.ts",
-    original: "guard?.recordFirstPhase(durationMs);",
-    replacement: "",
+    file: "replication/overdue_writes.ts",
+    original: "(firstPhase?.durationMs ?? 0) >= MIN_PAUSE_MS",
+    replacement: "false",
     caughtBy: "write-with-slow-first-phase",
   },
 };

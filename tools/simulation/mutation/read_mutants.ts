@@ -45,13 +45,13 @@ export const READ_MUTANTS: Record<string, Mutant> = {
     caughtBy: "retry-joins-fetch",
   },
   "digest reads: a later version from a fetch is not written back": {
-    file: "replication/coordinator/quorum/read.ts",
-    original: "isUnanimous(responses, newest)",
-    replacement: "isUnanimous(responses, record)",
+    file: "replication/coordinator/read.ts",
+    original: "!needsRepair(newest)",
+    replacement: "!needsRepair(record)",
     caughtBy: "write-before-fetch",
   },
   "digest reads: a write-back skips replicas that have an older version": {
-    file: "replication/coordinator/quorum/read.ts",
+    file: "replication/coordinator/read.ts",
     original: "!supersedes(newest, response.record)",
     replacement: "true",
     caughtBy: "write-before-fetch",

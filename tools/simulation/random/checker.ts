@@ -28,7 +28,7 @@ export class Checker {
   readonly #cluster: SimulatedCluster;
   /** The newest entry or tombstone of each key that a quorum has acknowledged. */
   readonly #quorumEntries = new Map<string, Entry>();
-  /** Every write acknowledged at the level `one`. If the newest is lost, older ones count. */
+  /** Every write acknowledged without a strict quorum. If the newest is lost, older ones count. */
   #plainEntries: Entry[] = [];
   /** Keys whose final value is known exactly. Undefined means that the key must be absent. */
   readonly #finalValues = new Map<string, string | undefined>();
@@ -48,7 +48,7 @@ export class Checker {
     keepNewest(this.#quorumEntries, entry);
   }
 
-  /** Waits for a write at the level `one` that has just been started, and records it. */
+  /** Waits for a write without a strict quorum that has just been started, and records it. */
   async trackPlainWrite(write: Promise<{ entry: Entry }>): Promise<void> {
     const earlierLossCount = this.#diskLosses.length;
     const { entry } = await write;
@@ -66,7 +66,7 @@ export class Checker {
   }
 
   /**
-   * Forgives the writes at the level `one` that only a lost disk had.
+   * Forgives the writes without a strict quorum that only a lost disk had.
    *
    * @param disk what the disk held. The cluster must already be without it.
    */

@@ -55,7 +55,10 @@ describeSimulation("Checker, when a plain write has vanished after the loss of a
       const checker = new Checker(cluster);
       await cluster.startAll();
 
-      const write = node.replicator.coordinator.execute({ op: "put", ...textEntry(KEY) });
+      const write = node.replicator.coordinator.execute(
+        { op: "put", ...textEntry(KEY) },
+        { w: "one" },
+      );
       await checker.trackPlainWrite(write);
       const lostDisk = holders.includes("lost") ? node.disk.copy() : new SimulatedDisk();
       node.crash();

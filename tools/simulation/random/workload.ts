@@ -1,8 +1,9 @@
 // The clients of a random run. Each family of keys tests a different guarantee:
 //
-//     plain/*      written and deleted at the level `one`: acknowledged writes are not lost
+//     plain/*      written and deleted at `one` or without a level: acknowledged writes are not lost
 //     permanent/*  like plain keys, but never deleted: no read or scan reports them as absent
-//     race/*       quorum operations of every kind, in competition: they are linearizable
+//     race/*       operations of every kind, in competition, at `quorum` or without a level:
+//                  those that are not degraded are linearizable
 //     session/*    touched and saved concurrently: a read-modify-write never undoes a later write
 //     expiring/*   counters whose TTL outlasts the run: no clock makes them start over
 //
@@ -123,11 +124,15 @@ export class Workload {
   async #plainWrite({ replicator }: SimulatedNode, key: string): Promise<void> {
     const isDelete = !PERMANENT_KEYS.includes(key) && chance(1 / 3);
     const value = isDelete ? undefined : skewedValue();
-    await this.#checker.trackPlainWrite(replicator.coordinator.execute(putOrDelete(key, value)));
+    const write = replicator.coordinator.execute(putOrDelete(key, value), { w: randomWeakLevel() });
+    await this.#checker.trackPlainWrite(write);
   }
 
   async #plainRead({ id, replicator }: SimulatedNode, key: string): Promise<void> {
-    const entry = await replicator.coordinator.execute({ op: "get", key });
+    const entry = await replicator.coordinator.execute(
+      { op: "get", key },
+      { r: randomWeakLevel() },
+    );
     if (this.#hasCreatedPermanentKeys && PERMANENT_KEYS.includes(key)) {
       invariant(entry !== undefined, `${id} reported "${key}" as absent`);
     }
@@ -152,7 +157,7 @@ export class Workload {
   /** Requests each page from another node. */
   async #scan(): Promise<void> {
     const expected = this.#hasCreatedPermanentKeys ? PERMANENT_KEYS : [];
-    const options = { r: pick(["one", "quorum"] as const) };
+    const options = { r: pick(["one", "prefer-quorum", "quorum"] as const) };
     const keys: string[] = [];
 
     let position: number | undefined = 0;
@@ -218,9 +223,14 @@ export class Workload {
   }
 }
 
-/** Whether clients write a key at the level `one` while faults are injected. */
+/** Whether clients write a key without a strict quorum while faults are injected. */
 export function isWrittenPlainly(key: string): boolean {
   return PLAIN_KEYS.includes(key) || PERMANENT_KEYS.includes(key);
+}
+
+/** Returns a level that works without a majority. */
+function randomWeakLevel(): "one" | undefined {
+  return chance(1 / 2) ? "one" : undefined;
 }
 
 function numberedKeys(prefix: string, count: number): string[] {

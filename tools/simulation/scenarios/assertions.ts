@@ -1,5 +1,5 @@
 // The checks that the scenarios share. Each throws an `InvariantViolation` if it fails.
-import { DndError, type DndErrorCode, type Health } from "@dnd/api";
+import { type ConsistencyLevel, DndError, type DndErrorCode, type Health } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import { type ClientRequest } from "@dnd/replication";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
@@ -35,22 +35,29 @@ export function assertNoQuarantine(nodes: readonly SimulatedNode[]): void {
   }
 }
 
-/** Checks that a plain read returns exactly this entry. */
-export async function assertReads(node: SimulatedNode, { key, version }: Entry): Promise<void> {
-  const actual = await node.replicator.coordinator.execute({ op: "get", key });
+/** Checks that a read, by default at `one`, returns exactly this entry. */
+export async function assertReads(
+  node: SimulatedNode,
+  { key, version }: Entry,
+  r: ConsistencyLevel = "one",
+): Promise<void> {
+  const actual = await node.replicator.coordinator.execute({ op: "get", key }, { r });
   invariant(
     actual?.version === version,
     `${node.id} read ${actual?.version ?? "nothing"} for "${key}" instead of ${version}`,
   );
 }
 
-/** Checks that a plain read either finds the key or fails with `not-ready`. */
+/** Checks that a read at `one` either finds the key or fails with `not-ready`. */
 export async function assertNotReportedAbsent(
   node: SimulatedNode,
   { key, request }: { key: string; request?: ClientRequest },
 ): Promise<void> {
   try {
-    const entry = await node.replicator.coordinator.execute({ op: "get", key }, { request });
+    const entry = await node.replicator.coordinator.execute(
+      { op: "get", key },
+      { r: "one", request },
+    );
     invariant(entry !== undefined, `${node.id} reported "${key}" as absent`);
   } catch (error) {
     rethrowUnless("not-ready", error);

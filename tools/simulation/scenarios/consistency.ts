@@ -139,21 +139,6 @@ export const CONSISTENCY_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
-    id: "read-your-writes",
-    title: "lets a client read its own write through a coordinator that is not a replica",
-    size: 4,
-    async run(cluster, [first]) {
-      await rebalanceTo(first, 2);
-
-      for (let round = 0; round < 30; round++) {
-        for (const coordinator of cluster.nodes) {
-          const entry = await put(coordinator, { key: KEY });
-          await assertReads(coordinator, entry);
-        }
-      }
-    },
-  },
-  {
     // The next live member of the ranking stores a sloppy write, so reads must consult it too.
     id: "sloppy-write",
     title: "accepts and returns writes while the only replica of a key is unreachable",

@@ -64,14 +64,11 @@ export const FAILING_READ_SCENARIOS: readonly Scenario[] = [
     async run(cluster, [fallback, owner]) {
       const key = keyRankedFirstOn(cluster, owner);
       cluster.network.isolate([owner]);
-      const updatedKey = keyRankedFirstOn(cluster, owner, "updated");
       await put(fallback, { key });
-      const { version } = await put(fallback, { key: updatedKey });
       await restartWithoutDigests(fallback);
       cluster.network.heal();
       await sleep(10 * SECOND_MS);
 
-      await put(fallback, { key: updatedKey, ifMatch: version });
       await assertFails(cluster.decommission(fallback), "timeout");
 
       fallback.disk.shouldFailRead = () => false;

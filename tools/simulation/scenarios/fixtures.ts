@@ -31,14 +31,14 @@ export function putOrDelete(
   return value === undefined ? { op: "delete", key } : { op: "put", key, value };
 }
 
-/** Writes {@linkcode VALUE} through a coordinator, and returns the stored entry. */
+/** Writes {@linkcode VALUE}, at `one` unless `w` is given, and returns the stored entry. */
 export async function put(
   coordinator: SimulatedNode,
   { key, ...options }: WriteOptions & { key: string },
 ): Promise<Entry> {
   const { entry } = await coordinator.replicator.coordinator.execute(
     { ...options, op: "put", ...textEntry(key) },
-    options,
+    { w: "one", ...options },
   );
   return entry;
 }

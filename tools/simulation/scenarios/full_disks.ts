@@ -79,7 +79,7 @@ export const FULL_DISK_SCENARIOS: readonly Scenario[] = [
         { w: "quorum" },
       );
       await sleep(5 * SECOND_MS);
-      await assertReads(full, entry);
+      await assertReads(full, entry, "prefer-quorum");
 
       cluster.network.isolate([full]);
       await sleep(20 * SECOND_MS);

@@ -24,6 +24,7 @@ import { NODE_REMOVAL_SCENARIOS } from "./node_removal.ts";
 import { OVERDUE_WRITE_SCENARIOS } from "./overdue_writes.ts";
 import { PACING_SCENARIOS } from "./pacing.ts";
 import { PIPELINING_SCENARIOS } from "./pipelining.ts";
+import { PREFER_QUORUM_SCENARIOS } from "./prefer_quorum.ts";
 import { PURGE_SCENARIOS } from "./purges.ts";
 import { QUARANTINE_SCENARIOS } from "./quarantine.ts";
 import { QUORUM_LIST_SCENARIOS } from "./quorum_lists.ts";
@@ -57,6 +58,7 @@ const TOPIC_SCENARIOS: readonly Scenario[] = [
   ...REPEAT_SCENARIOS,
   ...OVERDUE_WRITE_SCENARIOS,
   ...FOUNDING_SCENARIOS,
+  ...PREFER_QUORUM_SCENARIOS,
   ...STARTUP_SCENARIOS,
   ...REBALANCING_SCENARIOS,
   ...HANDOFF_QUORUM_SCENARIOS,

@@ -93,7 +93,7 @@ export const OVERDUE_WRITE_SCENARIOS: readonly Scenario[] = [
       // The paused replica must not learn of the newer write before it gets to the older one.
       cluster.network.serviceDelayMs = ({ to }) => (to === first.id ? 3 * SECOND_MS : 0);
       let value = 0;
-      for (const w of ["one", "quorum"] as const) {
+      for (const w of ["prefer-quorum", "quorum"] as const) {
         for (const older of [putOf(-1), ADD_ONE]) {
           await pauseAround(putOf(++value));
           await assertRefused(sendLate(older, { w }), second, value);
@@ -127,19 +127,6 @@ export const OVERDUE_WRITE_SCENARIOS: readonly Scenario[] = [
       network.responseDelayMs = ({ from, name }) => (from === first.id && name === "Read" ? 50 : 0);
       const refused = assertRefused(sendLate(putOf(-1)), second, 1);
       await Promise.all([refused, sleep(40).then(() => pauseAround(ADD_ONE))]);
-    },
-  ),
-  withPauses(
-    "newer-write-on-one-replica",
-    "finds a newer write that only the slowest replica has, for an overdue write at one",
-    async ({ cluster: { network }, nodes: [, second], sendLate, pauseAround }) => {
-      network.shouldDrop = ({ from, name }) => from === second.id && name !== "Heartbeat";
-      network.responseDelayMs = ({ to, name }) => {
-        const delayMs = name === "Read" ? 60 : 3 * SECOND_MS;
-        return to === second.id && name !== "Heartbeat" ? delayMs : 0;
-      };
-      await pauseAround(putOf(1), { w: "one" });
-      await assertFails(sendLate(putOf(-1), { w: "one" }), "not-ready");
     },
   ),
   withPauses(
@@ -225,7 +212,7 @@ export const OVERDUE_WRITE_SCENARIOS: readonly Scenario[] = [
         .then(heal);
       await Promise.all([assertRefused(stuck, second, 1), healed]);
 
-      await assertRefused(sendLate(putOf(-2), { receivedAt, w: "one" }), second, 1);
+      await assertRefused(sendLate(putOf(-2), { receivedAt, w: "prefer-quorum" }), second, 1);
       await assertRefused(sendLate(ADD_ONE, { receivedAt }), second, 1);
     },
   ),

@@ -1,5 +1,6 @@
 // The return of a forgotten member, or of a restored copy of a data directory. These scenarios test
 // replica/quarantine.ts of @dnd/replication.
+import type { ConsistencyLevel } from "@dnd/api";
 import { encode } from "@dnd/protocol";
 import { VersionedMap } from "@dnd/store";
 import { nextVersion } from "@dnd/store/replica";
@@ -146,7 +147,7 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
       await assertNotRead(node, "quorum");
 
       // By now it knows, but cannot ask who would refill it.
-      await assertNotRead(restored, "one");
+      await assertNotRead(restored, "prefer-quorum");
       await put(restored, { key: "refused", w: "one" }).catch(tolerateFault);
       assertStored([restored], { key: "refused", value: undefined });
       const read = encode("ReadRequest", { keys: [KEY] });
@@ -165,7 +166,10 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
       delayHeartbeats(cluster);
       await sleep(SECOND_MS / 4);
       await restore();
-      await Promise.all([assertNotRead(restored, "one"), assertNotRead(restored, "quorum")]);
+      await Promise.all([
+        assertNotRead(restored, "prefer-quorum"),
+        assertNotRead(restored, "quorum"),
+      ]);
       await assertQuarantines(cluster, restored);
     },
   },
@@ -181,7 +185,10 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
         name === "Read" || name === "List" ? 4.5 * SECOND_MS : 0;
       await sleep(SECOND_MS / 4);
       await restore();
-      await Promise.all([assertNotRead(restored, "one"), assertNotRead(restored, "quorum")]);
+      await Promise.all([
+        assertNotRead(restored, "prefer-quorum"),
+        assertNotRead(restored, "quorum"),
+      ]);
       await assertQuarantines(cluster, restored);
     },
   },
@@ -397,7 +404,7 @@ function delayHeartbeats({ network }: SimulatedCluster): void {
     name === "Heartbeat" || name === "GetDigests" ? 0.9 * SECOND_MS : 0;
 }
 
-async function assertNotRead({ id, replicator }: SimulatedNode, r: "one" | "quorum") {
+async function assertNotRead({ id, replicator }: SimulatedNode, r: ConsistencyLevel) {
   const [entry, page] = await Promise.all([
     replicator.coordinator.execute({ op: "get", key: KEY }, { r }).catch(tolerateFault),
     replicator.coordinator

@@ -3,7 +3,7 @@ import type { Operation } from "../history/linearizability.ts";
 import { invariant } from "../invariant_violation.ts";
 import { SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertWithin } from "./assertions.ts";
-import { KEY, put, rankNodes } from "./fixtures.ts";
+import { KEY } from "./fixtures.ts";
 import { create, INCREMENT, interleaving, STEP_MS } from "./interleaving.ts";
 import type { Scenario } from "./scenario.ts";
 
@@ -116,20 +116,4 @@ export const READ_ONLY_UPDATE_SCENARIOS: readonly Scenario[] = [
       await stage.expect(first, INSPECT, 1);
     },
   ),
-  {
-    id: "refusal-after-plain-write",
-    title: "finds a plain write on any one replica, for an update that names no level",
-    size: 5,
-    replicationFactor: 3,
-    async run(cluster) {
-      cluster.network.hold(({ name }) => name === "GetDigests" || name === "Repair");
-      const [coordinator, ...others] = rankNodes(cluster, KEY);
-
-      for (const holder of others.slice(0, 2)) {
-        const { version } = await holder.map.set(KEY, holder.id);
-        await put(coordinator, { key: KEY, ifMatch: version });
-        await sleep(STEP_MS);
-      }
-    },
-  },
 ];

@@ -48,20 +48,20 @@ export const SLOW_REPLICA_SCENARIOS: readonly Scenario[] = [
   },
   {
     id: "slow-preferred-replica",
-    title: "lets a client read its own plain writes while one replica after another is slow",
+    title: "avoids the slow replica at the level one, while one replica after another is slow",
     size: 5,
     replicationFactor: 3,
     async run(cluster) {
       const [first, second, , outsider] = rankNodes(cluster, KEY);
-      const writeAndRead = async () => assertReads(outsider, await put(outsider, { key: KEY }));
+      const entry = await put(outsider, { key: KEY, w: "all" });
 
       for (const slow of [first, second, first]) {
         slowDown(cluster, slow);
         for (let round = 0; round < 50; round++) {
-          await writeAndRead();
+          await assertReads(outsider, entry);
           await sleep(200);
         }
-        await assertWithin(DELAY_MS / 2, writeAndRead());
+        await assertWithin(DELAY_MS / 2, assertReads(outsider, entry));
       }
     },
   },

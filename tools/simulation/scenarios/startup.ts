@@ -2,21 +2,18 @@
 // peers that it does not hear from are down or only unreachable.
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { invariant } from "../invariant_violation.ts";
-import { requestWithin, SECOND_MS, sleep } from "../virtual_time.ts";
+import { SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertNoStaleQuorumRead, assertNotReportedAbsent, assertReads } from "./assertions.ts";
 import { KEY, keyRankedFirstOn, put, rankNodes, rebalanceTo } from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
 
 export const STARTUP_SCENARIOS: readonly Scenario[] = [
   {
-    // A restarted replica is lagging, so it serves no plain read alone until it has caught up.
     id: "lagging-first-replica",
     title:
       "returns a write that the first replica missed, immediately after the first replica restarts",
     size: 4,
     async run(cluster) {
-      // The fourth node is no replica and has sent nothing to the first replica, so it reads from
-      // there.
       const [first, coordinator] = rankNodes(cluster, KEY);
       await rebalanceTo(coordinator, 3);
 
@@ -24,23 +21,23 @@ export const STARTUP_SCENARIOS: readonly Scenario[] = [
       const entry = await put(coordinator, { key: KEY, w: "quorum" });
       await first.start();
 
-      await Promise.all(cluster.nodes.map((node) => assertReads(node, entry)));
+      await Promise.all(cluster.nodes.map((node) => assertReads(node, entry, "prefer-quorum")));
     },
   },
   {
-    // A lagging replica serves what it has only after the discovery period of 7 s.
+    // At the level `one`, a node that has caught up is ready, and gets reads that it answers alone.
     id: "isolated-restart",
-    title: "does not report a key as absent while a restarted node is looking for its peers",
+    title: "does not take a restarted node for caught up while it is looking for its peers",
     size: 3,
-    async run(cluster, [restarted, coordinator]) {
+    async run(cluster, [restarted]) {
       // The node considers its peers down from the start, so no session delays its first cycle.
       cluster.network.isolate([restarted]);
       await sleep(5 * SECOND_MS);
       await restarted.stop();
-      await put(coordinator, { key: KEY, w: "one" });
 
       await restarted.start();
-      await assertNotReportedAbsent(restarted, { key: KEY, request: requestWithin(5 * SECOND_MS) });
+      await sleep(5 * SECOND_MS);
+      invariant(!restarted.replicator.status.hasCaughtUp, `${restarted.id} has caught up alone`);
     },
   },
   {

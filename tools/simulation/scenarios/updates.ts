@@ -6,7 +6,7 @@ import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertFails, assertStored, assertWithin } from "./assertions.ts";
-import { assertCounts, KEY, put, rankNodes, textEntry } from "./fixtures.ts";
+import { assertCounts, KEY, put, rankNodes } from "./fixtures.ts";
 import { Stage, STEP_MS } from "./interleaving.ts";
 import type { Scenario } from "./scenario.ts";
 
@@ -15,58 +15,6 @@ const ONE = { w: "one" } as const;
 const HUNDRED = { key: KEY, value: Buffer.from("100") };
 
 export const UPDATE_SCENARIOS: readonly Scenario[] = [
-  {
-    id: "update-visibility",
-    title: "stores an update on the coordinator's slow disk before acknowledging it",
-    ...FIVE_NODES,
-    async run(cluster) {
-      const [coordinator] = rankNodes(cluster, KEY);
-      cluster.network.maxLatencyMs = 2;
-      coordinator.disk.extraLatencyMs = 50;
-
-      await coordinator.replicator.coordinator.execute({
-        op: "put",
-        ...textEntry(KEY, "new"),
-        ifNoneMatch: "*",
-      });
-
-      assertStored([coordinator], { key: KEY, value: "new" });
-    },
-  },
-  {
-    id: "update-after-plain-write",
-    title: "builds on a plain write that only the slowest replica has, through any node",
-    ...FIVE_NODES,
-    async run(cluster) {
-      const [writer, ...others] = rankNodes(cluster, KEY);
-      const stage = new Stage(cluster);
-      stage.holdAntiEntropy();
-      stage.hold("write", writer);
-      writer.disk.extraLatencyMs = 60;
-
-      for (const coordinator of others) {
-        for (const w of [undefined, "one"] as const) {
-          const { entry } = await writer.replicator.coordinator.execute({ op: "put", ...HUNDRED });
-          await assertCounts(coordinator, 101, { w, ifMatch: entry.version });
-        }
-      }
-    },
-  },
-  {
-    id: "update-after-sloppy-write",
-    title: "builds on a write that its coordinator has stored as a fallback",
-    ...FIVE_NODES,
-    async run(cluster) {
-      const [, , , outsider] = rankNodes(cluster, KEY);
-      new Stage(cluster).holdAntiEntropy();
-      cluster.network.isolate([outsider]);
-      await outsider.replicator.coordinator.execute({ op: "put", ...HUNDRED });
-      cluster.network.heal();
-      await sleep(6 * SECOND_MS);
-
-      await assertCounts(outsider, 101);
-    },
-  },
   {
     id: "no-update-without-majority",
     title: "refuses an update at the level one through an isolated node, and loses no increment",
