@@ -36,6 +36,7 @@ export {
   canFilterPackets,
   type IpFamily,
   isIsolated,
+  isolatedCommand,
   NamespaceNetwork,
   rerunIsolated,
   type TcpBlock,

@@ -53,10 +53,14 @@ export function isIsolated(): boolean {
   return process.env[ISOLATED_VARIABLE] === "1";
 }
 
+/** Wraps a command so that it runs in an empty network namespace, and {@linkcode isIsolated}. */
+export function isolatedCommand(command: readonly string[]): [program: string, args: string[]] {
+  return ["env", [`${ISOLATED_VARIABLE}=1`, "unshare", "--net", ...command]];
+}
+
 /** Runs this program again in an empty network namespace, and resolves to its exit code. */
 export async function rerunIsolated(): Promise<number> {
-  const env = { ...process.env, [ISOLATED_VARIABLE]: "1" };
-  const child = spawn("unshare", ["--net", ...process.argv], { env, stdio: "inherit" });
+  const child = spawn(...isolatedCommand(process.argv), { stdio: "inherit" });
   process.once("exit", () => child.kill());
 
   await once(child, "exit");
@@ -139,6 +143,17 @@ export class NamespaceNetwork {
     };
 
     await Promise.all([...this.#ports.keys()].map(cutFrom));
+  }
+
+  /** Cuts both directions of every link between a host and the others. Clients still reach it. */
+  async cutOff(host: Host): Promise<void> {
+    const others = [...this.#ports.keys()].filter((other) => other !== host);
+    await this.cut(
+      others.flatMap((other) => [
+        { from: host, to: other },
+        { from: other, to: host },
+      ]),
+    );
   }
 
   async heal(): Promise<void> {

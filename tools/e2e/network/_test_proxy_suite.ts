@@ -204,7 +204,7 @@ export function describeProxy(program: ProxyProgram): void {
       it("repeats a read on the next node, but never a write", async () => {
         const received: string[] = [];
         const crashing = createServer((request, response) => {
-          if (request.url === "/health/ready") {
+          if (request.url?.startsWith("/health/ready") === true) {
             response.end();
           } else {
             received.push(String(request.method));
