@@ -29,16 +29,17 @@ export function checkKeyText(key: string): void {
 }
 
 /**
- * Checks that a key could start with a prefix.
+ * Checks that a key could start with a prefix, or equal the bound of a range.
  *
+ * @param name what the error calls the argument
  * @throws {DndError} `invalid-argument` or `key-too-large`
  */
-export function checkPrefix(prefix: string = ""): void {
+export function checkPrefix(prefix: string = "", name: string = "prefix"): void {
   const isText = typeof prefix === "string" && isWellFormed(prefix);
   if (!isText || exceedsKeySize(prefix)) {
     throw new DndError(
       isText ? "key-too-large" : "invalid-argument",
-      `Invalid prefix ${quote(prefix)}: expected well-formed text of at most 2,048 bytes`,
+      `Invalid ${name} ${quote(prefix)}: expected well-formed text of at most 2,048 bytes`,
     );
   }
 }

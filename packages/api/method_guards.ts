@@ -27,6 +27,7 @@ const TTL = { ttlMs: "a number" } as const;
 const CONDITIONS = { ifMatch: "a string", ifNoneMatch: "a string" } as const;
 const INCREMENT = { by: "a number", min: "a number", max: "a number" } as const;
 const LEVELS = { r: "anything", w: "anything" } as const;
+const RANGE = { start: "a string", end: "a string", reverse: "a boolean" } as const;
 const READ = { r: "anything", raw: "a boolean", ...CALL } as const;
 const WRITE = { w: "anything", ...CONDITIONS, ...CALL } as const;
 const SCAN = { prefix: "a string", r: "anything", ...CALL } as const;
@@ -52,6 +53,7 @@ const SIGNATURES: { [Name in keyof Methods]: Signature<OptionsOf<Name>> } = {
     required: [],
     options: {
       ...SCAN,
+      ...RANGE,
       values: "a boolean",
       raw: "a boolean",
       limit: "a number",
@@ -62,7 +64,7 @@ const SIGNATURES: { [Name in keyof Methods]: Signature<OptionsOf<Name>> } = {
   },
   entries: {
     required: [],
-    options: { ...SCAN, values: "a boolean", raw: "a boolean" },
+    options: { ...SCAN, ...RANGE, values: "a boolean", raw: "a boolean" },
     isStream: true,
   },
   batch: { required: ["an array"], options: { ...LEVELS, ...CALL } },

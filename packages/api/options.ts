@@ -137,6 +137,12 @@ export interface DeletePrefixOptions extends CallOptions {
 export interface EntriesOptions extends CallOptions, Pick<ReadOptions, "raw"> {
   /** Returns only keys with this prefix. Default: all keys. */
   prefix?: string;
+  /** Returns only this key and greater ones, in UTF-8 byte order and in either direction. */
+  start?: string;
+  /** Returns only keys that are less than this one, in either direction. */
+  end?: string;
+  /** Returns the greatest key first. Default: false. */
+  reverse?: boolean;
   /** Includes each key's value. Default: false. */
   values?: boolean;
   /**
@@ -155,7 +161,7 @@ export interface ListOptions extends EntriesOptions {
   cursor?: string;
   /**
    * Groups keys that contain this string after the prefix into the page's `prefixes`, like
-   * directories in a file listing.
+   * directories in a file listing. A common prefix is listed if one of its keys is in the range.
    */
   delimiter?: string;
   /** Returns a `watchCursor`. The node then follows all changes for a minute. Default: false. */

@@ -125,7 +125,7 @@ export class TestNetwork {
       if (endpoint?.member.isAlive !== true) {
         throw notDeliveredError(`${to} refused the connection`);
       }
-      return this.deliver(rpc, () => endpoint.handleRpc(request.name, request.body));
+      return this.deliver(rpc, () => endpoint.handleRpc(rpc.name, rpc.body));
     };
   }
 

@@ -88,8 +88,8 @@ const handlers: Handlers = {
 
   async List(context, request) {
     const partitions = PartitionSet.fromBytes(request.partitions);
-    const { entries, nextCursor, covered } = await listLocal(context, request, partitions);
-    return { entries, nextCursor, status: replicaStatus(context.placement, covered) };
+    const { covered, ...page } = await listLocal(context, request, partitions);
+    return { ...page, status: replicaStatus(context.placement, covered) };
   },
 
   async Scan(context, request) {

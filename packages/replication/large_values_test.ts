@@ -11,7 +11,7 @@ import {
   StaticCluster,
   WITHOUT_CACHE,
 } from "./_test_utils.ts";
-import { listQuorum } from "./coordinator/quorum/list.ts";
+import { list } from "./coordinator/ranges/list.ts";
 import { read } from "./coordinator/read.ts";
 import { RemoteReplica } from "./peers/remote_replica.ts";
 import { readBatch } from "./replica/read.ts";
@@ -106,7 +106,7 @@ describe("Reads of large values", () => {
     const trips = watchTrips();
 
     const request = { prefix: "", after: "", limit: 100, includeValues: false };
-    await listQuorum(node, request, patiently().signal);
+    await list(node, request, at("quorum"));
 
     expect(sum(await trips())).to.be.within(1, 5);
   });

@@ -105,7 +105,13 @@ export {
 export { saveFirstPlacement } from "./placement/first_placement.ts";
 export type { ReplacementOptions } from "./rebalance/replacement.ts";
 export type { KeyCount } from "./replica/count_page.ts";
-export type { ListRequest, ListResult } from "./replica/list_page.ts";
+export {
+  afterCommonPrefix,
+  commonPrefixOf,
+  type ListRequest,
+  type ListResult,
+  orderOf,
+} from "./replica/list_page.ts";
 export type { QuarantineOptions } from "./replica/quarantine.ts";
 export type { ScanRequest } from "./replica/scan_page.ts";
 export { Replicator, type ReplicatorOptions } from "./replicator.ts";

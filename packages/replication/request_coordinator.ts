@@ -30,7 +30,6 @@ import type { NodeContext } from "./context.ts";
 import { isBlocked } from "./coordinator/blocked.ts";
 import { paceWrites } from "./coordinator/bulk_writes.ts";
 import { atLevel, type Consistency, needsQuorum } from "./coordinator/levels.ts";
-import { list } from "./coordinator/one/list.ts";
 import { isCached } from "./coordinator/one/read.ts";
 import {
   checkOperation,
@@ -42,8 +41,8 @@ import {
   valueBytesOf,
   type WriteOperation,
 } from "./coordinator/operation.ts";
-import { listQuorum } from "./coordinator/quorum/list.ts";
 import { count, type CountRequest } from "./coordinator/ranges/count.ts";
+import { list } from "./coordinator/ranges/list.ts";
 import { scan, type ScanResult } from "./coordinator/ranges/scan.ts";
 import { read, readHeader } from "./coordinator/read.ts";
 import type { StartupGate } from "./coordinator/startup_gate.ts";
@@ -221,14 +220,17 @@ export class RequestCoordinator {
    *
    * @throws {DndError} `not-ready`, `quorum-unavailable`, `invalid-argument`
    */
-  scan(
+  async scan(
     query: Omit<ScanRequest, "priority">,
     { r, request = new ClientRequest() }: ReadOptions = {},
   ): Promise<ScanResult> {
+    checkLevel(r);
     this.#readRate.record();
     const context = this.#begin(request);
     const page = { ...query, priority: context.priority };
-    return this.#coordinate(request, ({ signal }) => scan(context, page, { r, signal }));
+    return this.#coordinate(request, (consistency) => scan(context, page, consistency), {
+      level: r,
+    });
   }
 
   /**
@@ -237,7 +239,7 @@ export class RequestCoordinator {
    * acknowledged at `quorum` before it began.
    *
    * @throws {DndError} `not-ready` if some partition has no reachable in-sync replica
-   * @throws {DndError} `quorum-unavailable` above `one`, if some partition has too few
+   * @throws {DndError} `quorum-unavailable` if some partition has too few for the level
    * @throws {DndError} `invalid-argument` if the level is malformed, or exceeds the replicas
    */
   async list(
@@ -246,20 +248,23 @@ export class RequestCoordinator {
   ): Promise<ListResult> {
     checkLevel(query.r);
     this.#readRate.record();
-    const listPage = needsQuorum(query.r ?? "one") ? listQuorum : list;
     const context = this.#begin(request);
-    return this.#coordinate(request, ({ signal }) => listPage(context, query, signal));
+    return this.#coordinate(request, (consistency) => list(context, query, consistency), {
+      level: query.r,
+    });
   }
 
   /**
    * Counts keys on their replicas, as long work. It reads the whole index however small the prefix
    * is. One in-sync replica counts each partition, so even at `quorum` it may miss recent writes.
    *
-   * @throws {DndError} `quorum-unavailable`, or `not-ready` at `one`, after 10 s without progress
+   * @throws {DndError} as {@linkcode list}, or `not-ready` after 10 s without progress
    */
   count(query: CountRequest): Promise<KeyCount> {
-    const request = new ClientRequest({ priority: "paced" });
-    return this.awaitStart(request).then(() => count(this.#begin(request), query));
+    const newRequest = () => new ClientRequest({ priority: "paced", signal: query.signal });
+    return count(this.#begin(newRequest()), query, (survey) =>
+      this.#coordinate(newRequest(), survey, { level: query.r }),
+    );
   }
 
   /** Estimates the number of keys with a prefix from a local sample, to show progress. */

@@ -28,9 +28,10 @@ export interface ScanRange extends RowRange {
   values?: boolean;
   /**
    * A hint for the size of the pages. A `short` range has at most about 2,000 small rows, all of
-   * which are wanted. A `long` scan is background work. Default: the caller may stop at any row.
+   * which are wanted. A `long` scan is background work. A number is about how many rows the caller
+   * needs. Default: the caller may stop at any row.
    */
-  extent?: "short" | "long";
+  extent?: "short" | "long" | number;
 }
 
 /** Estimates of what a write adds, and of the rows that it overwrites or deletes. */

@@ -24,7 +24,7 @@
  */
 export { BufferRing } from "./buffer_ring.ts";
 export { prependChecksum, verifyChecksum } from "./checksum.ts";
-export { compareKeys } from "./database.ts";
+export { compareKeys, successorOf } from "./database.ts";
 export { Clock, type ClockEvents, type ClockOptions, RESOLUTION_MS } from "./model/clock.ts";
 export { createEntry, type NewEntryOptions, supersedes } from "./model/entry.ts";
 export {
@@ -62,6 +62,6 @@ export {
 } from "./model/version.ts";
 export { isSameOrLaterId, type StorePosition } from "./model/position.ts";
 export type { CompleteDigests } from "./storage/digests.ts";
-export { rowWritesFor } from "./storage/row_layout.ts";
+export { AFTER_ALL_KEYS, rowWritesFor } from "./storage/row_layout.ts";
 export { diskFullError } from "./store_error.ts";
 export { assertInvariant, INVARIANT_CHANNEL } from "./model/invariant.ts";

@@ -68,7 +68,7 @@ class PeerClient:
 
     def read(self, key):
         """Returns the node's ReadResponse for one key."""
-        request = self.schema.ReadRequest(keys=[key], require_caught_up=True)
+        request = self.schema.ReadRequest(keys=[key])
         status, body = self._post("Read", request)
         if status != 200:
             error = self.schema.RpcError.FromString(body)

@@ -6535,6 +6535,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ListRequest.prototype.allowLagging = null;
             ListRequest.prototype.priority = null;
             ListRequest.prototype.maxBytes = null;
+            ListRequest.prototype.reverse = null;
+            ListRequest.prototype.delimiter = null;
 
             let $oneOfFields;
 
@@ -6559,6 +6561,18 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(ListRequest.prototype, "_maxBytes", {
                 get: $util.oneOfGetter($oneOfFields = ["maxBytes"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ListRequest.prototype, "_reverse", {
+                get: $util.oneOfGetter($oneOfFields = ["reverse"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ListRequest.prototype, "_delimiter", {
+                get: $util.oneOfGetter($oneOfFields = ["delimiter"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -6587,6 +6601,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(74).string(message.priority);
                 if (message.maxBytes != null && $Object.hasOwnProperty.call(message, "maxBytes"))
                     writer.uint32(80).uint32(message.maxBytes);
+                if (message.reverse != null && $Object.hasOwnProperty.call(message, "reverse"))
+                    writer.uint32(88).bool(message.reverse);
+                if (message.delimiter != null && $Object.hasOwnProperty.call(message, "delimiter"))
+                    writer.uint32(98).string(message.delimiter);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -6693,6 +6711,20 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._maxBytes = "maxBytes";
                             continue;
                         }
+                    case 11: {
+                            if (wireType !== 0)
+                                break;
+                            message.reverse = reader.bool();
+                            message._reverse = "reverse";
+                            continue;
+                        }
+                    case 12: {
+                            if (wireType !== 2)
+                                break;
+                            message.delimiter = reader.stringVerify();
+                            message._delimiter = "delimiter";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -6746,6 +6778,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     message.priority = $String(object.priority);
                 if (object.maxBytes != null)
                     message.maxBytes = object.maxBytes >>> 0;
+                if (object.reverse != null)
+                    message.reverse = $Boolean(object.reverse);
+                if (object.delimiter != null)
+                    message.delimiter = $String(object.delimiter);
                 return message;
             };
 
@@ -6788,6 +6824,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.priority = message.priority;
                 if (message.maxBytes != null && $Object.hasOwnProperty.call(message, "maxBytes"))
                     object.maxBytes = message.maxBytes;
+                if (message.reverse != null && $Object.hasOwnProperty.call(message, "reverse"))
+                    object.reverse = message.reverse;
+                if (message.delimiter != null && $Object.hasOwnProperty.call(message, "delimiter"))
+                    object.delimiter = message.delimiter;
                 return object;
             };
 
@@ -6811,6 +6851,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ListResponse.prototype.entries = $util.emptyArray;
             ListResponse.prototype.nextCursor = null;
             ListResponse.prototype.status = null;
+            ListResponse.prototype.isReversed = null;
 
             let $oneOfFields;
 
@@ -6823,6 +6864,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(ListResponse.prototype, "_status", {
                 get: $util.oneOfGetter($oneOfFields = ["status"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ListResponse.prototype, "_isReversed", {
+                get: $util.oneOfGetter($oneOfFields = ["isReversed"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -6840,6 +6887,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(26).string(message.nextCursor);
                 if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
                     $root.dnd.v1.ReplicaStatus.encode(message.status, writer.uint32(34).fork(), _depth + 1).ldelim();
+                if (message.isReversed != null && $Object.hasOwnProperty.call(message, "isReversed"))
+                    writer.uint32(40).bool(message.isReversed);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -6895,6 +6944,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._status = "status";
                             continue;
                         }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            message.isReversed = reader.bool();
+                            message._isReversed = "isReversed";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -6939,6 +6995,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         throw $TypeError(".dnd.v1.ListResponse.status: object expected");
                     message.status = $root.dnd.v1.ReplicaStatus.fromObject(object.status, _depth + 1);
                 }
+                if (object.isReversed != null)
+                    message.isReversed = $Boolean(object.isReversed);
                 return message;
             };
 
@@ -6961,6 +7019,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.nextCursor = message.nextCursor;
                 if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
                     object.status = $root.dnd.v1.ReplicaStatus.toObject(message.status, options, _depth + 1);
+                if (message.isReversed != null && $Object.hasOwnProperty.call(message, "isReversed"))
+                    object.isReversed = message.isReversed;
                 return object;
             };
 
@@ -7632,12 +7692,19 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             CountRequest.prototype.buckets = $util.emptyArray;
             CountRequest.prototype.after = null;
             CountRequest.prototype.excludedKeys = $util.emptyArray;
+            CountRequest.prototype.priority = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(CountRequest.prototype, "_after", {
                 get: $util.oneOfGetter($oneOfFields = ["after"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(CountRequest.prototype, "_priority", {
+                get: $util.oneOfGetter($oneOfFields = ["priority"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -7657,6 +7724,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (message.excludedKeys != null && message.excludedKeys.length)
                     for (let i = 0; i < message.excludedKeys.length; ++i)
                         writer.uint32(42).string(message.excludedKeys[i]);
+                if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
+                    writer.uint32(50).string(message.priority);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7728,6 +7797,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.excludedKeys.push(reader.stringVerify());
                             continue;
                         }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            message.priority = reader.stringVerify();
+                            message._priority = "priority";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -7774,6 +7850,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let i = 0; i < object.excludedKeys.length; ++i)
                         message.excludedKeys[i] = $String(object.excludedKeys[i]);
                 }
+                if (object.priority != null)
+                    message.priority = $String(object.priority);
                 return message;
             };
 
@@ -7805,6 +7883,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let j = 0; j < message.excludedKeys.length; ++j)
                         object.excludedKeys[j] = message.excludedKeys[j];
                 }
+                if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
+                    object.priority = message.priority;
                 return object;
             };
 
@@ -7828,6 +7908,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             CountResponse.prototype.expiringCount = 0;
             CountResponse.prototype.nextCursor = null;
             CountResponse.prototype.status = null;
+            CountResponse.prototype.laggingPartitions = null;
 
             let $oneOfFields;
 
@@ -7840,6 +7921,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(CountResponse.prototype, "_status", {
                 get: $util.oneOfGetter($oneOfFields = ["status"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(CountResponse.prototype, "_laggingPartitions", {
+                get: $util.oneOfGetter($oneOfFields = ["laggingPartitions"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -7858,6 +7945,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(34).string(message.nextCursor);
                 if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
                     $root.dnd.v1.ReplicaStatus.encode(message.status, writer.uint32(42).fork(), _depth + 1).ldelim();
+                if (message.laggingPartitions != null && $Object.hasOwnProperty.call(message, "laggingPartitions"))
+                    writer.uint32(50).bytes(message.laggingPartitions);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7923,6 +8012,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._status = "status";
                             continue;
                         }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            message.laggingPartitions = reader.bytes();
+                            message._laggingPartitions = "laggingPartitions";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -7963,6 +8059,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         throw $TypeError(".dnd.v1.CountResponse.status: object expected");
                     message.status = $root.dnd.v1.ReplicaStatus.fromObject(object.status, _depth + 1);
                 }
+                if (object.laggingPartitions != null)
+                    if (typeof object.laggingPartitions === "string")
+                        $util.base64.decode(object.laggingPartitions, message.laggingPartitions = $util.newBuffer($util.base64.length(object.laggingPartitions)), 0);
+                    else if (object.laggingPartitions.length >= 0)
+                        message.laggingPartitions = object.laggingPartitions;
                 return message;
             };
 
@@ -7986,6 +8087,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.nextCursor = message.nextCursor;
                 if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
                     object.status = $root.dnd.v1.ReplicaStatus.toObject(message.status, options, _depth + 1);
+                if (message.laggingPartitions != null && $Object.hasOwnProperty.call(message, "laggingPartitions"))
+                    object.laggingPartitions = options.bytes === $String ? $util.base64.encode(message.laggingPartitions, 0, message.laggingPartitions.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.laggingPartitions) : message.laggingPartitions;
                 return object;
             };
 

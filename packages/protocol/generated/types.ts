@@ -1648,10 +1648,7 @@ export declare namespace dnd {
             /** The keys to read. An empty list is a valid way to check that a node is reachable. */
             keys: string[];
 
-            /**
-             * Leaves the partitions for which the receiver is lagging out of `status.in_sync_partitions`. Set
-             * this when reading for a client, because a lagging replica may return an outdated result.
-             */
+            /** The receiver may ignore this, and a caller should not set it. */
             requireCaughtUp: boolean;
 
             /** Further keys, of which only the headers are wanted. */
@@ -1687,10 +1684,7 @@ export declare namespace dnd {
                 /** The keys to read. An empty list is a valid way to check that a node is reachable. */
                 keys?: string[];
 
-                /**
-                 * Leaves the partitions for which the receiver is lagging out of `status.in_sync_partitions`. Set
-                 * this when reading for a client, because a lagging replica may return an outdated result.
-                 */
+                /** The receiver may ignore this, and a caller should not set it. */
                 requireCaughtUp?: boolean;
 
                 /** Further keys, of which only the headers are wanted. */
@@ -2188,7 +2182,7 @@ export declare namespace dnd {
             /** Selects keys that start with this prefix. */
             prefix: string;
 
-            /** Selects keys greater than this one. Empty for the first page. */
+            /** Selects keys that follow this one in the order of the list. Empty for the first page. */
             after: string;
 
             /**
@@ -2203,10 +2197,10 @@ export declare namespace dnd {
             /** Whether to return the values. */
             includeValues: boolean;
 
-            /** Selects keys less than or equal to this one. */
+            /** Selects keys up to and including this one, in the order of the list. */
             upTo: (string|null);
 
-            /** Also covers the partitions for which the receiver is lagging. */
+            /** Must be true. Without it, a receiver may leave out the partitions for which it is lagging. */
             allowLagging: (boolean|null);
 
             /** See "Priorities" in SPEC.md. Default: `client`. */
@@ -2214,6 +2208,15 @@ export declare namespace dnd {
 
             /** The approximate size limit of the page. A single entry may exceed it. Default: 4 MiB. */
             maxBytes: (number|null);
+
+            /** Lists the greatest key first. The caller must check `is_reversed`. */
+            reverse: (boolean|null);
+
+            /**
+             * Keys that are equal up to and including the first delimiter after the prefix have a *common
+             * prefix*. The receiver may list only the first key of each, and without its value.
+             */
+            delimiter: (string|null);
         }
 
         namespace ListRequest {
@@ -2224,7 +2227,7 @@ export declare namespace dnd {
                 /** Selects keys that start with this prefix. */
                 prefix?: string;
 
-                /** Selects keys greater than this one. Empty for the first page. */
+                /** Selects keys that follow this one in the order of the list. Empty for the first page. */
                 after?: string;
 
                 /**
@@ -2239,10 +2242,10 @@ export declare namespace dnd {
                 /** Whether to return the values. */
                 includeValues?: boolean;
 
-                /** Selects keys less than or equal to this one. */
+                /** Selects keys up to and including this one, in the order of the list. */
                 upTo?: (string|null);
 
-                /** Also covers the partitions for which the receiver is lagging. */
+                /** Must be true. Without it, a receiver may leave out the partitions for which it is lagging. */
                 allowLagging?: (boolean|null);
 
                 /** See "Priorities" in SPEC.md. Default: `client`. */
@@ -2250,6 +2253,15 @@ export declare namespace dnd {
 
                 /** The approximate size limit of the page. A single entry may exceed it. Default: 4 MiB. */
                 maxBytes?: (number|null);
+
+                /** Lists the greatest key first. The caller must check `is_reversed`. */
+                reverse?: (boolean|null);
+
+                /**
+                 * Keys that are equal up to and including the first delimiter after the prefix have a *common
+                 * prefix*. The receiver may list only the first key of each, and without its value.
+                 */
+                delimiter?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2289,6 +2301,9 @@ export declare namespace dnd {
              * caller must ask other replicas for the rest.
              */
             status: (dnd.v1.ReplicaStatus|null);
+
+            /** Confirms `reverse`. A receiver that does not know that field lists in ascending order. */
+            isReversed: (boolean|null);
         }
 
         namespace ListResponse {
@@ -2307,6 +2322,9 @@ export declare namespace dnd {
                  * caller must ask other replicas for the rest.
                  */
                 status?: (dnd.v1.ReplicaStatus.$Properties|null);
+
+                /** Confirms `reverse`. A receiver that does not know that field lists in ascending order. */
+                isReversed?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2535,6 +2553,9 @@ export declare namespace dnd {
 
             /** Keys that are not selected. */
             excludedKeys: string[];
+
+            /** See "Priorities" in SPEC.md. Default: `paced`. */
+            priority: (string|null);
         }
 
         namespace CountRequest {
@@ -2553,6 +2574,9 @@ export declare namespace dnd {
 
                 /** Keys that are not selected. */
                 excludedKeys?: string[];
+
+                /** See "Priorities" in SPEC.md. Default: `paced`. */
+                priority?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2595,6 +2619,9 @@ export declare namespace dnd {
 
             /** The page is complete only for `in_sync_partitions`, which were in sync for the whole count. */
             status: (dnd.v1.ReplicaStatus|null);
+
+            /** A partition set: the partitions for which the receiver is lagging. */
+            laggingPartitions: (Uint8Array|null);
         }
 
         namespace CountResponse {
@@ -2616,6 +2643,9 @@ export declare namespace dnd {
 
                 /** The page is complete only for `in_sync_partitions`, which were in sync for the whole count. */
                 status?: (dnd.v1.ReplicaStatus.$Properties|null);
+
+                /** A partition set: the partitions for which the receiver is lagging. */
+                laggingPartitions?: (Uint8Array|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -18,7 +18,7 @@ import {
   textOf,
   timeLimit,
 } from "../_test_utils.ts";
-import { list } from "../coordinator/one/list.ts";
+import { list } from "../coordinator/ranges/list.ts";
 import { checkOperation, type ExecuteOptions } from "../coordinator/operation.ts";
 import { read } from "../coordinator/read.ts";
 import { BALLOT_LIFETIME_MS, proposalIn, proposalKey } from "../paxos/registers.ts";
@@ -274,7 +274,7 @@ describe("A read-modify-write at quorum", () => {
         limit: 9,
         includeValues: false,
       },
-      patiently().signal,
+      at("one"),
     );
 
     expect(entries.map(({ key }) => key)).to.deep.equal(["k"]);

@@ -12,6 +12,7 @@ const BITMAP_BYTES = PARTITION_COUNT / 8;
 export class PartitionSet {
   readonly #bitmap = new Uint8Array(BITMAP_BYTES);
   #isEmpty: boolean | undefined;
+  #size: number | undefined;
 
   static of(partitions: Iterable<number>): PartitionSet {
     const set = new PartitionSet();
@@ -32,7 +33,8 @@ export class PartitionSet {
   }
 
   get size(): number {
-    return this.toArray().length;
+    this.#size ??= this.toArray().length;
+    return this.#size;
   }
 
   get isEmpty(): boolean {
@@ -46,7 +48,7 @@ export class PartitionSet {
   }
 
   intersection(other: PartitionSet): PartitionSet {
-    if (other === this) {
+    if (other === this || other === EVERY_PARTITION) {
       return this;
     }
     const common = this.#bitmap.map((byte, index) => byte & (other.#bitmap[index] ?? 0));
@@ -62,3 +64,5 @@ export class PartitionSet {
     return this.#bitmap;
   }
 }
+
+export const EVERY_PARTITION: PartitionSet = PartitionSet.of(ALL_PARTITIONS);

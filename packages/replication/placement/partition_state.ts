@@ -70,7 +70,7 @@ export class PartitionStates {
   #damaged = PartitionSet.of([]);
   // Cache these sets until the next change, because most RPC responses carry one of them.
   #inSync: PartitionSet | undefined;
-  #caughtUp: PartitionSet | undefined;
+  #lagging: PartitionSet | undefined;
 
   /** The partitions that belong in this node's registration: all that are not absent. */
   get registered(): PartitionSet {
@@ -82,9 +82,9 @@ export class PartitionStates {
     return this.#inSync;
   }
 
-  get caughtUp(): PartitionSet {
-    this.#caughtUp ??= this.#select((partition) => this.isCaughtUp(partition));
-    return this.#caughtUp;
+  get lagging(): PartitionSet {
+    this.#lagging ??= this.#select((partition) => this.stateOf(partition) === "lagging");
+    return this.#lagging;
   }
 
   get purging(): number[] {
@@ -124,11 +124,6 @@ export class PartitionStates {
   isInSync(partition: number): boolean {
     const state = this.stateOf(partition);
     return state === "caught-up" || state === "lagging";
-  }
-
-  /** Whether this node may serve a read at `r=one` without consulting another replica. */
-  isCaughtUp(partition: number): boolean {
-    return this.stateOf(partition) === "caught-up" && !this.isDraining(partition);
   }
 
   get isAnyDraining(): boolean {
@@ -236,6 +231,6 @@ export class PartitionStates {
 
   #clearCache(): void {
     this.#inSync = undefined;
-    this.#caughtUp = undefined;
+    this.#lagging = undefined;
   }
 }

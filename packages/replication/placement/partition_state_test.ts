@@ -16,22 +16,20 @@ function capabilities(states: PartitionStates) {
   return {
     acceptsWrites: states.acceptsWrites(PARTITION),
     inSync: states.inSync.has(PARTITION),
-    caughtUp: states.caughtUp.has(PARTITION),
   };
 }
 
 describe("PartitionStates", () => {
   it("accepts writes during a bootstrap, but is not in sync", () => {
-    const expected = { acceptsWrites: true, inSync: false, caughtUp: false };
+    const expected = { acceptsWrites: true, inSync: false };
     expect(capabilities(after("startBootstrap"))).to.deep.equal(expected);
   });
 
-  it("keeps a lagging partition in quorums, but does not serve it alone", () => {
+  it("keeps a lagging partition in quorums", () => {
     const states = after("startBootstrap", "finishBootstrap", "markLagging");
     expect(capabilities(states)).to.deep.equal({
       acceptsWrites: true,
       inSync: true,
-      caughtUp: false,
     });
   });
 
@@ -45,21 +43,19 @@ describe("PartitionStates", () => {
     expect(states.stateOf(PARTITION)).to.equal("absent");
   });
 
-  it("refuses writes and plain reads while draining, and resumes afterwards", () => {
+  it("refuses writes while draining, and resumes afterwards", () => {
     const states = after("startBootstrap", "finishBootstrap");
 
     states.startDraining([PARTITION]);
     expect(capabilities(states)).to.deep.equal({
       acceptsWrites: false,
       inSync: true,
-      caughtUp: false,
     });
 
     states.stopDraining([PARTITION]);
     expect(capabilities(states)).to.deep.equal({
       acceptsWrites: true,
       inSync: true,
-      caughtUp: true,
     });
   });
 

@@ -31,6 +31,7 @@ export async function countLocal(
     keyCount: selected.length,
     expiringCount: selected.filter(({ expiresAt }) => expiresAt !== undefined).length,
     nextCursor,
+    laggingPartitions: placement.states.lagging.toBytes(),
     status: replicaStatus(placement, covered()),
   });
 

@@ -3,10 +3,9 @@ import { internalKey, partitionOf } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import { MemoryLevel } from "memory-level";
-import { patiently, StaticCluster } from "../_test_utils.ts";
-import { list } from "../coordinator/one/list.ts";
-import { listQuorum } from "../coordinator/quorum/list.ts";
+import { at, StaticCluster } from "../_test_utils.ts";
 import { count } from "../coordinator/ranges/count.ts";
+import { list } from "../coordinator/ranges/list.ts";
 import { scan, type ScanResult } from "../coordinator/ranges/scan.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { estimateCount } from "./index_walk.ts";
@@ -63,7 +62,7 @@ describe("A small page of a scan", () => {
   after(() => cluster[Symbol.asyncDispose]());
 
   const firstPage = (prefix: string, count: number) =>
-    scanLocal(cluster.node(0), { prefix, count, position: 0, requireCaughtUp: false });
+    scanLocal(cluster.node(0), { prefix, count, position: 0 });
 
   it("reads few rows if it starts in a partition of other nodes", async () => {
     const read = countReads();
@@ -103,8 +102,7 @@ describe("Reads among many tombstones and registers", () => {
       const keys: string[] = [];
       for (let position: number | undefined = 0; position !== undefined;) {
         const request = { prefix, position, count: 10, priority };
-        const options = { r: "quorum", ...patiently() } as const;
-        const page: ScanResult = await scan(cluster.node(0), request, options);
+        const page: ScanResult = await scan(cluster.node(0), request, at("quorum"));
         keys.push(...page.keys);
         position = page.next;
       }
@@ -125,7 +123,9 @@ describe("Reads among many tombstones and registers", () => {
   }
 
   it("a count reads the index once", async () => {
-    const { keyCount } = await count(cluster.node(0), { prefix: "small/", r: "quorum" });
+    const { keyCount } = await count(cluster.node(0), { prefix: "small/", r: "quorum" }, (survey) =>
+      survey(at("quorum")),
+    );
 
     expect(keyCount).to.equal(SMALL.length);
     expect(read.rows).to.be.below(1.1 * INDEX_ROWS);
@@ -133,8 +133,8 @@ describe("Reads among many tombstones and registers", () => {
 
   it("a list meets none of them, at any level", async () => {
     const request = { prefix: "small/d", after: "", limit: 10, includeValues: true };
-    for (const listPage of [list, listQuorum]) {
-      const { entries, nextCursor } = await listPage(cluster.node(0), request, patiently().signal);
+    for (const level of ["one", "quorum"] as const) {
+      const { entries, nextCursor } = await list(cluster.node(0), request, at(level));
       expect([entries, nextCursor]).to.deep.equal([[], undefined]);
     }
     expect(read.rows).to.be.below(10);

@@ -69,13 +69,9 @@ export interface VoteResponse extends ReplicaResponse {
  * that finishes meanwhile may bring a write that the read missed, and the read may detect
  * corruption.
  */
-export function trackCoverage(
-  { states }: Placement,
-  { requireCaughtUp = false }: { requireCaughtUp?: boolean } = {},
-): () => PartitionSet {
-  const eligible = () => (requireCaughtUp ? states.caughtUp : states.inSync);
-  const before = eligible();
-  return () => before.intersection(eligible());
+export function trackCoverage({ states }: Placement): () => PartitionSet {
+  const before = states.inSync;
+  return () => before.intersection(states.inSync);
 }
 
 /** Reads a local page: through the pacer if the priority is `paced`, and otherwise at once. */

@@ -120,9 +120,9 @@ export class PageBuilder {
 /** Returns this node's page. It is also the handler of the `Scan` RPC. */
 export async function scanLocal(
   context: ReplicaContext,
-  request: ScanRequest & { requireCaughtUp: boolean },
+  request: ScanRequest,
 ): Promise<ReplicaPage> {
-  const covered = trackCoverage(context.placement, request);
+  const covered = trackCoverage(context.placement);
   const range = await inTurn(context, () => readPage(context, request));
   return { ...range, covered: covered() };
 }

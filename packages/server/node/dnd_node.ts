@@ -259,8 +259,8 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   ): AsyncGenerator<client.Item<T>, void> {
     this.#gate.closing.throwIfAborted();
     const pages = scanEntries(this.#core, options.prefix ?? "", options);
-    for await (const entries of this.#calls.recordStream(pages, options)) {
-      yield* entries.map((entry) => toListedItem<T>(entry, options));
+    for await (const { entries, ...mark } of this.#calls.recordStream(pages, options)) {
+      yield* entries.map((entry) => Object.assign(toListedItem<T>(entry, options), mark));
     }
   }
 

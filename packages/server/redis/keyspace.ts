@@ -214,11 +214,11 @@ export class ReplicatedKeyspace implements Keyspace {
       if (page.done === true) {
         return total;
       }
-      const { keyCount, expiringCount } = countEntries(page.value, selection);
+      const { keyCount, expiringCount } = countEntries(page.value.entries, selection);
       total.keyCount += keyCount;
       total.expiringCount += expiringCount;
-      listedCount += page.value.length;
-      bytes += page.value.reduce((sum, { size }) => sum + size, 0);
+      listedCount += page.value.entries.length;
+      bytes += page.value.entries.reduce((sum, { size }) => sum + size, 0);
     }
     return core.replicator.coordinator.count({ ...selection, r, signal });
   }

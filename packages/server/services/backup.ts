@@ -18,7 +18,7 @@ import {
 } from "@dnd/api";
 import { SLICE_ENTRIES } from "@dnd/async";
 import type { ListedEntry } from "@dnd/protocol";
-import { needsQuorum, type NetworkClient, type Operation } from "@dnd/replication";
+import { needsQuorum, strictLevel, type NetworkClient, type Operation } from "@dnd/replication";
 import { checkTtl } from "@dnd/store/replica";
 import { z } from "zod";
 import type { Core } from "../core/core.ts";
@@ -53,9 +53,10 @@ export const exportLineSchema = z.union([
  */
 export async function* exportLines(
   core: Core,
-  { prefix = "", r = "quorum", ...options }: ExportOptions & { client?: NetworkClient | undefined },
+  { prefix = "", ...options }: ExportOptions & { client?: NetworkClient | undefined },
 ): AsyncGenerator<ExportLine, void> {
-  checkLevel(r);
+  checkLevel(options.r);
+  const r = strictLevel(options.r);
 
   try {
     const pages = scanAsTask(core, prefix, { ...options, kind: "export", r, values: true });

@@ -1,6 +1,12 @@
 import { type BatchOptions, DndError, PACED_TIMEOUT_MS } from "@dnd/api";
 import { Backoff, sleep, SLICE_ENTRIES } from "@dnd/async";
-import { ClientRequest, type NetworkClient, type Operation, REJECTIONS } from "@dnd/replication";
+import {
+  ClientRequest,
+  type NetworkClient,
+  type Operation,
+  REJECTIONS,
+  strictLevel,
+} from "@dnd/replication";
 import type { Core } from "../core/core.ts";
 import { namespaceOf } from "../core/redaction.ts";
 import { startBulkDelete } from "./audit.ts";
@@ -19,7 +25,7 @@ interface Options extends BatchOptions {
  * Runs unconditional writes of long work, such as an import, in paced slices. `timeoutMs` applies
  * to each slice once it has its turn. After a timeout or a failure of the cluster, no further slice
  * starts. Operations that are rejected with 429 are retried, for as long as the batch makes
- * progress and its client has not left.
+ * progress and its client has not left. They never degrade, since nobody reads each result.
  *
  * @returns one result per operation, in the same order
  */
@@ -78,7 +84,8 @@ async function runSlice(
   operations: readonly Operation[],
   options: Options,
 ): Promise<OperationResult[]> {
-  const { w, signal, client, limits, timeoutMs = PACED_TIMEOUT_MS } = options;
+  const w = strictLevel(options.w);
+  const { signal, client, limits, timeoutMs = PACED_TIMEOUT_MS } = options;
   const results: OperationResult[] = [];
   const pending = new Map(operations.entries());
   let backoff = new Backoff(timeoutMs);

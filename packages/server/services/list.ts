@@ -1,27 +1,28 @@
 // Listing keys by prefix, with S3's semantics for delimiters: keys that contain the delimiter after
 // the prefix are rolled up into one "common prefix", like the files of a directory.
 //
-// Replicas know nothing about delimiters. The coordinator therefore reads keys in order, and when a
-// fetch ends inside a common prefix, the next fetch starts after all keys that share that prefix.
+// A page is filled from one or more fetches, each a page of the coordinator. When a fetch ends
+// inside a common prefix, the next one starts after all keys that share that prefix.
 import {
   BulkWrite,
   type CallOptions,
   checkLevel,
-  checkPrefix,
   type ConsistencyLevel,
+  type Degradable,
   type DeletePrefixOptions,
   DndError,
   invalidArgument,
   type ListOptions,
-  MAX_KEY_BYTES,
   PACED_TIMEOUT_MS,
 } from "@dnd/api";
 import { performance, type Priority } from "@dnd/async";
 import {
   ClientRequest,
+  commonPrefixOf,
   type ListedEntry,
   type NetworkClient,
   type Operation,
+  strictLevel,
 } from "@dnd/replication";
 import { versionTime } from "@dnd/store/replica";
 import type { Core } from "../core/core.ts";
@@ -29,29 +30,26 @@ import { startBulkDelete } from "./audit.ts";
 import { runBulkBatch } from "./bulk_batch.ts";
 import { withTimeoutAdvice } from "./errors.ts";
 import { withClientErrors } from "./execute.ts";
-import { valueSize } from "./item.ts";
+import {
+  decodeCursor,
+  encodeCursor,
+  rangeAfter,
+  type RangeOptions,
+  toListRange,
+} from "./list_range.ts";
 import type { ChangeLog } from "./watch/change_log.ts";
 
 const DEFAULT_PAGE_SIZE = 100;
 const MAX_PAGE_SIZE = 1000;
 
 /**
- * A page with values ends once they exceed this size, and no replica sends more for one fetch. The
- * page has to cross a slow link twice within its timeout: to the coordinator, and to the client.
+ * About the most that the values of a page, or a replica's answer to one fetch, may have. The page
+ * has to cross a slow link twice within its timeout: to the coordinator, and to the client.
  */
 const MAX_RETURNED_BYTES = 1024 * 1024;
 
-/** A page without values is limited too, because the replicas still read the values from disk. */
-const MAX_SCANNED_BYTES = 64 * 1024 * 1024;
-
 /** After this share of its timeout, a page ends with what it has, to leave time to send it. */
 const FILLING_SHARE_OF_TIMEOUT = 0.2;
-
-/** Fetches with a delimiter start small, since only one key per common prefix is needed. */
-const MIN_FETCH_SIZE = 32;
-
-/** Sorts after the rest of any key: the greatest code point, repeated beyond the size limit. */
-const MAX_KEY_SUFFIX = "\u{10ffff}".repeat(MAX_KEY_BYTES / 4 + 1);
 
 /** A task gives up once it has seen this multiple of the keys that it expected, and the margin. */
 const MAX_GROWTH_FACTOR = 2;
@@ -64,7 +62,7 @@ const REMEDIES_FOR_GROWTH = {
 
 type PageQuery = Omit<ListOptions, keyof CallOptions> & { request: ClientRequest };
 
-export interface EntryPage {
+export interface EntryPage extends Degradable {
   entries: ListedEntry[];
   /** The common prefixes, each ending with the delimiter. */
   prefixes: string[];
@@ -76,7 +74,7 @@ export interface EntryPage {
 /**
  * Lists one page of keys and common prefixes, in UTF-8 byte order.
  *
- * @throws {DndError} `invalid-argument` if the limit is out of range, `quorum-unavailable`,
+ * @throws {DndError} `invalid-argument` for a wrong limit, bound or cursor; `quorum-unavailable`,
  *   `timeout`
  */
 export async function listPage(
@@ -91,7 +89,7 @@ export async function listPage(
     if (query.values === true) {
       request.trace?.recordValue?.(page.entries.reduce((sum, { size }) => sum + size, 0));
     }
-    return page;
+    return request.isDegraded ? { ...page, degraded: true } : page;
   } catch (error) {
     request.signal?.throwIfAborted();
     throw error instanceof DndError ? withTimeoutAdvice(error) : error;
@@ -104,77 +102,65 @@ async function fillPage(
   query: PageQuery,
   signal: AbortSignal,
 ): Promise<EntryPage> {
-  const { prefix = "", delimiter = "", limit = DEFAULT_PAGE_SIZE, values = false, request } = query;
-  checkPrefix(prefix);
+  const { limit = DEFAULT_PAGE_SIZE, cursor = "", values = false, r, request } = query;
   if (!Number.isInteger(limit) || limit < 1 || limit > MAX_PAGE_SIZE) {
     throw invalidArgument(`Invalid limit ${limit}: expected an integer from 1 to ${MAX_PAGE_SIZE}`);
   }
+  let range = toListRange(query);
+  if (cursor !== "") {
+    range = rangeAfter(decodeCursor(cursor, range), range);
+  }
 
-  const commonPrefixOf = (key: string): string | undefined => {
-    const index = delimiter === "" ? -1 : key.indexOf(delimiter, prefix.length);
-    return index === -1 ? undefined : key.slice(0, index + delimiter.length);
-  };
-  const maxBytes = values ? MAX_RETURNED_BYTES : MAX_SCANNED_BYTES;
   const page: EntryPage = { entries: [], prefixes: [] };
   if (query.watch === true) {
-    // The cursor is taken first, so that a watch also replays the writes that race with the
-    // listing.
+    // Take the cursor first, so that a watch also replays the writes that race with the list.
     page.watchCursor = await changes.cursor();
   }
   const fillsUntil = performance.now() + request.remainingMs * FILLING_SHARE_OF_TIMEOUT;
-  let pageBytes = 0;
-  /** The last key or common prefix that the listing has covered. */
-  let position = decodeCursor(query.cursor ?? "", prefix);
-  // Without a delimiter, one extra key reveals whether another page follows.
-  let fetchSize = delimiter === "" ? limit + 1 : MIN_FETCH_SIZE;
+  let valueBytes = 0;
 
   while (true) {
     signal.throwIfAborted();
     checkConnected(request.client);
-    const isAtCommonPrefix = commonPrefixOf(position) === position;
-    const after = isAtCommonPrefix ? position + MAX_KEY_SUFFIX : position;
-    const range = { prefix, after, limit: fetchSize, maxBytes: MAX_RETURNED_BYTES };
+    const size = { limit: limit - pageSize(page), maxBytes: MAX_RETURNED_BYTES - valueBytes };
     // The client library builds its prefix delete on these pages.
-    const fetch = { ...range, includeValues: values, r: query.r, repairsDeletes: true };
+    const fetch = { ...range, ...size, includeValues: values, r, repairsDeletes: true };
     const { entries, nextCursor } = await replicator.coordinator.list(fetch, request);
 
-    const sizeBeforeFetch = pageSize(page);
     for (const entry of entries) {
-      const commonPrefix = commonPrefixOf(entry.key);
-      if (commonPrefix === position) {
-        continue;
-      }
-      if (pageSize(page) === limit || pageBytes > maxBytes) {
-        return { ...page, cursor: encodeCursor(position, prefix) };
-      }
-
+      const commonPrefix = commonPrefixOf(entry.key, range);
       if (commonPrefix === undefined) {
         page.entries.push(entry);
-        pageBytes += valueSize(entry);
+        valueBytes += entry.value?.length ?? 0;
       } else {
         page.prefixes.push(commonPrefix);
       }
-      position = commonPrefix ?? entry.key;
     }
-
     if (nextCursor === undefined) {
       return page;
     }
-    // If the fetch ended inside the last common prefix, stay there to skip the rest of its keys.
-    if (commonPrefixOf(nextCursor) !== position) {
-      position = nextCursor;
-    }
-    if (pageBytes > maxBytes || (pageSize(page) > 0 && performance.now() > fillsUntil)) {
-      return { ...page, cursor: encodeCursor(position, prefix) };
+    if (pageSize(page) === limit) {
+      const lastKey = entries.at(-1)?.key ?? nextCursor;
+      return { ...page, cursor: encodeCursor(commonPrefixOf(lastKey, range) ?? lastKey, range) };
     }
 
-    if (delimiter === "") {
-      fetchSize = limit - pageSize(page) + 1;
-    } else {
-      // Grow while fetches yield several results, and shrink inside a large common prefix.
-      const added = pageSize(page) - sizeBeforeFetch;
-      fetchSize = added > 1 ? Math.min(2 * fetchSize, MAX_PAGE_SIZE) : MIN_FETCH_SIZE;
+    const endsIn = commonPrefixOf(nextCursor, range);
+    const isListed = endsIn !== undefined && endsIn === page.prefixes.at(-1);
+    if (endsIn === nextCursor && !isListed) {
+      // The fetch has ended at a deleted key that looks like a common prefix. A cursor with that
+      // key would skip the keys below it, so go on.
+      range = { ...range, after: nextCursor };
+      continue;
     }
+
+    const position = isListed ? endsIn : nextCursor;
+    if (
+      valueBytes > MAX_RETURNED_BYTES / 2 ||
+      (pageSize(page) > 0 && performance.now() > fillsUntil)
+    ) {
+      return { ...page, cursor: encodeCursor(position, range) };
+    }
+    range = rangeAfter(position, range);
   }
 }
 
@@ -192,24 +178,7 @@ function pageSize({ entries, prefixes }: EntryPage): number {
   return entries.length + prefixes.length;
 }
 
-/**
- * A cursor omits the prefix, because a URL with both could exceed the 8 KiB that proxies allow. Its
- * first character keeps it from being empty, which would mean the first page.
- */
-function encodeCursor(position: string, prefix: string): string {
-  return `_${Buffer.from(position.slice(prefix.length)).toString("base64url")}`;
-}
-
-function decodeCursor(cursor: string, prefix: string): string {
-  const suffix = Buffer.from(cursor.slice(1), "base64url");
-  if (suffix.length > MAX_KEY_BYTES) {
-    const message = `Invalid cursor of ${cursor.length} characters: use that of the previous page`;
-    throw invalidArgument(message);
-  }
-  return cursor === "" ? "" : prefix + suffix.toString();
-}
-
-interface ScanOptions extends CallOptions {
+interface ScanOptions extends CallOptions, Omit<RangeOptions, "prefix" | "delimiter"> {
   client?: NetworkClient | undefined;
   values?: boolean;
   r?: ConsistencyLevel;
@@ -218,27 +187,33 @@ interface ScanOptions extends CallOptions {
 }
 
 /**
- * Yields all entries with a key prefix, in key order and in chunks of up to 1,000. Values are
- * omitted unless `values` is set. `timeoutMs` applies to each chunk.
+ * Yields all entries with a key prefix, in order and in chunks of up to 1,000. Values are omitted
+ * unless `values` is set. `timeoutMs` applies to each chunk.
  */
 export async function* scanEntries(
   { replicator }: Core,
   prefix: string,
-  { values = false, r, repairsDeletes, priority, client, timeoutMs, signal }: ScanOptions = {},
-): AsyncGenerator<ListedEntry[], void> {
-  checkPrefix(prefix);
-  let after = "";
+  options: ScanOptions = {},
+): AsyncGenerator<Pick<EntryPage, "entries" | "degraded">, void> {
+  const { values = false, r, repairsDeletes, priority, client, timeoutMs, signal } = options;
+  const size = { limit: MAX_PAGE_SIZE, maxBytes: MAX_RETURNED_BYTES };
+  const query = {
+    ...toListRange({ ...options, prefix }),
+    ...size,
+    includeValues: values,
+    r,
+    repairsDeletes,
+  };
+  let { after } = query;
 
   while (true) {
     checkConnected(client);
-    const range = { prefix, after, limit: MAX_PAGE_SIZE, maxBytes: MAX_RETURNED_BYTES };
     const request = new ClientRequest({ timeoutMs, signal, priority });
-    const query = { ...range, includeValues: values, r, repairsDeletes };
-    const page = replicator.coordinator.list(query, request);
+    const page = replicator.coordinator.list({ ...query, after }, request);
     const { entries, nextCursor } = await withClientErrors(request, page);
 
     if (entries.length > 0) {
-      yield entries;
+      yield request.isDegraded ? { entries, degraded: true } : { entries };
     }
     if (nextCursor === undefined) {
       return;
@@ -248,7 +223,8 @@ export async function* scanEntries(
 }
 
 /**
- * Like {@linkcode scanEntries}, as paced work with a task. `timeoutMs` defaults to 30 s.
+ * Like {@linkcode scanEntries}, as paced work with a task. It never degrades, because its caller
+ * relies on getting every key. `timeoutMs` defaults to 30 s.
  *
  * @throws {DndError} `timeout` if keys are added ahead of the scan so fast that it may never end
  */
@@ -263,8 +239,9 @@ export async function* scanAsTask(
   let estimatedCount = 0;
   let olderCount = 0;
   try {
-    for await (const entries of scanEntries(core, prefix, {
+    for await (const { entries } of scanEntries(core, prefix, {
       ...options,
+      r: strictLevel(options.r),
       timeoutMs,
       priority: "paced",
     })) {

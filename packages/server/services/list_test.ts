@@ -111,11 +111,20 @@ describe("lists and prefix deletes without a quorum", function () {
       });
     }
 
-    it(`succeed by default (${name})`, async () => {
+    it(`by default, list what is left, but delete only at one (${name})`, async () => {
       await node.put("user/1", 1);
-      expect(await api().deletePrefix("user/")).to.equal(1);
+
+      await assert.rejects(api().deletePrefix("user/"), noQuorum);
+      await assert.rejects(api().deletePrefix("user/", { w: "prefer-quorum" }), noQuorum);
+      expect(await node.list()).to.nested.include({ "items[0].key": "user/1", degraded: true });
+      expect((await node.entries().next()).value).to.include({ key: "user/1", degraded: true });
+      expect(await api().deletePrefix("user/", { w: "one" })).to.equal(1);
     });
   }
+
+  it("refuses a backup at prefer-quorum", async () => {
+    await assert.rejects(node.export({ r: "prefer-quorum" }).next(), noQuorum);
+  });
 
   for (const command of ["del none/ --prefix", "ls --json", "ls --values"]) {
     it(`fail in dnd ${command}`, async () => {

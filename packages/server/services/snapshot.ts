@@ -1,6 +1,7 @@
 // Streams a snapshot of this node's store, after bringing that store up to date.
 import { type ConsistencyLevel, DndError, invalidArgument } from "@dnd/api";
 import { PARTITION_COUNT } from "@dnd/protocol";
+import { strictLevel } from "@dnd/replication";
 import type { Core } from "../core/core.ts";
 import { writeArchive } from "../snapshot/archive.ts";
 import { SNAPSHOT_FORMAT } from "../snapshot/metadata.ts";
@@ -23,9 +24,10 @@ interface SnapshotRequest {
  */
 export async function* streamSnapshot(
   core: Core,
-  { r = "quorum", partial = false, signal, caller }: SnapshotRequest,
+  { r: level, partial = false, signal, caller }: SnapshotRequest,
 ): AsyncGenerator<Buffer, void> {
   const { map, replicator, gossip, settings } = core;
+  const r = strictLevel(level);
   await requireCluster(core, requestFor({ signal }));
 
   const sync = replicator.beginBackup();

@@ -70,7 +70,10 @@ export async function* scanPages(
   { gte, lt, reverse = false, limit = Infinity, values = true, extent }: ScanRange,
   run: <T>(read: () => Promise<T>) => Promise<T> = (read) => read(),
 ): AsyncGenerator<Row[]> {
-  const firstPage = FIRST_PAGE[extent ?? "unknown"];
+  const firstPage =
+    typeof extent === "number"
+      ? { ...FIRST_PAGE.short, maxRows: extent }
+      : FIRST_PAGE[extent ?? "unknown"];
   let maxRows = firstPage.maxRows;
   let remaining = limit;
   let unread: ScanRange = { gte, lt, reverse, values };

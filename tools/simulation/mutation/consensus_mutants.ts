@@ -334,8 +334,8 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a local vote counts if the replica is in sync only afterwards": {
     file: "replication/replica/replica.ts",
-    original: "before.intersection(eligible())",
-    replacement: "eligible()",
+    original: "before.intersection(states.inSync)",
+    replacement: "states.inSync",
     caughtBy: "in-sync-during-local-vote",
   },
   "consensus: a remote vote counts if the replica is in sync only afterwards": {
@@ -390,8 +390,8 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a list shows a ballot": {
     file: "replication/replica/list_page.ts",
-    original: "...toClientEntry(entry)",
-    replacement: "...entry",
+    original: "withoutBallot(version)",
+    replacement: "version",
     caughtBy: "invisible-registers",
   },
   "consensus: the change feed shows a ballot": {

@@ -50,18 +50,6 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
     replacement: "false",
     caughtBy: "repair-after-sweep",
   },
-  "a page that is arriving is hedged": {
-    file: "replication/coordinator/one/list.ts",
-    original: "&& isArriving",
-    replacement: "&& false",
-    caughtBy: "export-over-narrow-link-5",
-  },
-  "each part of a page may reach the size limit": {
-    file: "replication/coordinator/one/list.ts",
-    original: "(maxBytes * partitionCount) / PARTITION_COUNT",
-    replacement: "maxBytes",
-    caughtBy: "export-over-narrow-link-9",
-  },
   "sessions do not wait for a bulk copy": {
     file: "replication/rebalance/rebalancer.ts",
     original: "this.#copy.delaysSessionsOf(attempt.partition)",

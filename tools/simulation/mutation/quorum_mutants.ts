@@ -15,16 +15,10 @@ export const QUORUM_MUTANTS: Record<string, Mutant> = {
     caughtBy: "update-across-handoff",
   },
   "quorum: a list from before a handoff counts": {
-    file: "replication/coordinator/quorum/list.ts",
-    original: "askedAt = placement.routingTable.changeCount",
-    replacement: "askedAt = Infinity",
-    caughtBy: "list-across-handoff",
-  },
-  "quorum: a scan from before a handoff counts": {
-    file: "replication/coordinator/quorum/call.ts",
-    original: "!routingTable.wasReleasedSince(partition, askedAt)",
+    file: "replication/coordinator/ranges/cover.ts",
+    original: "!routingTable.wasReleasedSince(partition, page.askedAt)",
     replacement: "true",
-    caughtBy: "scan-across-handoff",
+    caughtBy: "list-across-handoff",
   },
   "quorum: new replicas never count": {
     file: "replication/coordinator/quorum/tally.ts",
@@ -57,7 +51,7 @@ export const QUORUM_MUTANTS: Record<string, Mutant> = {
     caughtBy: "write-before-registration",
   },
   "quorum: new replicas count in a scan": {
-    file: "replication/coordinator/ranges/scan.ts",
+    file: "replication/coordinator/ranges/cover.ts",
     original: 'kind: "page"',
     replacement: 'kind: "query"',
     caughtBy: "listing-with-new-replicas",

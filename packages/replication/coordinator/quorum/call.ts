@@ -26,12 +26,10 @@ import { assertInvariant } from "@dnd/store/replica";
 import { type NodeContext, type Replica, replicaOf } from "../../context.ts";
 import { SILENCE_THRESHOLD_MS } from "../../link/circuit_breaker.ts";
 import { displayName } from "../../peer.ts";
-import type { PartitionSet } from "../../placement/partition_set.ts";
-import type { Placement } from "../../placement/placement.ts";
 import type { ReplicaResponse } from "../../replica/replica.ts";
 import { isOverload, isRpcError } from "../../rpc/transport.ts";
 import { majorityOf } from "../levels.ts";
-import { countQuorum, countReplicas, isQuorum, type ReplicaCounts } from "./tally.ts";
+import { countQuorum } from "./tally.ts";
 
 export interface QuorumResult<T = ReplicaResponse> {
   responses: T[];
@@ -388,38 +386,6 @@ function chooseQuorum(
 
 export function countInSync(responses: readonly ReplicaResponse[]): number {
   return responses.filter(({ isInSync }) => isInSync).length;
-}
-
-/** A response for many partitions at once. */
-export interface PageResponse {
-  /** The partitions for which the replica was in sync. */
-  covered: PartitionSet;
-  /** The `changeCount` of the routing table before the request was sent. */
-  askedAt: number;
-}
-
-/** Like {@linkcode isQuorum}, for the pages of a list or a scan, which cover many partitions. */
-export function isCoveredByQuorum(
-  placement: Placement,
-  pages: ReadonlyMap<string, PageResponse>,
-  partition: number,
-  required: number,
-): boolean {
-  return isQuorum(countCovering(placement, pages, partition), required);
-}
-
-/** Counts the replicas of a partition by their pages, except those requested before a release. */
-export function countCovering(
-  { routingTable }: Placement,
-  pages: ReadonlyMap<string, PageResponse>,
-  partition: number,
-): ReplicaCounts {
-  const responses = new Map(
-    [...pages]
-      .filter(([, { askedAt }]) => !routingTable.wasReleasedSince(partition, askedAt))
-      .map(([id, { covered }]) => [id, { isInSync: covered.has(partition) }]),
-  );
-  return countReplicas(responses, routingTable.replicasOf(partition));
 }
 
 /**

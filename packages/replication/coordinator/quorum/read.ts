@@ -1,15 +1,13 @@
 // The first phase of a quorum read or write, which looks a key up on enough replicas to find its
 // newest version.
 import { DndError } from "@dnd/api";
-import { hasValue, isLive, supersedes } from "@dnd/store/replica";
+import { hasValue, supersedes } from "@dnd/store/replica";
 import type { NodeContext } from "../../context.ts";
-import type { ListRequest } from "../../replica/list_page.ts";
-import type { KeyRecord, ReadDetail, ReadResponse } from "../../replica/replica.ts";
-import { HEDGE_DELAY_MS, KeyRead, newestResponse } from "../key_read.ts";
-import { atLevel, type Consistency, requiredResponses } from "../levels.ts";
+import type { KeyRecord, ReadResponse } from "../../replica/replica.ts";
+import { HEDGE_DELAY_MS, type KeyRead } from "../key_read.ts";
+import { type Consistency, requiredResponses } from "../levels.ts";
 import { countInSync } from "./call.ts";
 import { awaitLevel } from "./prefer_quorum.ts";
-import { readRepair } from "./read_repair.ts";
 
 /**
  * Looks a key up on a quorum, or on the available replicas if it degrades.
@@ -69,47 +67,4 @@ async function requireOlder<T extends ReadResponse>(
     throw new DndError("storage-full", "has a value for which the other disks are too full");
   }
   return response;
-}
-
-/**
- * Decides a key on which the pages of a list or a scan disagree. Resolves to undefined if it is
- * absent, deleted or expired.
- *
- * A failed delete may have left its tombstone on one replica. If the retry of a prefix delete
- * skipped that key, it would succeed while a quorum of the others still returned the value.
- * `repairsDeletes` therefore writes such a tombstone back.
- */
-export async function readDisputed(
-  context: NodeContext,
-  key: string,
-  detail: ReadDetail,
-  { r = "quorum", repairsDeletes }: Pick<ListRequest, "r" | "repairsDeletes">,
-  signal: AbortSignal,
-): Promise<KeyRecord | undefined> {
-  const consistency = atLevel(r, signal);
-  const keyRead = new KeyRead(context, key, detail);
-  const isAbsent = (record: KeyRecord) => !isLive(record, context.map.clock.now());
-
-  while (true) {
-    const responses = await lookUpQuorum(context, keyRead, consistency);
-    const { record, memberId } = newestResponse(context, responses);
-    if (record === undefined) {
-      return undefined;
-    }
-
-    const needsRepair = (found: KeyRecord) =>
-      repairsDeletes === true && isAbsent(found) && !isUnanimous(responses, found);
-    const answer = needsRepair(record) ? undefined : keyRead.answerFrom(record);
-    if (answer !== undefined) {
-      return isAbsent(answer) ? undefined : answer;
-    }
-
-    const newest = await keyRead.load(record, memberId, signal);
-    if (newest !== undefined) {
-      if (needsRepair(newest)) {
-        await readRepair(context, newest, consistency);
-      }
-      return isAbsent(newest) ? undefined : newest;
-    }
-  }
 }

@@ -1,10 +1,12 @@
-// Counting keys without sending them. One in-sync replica counts each partition, preferably a
-// caught-up one, so the result lacks the writes and deletes that this replica has missed. At
-// `quorum`, a quorum must also be reachable, or an isolated node would keep its old count forever.
+// Counting keys without sending them. One in-sync replica counts each partition, so the result
+// lacks the writes and deletes that this replica has missed. A replica that knows of no such gap is
+// preferred. Above `one`, a quorum must also be reachable, or an isolated node would keep its old
+// count forever.
 //
-// A count proceeds in attempts. Each surveys the members, and divides the remaining partitions into
-// *chunks* with the same replica. A chunk is counted entirely, or else left for the next attempt.
-import { DndError } from "@dnd/api";
+// A count proceeds in attempts. Each surveys the members (cover.ts), and divides the remaining
+// partitions into *chunks* with the same replica. A chunk is counted entirely, or else left for the
+// next attempt.
+import { type ConsistencyLevel, DndError } from "@dnd/api";
 import { performance, resultWithin, Semaphore, sleep, type Task, withTimeout } from "@dnd/async";
 import {
   bucketOf,
@@ -15,16 +17,13 @@ import {
 } from "@dnd/protocol";
 import type { NodeContext } from "../../context.ts";
 import { RPC_TIMEOUT_MS } from "../../link/link.ts";
-import type { PlacementMember } from "../../peer.ts";
-import { gatherResponses } from "../../peers/gather_responses.ts";
 import { inSyncPartitionsOf } from "../../peers/remote_replica.ts";
-import { ALL_PARTITIONS, type PartitionSet } from "../../placement/partition_set.ts";
+import { ALL_PARTITIONS, PartitionSet } from "../../placement/partition_set.ts";
 import { countLocal, type KeyCount } from "../../replica/count_page.ts";
 import { bucketsIn } from "../../replica/version_pages.ts";
 import { MAX_BUCKETS_PER_PAGE, publicReason } from "../../rpc/transport.ts";
-import { requiredResponses } from "../levels.ts";
-import { mayAnswer } from "../one/lagging.ts";
-import { countCovering, isCoveredByQuorum, type PageResponse } from "../quorum/call.ts";
+import { type Consistency, needsQuorum } from "../levels.ts";
+import { cover, type Coverage, type MemberPage, type PageSource } from "./cover.ts";
 
 const PARTITIONS_PER_CHUNK = MAX_BUCKETS_PER_PAGE / BUCKETS_PER_PARTITION;
 
@@ -47,15 +46,23 @@ export interface CountRequest {
   /** Only keys of these partitions. Default: all. */
   partitions?: ReadonlySet<number> | undefined;
   /** How many replicas of each partition must be reachable. */
-  r: "one" | "quorum";
+  r: ConsistencyLevel;
 }
 
-/** A member that has answered a survey, with its in-sync and its caught-up partitions. */
-interface Source extends PageResponse {
-  id: string;
-  caughtUp: PartitionSet;
+/** A member's answer to a survey. */
+interface Survey {
+  covered: PartitionSet;
+  /** The partitions of which it may have missed writes. */
+  lagging: PartitionSet;
   countPage(request: Messages["CountRequest"]): Promise<Messages["CountResponse"]>;
 }
+
+type Source = MemberPage<Survey>;
+
+/** Runs a survey as one request of the coordinator, with its own deadline. */
+type Coordinate = (
+  work: (consistency: Consistency) => Promise<Coverage<Survey>>,
+) => Promise<Coverage<Survey>>;
 
 interface Chunk {
   partitions: number[];
@@ -63,10 +70,14 @@ interface Chunk {
 }
 
 /** Coordinates a count. */
-export async function count(context: NodeContext, request: CountRequest): Promise<KeyCount> {
+export async function count(
+  context: NodeContext,
+  request: CountRequest,
+  coordinate: Coordinate,
+): Promise<KeyCount> {
   const task = context.tasks.start("count", request.partitions?.size ?? PARTITION_COUNT);
   try {
-    return await new Count(context, request, task).run();
+    return await new Count(context, request, task).run(coordinate);
   } finally {
     task.end();
   }
@@ -88,15 +99,20 @@ class Count {
     this.#remaining = new Set(request.partitions ?? ALL_PARTITIONS);
   }
 
-  async run(): Promise<KeyCount> {
+  async run(coordinate: Coordinate): Promise<KeyCount> {
     // Start the stall timer only after an attempt, since a paced one can exceed `MAX_STALL_MS`.
     let stalledSince = Infinity;
     while (performance.now() - stalledSince < MAX_STALL_MS) {
       this.#request.signal?.throwIfAborted();
-      if (this.#context.rpc.isClosed) {
-        throw new DndError("closed", "The node is closed", { outcome: "not-applied" });
-      }
-      await this.#runAttempt();
+      const surveyed = await coordinate((consistency) =>
+        cover(this.#context, consistency, {
+          action: "count",
+          asksAll: true,
+          isNeeded: (partition) => this.#remaining.has(partition),
+          readPage: (source) => survey(this.#context, source),
+        }),
+      );
+      await this.#countChunks(this.#divide(surveyed));
       if (this.#remaining.size === 0) {
         return this.#total;
       }
@@ -109,15 +125,13 @@ class Count {
     const { error } = this.#task;
     const details = error === undefined ? "" : ` (last error: ${publicReason(error)})`;
     const message =
-      `Cannot count: ${this.#remaining.size} of ${PARTITION_COUNT} partitions have too few ` +
-      `reachable in-sync replicas${details}. Try again, or use another node`;
-    const code = this.#request.r === "quorum" ? "quorum-unavailable" : "not-ready";
-    throw new DndError(code, message, { cause: error });
+      `Cannot count: ${this.#remaining.size} of ${PARTITION_COUNT} partitions have ` +
+      `no replica that can count them${details}. Try again, or use another node`;
+    throw new DndError("not-ready", message, { cause: error });
   }
 
-  async #runAttempt(): Promise<void> {
+  async #countChunks(chunks: readonly Chunk[]): Promise<void> {
     const startedAt = performance.now();
-    const chunks = this.#divide(await this.#survey());
     const slots = new Semaphore(CONCURRENT_CHUNKS);
 
     const tryChunk = async (chunk: Chunk) => {
@@ -132,36 +146,17 @@ class Count {
         chunk.partitions.forEach((partition) => this.#remaining.delete(partition));
         this.#task.advance(chunk.partitions.length);
       } catch (error) {
-        this.#failures.set(chunk.source.id, performance.now());
+        this.#failures.set(chunk.source.memberId, performance.now());
         this.#task.error = error as Error;
       }
     };
     await Promise.all(chunks.map((chunk) => slots.run(() => tryChunk(chunk))));
   }
 
-  /** Asks the live members which partitions they can serve, and returns the responses by id. */
-  async #survey(): Promise<Map<string, Source>> {
-    const { placement, rpc } = this.#context;
-    const members = [placement.self, ...placement.livePeers];
-    const surveyed = new Map<string, Source>();
-
-    const requests = members.map(async (member) => {
-      surveyed.set(member.id, await surveyMember(this.#context, member));
-    });
-
-    // Wait for all members, so that they share the work. Stop early if the missing ones are
-    // unresponsive and every partition already has a replica to count it.
-    const shouldGiveUp = () =>
-      rpc.areAllUnresponsive(placement.livePeers.filter(({ id }) => !surveyed.has(id))) &&
-      [...this.#remaining].every((partition) => this.#sourceOf(partition, surveyed) !== undefined);
-    await gatherResponses(requests, { isSufficient: () => false, shouldGiveUp });
-    return surveyed;
-  }
-
-  #divide(surveyed: ReadonlyMap<string, Source>): Chunk[] {
+  #divide(surveyed: Coverage<Survey>): Chunk[] {
     const chunks: Chunk[] = [];
     for (const partition of this.#remaining) {
-      const source = this.#sourceOf(partition, surveyed);
+      const source = this.#choose(surveyed.pagesOf(partition), partition);
       const last = chunks.findLast((chunk) => chunk.source === source);
       if (last !== undefined && last.partitions.length < PARTITIONS_PER_CHUNK) {
         last.partitions.push(partition);
@@ -172,67 +167,48 @@ class Count {
     return chunks;
   }
 
-  /** Chooses the replica that counts a partition, unless too few are reachable. */
-  #sourceOf(partition: number, surveyed: ReadonlyMap<string, Source>): Source | undefined {
-    const { placement } = this.#context;
-    const isPlain = this.#request.r === "one";
-    const responders = placement.routingTable
-      .replicasOf(partition)
-      .flatMap((id) => surveyed.get(id) ?? []);
-    const caughtUp = isPlain ? responders.filter((source) => source.caughtUp.has(partition)) : [];
-    const required = requiredResponses(placement, this.#request.r, partition);
-    const hasQuorum = isPlain
-      ? mayAnswer(countCovering(placement, surveyed, partition))
-      : isCoveredByQuorum(placement, surveyed, partition, required);
-    const eligible = hasQuorum
-      ? responders.filter(({ covered }) => covered.has(partition))
-      : caughtUp;
-
-    // Rotate through the replicas to spread the load, but at `r=one` start with this node, as a
-    // read does. Then prefer replicas that have not failed, and among those the caught-up ones.
-    const ownIndex = eligible.findIndex(({ id }) => id === placement.self.id);
-    const turn = Math.floor(partition / PARTITIONS_PER_CHUNK) % eligible.length;
-    const start = isPlain && ownIndex >= 0 ? ownIndex : turn;
-    const candidates = [...eligible.slice(start), ...eligible.slice(0, start)];
-
-    const rankOf = (source: Source) => (source.caughtUp.has(partition) ? 0 : 1);
-    return candidates.sort(
+  /**
+   * Rotates through the replicas to spread the load, but at `one` starts with this node, as a read
+   * does. Replicas that have failed come last, and those that are lagging before them.
+   */
+  #choose(replicas: readonly Source[], partition: number): Source | undefined {
+    const turn = Math.floor(partition / PARTITIONS_PER_CHUNK) % replicas.length;
+    const start = needsQuorum(this.#request.r) ? turn : 0;
+    const rankOf = ({ lagging }: Source) => Number(lagging.has(partition));
+    return [...replicas.slice(start), ...replicas.slice(0, start)].sort(
       (a, b) => this.#failedAt(a) - this.#failedAt(b) || rankOf(a) - rankOf(b),
     )[0];
   }
 
-  #failedAt({ id }: Source): number {
-    return this.#failures.get(id) ?? -1;
+  #failedAt({ memberId }: Source): number {
+    return this.#failures.get(memberId) ?? -1;
   }
 }
 
 /**
- * Asks a member for its in-sync and caught-up partitions. First waits for this node's pending
- * writes to that member, or the count could miss writes that other replicas have acknowledged.
+ * Asks a member for the state of its partitions, by counting no bucket. First waits for this node's
+ * pending writes to that member, or the count could miss writes that others have acknowledged.
  */
-async function surveyMember(context: NodeContext, member: PlacementMember): Promise<Source> {
-  const { map, pacer, placement, rpc } = context;
-  const { id } = member;
-  const askedAt = placement.routingTable.changeCount;
-  if (!placement.isPeer(member)) {
+async function survey(context: NodeContext, source: PageSource): Promise<Survey> {
+  const { map, pacer, rpc } = context;
+  const nothing = { prefix: "", buckets: [], excludedKeys: [], priority: "unpaced" };
+  const toSurvey = (response: Messages["CountResponse"], countPage: Survey["countPage"]) => ({
+    covered: inSyncPartitionsOf(response),
+    lagging: PartitionSet.fromBytes(response.laggingPartitions),
+    countPage,
+  });
+
+  if (source.kind === "local") {
     await resultWithin(map.writer.flush(), RPC_TIMEOUT_MS);
-    const countPage: Source["countPage"] = (request) =>
-      pacer.run(() => withTimeout(countLocal(context, request), { timeoutMs: RPC_TIMEOUT_MS }));
-    return {
-      id,
-      askedAt,
-      covered: placement.states.inSync,
-      caughtUp: placement.states.caughtUp,
-      countPage,
-    };
+    return toSurvey(await countLocal(context, nothing), (request) =>
+      pacer.run(() => withTimeout(countLocal(context, request), { timeoutMs: RPC_TIMEOUT_MS })),
+    );
   }
 
-  const replica = rpc.to(member);
+  const replica = rpc.to(source.peer);
   await replica.awaitPendingWrites();
-  const ask = (requireCaughtUp: boolean) =>
-    replica.call("Read", { requireCaughtUp, priority: "unpaced" }).then(inSyncPartitionsOf);
-  const [covered, caughtUp] = await Promise.all([ask(false), ask(true)]);
-  return { id, askedAt, covered, caughtUp, countPage: (request) => replica.call("Count", request) };
+  const countPage: Survey["countPage"] = (request) => replica.call("Count", request);
+  return toSurvey(await countPage(nothing), countPage);
 }
 
 async function countChunk(

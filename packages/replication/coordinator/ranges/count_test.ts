@@ -2,6 +2,7 @@ import { sleep } from "@dnd/async";
 import { decode } from "@dnd/protocol";
 import { expect } from "chai";
 import {
+  at,
   applyOperation,
   blackhole,
   failureOf,
@@ -22,7 +23,9 @@ describe("count", () => {
   afterEach(() => cluster[Symbol.asyncDispose]());
 
   const countKeys = (request?: Partial<CountRequest>) =>
-    count(cluster.node(0), { prefix: "a/", r: "quorum", ...request });
+    count(cluster.node(0), { prefix: "a/", r: "quorum", ...request }, (survey) =>
+      survey(at(request?.r ?? "quorum")),
+    );
 
   it("continues over many pages, also between buckets that are listed", async () => {
     cluster = await StaticCluster.create(1);

@@ -4,6 +4,7 @@ import { bucketOf, partitionOf, positionOf } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import {
+  at,
   put,
   blackhole,
   failureOf,
@@ -47,11 +48,7 @@ describe("scan", () => {
     nodes = cluster.nodes,
   ): Promise<string[][]> {
     return allPages((position, index) =>
-      scan(
-        nodes[index % nodes.length] as TestNode,
-        { ...request, position },
-        { r, ...patiently() },
-      ),
+      scan(nodes[index % nodes.length] as TestNode, { ...request, position }, at(r)),
     );
   }
 
@@ -176,7 +173,7 @@ describe("scan", () => {
     cluster = await StaticCluster.create(3);
     await writeAll(["a"]);
     const from = (position: number) =>
-      scan(cluster.node(0), { prefix: "", position, count: 1 }, { r: "quorum", ...patiently() });
+      scan(cluster.node(0), { prefix: "", position, count: 1 }, at("quorum"));
 
     for (const position of [-5, positionOf("a")]) {
       expect(await from(position)).to.deep.equal({ keys: ["a"] });

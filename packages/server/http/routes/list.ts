@@ -7,6 +7,8 @@ import type { ApiContext } from "../api_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
   booleanParam,
+  DEGRADED_HEADERS,
+  degradedSchema,
   integerParam,
   itemSchema,
   nameSchemas,
@@ -19,14 +21,21 @@ import {
 
 const listQuerySchema = z.strictObject({
   prefix: prefixParam,
+  start: z.string().optional().describe("List only this key and greater ones, in either direction"),
+  end: z
+    .string()
+    .optional()
+    .describe("List only keys that are less than this one, in either direction"),
+  reverse: booleanParam.default(false).describe("List the greatest key first. Default: false"),
   limit: integerParam(1, 1000)
     .default(100)
     .describe("Maximum number of keys and common prefixes per page. Default: 100"),
   cursor: z
     .string()
-    .regex(/^[\w-]*$/, { error: "expected the cursor returned with the previous page" })
     .default("")
-    .describe("The `cursor` of the previous page, which must have had the same `prefix`"),
+    .describe(
+      "The `cursor` of the previous page, which must have had the same `prefix` and `reverse`",
+    ),
   values: booleanParam.default(false).describe("Include the values. Default: false"),
   raw: rawParam,
   delimiter: z
@@ -35,7 +44,7 @@ const listQuerySchema = z.strictObject({
     .describe("Group keys that contain this string after the prefix into `prefixes`, as S3 does"),
   watch: booleanParam.default(false).describe("Return `Dnd-Watch-Cursor`. Default: false"),
   r: readConsistencyParam.describe(
-    "Read consistency level: how many replicas of every partition must respond. Default: one",
+    "Read consistency level: how many replicas of every partition must respond. Default: prefer-quorum",
   ),
   timeout: timeoutParam,
 });
@@ -44,6 +53,7 @@ const pageSchema = z.strictObject({
   items: z.array(itemSchema),
   prefixes: z.array(z.string()).optional().describe("Common prefixes, if `delimiter` is set"),
   cursor: z.string().optional().describe("Cursor for the next page; absent on the last page"),
+  degraded: degradedSchema,
 });
 
 const deleteQuerySchema = z.strictObject({
@@ -52,7 +62,7 @@ const deleteQuerySchema = z.strictObject({
     .min(1, { error: "expected a non-empty prefix" })
     .describe("Delete the keys with this prefix, which must not be empty"),
   w: writeConsistencyParam.describe(
-    "Consistency level: how many replicas must list the keys, and persist each delete. Default: one",
+    "Consistency level: how many replicas must list the keys, and persist each delete. Default: quorum",
   ),
   timeout: timeoutParam,
 });
@@ -78,6 +88,7 @@ export function listRoute({ core, changes }: ApiContext): Route {
       200: {
         ...jsonResponse("A page of keys", pageSchema),
         headers: {
+          ...DEGRADED_HEADERS,
           "Dnd-Watch-Cursor":
             "With `watch=true`. Pass it as `after` to `GET /watch` to receive all later changes",
         },
@@ -96,6 +107,7 @@ export function listRoute({ core, changes }: ApiContext): Route {
         items,
         prefixes: query.delimiter === "" ? undefined : page.prefixes,
         cursor: page.cursor,
+        degraded: page.degraded,
       } satisfies z.output<typeof pageSchema>;
     },
   });
