@@ -12,8 +12,10 @@ import type { FetchResponse } from "./http/http_client.ts";
  * `@dnd/server` and `tools/e2e`. It sends no `Dnd-Time`, so a client sends each write once.
  */
 export class ScriptedNode {
-  /** The method and URL of every request so far, such as `GET /kv/a`, except `GET /health`. */
+  /** The method and URL of every request so far, such as `GET /kv/a`, except those in the background. */
   readonly requests: string[] = [];
+  /** The paths of the polls and the checks that a client has made. */
+  readonly backgroundPaths: string[] = [];
   readonly #handlers = new Map<string | undefined, RequestListener>();
   #isHanging = false;
   readonly #server = createServer((request, response) => {
@@ -23,6 +25,12 @@ export class ScriptedNode {
         sendJson(response, {});
       }
       return;
+    }
+    if (request.url === "/partitions" || request.url === "/health/ready?quorum=true") {
+      this.backgroundPaths.push(request.url);
+      return this.#isHanging
+        ? undefined
+        : sendProblem(response, { status: 503, code: "not-ready" });
     }
     this.requests.push(`${request.method} ${request.url}`);
     const handler = this.#handlers.get(request.method) ?? this.#handlers.get(undefined);
@@ -107,7 +115,7 @@ export function useScriptedNode(): { readonly node: ScriptedNode; readonly clien
     fixture.node = await ScriptedNode.start();
     fixture.client = createClient({ urls: [fixture.node.url] });
     // Otherwise the first write would wait for the time, which can shorten its parameter `timeout`.
-    await fixture.client.get("warm-up");
+    await fixture.client.put("warm-up", 0);
     fixture.node.requests.length = 0;
   });
 

@@ -29,6 +29,8 @@ const BLOCKED_PORT = "6000";
 /** An administrative call should reach its own node even if that is busy. */
 const ADMIN_HEDGE_DELAY_MS = 1_000;
 
+const CLIENT_LEVELS = ["one", "prefer-quorum", "quorum"] as const;
+
 /** Options for {@linkcode createClient}. */
 export interface ClientOptions extends TlsOptions {
   /**
@@ -41,11 +43,10 @@ export interface ClientOptions extends TlsOptions {
   /** The default total time of a call, including retries, in milliseconds. Default: 10,000. */
   timeoutMs?: number;
   /**
-   * The default `r` and `w` of all calls. Such a client also *routes*: it sends each key to one of
-   * its replicas among `urls`, which lets a cluster of more than three nodes carry more load
-   * (Dynamo, section 6.4). Default: the levels of the node, and no routing.
+   * The default `r` and `w` of all calls. Default: none is sent, so the node decides, which is
+   * normally for `prefer-quorum`.
    */
-  consistency?: "quorum";
+  consistency?: (typeof CLIENT_LEVELS)[number];
   /**
    * Whether calls on single keys that are made in the same turn of the event loop share a request.
    * Each keeps its own result, options and retries, and calls on one key run in the order in which
@@ -86,15 +87,15 @@ export interface Client extends KeyValue, AdminApi {}
 /**
  * Creates a client for a cluster. No connection is opened until the first call.
  *
- * Each client picks one of the URLs as its home, and sends its reads and writes there, so it reads
- * its own writes. If that node fails or is slow to respond, the client repeats its calls on
- * another, and stays there until the home has recovered. A repeated write takes effect only once.
- * With `consistency: "quorum"`, a call on a single key goes to a replica instead of the home.
+ * Each client picks one of the URLs as its home, and sends its reads and writes there. If that node
+ * fails, is slow to respond or has no majority, the client repeats its calls on another, and stays
+ * there until the home has recovered. A repeated write takes effect only once. Except at the level
+ * `one`, a call on a single key goes to a replica of the key (Dynamo, section 6.4).
  * Administrative calls, such as `metrics` and `join`, go to the first URL that works.
  *
  * @throws {DndError} `invalid-argument` if `urls` is empty, or contains a URL that is malformed or
  * that a browser blocks; if `ca`, `cert` or `key` is set in a browser or together with `fetch`; if
- * `cert` and `key` are not a pair; or if `consistency` is not `quorum`
+ * `cert` and `key` are not a pair; or if `consistency` is not `one`, `prefer-quorum` or `quorum`
  *
  * @example
  * ```ts
@@ -105,15 +106,6 @@ export interface Client extends KeyValue, AdminApi {}
  * await dnd.put("user/1", { name: "Jill" }, { ifMatch: version });
  * await dnd.close();
  * ```
- *
- * @example Routing
- * ```ts
- * import { createClient } from "@dnd/client";
- *
- * const urls = ["http://127.0.0.1:6080"]; // list all nodes
- * await using dnd = createClient({ urls, consistency: "quorum" });
- * await dnd.increment("visits");
- * ```
  */
 export function createClient(options: ClientOptions): Client {
   checkOptions("createClient()", options, OPTION_TYPES);
@@ -123,10 +115,10 @@ export function createClient(options: ClientOptions): Client {
     throw invalidArgument("Cannot create a client: urls must contain at least one URL");
   }
   const { consistency } = options;
-  if (consistency !== undefined && consistency !== "quorum") {
+  if (consistency !== undefined && !CLIENT_LEVELS.includes(consistency)) {
     throw invalidArgument(
-      `Invalid consistency ${JSON.stringify(consistency)} of createClient(): use "quorum", or ` +
-        "omit it and set r or w in each call",
+      `Invalid consistency ${JSON.stringify(consistency)} of createClient(): use one of ` +
+        `${CLIENT_LEVELS.join(", ")}, or set r or w in each call`,
     );
   }
 

@@ -19,7 +19,7 @@
  *
  * await using dnd = createClient({ urls: ["http://127.0.0.1:6080"] });
  * await using lock = await dnd.lock("locks/report", { waitMs: 60_000 });
- * await dnd.put("report", { token: lock.token }, { w: "quorum", signal: lock.signal });
+ * await dnd.put("report", { token: lock.token }, { signal: lock.signal });
  * ```
  *
  * @module

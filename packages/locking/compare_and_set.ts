@@ -5,6 +5,7 @@
 // a backoff within the timeout cannot thin it out. So after a conflict, one store's attempts on
 // that key take turns, until none is waiting.
 import {
+  type ConsistencyLevel,
   DndError,
   type DndErrorCode,
   hasCode,
@@ -147,7 +148,7 @@ async function attemptUpdate<T>(
   fn: Updater<T>,
   options: UpdateOptions & { timeoutMs: number; deadline: number },
 ): Promise<UpdateResult<T> | "conflict"> {
-  const { w, r = w, raw, ttlMs, contentType, signal, timeoutMs, deadline } = options;
+  const { w, raw, ttlMs, contentType, signal, timeoutMs, deadline } = options;
   const callOptions = () => {
     const remainingMs = Math.ceil(deadline - performance.now());
     if (remainingMs <= 0) {
@@ -156,6 +157,7 @@ async function attemptUpdate<T>(
     return { signal, timeoutMs: remainingMs };
   };
 
+  const r = readLevelOf(options);
   const current = await store.entry<T>(key, { r, raw, ...callOptions() }).catch(rethrowUnapplied);
   const value = await runUpdater(() => fn(current?.value), { key, ...callOptions() });
   const typed = withContentType(value, { current, contentType });
@@ -176,6 +178,13 @@ async function attemptUpdate<T>(
     }
     throw error;
   }
+}
+
+/** The caller's function may throw on a stale value, so the read never settles for a minority. */
+function readLevelOf({ r, w }: UpdateOptions): ConsistencyLevel {
+  const mayExceedQuorum = w === "all" || (typeof w === "number" && w > 2);
+  const level = r ?? (mayExceedQuorum ? w : "quorum");
+  return level === "prefer-quorum" ? "quorum" : level;
 }
 
 /** A call that has only waited for its turn has made no write, so no precondition has failed. */

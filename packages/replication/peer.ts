@@ -26,8 +26,6 @@ export interface Peer extends PlacementMember {
   readonly isStalled?: boolean;
   /** It is being decommissioned, so no partition is assigned to it. */
   readonly isLeaving?: boolean;
-  /** It runs an older release, which drops the receipts that make an update safe to repeat. */
-  readonly dropsReceipts?: boolean;
 }
 
 export function displayName({ name, address }: Peer): string {

@@ -308,7 +308,7 @@ export class RequestCoordinator {
 
   /**
    * The time from which clients derive idempotency keys and timestamps, in milliseconds since the
-   * Unix epoch. Undefined while this node's clock is in doubt, or a member drops receipts.
+   * Unix epoch. Undefined while this node's clock is in doubt.
    */
   get timeForTags(): number | undefined {
     return timeForTags(this.#context);

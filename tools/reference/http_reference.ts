@@ -85,7 +85,7 @@ export function renderHttpApi({ paths, components }: OpenApiDocument): string {
       "identify the node in `Dnd-Node` and the request in `X-Request-Id`. `Dnd-Time` has the " +
       "cluster's time in milliseconds since the Unix epoch, for [repeating a write]" +
       "(languages.md#repeating-a-write-safely). It is absent while the node cannot confirm its " +
-      "time, or a member runs an older release. Roles apply only if the node has a token file.",
+      "time. Roles apply only if the node has a token file.",
     "### Common parameters",
     renderParameters(common),
     ...Object.entries(inlinedPaths).flatMap(([path, operations]) =>

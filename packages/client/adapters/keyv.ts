@@ -27,7 +27,7 @@ const KEY_START_PATTERN = /^\P{Surrogate}{0,256}/u;
 export interface KeyvDndOptions {
   /** The prefix of every key that the adapter stores, before Keyv's namespace. Default: `keyv/`. */
   prefix?: string;
-  /** The consistency level of both reads and writes. Default: that of the client, or `one`. */
+  /** The consistency level of both reads and writes. Default: that of the client or the node. */
   consistency?: ConsistencyLevel;
 }
 

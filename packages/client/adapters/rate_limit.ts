@@ -18,8 +18,9 @@ export interface DndRateLimitStoreOptions {
   /** The prefix of the counters' keys. Each limiter needs its own. Default: `rate-limit/`. */
   prefix?: string;
   /**
-   * The consistency level of both reads and writes. Default: `one`, at which an expired counter
-   * soon frees its space. Counting a hit needs a majority of the replicas at every level.
+   * The consistency level of both reads and writes. Default: that of the client, except that hits
+   * are counted at `one`, so that an expired counter soon frees its space. Counting needs a
+   * majority of the replicas at every level.
    */
   consistency?: ConsistencyLevel;
 }
@@ -46,13 +47,13 @@ export class DndRateLimitStore {
   readonly localKeys: boolean = false;
   readonly prefix: string;
   readonly #client: KeyValue;
-  readonly #consistency: ConsistencyLevel;
+  readonly #consistency: ConsistencyLevel | undefined;
   #windowMs = DEFAULT_WINDOW_MS;
 
   /** @throws {DndError} `invalid-argument` if an option is invalid, or the prefix is empty */
   constructor(options: DndRateLimitStoreOptions) {
     checkAdapterOptions("DndRateLimitStore", options, { consistency: "anything" });
-    const { client, prefix = DEFAULT_PREFIX, consistency = "one" } = options;
+    const { client, prefix = DEFAULT_PREFIX, consistency } = options;
     if (prefix === "") {
       throw invalidArgument("Cannot create a rate limit store: the prefix must not be empty");
     }
@@ -111,7 +112,7 @@ export class DndRateLimitStore {
   }
 
   #add(key: string, by: number): Promise<{ value: number; expiresAt?: number }> {
-    const options = { by, ttlMs: this.#windowMs, w: this.#consistency };
+    const options = { by, ttlMs: this.#windowMs, w: this.#consistency ?? "one" };
     return this.#client.increment(this.#key(key), options);
   }
 }

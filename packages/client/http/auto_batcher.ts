@@ -9,7 +9,7 @@
 // the queues of a node has an unknown outcome.
 import { type ConsistencyLevel, DndError, MAX_VALUE_BYTES_HEADER } from "@dnd/api";
 import { InFlightMap, performance, setImmediate } from "@dnd/async";
-import { needsSeveralReplicas } from "./consistency.ts";
+import { allowsMinority, isLevelOne } from "./consistency.ts";
 import { Call } from "./failover/call.ts";
 import { isTransient } from "./failover/decide.ts";
 import type { KeyCall } from "./key_call.ts";
@@ -133,7 +133,7 @@ export class AutoBatcher {
       window: this.#windowOf(description, sizeBytes),
       weight: weightOf(sizeBytes),
       // Only the coordinator of a write at `w=one` is sure to see it, so such calls stay at home.
-      partition: needsSeveralReplicas(level) ? nodes.route(key) : undefined,
+      partition: isLevelOne(level) ? undefined : nodes.route(key),
       isAlone: !this.#autoBatch || !isShareable || sizeBytes > MAX_CALL_BYTES,
       hasAwaitedReads: false,
       batch: undefined,
@@ -178,18 +178,14 @@ export class AutoBatcher {
   }
 
   #windowOf({ level, kind }: KeyCall, sizeBytes: number): Window {
-    const isUpdate = kind === "update";
-    // An explicit `one` is the default for a read or an unconditional write, so it is dropped to
-    // let those calls share batches. An update keeps it, because the level decides how long the
-    // tombstone of a counter stays.
-    const sentLevel = level === "one" && !isUpdate ? undefined : level;
-    const group = sentLevel === undefined ? `default ${isUpdate}` : `level ${sentLevel}`;
+    // Without a majority, an update would hold up the calls of its batch that need none.
+    const group = `${level} ${kind === "update" && allowsMinority(level) ? "updates" : "calls"}`;
     const isLarge = sizeBytes > MAX_CALL_BYTES;
     const name = `${isLarge ? "large" : "small"} ${kind === "read" ? "read" : "write"} ${group}`;
     const window = this.#windows.get(name) ?? {
       name,
       group,
-      level: sentLevel,
+      level,
       weights: new Map(),
       blocked: new Map(),
     };

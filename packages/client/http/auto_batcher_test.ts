@@ -68,10 +68,10 @@ describe("AutoBatcher", () => {
     ]);
 
     expect(requestsOf(node)).to.have.members([
-      "PUT /kv/plain",
+      "PUT /kv/plain?timeout=9s",
       "PUT /kv/level?w=all&timeout=9s",
       "PUT /kv/timeout?timeout=18s",
-      "PUT /kv/large",
+      "PUT /kv/large?timeout=9s",
     ]);
   });
 
@@ -246,7 +246,7 @@ describe("AutoBatcher", () => {
     sendJson(batch.response, { results: [{ status: 413, code: "body-too-large" }, WRITTEN] });
     await calls;
 
-    expect(requestsOf(node)).to.deep.equal(["POST /batch", "GET /kv/large"]);
+    expect(requestsOf(node)).to.deep.equal(["POST /batch", "GET /kv/large?timeout=9s"]);
   });
 
   it("sends each call alone if the batch is refused", async () => {
@@ -256,7 +256,11 @@ describe("AutoBatcher", () => {
     sendProblem((await nextBatch(node)).response, { status: 403, code: "forbidden" });
     await calls;
 
-    expect(requestsOf(node)).to.deep.equal(["POST /batch", "PUT /kv/a", "DELETE /kv/a"]);
+    expect(requestsOf(node)).to.deep.equal([
+      "POST /batch",
+      "PUT /kv/a?timeout=9s",
+      "DELETE /kv/a?timeout=9s",
+    ]);
   });
 
   it("sends each call alone if a proxy refuses the batch as too large", async () => {
@@ -266,7 +270,11 @@ describe("AutoBatcher", () => {
     (await nextBatch(node)).response.writeHead(413).end("Refused");
     await calls;
 
-    expect(requestsOf(node)).to.deep.equal(["POST /batch", "PUT /kv/a", "DELETE /kv/a"]);
+    expect(requestsOf(node)).to.deep.equal([
+      "POST /batch",
+      "PUT /kv/a?timeout=9s",
+      "DELETE /kv/a?timeout=9s",
+    ]);
   });
 
   it("holds a call back while a batch may still run an aborted write of its key", async () => {
@@ -284,7 +292,11 @@ describe("AutoBatcher", () => {
     batch.answerAll(WRITTEN);
     await Promise.all([other, later]);
 
-    expect(requestsOf(node)).to.deep.equal(["POST /batch", "GET /kv/unrelated", "PUT /kv/a"]);
+    expect(requestsOf(node)).to.deep.equal([
+      "POST /batch",
+      "GET /kv/unrelated?timeout=9s",
+      "PUT /kv/a?timeout=9s",
+    ]);
   });
 
   it("keeps writes that need a majority apart from plain calls", async () => {
@@ -292,14 +304,14 @@ describe("AutoBatcher", () => {
 
     await Promise.all([client.put("a", 1), client.put("b", 1, { ifNoneMatch: "*" })]);
 
-    expect(requestsOf(node)).to.have.members(["PUT /kv/a", "PUT /kv/b"]);
+    expect(requestsOf(node)).to.have.members(["PUT /kv/a?timeout=9s", "PUT /kv/b?timeout=9s"]);
   });
 
   it("fails a read over once the hanging write before it has timed out", async () => {
     const { node } = fixture;
     const second = await ScriptedNode.start();
     await using client = createClient({ urls: [node.url, second.url], inOrder: true });
-    await client.get("a");
+    await client.put("a", 0);
     node.hang();
 
     const write = rejectionOf(client.put("a", 1, { timeoutMs: 200 }));
@@ -312,7 +324,7 @@ describe("AutoBatcher", () => {
     const { node } = fixture;
     const second = await ScriptedNode.start();
     await using client = createClient({ urls: [node.url, second.url], inOrder: true });
-    await client.get("a");
+    await client.put("a", 0);
     node.hang();
     void Promise.allSettled([client.put("large", new Uint8Array(9e6), { timeoutMs: 60_000 })]);
 
@@ -349,7 +361,7 @@ describe("AutoBatcher", () => {
     expect(impatient).to.include({ code: "timeout", outcome: "not-applied" });
     expect(requestsOf(node)).to.deep.equal([
       "POST /batch",
-      "GET /kv/unrelated",
+      "GET /kv/unrelated?timeout=9s",
       "GET /kv/a?r=all&timeout=9s",
     ]);
   });

@@ -122,7 +122,7 @@ async function importChunk(
     const request = {
       action: "import",
       method: "POST",
-      path: withQuery("/import", { w: options.w }),
+      path: withQuery("/import", { w: options.w ?? transport.defaultLevel }),
       headers: { "content-type": "application/x-ndjson" },
       body: lines.join("\n"),
       isWrite: true,

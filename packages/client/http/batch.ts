@@ -10,11 +10,11 @@ import {
   DndError,
   kindOf,
   type OperationKind,
+  parseDuration,
   type WireOperation,
   type WireResult,
 } from "@dnd/api";
 import { Semaphore } from "@dnd/async";
-import { strictestOf } from "./consistency.ts";
 import { Call } from "./failover/call.ts";
 import { type KeyCall, operationCall } from "./key_call.ts";
 import { sendKeyCalls } from "./key_request.ts";
@@ -62,7 +62,8 @@ export async function sendBatch(
   const phases: Call<KeyCall>[][] = [];
   const latestByKey = new Map<string, Call>();
   const calls = operations.map((operation, position) => {
-    const description = operationCall(operation, { r, w, timeoutMs }, (result) => result);
+    const ttlMs = operation.ttl === undefined ? undefined : parseDuration(operation.ttl);
+    const description = operationCall(operation, { r, w, timeoutMs, ttlMs }, (result) => result);
     const call = new Call<KeyCall>(
       isSentOnce ? { ...description, kind: "once" } : description,
       limit,
@@ -75,8 +76,8 @@ export async function sendBatch(
 
   let isAnswered = false;
   const onBatchResponse = (error: unknown) => (isAnswered ||= error === undefined);
-  const level = strictestOf(calls.map(({ description }) => description.level));
-  const group = `batch ${calls.some(({ isWrite }) => isWrite) ? "write" : "read"} ${level}`;
+  const levels = [...new Set(calls.map(({ description }) => description.level))].sort().join();
+  const group = `batch ${calls.some(({ isWrite }) => isWrite) ? "write" : "read"} ${levels}`;
   const outcomes = new Map(calls.map((call) => [call, settled(call.wait<WireResult>())]));
 
   const sendPhases = async () => {

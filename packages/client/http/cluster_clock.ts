@@ -2,82 +2,120 @@
 // unconditional write a timestamp. That time decides versions and TTLs, so it comes from the header
 // `Dnd-Time` of the nodes' responses, and advances with the monotonic clock. The client's own wall
 // clock serves only to notice that the monotonic one has stood still, as on a suspended machine.
-import { MAX_TAG_LEAD_MS, type RepeatTag } from "@dnd/api";
+//
+// A node reads its clock at some moment of the round trip, so a response only bounds the time. The
+// client keeps the intersection of those bounds, and uses the lower one.
+import type { RepeatTag } from "@dnd/api";
 import { performance } from "@dnd/async";
 
-/** Ordinary clocks drift apart by up to 30 ms in this time. */
 const MAX_SAMPLE_AGE_MS = 300_000;
 const MIN_STEP_MS = 1_000;
+
+/** How fast ordinary clocks can drift apart. */
+const MAX_DRIFT = 1e-4;
+
+/** If the bounds are further apart, the process may have been busy while the response waited. */
+const PRECISION_MS = 100;
+
+/** A timestamp may lag by this much, and may shorten a TTL by this share. */
+const MAX_LAG_MS = 1_000;
+const MAX_LAG_SHARE_OF_TTL = 0.1;
 
 /** The random bits of a UUID end with a counter, which starts low enough not to overflow. */
 const COUNTER_DIGITS = 8;
 
+interface Bounds {
+  minMs: number;
+  maxMs: number;
+}
+
 /** The cluster's time, as a client knows it. */
 export class ClusterClock {
-  /** The cluster's time minus the monotonic clock. Undefined while the nodes send no time. */
-  #offsetMs: number | undefined;
+  /** Bounds the cluster's time minus the monotonic clock. Undefined while no node sends a time. */
+  #offset: Bounds | undefined;
+  /** Whether the bounds stem from a single round trip, so that another may well narrow them. */
+  #isFirstGuess = false;
   #sampledAt = -Infinity;
   #sampledAtWallTime = 0;
   /** The next timestamp must exceed this one, which is in microseconds. */
   #lastTimestamp = 0;
   #uuid = { timeMs: 0, prefix: "", counter: 0 };
 
-  /** Whether the nodes accept tags, as of their latest response. */
-  get acceptsTags(): boolean {
-    return this.#offsetMs !== undefined;
-  }
-
   /** Whether the client needs another response before it tags a write. */
   get isStale(): boolean {
+    const isOld = performance.now() - this.#sampledAt > MAX_SAMPLE_AGE_MS;
+    return isOld || this.#hasStepped || (this.#isFirstGuess && this.#uncertaintyMs > PRECISION_MS);
+  }
+
+  get #hasStepped(): boolean {
     const ageMs = performance.now() - this.#sampledAt;
-    const stepMs = Date.now() - this.#sampledAtWallTime - ageMs;
-    return ageMs > MAX_SAMPLE_AGE_MS || Math.abs(stepMs) > MIN_STEP_MS;
+    return Math.abs(Date.now() - this.#sampledAtWallTime - ageMs) > MIN_STEP_MS;
+  }
+
+  get #uncertaintyMs(): number {
+    return this.#offset === undefined ? Infinity : this.#offset.maxMs - this.#offset.minMs;
   }
 
   /**
-   * Records the header `Dnd-Time` of a response that has just arrived.
+   * Records the header `Dnd-Time` of a response that has just arrived. A node that doubts its clock
+   * sends none, which says nothing about the others.
    *
    * @param sentAt when its request was sent, by the monotonic clock
    */
   addSample(header: string | null, sentAt: number): void {
-    const now = performance.now();
     const timeMs = Number(header);
-    this.#sampledAt = now;
-    this.#sampledAtWallTime = Date.now();
     if (!(timeMs > 0 && Number.isSafeInteger(timeMs * 1000))) {
-      this.#offsetMs = undefined;
       return;
     }
 
-    // The node has read its clock at some moment of the round trip. Change the offset only as far
-    // as that requires, so that a slow response does not spoil the precision of a fast one.
-    const [min, max] = [timeMs - now, timeMs + 1 - sentAt];
-    this.#offsetMs = Math.min(Math.max(this.#offsetMs ?? min, min), max);
+    const now = performance.now();
+    const sample = { minMs: timeMs - now, maxMs: timeMs + 1 - sentAt };
+    const known = this.#hasStepped ? undefined : this.#offset;
+    const clamp = (offsetMs: number) => Math.min(Math.max(offsetMs, sample.minMs), sample.maxMs);
+    if (known === undefined || gapBetween(known, sample) > PRECISION_MS) {
+      // Start again, because one of the clocks has jumped.
+      this.#offset = sample;
+      this.#isFirstGuess = true;
+    } else {
+      const driftMs = (now - this.#sampledAt) * MAX_DRIFT;
+      this.#offset = { minMs: clamp(known.minMs - driftMs), maxMs: clamp(known.maxMs + driftMs) };
+      this.#isFirstGuess &&= sentAt < this.#sampledAt;
+    }
+    this.#markSampled();
   }
 
-  /** Makes later timestamps exceed the time of a version that a node has chosen for this client. */
-  advancePast(versionTimeMs: number): void {
-    this.#lastTimestamp = Math.max(this.#lastTimestamp, Math.ceil(versionTimeMs * 1000) + 1);
+  /** Records that no node has told the time, so that writes go on without asking for it. */
+  recordNoTime(): void {
+    this.#offset = undefined;
+    this.#isFirstGuess = false;
+    this.#markSampled();
   }
 
-  /** Returns a new tag, or undefined if the nodes accept none. */
-  createTag(kind: "write" | "update"): RepeatTag | undefined {
-    if (this.#offsetMs === undefined) {
+  /**
+   * Returns the tag of an unconditional write, or undefined if the time is not known well enough to
+   * date it. The node then does that.
+   */
+  createTimestamp(ttlMs: number = Infinity): RepeatTag | undefined {
+    const maxLagMs = Math.min(MAX_LAG_MS, Math.max(ttlMs * MAX_LAG_SHARE_OF_TTL, PRECISION_MS));
+    if (this.#offset === undefined || this.#uncertaintyMs > maxLagMs) {
       return undefined;
     }
-    const nowMs = performance.now() + this.#offsetMs;
-    return kind === "write"
-      ? { timestamp: this.#nextTimestamp(nowMs) }
-      : { idempotencyKey: this.#nextUuid(Math.floor(nowMs)) };
+    const nowMs = performance.now() + this.#offset.minMs;
+    // Disregard a previous timestamp that is far ahead. It stems from a wrong clock.
+    const earliest = this.#lastTimestamp / 1000 < nowMs + MAX_LAG_MS ? this.#lastTimestamp + 1 : 0;
+    this.#lastTimestamp = Math.max(Math.floor(nowMs * 1000), earliest);
+    return { timestamp: this.#lastTimestamp };
   }
 
-  #nextTimestamp(nowMs: number): number {
-    // Disregard a previous timestamp that the nodes would refuse. It stems from a wrong clock, and
-    // would make every later write fall back.
-    const isPlausible = this.#lastTimestamp / 1000 < nowMs + MAX_TAG_LEAD_MS;
-    const earliest = isPlausible ? this.#lastTimestamp + 1 : 0;
-    this.#lastTimestamp = Math.max(Math.floor(nowMs * 1000), earliest);
-    return this.#lastTimestamp;
+  /** Returns the tag of an update, or undefined if the time is not known. It dates nothing. */
+  createIdempotencyKey(): RepeatTag | undefined {
+    const nowMs = this.#offset && performance.now() + this.#offset.minMs;
+    return nowMs === undefined ? undefined : { idempotencyKey: this.#nextUuid(Math.floor(nowMs)) };
+  }
+
+  #markSampled(): void {
+    this.#sampledAt = performance.now();
+    this.#sampledAtWallTime = Date.now();
   }
 
   /** Counts up from random bits within each millisecond (RFC 9562, section 6.2, method 2). */
@@ -91,6 +129,10 @@ export class ClusterClock {
     }
     return this.#uuid.prefix + hex(this.#uuid.counter++, COUNTER_DIGITS);
   }
+}
+
+function gapBetween(a: Bounds, b: Bounds): number {
+  return Math.max(a.minMs - b.maxMs, b.minMs - a.maxMs);
 }
 
 function hex(value: number, digits: number): string {

@@ -5,7 +5,7 @@ import { EPOCH_MS, useVirtualTime } from "./failover/_test_utils.ts";
 describe("ClusterClock", () => {
   const time = useVirtualTime();
   let clock: ClusterClock;
-  const nextTimestamp = () => Number(clock.createTag("write")?.timestamp);
+  const nextTimestamp = () => Number(clock.createTimestamp()?.timestamp);
 
   beforeEach(() => {
     clock = new ClusterClock();
@@ -22,27 +22,36 @@ describe("ClusterClock", () => {
     time.clock.tick(3_000);
     clock.addSample(String(EPOCH_MS + 10), 0);
 
-    expect(nextTimestamp()).to.equal((EPOCH_MS + 3_000) * 1000);
+    expect(nextTimestamp() / 1000).to.be.closeTo(EPOCH_MS + 3_000, 1);
   });
 
-  it("exceeds the previous timestamp and the version of a fallback", () => {
+  it("exceeds the previous timestamp, unless that stems from a wrong clock", () => {
     const first = nextTimestamp();
     clock.addSample(String(EPOCH_MS - 500), 0);
     expect(nextTimestamp()).to.equal(first + 1);
 
-    clock.advancePast(EPOCH_MS + 2_000);
-    expect(nextTimestamp()).to.be.above((EPOCH_MS + 2_000) * 1000);
+    clock.addSample(String(EPOCH_MS - 5_000), 0);
+    expect(nextTimestamp()).to.equal((EPOCH_MS - 5_000) * 1000);
   });
 
-  it("disregards a previous timestamp that the nodes would refuse", () => {
-    clock.advancePast(EPOCH_MS + 3_600_000);
+  it("dates no write by a response that has waited, and asks once more", () => {
+    clock = new ClusterClock();
+    time.clock.tick(3_000);
+    clock.addSample(String(EPOCH_MS), 0);
+    clock.addSample(String(EPOCH_MS), 0);
+    expect(clock.createTimestamp()).to.equal(undefined);
+    expect(clock.isStale).to.equal(true);
 
-    expect(nextTimestamp()).to.equal(EPOCH_MS * 1000);
+    time.clock.tick(400);
+    clock.addSample(String(EPOCH_MS + 3_200), 3_000);
+    expect(clock.isStale).to.equal(false);
+    expect(clock.createTimestamp(2_000)).to.equal(undefined);
+    expect(clock.createTimestamp(60_000)).to.have.property("timestamp", (EPOCH_MS + 3_200) * 1000);
   });
 
   it("creates distinct, ascending UUIDv7s with the nodes' time", () => {
     const keys = Array.from({ length: 100 }, () =>
-      String(clock.createTag("update")?.idempotencyKey),
+      String(clock.createIdempotencyKey()?.idempotencyKey),
     );
 
     expect(keys).to.deep.equal([...new Set(keys)].sort());
@@ -52,12 +61,11 @@ describe("ClusterClock", () => {
     }
   });
 
-  it("creates no tag after a response without a valid time", () => {
+  it("ignores a response without a valid time", () => {
     for (const header of [null, "", "soon", "-1", "1e30"]) {
-      clock.addSample(String(EPOCH_MS), 0);
       clock.addSample(header, 0);
 
-      expect(clock.createTag("write")).to.equal(undefined);
+      expect(Math.floor(nextTimestamp() / 1000)).to.equal(EPOCH_MS);
     }
   });
 

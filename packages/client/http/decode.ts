@@ -3,6 +3,8 @@ import {
   type BatchResult,
   type BytesAsText,
   decodeValue,
+  type Degradable,
+  DEGRADED_HEADER,
   DndError,
   type Item,
   type Page,
@@ -23,8 +25,20 @@ const TICKS_PER_MS = 1024;
 /** The fields of a write's result, whether they arrive in headers or in a batch response. */
 export type WireWriteResult = Pick<
   WireResult,
-  "etag" | "existed" | "acked" | "required" | "replicas"
+  "etag" | "existed" | "acked" | "required" | "replicas" | "degraded"
 >;
+
+const DEGRADED_HEADER_NAME = DEGRADED_HEADER.toLowerCase();
+
+/** Whether a node has settled for less than a majority. */
+export function isDegraded({ headers }: Pick<ApiResponse, "headers">): boolean {
+  return headers.get(DEGRADED_HEADER_NAME) === "true";
+}
+
+/** Adds the property `degraded`, which is absent from a whole result. */
+function markIf<T extends Degradable>(degraded: boolean | undefined, result: T): T {
+  return degraded === true ? { ...result, degraded } : result;
+}
 
 /** Parses a JSON body. The result is not validated against `T`. */
 function decodeJson<T>({ body }: ApiResponse): T {
@@ -62,7 +76,7 @@ export function decodeEntry<T>(
 ): Item<T> {
   const version = readEtag(headers.get("etag"));
   const contentType = headers.get("content-type") ?? "application/octet-stream";
-  return {
+  return markIf<Item<T>>(isDegraded({ headers }), {
     key,
     version,
     contentType,
@@ -70,7 +84,7 @@ export function decodeEntry<T>(
     modifiedAt: Math.floor(versionTime(version)),
     value: (raw ? body : decodeValue(body, contentType)) as T,
     ...decodeExpiry(headers.get("dnd-expires") ?? undefined),
-  };
+  });
 }
 
 /** Decodes the result of a `get` with `raw`, to the same item as {@linkcode decodeEntry}. */
@@ -82,7 +96,7 @@ export function decodeRawResult<T>(
   const version = readEtag(etag);
   const bytes = textToBytes({ encoding: "base64", value: String(result.value) });
 
-  return {
+  return markIf<Item<T>>(result.degraded, {
     key,
     version,
     contentType,
@@ -90,7 +104,7 @@ export function decodeRawResult<T>(
     modifiedAt: Math.floor(versionTime(version)),
     value: (raw ? bytes : decodeValue(bytes, contentType)) as T,
     ...decodeExpiry(expires),
-  };
+  });
 }
 
 /** Decodes the response to `GET /kv`. */
@@ -112,7 +126,7 @@ export function decodePage<T>(response: ApiResponse, options: { raw?: boolean } 
     page.cursor = body.cursor;
   }
 
-  return page;
+  return markIf(isDegraded(response), page);
 }
 
 /** Decodes an item of a list, a watch or a batch. */
@@ -151,17 +165,27 @@ export function parseWriteHeaders({ headers }: ApiResponse): WireWriteResult {
     acked: parseCount("acked"),
     required: parseCount("required"),
     replicas: parseCount("replicas"),
+    degraded: isDegraded({ headers }) || undefined,
   };
 }
 
 /** Decodes a successful write. A missing count is 1, because at least one replica stored it. */
 export function decodeWriteResult(result: WireWriteResult): WriteResult {
   const { etag, acked = 1, required = 1, replicas = 1 } = result;
-  return { version: readEtag(etag), acked, required, replicas };
+  return markIf<WriteResult>(result.degraded, {
+    version: readEtag(etag),
+    acked,
+    required,
+    replicas,
+  });
 }
 
 /** Decodes the result of the batch operation on `key`. */
 export function decodeBatchResult<T>(result: WireResult, key: string): BatchResult<T> {
+  return markIf(result.degraded, decodeOperationResult<T>(result, key));
+}
+
+function decodeOperationResult<T>(result: WireResult, key: string): BatchResult<T> {
   const { status, code, detail = "", outcome, existed } = result;
   if (code !== undefined) {
     const error = outcome === undefined ? { code, detail } : { code, detail, outcome };
@@ -170,7 +194,7 @@ export function decodeBatchResult<T>(result: WireResult, key: string): BatchResu
 
   const isRead = result.contentType !== undefined;
   if (isRead) {
-    return { status, item: decodeItem<T>({ key, ...result } as WireItem) };
+    return { status, item: markIf(result.degraded, decodeItem<T>({ key, ...result } as WireItem)) };
   }
 
   const version = readEtag(result.etag);
@@ -244,7 +268,7 @@ function decodeItemValue({
  * Returns when a version was written, in milliseconds since the Unix epoch. `Last-Modified` is
  * accurate only to the second, but the version's last stamp starts with the exact time in base 36.
  */
-export function versionTime(version: string): number {
+function versionTime(version: string): number {
   const lastStamp = version.slice(-STAMP_LENGTH);
   const ticks = parseInt(lastStamp.slice(0, TIME_DIGITS), 36);
   return ticks / TICKS_PER_MS;

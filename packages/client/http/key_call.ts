@@ -8,7 +8,6 @@ import {
   bytesToText,
   checkLevel,
   checkPreconditions,
-  type ConsistencyLevel,
   encodePatch,
   encodeValue,
   formatDuration,
@@ -29,7 +28,6 @@ import {
   writeEtag,
   type WriteOptions,
 } from "@dnd/api";
-import { needsSeveralReplicas } from "./consistency.ts";
 import {
   decodeEntry,
   decodeRawResult,
@@ -54,9 +52,7 @@ const BATCHABLE_PRECONDITION = /^(\*|\w{1,64})$/;
 export interface KeyCall<T = unknown> extends CallDescription {
   op: OperationName;
   key: string;
-  options: BatchOptions & { timeoutMs: number };
-  /** `r` of a read, or `w` of a write. */
-  level: ConsistencyLevel | undefined;
+  options: BatchOptions & { timeoutMs: number; ttlMs?: number | undefined };
   /** The approximate size of the key and the value. */
   sizeBytes: number;
   /** Whether it may share a batch with other calls. */
@@ -228,7 +224,7 @@ function describeCall<T>(
   options: KeyCall["options"],
   parts: Pick<KeyCall<T>, "sizeBytes" | "isShareable" | "route" | "toOperation" | "decodeResult">,
 ): KeyCall<T> {
-  const { r, w } = options;
+  const { r, w, ttlMs } = options;
   checkLevel(r);
   checkLevel(w);
   const level = kind === "read" ? r : w;
@@ -236,14 +232,15 @@ function describeCall<T>(
 
   // No node has reported the version of an overwritten write, but nobody can read it any more.
   const ifOverwritten =
-    kind === "write" && !needsSeveralReplicas(level)
-      ? (timestamp: number) => {
+    kind === "write"
+      ? (timestamp: number, isDegraded: boolean) => {
           const etag = writeEtag(versionAt(timestamp));
-          const isDelete = op === "delete";
-          return parts.decodeResult({ status: isDelete ? 204 : 200, etag, existed: false });
+          const status = op === "delete" ? 204 : 200;
+          const degraded = isDegraded || undefined;
+          return parts.decodeResult({ status, etag, existed: false, degraded });
         }
       : undefined;
-  return { op, key, kind, action, options, level, ifOverwritten, ...parts };
+  return { op, key, kind, action, options, level, ttlMs, ifOverwritten, ...parts };
 }
 
 function formatTtl({ ttlMs }: PutOptions): string | undefined {

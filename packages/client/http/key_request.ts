@@ -6,7 +6,7 @@ import {
   type WireOperation,
   type WireResult,
 } from "@dnd/api";
-import { consistencyQuery, needsSeveralReplicas } from "./consistency.ts";
+import { allowsMinority, isLevelOne, nodeTimeout } from "./consistency.ts";
 import { decodeResults, type WireWriteResult } from "./decode.ts";
 import type { Call } from "./failover/call.ts";
 import type { Answer } from "./failover/decide.ts";
@@ -114,9 +114,14 @@ async function sendAsBatch(
     throw new DndError("invalid-response", "Invalid response: the batch lacks some results");
   }
   request.onBatchResponse?.(undefined);
-  return calls.map((call, position) =>
-    decodeAnswer(call, results[position] as WireResult, response),
-  );
+  // The results of one batch can differ in whether they are degraded.
+  copy.isDegraded = false;
+  return calls.map((call, position) => {
+    const result = results[position] as WireResult;
+    const answer = decodeAnswer(call, result, response);
+    answer.isDegraded = result.degraded === true;
+    return answer;
+  });
 }
 
 function decodeAnswer(call: Call<KeyCall>, result: WireResult, { headers }: ApiResponse): Answer {
@@ -135,13 +140,8 @@ function decodeAnswer(call: Call<KeyCall>, result: WireResult, { headers }: ApiR
 }
 
 function toAnswer({ description: { op, kind } }: Call<KeyCall>, value: unknown): Answer {
-  if (op !== "delete" && op !== "put") {
-    return { value };
-  }
-  const { etag, existed } = value as WireWriteResult;
-  return kind === "update"
-    ? { value, isUnchanged: op === "delete" && existed !== true }
-    : { value, etag };
+  const isConditionalDelete = op === "delete" && kind === "update";
+  return { value, isUnchanged: isConditionalDelete && (value as WireWriteResult).existed !== true };
 }
 
 /** The node must give up before the client does, or it could not report an outcome. */
@@ -155,22 +155,24 @@ function queryOf({ calls, attempt }: KeyCopy, request: Omit<KeyRequest, "group">
     // Leave the node its grace, or one hung key would make the outcome of every write unknown.
     timeoutMs = Math.max(remainingMs - NODE_GRACE_MS, remainingMs * 0.75);
   }
-  const query = consistencyQuery({ r, w, timeoutMs }, timeoutMs);
-  query.attempt = attempt;
-  return query;
+  return { w, r, timeout: nodeTimeout(timeoutMs), attempt };
 }
 
 /** Returns a small read that hangs wherever the calls would, also on a node that is cut off. */
 function standInFor(calls: readonly Call<KeyCall>[]): RequestMessage {
-  const needsPeers = ({ description: { kind, level } }: Call<KeyCall>) =>
-    kind === "update" || needsSeveralReplicas(level);
   // If a node has found no quorum, none would pass that test. Look for the silent ones then.
   const lacksQuorum = calls.some(({ error }) => error?.code === "quorum-unavailable");
-  const key = lacksQuorum ? undefined : calls.find(needsPeers)?.description.key;
+  const sample = calls
+    .map(({ description }) => description)
+    .find(({ kind, level }) => kind === "update" || !isLevelOne(level));
+  if (sample === undefined || lacksQuorum) {
+    return LIVENESS;
+  }
+
+  const { key, kind, level } = sample;
+  const r = kind !== "update" && allowsMinority(level) ? level : "quorum";
   try {
-    return key === undefined
-      ? LIVENESS
-      : { method: "HEAD", path: `${keyPath("/kv", key)}?r=quorum` };
+    return { method: "HEAD", path: withQuery(keyPath("/kv", key), { r }) };
   } catch {
     // The key is invalid, or cannot be part of a path.
     return LIVENESS;

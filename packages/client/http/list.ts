@@ -12,7 +12,7 @@ import {
   type WireOperation,
 } from "@dnd/api";
 import { sendBatch, throwIfFailed } from "./batch.ts";
-import { consistencyQuery } from "./consistency.ts";
+import { nodeTimeout } from "./consistency.ts";
 import { decodePage } from "./decode.ts";
 import { withQuery } from "./paths.ts";
 import { type BulkOptions, bulkOptions } from "./request.ts";
@@ -29,7 +29,8 @@ export async function listPage<T>(
   const { prefix, limit, cursor, values, raw, delimiter, watch, signal, timeoutMs } = options;
   const { r = transport.defaultLevel } = options;
   checkPrefix(prefix);
-  const { timeout } = consistencyQuery({ r, timeoutMs }, transport.defaultTimeoutMs);
+  checkLevel(r);
+  const timeout = nodeTimeout(timeoutMs ?? transport.defaultTimeoutMs);
 
   const response = await transport.send({
     action: "list keys",
@@ -69,7 +70,9 @@ export async function deletePrefix(
   if (typeof prefix !== "string" || prefix === "") {
     throw invalidArgument("Cannot delete by prefix: the prefix must be a non-empty string");
   }
-  const { w = transport.defaultLevel } = options;
+  // A degraded list could miss keys, which would survive a delete that has reported success.
+  const { w: level = transport.defaultLevel } = options;
+  const w = level === undefined || level === "prefer-quorum" ? "quorum" : level;
   checkLevel(w);
 
   const bulkWrite = new BulkWrite();

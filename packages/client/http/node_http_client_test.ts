@@ -89,7 +89,7 @@ describe("The HTTP client on Node.js", () => {
         const controller = new AbortController();
         const { signal } = controller;
         fixture.node.respond(() => controller.abort(new DOMException("Aborted", name)));
-        await Promise.allSettled(keys.map((key) => fixture.client.get(key, { signal })));
+        await Promise.allSettled(keys.map((key) => fixture.client.get(key, { r: "one", signal })));
 
         // The abort causes a stand-in read, which occupies a connection for a moment.
         await sleep(300);

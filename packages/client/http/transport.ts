@@ -1,9 +1,10 @@
 // Any node can coordinate any request, so a request that one node fails is sent to the next.
 // failover/delivery.ts decides when and where. This file sends each copy, and holds what all the
 // requests of a client share: the nodes, the cluster's time and the hedge delays.
-import { DndError, hasCode } from "@dnd/api";
+import { type ConsistencyLevel, type DndError, hasCode } from "@dnd/api";
 import { sleep } from "@dnd/async";
 import { ClusterClock } from "./cluster_clock.ts";
+import { isDegraded } from "./decode.ts";
 import { Call } from "./failover/call.ts";
 import { type Copy, Delivery, type DeliveryPlan } from "./failover/delivery.ts";
 import type { Endpoint } from "./failover/endpoint.ts";
@@ -30,8 +31,8 @@ export interface TransportOptions {
   /** The timeout of a request that does not set its own. */
   timeoutMs: number;
   http: HttpClient;
-  /** The level of a call that does not set its own. It also enables routing. Default: none. */
-  consistency?: "quorum" | undefined;
+  /** The level of a call that does not set its own. Default: that of the node. */
+  consistency?: ConsistencyLevel | undefined;
   /** Default: 100 ms. */
   minHedgeDelayMs?: number;
 }
@@ -40,7 +41,7 @@ export interface TransportOptions {
 export class Transport {
   readonly urls: readonly string[];
   readonly defaultTimeoutMs: number;
-  readonly defaultLevel: "quorum" | undefined;
+  readonly defaultLevel: ConsistencyLevel | undefined;
   /** Aborts when the transport closes. */
   readonly closing: AbortSignal;
   readonly nodes: NodeSelector;
@@ -60,8 +61,7 @@ export class Transport {
 
     const get: Get = (url, signal) =>
       http.request(url, { method: "GET", headers: this.#headers(), body: undefined, signal });
-    const isRouting = consistency !== undefined && urls.length > 1;
-    this.nodes = new NodeSelector(urls, { get, closing: this.closing, isRouting });
+    this.nodes = new NodeSelector(urls, { get, closing: this.closing });
   }
 
   /** Aborts all pending requests. Later requests fail with the code `closed`. */
@@ -120,7 +120,9 @@ export class Transport {
   /** Sends one copy. Throws if the response has an error status, or is not from a node. */
   async exchange(message: RequestMessage, copy: Copy): Promise<ApiResponse> {
     const response = await this.open(message, copy);
-    return { headers: response.headers, body: await response.bytes() };
+    const body = await response.bytes();
+    copy.isDegraded = isDegraded(response);
+    return { headers: response.headers, body };
   }
 
   async #call<T>(
@@ -164,36 +166,39 @@ export class Transport {
     if (!isFromNode(response)) {
       throw await responseError(url, response);
     }
-    // A node that is starting or stopping sends no time, which says nothing about the others.
-    if (status < 500) {
-      this.#clock.addSample(headers.get("dnd-time"), copy.sentAt);
-    }
+    this.#clock.addSample(headers.get("dnd-time"), copy.sentAt);
     if (status < 300 || acceptedStatuses?.includes(status) === true) {
       return response;
     }
 
-    // A node of an older release refuses the parameter `attempt`, which accompanies every tag.
     const error = await responseError(url, response);
-    const isOlder = status === 400 && copy.attempt !== undefined && !headers.get("dnd-time");
-    throw isOlder ? new DndError("outdated", `${url} accepts no repeats`) : error;
+    copy.isDegraded = isDegraded(response);
+    throw error;
   }
 
   /** Asks for the time. Concurrent callers share one request, which also finds a working node. */
   #syncClock(timeoutMs: number): Promise<void> {
     const request = { ...LIVENESS, action: GET_TIME_ACTION, isWrite: false, isCheap: true };
+    const ask = async (copy: Copy) => {
+      const { headers } = await this.exchange(request, copy);
+      // A node that cannot confirm its time is probably cut off, so prefer any other.
+      copy.isDegraded = headers.get("dnd-time") === null;
+      return copy.isDegraded;
+    };
     const onError = (error: DndError) => {
-      if (!this.#clock.isStale) {
-        return;
-      }
-      if (hasCode(error, "invalid-response")) {
-        // A proxy may answer this path itself. The response to the write will then bring the time.
-        this.#clock.addSample(null, 0);
-      } else if (!hasCode(error, "timeout")) {
+      if (
+        this.#clock.isStale &&
+        !hasCode(error, "invalid-response") &&
+        !hasCode(error, "timeout")
+      ) {
         throw error;
       }
+      // A proxy may answer this path itself. The response to the write will then bring the time.
+      return hasCode(error, "invalid-response");
     };
-    return (this.#clockSync ??= this.send({ ...request, timeoutMs })
-      .then(() => {}, onError)
+    return (this.#clockSync ??= this.retry({ ...request, timeoutMs }, ask)
+      .catch(onError)
+      .then((lacksTime) => (lacksTime ? this.#clock.recordNoTime() : undefined))
       .finally(() => (this.#clockSync = undefined)));
   }
 

@@ -34,7 +34,7 @@ describe("Transport", () => {
 
       await client.get("k");
 
-      expect(second.requests).to.deep.equal(["GET /kv/k"]);
+      expect(second.requests).to.deep.equal(["GET /kv/k?timeout=9s"]);
     });
 
     it("leaves a read enough time for the next node when the first one hangs", async () => {
@@ -54,7 +54,7 @@ describe("Transport", () => {
 
         await client.put("k", 1);
 
-        expect(second.requests).to.deep.equal(["PUT /kv/k"]);
+        expect(second.requests).to.deep.equal(["PUT /kv/k?timeout=9s"]);
       });
     }
 
@@ -89,8 +89,8 @@ describe("Transport", () => {
         syscall: "read",
       });
       let attempts = 0;
-      const fetch = (url: string): Promise<Response> => {
-        if (url.endsWith("/health")) {
+      const fetch = (_url: string, { method }: RequestInit): Promise<Response> => {
+        if (method !== "PUT") {
           return Promise.resolve(nodeResponse({}));
         }
         attempts++;

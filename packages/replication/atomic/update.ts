@@ -12,7 +12,6 @@ import { atLevel, needsQuorum, requiredResponses, strictLevel } from "../coordin
 import type { ExecuteOptions, WriteAck, WriteOperation } from "../coordinator/operation.ts";
 import { countAcks, replicateToQuorum } from "../coordinator/quorum/write.ts";
 import { findCurrent } from "../coordinator/read.ts";
-import { checkKeepsReceipts } from "../coordinator/tags.ts";
 import { toClientEntry } from "../replica/replica.ts";
 import { reportsWrite } from "./evaluate.ts";
 import { toUpdateRequest } from "./operations.ts";
@@ -36,9 +35,6 @@ export async function update(
   const isLevelOne = w !== undefined && !needsQuorum(w);
   const level = isLevelOne ? "quorum" : strictLevel(w);
   const hasKeys = run.some((operation) => operation.op !== "modify" && operation.idempotencyKey);
-  if (hasKeys) {
-    checkKeepsReceipts(context, key);
-  }
   const arrivalTime = hasKeys ? map.clock.now() - (clientRequest?.elapsedMs ?? 0) : 0;
   const required = await awaitReplicas(context, key, level, options.signal);
 

@@ -10,7 +10,6 @@ import {
   UUID_V7_PATTERN,
 } from "@dnd/api";
 import type { NodeContext } from "../context.ts";
-import { displayName } from "../peer.ts";
 
 const MAX_QUOTED_LENGTH = 80;
 
@@ -41,21 +40,11 @@ export function checkTag(operation: Tagged): void {
 
 /**
  * Returns the time from which clients derive their tags, in milliseconds since the Unix epoch.
- * Undefined while they should use none, because this node's time or a member could undermine them.
+ * Undefined while they should use none, because this node cannot confirm its time.
  */
 export function timeForTags({ map: { clock }, placement }: NodeContext): number | undefined {
   const isReliable = placement.hasJoined && !clock.isInDoubt && !clock.isAlone;
-  const keepsReceipts = !placement.peers.some(({ dropsReceipts }) => dropsReceipts);
-  return isReliable && keepsReceipts ? Math.floor(clock.now()) : undefined;
-}
-
-/** @throws {DndError} `outdated` if a member runs a release that would drop a receipt */
-export function checkKeepsReceipts({ placement }: NodeContext, key: string): void {
-  const peer = placement.peers.find(({ dropsReceipts }) => dropsReceipts);
-  if (peer !== undefined) {
-    const reason = `${displayName(peer)} runs a release without idempotency keys`;
-    throw outdatedError(key, `${reason}. Upgrade it, or send the write once without such a key`);
-  }
+  return isReliable ? Math.floor(clock.now()) : undefined;
 }
 
 /** @param leadMs how far the tag's time is ahead of the cluster's */

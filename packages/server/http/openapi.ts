@@ -26,7 +26,7 @@ const COMMON_RESPONSE_HEADERS = {
   "Dnd-Node": "Id of the node that handled the request",
   "Dnd-Time":
     "The cluster's time in milliseconds since the Unix epoch, for idempotency keys and " +
-    "timestamps. Absent while the node cannot confirm it, or a member runs an older release",
+    "timestamps. Absent while the node cannot confirm it",
   "X-Request-Id": "Id of the request in the node's log; a client may supply its own",
 };
 

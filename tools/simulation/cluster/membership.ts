@@ -126,7 +126,6 @@ export class SimulatedMembership {
       isAlive: this.#appearsAlive(node.id, id),
       isStopped: this.#stoppedLinks.has(linkKey(node.id, id)),
       isLeaving: this.#nodes().some((peer) => peer.id === id && peer.isLeaving),
-      dropsReceipts: this.#nodes().some((peer) => peer.id === id && peer.dropsReceipts),
     }));
   }
 

@@ -70,8 +70,6 @@ export class SimulatedNode {
   isMoving = false;
   /** Whether the peers are told that this node is being decommissioned. */
   isLeaving = false;
-  /** Whether the peers are told that this node runs a release without receipts. */
-  dropsReceipts = false;
   /** How far the node's wall clock is ahead of the virtual time. A change is a step. */
   clockOffsetMs: number;
   /** The store and the saved placement. A fault may replace them while the node is down. */

@@ -151,18 +151,6 @@ export const REPEAT_MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: 'status !== "applied"',
     caughtBy: "repeat-at-all",
   },
-  "repeats: an idempotency key is accepted although a member drops receipts": {
-    file: "replication/atomic/update.ts",
-    original: "checkKeepsReceipts(context, key);",
-    replacement: "",
-    caughtBy: "member-without-receipts",
-  },
-  "repeats: clients get a time for tags although a member drops receipts": {
-    file: "replication/coordinator/tags.ts",
-    original: "isReliable && keepsReceipts",
-    replacement: "isReliable",
-    caughtBy: "member-without-receipts",
-  },
 
   // Timestamps
   "repeats: a node raises the version of a superseded copy": {

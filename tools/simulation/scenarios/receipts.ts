@@ -285,21 +285,6 @@ export const RECEIPT_SCENARIOS: readonly Scenario[] = [
     },
   ),
   withCopies(
-    "member-without-receipts",
-    "accepts no idempotency key while a member would drop its receipt",
-    async (_stage, [first, , , , old]) => {
-      old.dropsReceipts = true;
-      await sleep(2 * SECOND_MS);
-      assertEqual("The time for tags", first.replicator.coordinator.timeForTags, undefined);
-      await assertFails(send(first, keyed(first, ADD_ONE)), "outdated");
-
-      old.dropsReceipts = false;
-      await sleep(2 * SECOND_MS);
-      await send(first, keyed(first, ADD_ONE));
-      await assertValue(first, 1);
-    },
-  ),
-  withCopies(
     "watched-repeats",
     "shows watchers one change for a call, however many copies it has",
     async ({ cluster }, [first, , , watcher]) => {

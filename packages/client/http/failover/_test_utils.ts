@@ -1,6 +1,6 @@
 // A cluster in virtual time, behind a `fetch`. Its nodes share one store, with receipts and
 // timestamps in their simplest form. A test decides what happens to each request on its way.
-import type { DndErrorCode, WireOperation, WireResult } from "@dnd/api";
+import { type DndErrorCode, kindOf, type WireOperation, type WireResult } from "@dnd/api";
 import { setTimerSource, sleep } from "@dnd/async";
 import { type Clock, install } from "@sinonjs/fake-timers";
 import { type Client, type ClientOptions, createClient } from "../../create_client.ts";
@@ -15,6 +15,8 @@ export interface FakeRequest {
   method: string;
   path: string;
   attempt: number | undefined;
+  /** The parameter `r` or `w`. */
+  level: string | null;
   /** Empty for a request that addresses no key, such as a health check. */
   ops: WireOperation[];
   sentAt: number;
@@ -26,7 +28,7 @@ type Refuse = (operation: WireOperation) => WireResult | undefined;
 
 /** Handles a request. `serve` runs it on the node. */
 export type Fault = (
-  serve: (refuse?: Refuse) => FetchResponse,
+  serve: (refuse?: Refuse, options?: { isCutOff: boolean }) => FetchResponse,
   request: FakeRequest,
 ) => FetchResponse | Promise<FetchResponse>;
 
@@ -50,9 +52,17 @@ export function delay(beforeMs: number, afterMs = 0): Fault {
   };
 }
 
+/** Answers as a node without a majority does. */
+export const cutOff: Fault = async (serve) => {
+  await sleep(1);
+  return serve(undefined, { isCutOff: true });
+};
+
 export function refusal(code: DndErrorCode, status = 409): WireResult {
   return { status, code, detail: code, outcome: "not-applied" };
 }
+
+export const NO_QUORUM: WireResult = refusal("quorum-unavailable", 503);
 
 export function refuse(result: WireResult): Fault {
   return (serve) => serve(() => result);
@@ -72,8 +82,8 @@ export class FakeCluster {
   requests: FakeRequest[] = [];
   /** The writes that have taken effect, in order. */
   readonly applied: { key: string; value: number | undefined }[] = [];
-  /** Whether the nodes are of a release without tags. */
-  isOld = false;
+  /** The hosts that send no `Dnd-Time`, because they cannot confirm their clocks. */
+  hostsWithoutTime: string[] = [];
   readonly #items = new Map<string, { value: number | undefined; timestamp: number }>();
   readonly #receipts = new Map<string | undefined, WireResult>();
 
@@ -98,32 +108,39 @@ export class FakeCluster {
 
   readonly fetch = async (url: string, init: RequestInit): Promise<FetchResponse> => {
     const request = parseRequest(new URL(url), init);
-    this.requests.push(request);
+    if (request.path !== "/partitions") {
+      this.requests.push(request);
+    }
     const fault = this.faults[request.host] ?? delay(1);
-    return fault((refuse) => this.#serve(request, refuse), request);
+    return fault((refuse, options) => this.#serve(request, refuse, options?.isCutOff), request);
   };
 
-  #serve(request: FakeRequest, refuse?: Refuse): FetchResponse {
-    if (this.isOld && request.attempt !== undefined) {
-      return this.#respond(400, refusal("invalid-argument", 400));
+  #serve(request: FakeRequest, refuse?: Refuse, isCutOff = false): FetchResponse {
+    const { host, path, level } = request;
+    if (isCutOff && (path === "/health/ready" || (level === "quorum" && path !== "/batch"))) {
+      return this.#respond(host, NO_QUORUM.status, NO_QUORUM);
     }
+    const degraded = (isCutOff && path !== "/health" && level !== "one") || undefined;
 
     // A refusal skips the later operations of its key.
     const refusals = new Map<string, WireResult | undefined>();
     const results = request.ops.map((operation) => {
       const { key } = operation;
+      if (isCutOff && kindOf(operation) === "update") {
+        return NO_QUORUM;
+      }
       const refused =
         refusals.get(key) ?? refuse?.(operation) ?? this.#checkTimestamp(operation, request);
       refusals.set(key, refused);
-      return refused ?? this.#run(operation, request);
+      return { ...(refused ?? this.#run(operation, request)), degraded };
     });
 
     const [result] = results;
-    if (result === undefined || request.path === "/batch") {
-      return this.#respond(200, { results, items: [] });
+    if (result === undefined || path === "/batch") {
+      return this.#respond(host, 200, { results, items: [] }, { degraded });
     }
     const body = result.code === undefined ? this.#bodyOf(result) : result;
-    return this.#respond(result.status, body, result);
+    return this.#respond(host, result.status, body, result);
   }
 
   #bodyOf({ encoding, value }: WireResult): unknown {
@@ -160,7 +177,7 @@ export class FakeCluster {
     }
 
     // The version of an increment is derived from the one that it changes.
-    const nextTimestamp = Math.max((EPOCH_MS + performance.now()) * 1000, item.timestamp + 1);
+    const nextTimestamp = Math.max((EPOCH_MS + performance.now()) * 1000 - 1, item.timestamp + 1);
     const stored = timestamp ?? (op === "increment" ? item.timestamp : nextTimestamp);
     const value = op === "delete" ? undefined : Number(operation.by ?? operation.value);
     if (timestamp === undefined || timestamp > item.timestamp) {
@@ -170,12 +187,20 @@ export class FakeCluster {
     return { status: 200, etag: etagAt(stored), existed, ...(op === "increment" && { value }) };
   }
 
-  #respond(status: number, body: unknown, result: Partial<WireResult> = {}): FetchResponse {
+  #respond(
+    host: string,
+    status: number,
+    body: unknown,
+    result: Partial<WireResult> = {},
+  ): FetchResponse {
+    const time = String(Math.floor(EPOCH_MS + performance.now()));
     const headers = new Map([
       ["content-type", "application/json"],
-      ["dnd-node", "fake"],
-      ["dnd-time", this.isOld ? undefined : String(Math.floor(EPOCH_MS + performance.now()))],
+      ["dnd-node", host],
+      ["dnd-time", this.hostsWithoutTime.includes(host) ? undefined : time],
+      ["dnd-degraded", result.degraded && "true"],
       ["dnd-existed", String(result.existed)],
+      ["dnd-replicas", "acked=2, required=2, replicas=3"],
       ["etag", result.etag],
     ]);
     const { buffer } = new TextEncoder().encode(JSON.stringify(body));
@@ -218,7 +243,8 @@ function parseRequest({ host, pathname: path, searchParams }: URL, init: Request
 
   const attempt = numberOf("attempt");
   const sentAt = performance.now();
-  return { host, method, path, attempt, ops, sentAt, signal: signal as AbortSignal };
+  const level = searchParams.get("r") ?? searchParams.get("w");
+  return { host, method, path, attempt, level, ops, sentAt, signal: signal as AbortSignal };
 }
 
 /** Gives each test of the enclosing suite a virtual clock. */

@@ -1,15 +1,21 @@
 import {
+  type ConsistencyLevel,
   DndError,
   type OperationKind,
-  readEtag,
   type RepeatTag,
   type WriteOutcome,
 } from "@dnd/api";
-import type { ClusterClock } from "../cluster_clock.ts";
-import { versionTime } from "../decode.ts";
+import { isLevelOne } from "../consistency.ts";
 import { errorOfCall } from "../request_errors.ts";
 import type { TimeLimit } from "../time_limit.ts";
-import { type Answer, decide, isTransient, moreInformative } from "./decide.ts";
+import {
+  type Answer,
+  decide,
+  type Decision,
+  isTransient,
+  moreInformative,
+  type Situation,
+} from "./decide.ts";
 
 /** With less than this share of its timeout, a write makes no further attempt to connect. */
 const MIN_CONNECT_SHARE = 0.2;
@@ -21,8 +27,12 @@ export interface CallDescription {
   kind: OperationKind | "once";
   /** The calls on one key keep their order. */
   key?: string;
-  /** For an unconditional write at the level `one`: its result if a newer write has beaten it. */
-  ifOverwritten?: ((timestamp: number) => unknown) | undefined;
+  /** `r` of a read, or `w` of a write. Undefined for the node's default. */
+  level?: ConsistencyLevel | undefined;
+  /** For an unconditional write: the TTL that its timestamp starts. */
+  ttlMs?: number | undefined;
+  /** For an unconditional write: its result if a newer write has beaten it. */
+  ifOverwritten?: ((timestamp: number, isDegraded: boolean) => unknown) | undefined;
 }
 
 /** What is sending a call. */
@@ -50,6 +60,8 @@ export class Call<Description extends CallDescription = CallDescription> {
   #outcome: WriteOutcome = "not-applied";
   /** The error that has ended the call, if its caller may want to repeat it. */
   #retryableError: DndError | undefined;
+  /** Ends the call unless a node with a majority answers it. */
+  #degradedAnswer: Answer | undefined;
   readonly #result: Promise<unknown>;
   #resolve: (value: unknown) => void = () => {};
   #reject: (error: unknown) => void = () => {};
@@ -94,31 +106,33 @@ export class Call<Description extends CallDescription = CallDescription> {
   }
 
   /** Acts on the answer to a copy, which the caller has already subtracted from `openCount`. */
-  receive(answer: Answer, { isFirst }: { isFirst: boolean }, clock: ClusterClock): void {
-    const { error } = answer;
-    if (this.isWrite && error !== undefined && error.outcome !== "not-applied") {
-      this.#outcome = this.#outcome === "partial" ? "partial" : (error.outcome ?? "unknown");
+  receive(answer: Answer, copy: Pick<Situation, "isFirst" | "mayFindMajority">): Decision {
+    const { error, isDegraded = false } = answer;
+    if (this.isWrite && error?.outcome !== "not-applied") {
+      this.#outcome = this.#outcome === "partial" ? "partial" : (error?.outcome ?? "unknown");
     }
 
-    const { ifOverwritten } = this.description;
+    const { level, ifOverwritten } = this.description;
     const writeMode = this.tag === undefined ? "untagged" : "tagged";
     const decision = decide(answer, {
       mode: this.isWrite ? writeMode : "read",
-      isFirst,
+      isFirst: copy.isFirst,
       isInDoubt: this.isInDoubt,
-      isPlainWrite: ifOverwritten !== undefined,
+      isLevelOne: isLevelOne(level),
+      mayFindMajority: copy.mayFindMajority,
     });
 
-    if (decision === "settle" && error === undefined) {
-      if (this.state === "fallback" && answer.etag !== undefined) {
-        clock.advancePast(versionTime(readEtag(answer.etag)));
-      }
-      this.#settle(this.#resolve, answer.value);
-    } else if (decision === "settle") {
-      // The state of the key, such as a failed precondition, holds whatever became of other copies.
-      this.fail(error as DndError, this.tag === undefined ? this.#outcome : "not-applied");
+    if (error?.code === "superseded" && !isDegraded) {
+      // The majority has a newer version, so a degraded copy of this write will not last.
+      this.#degradedAnswer = undefined;
+    }
+    if (decision === "settle") {
+      this.#accept(answer);
+    } else if (decision === "seek-majority") {
+      // A refusal is not kept, because it depends on the other copies. The node is asked again.
+      this.#degradedAnswer ??= error?.code === "superseded" ? undefined : answer;
     } else if (decision === "overwritten") {
-      this.#settle(this.#resolve, ifOverwritten?.(this.tag?.timestamp ?? 0));
+      this.#settle(this.#resolve, ifOverwritten?.(this.tag?.timestamp ?? 0, isDegraded));
     } else if (decision === "fall-back") {
       this.state = "fallback";
       this.tag = undefined;
@@ -134,10 +148,32 @@ export class Call<Description extends CallDescription = CallDescription> {
         this.state = "repeatable";
       }
     }
+    return decision;
   }
 
-  /** Ends the call with an error. Its outcome defaults to what holds for all copies. */
+  /** Ends the call with its degraded answer, if it has had one. */
+  settleForLess(): void {
+    if (this.#degradedAnswer !== undefined && !this.isSettled) {
+      this.#accept(this.#degradedAnswer);
+    }
+  }
+
+  #accept(answer: Answer): void {
+    this.#degradedAnswer = undefined;
+    if (answer.error === undefined) {
+      this.#settle(this.#resolve, answer.value);
+    } else {
+      // The state of the key, such as a failed precondition, holds whatever became of other copies.
+      this.fail(answer.error, this.tag === undefined ? this.#outcome : "not-applied");
+    }
+  }
+
+  /**
+   * Ends the call with an error, unless it has a degraded answer. The outcome defaults to what
+   * holds for all copies.
+   */
   fail(error: DndError, outcome: WriteOutcome = this.#combinedOutcome): void {
+    this.settleForLess();
     if (this.isSettled) {
       return;
     }

@@ -12,9 +12,12 @@ const STATE_CODES: readonly DndErrorCode[] = [
 ];
 
 /** What a node has answered for one call. */
-export type Answer =
-  | { value: unknown; etag?: string | undefined; isUnchanged?: boolean; error?: undefined }
-  | { error: DndError };
+export type Answer = (
+  { value: unknown; isUnchanged?: boolean; error?: undefined } | { error: DndError }
+) & {
+  /** Whether the node has settled for less than a majority. */
+  isDegraded?: boolean;
+};
 
 export interface Situation {
   /**
@@ -26,8 +29,10 @@ export interface Situation {
   isFirst: boolean;
   /** Whether any copy is unanswered, or has failed without showing that it had no effect. */
   isInDoubt: boolean;
-  /** Whether it is an unconditional write at the level `one`. */
-  isPlainWrite: boolean;
+  /** Whether the call has asked for the level `one`. */
+  isLevelOne: boolean;
+  /** Whether another node may have a majority. */
+  mayFindMajority: boolean;
 }
 
 export type Decision =
@@ -35,6 +40,8 @@ export type Decision =
   | "settle"
   /** The node has failed the call, which goes to the next one. */
   | "fail-over"
+  /** The answer is degraded, and counts only if no other node has a whole one. */
+  | "seek-majority"
   /** The answer does not count, although the node works. */
   | "ask-again"
   /** No copy can take effect, so the write is sent once more, without its tag. */
@@ -45,8 +52,12 @@ export type Decision =
   | "overwritten";
 
 export function decide(answer: Answer, situation: Situation): Decision {
-  const { mode, isFirst, isInDoubt, isPlainWrite } = situation;
-  const { error } = answer;
+  const { mode, isFirst, isInDoubt, isLevelOne, mayFindMajority } = situation;
+  const { error, isDegraded = false } = answer;
+
+  if (isDegraded && mayFindMajority && mode !== "untagged") {
+    return "seek-majority";
+  }
 
   if (error === undefined || STATE_CODES.includes(error.code)) {
     // A first copy that changes nothing leaves no receipt, so another copy could still be applied.
@@ -62,7 +73,16 @@ export function decide(answer: Answer, situation: Situation): Decision {
     if (!isInDoubt) {
       return "fall-back";
     }
-    return error.code === "superseded" && isPlainWrite ? "overwritten" : "await-earlier";
+    if (error.code === "outdated") {
+      return "await-earlier";
+    }
+    if (isFirst) {
+      // A node also refuses a first copy that finds the version of a later copy of the same write.
+      return "ask-again";
+    }
+    // The newer write may have ended before this one began, because a timestamp can lag. Reporting
+    // success would then lose an acknowledged write, which only a weak write may do.
+    return isLevelOne || isDegraded ? "overwritten" : "await-earlier";
   }
 
   if (isTransient(error)) {

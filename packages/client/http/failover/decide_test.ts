@@ -9,6 +9,8 @@ const ANSWERS = {
   success: { value: 1 },
   unchanged: { value: 1, isUnchanged: true },
   conflict: failure("precondition-failed", 412),
+  degraded: { value: 1, isDegraded: true },
+  "degraded refusal": { ...failure("superseded", 409), isDegraded: true },
   outdated: failure("outdated", 409),
   superseded: failure("superseded", 409),
   unreachable: failure("unreachable", 0),
@@ -19,7 +21,7 @@ const ANSWERS = {
   "too large": failure("body-too-large", 413),
 } satisfies Record<string, Answer>;
 
-type Fact = "first" | "in doubt" | "plain";
+type Fact = "first" | "in doubt" | "one" | "may find majority";
 
 const TABLE: [keyof typeof ANSWERS, Situation["mode"], Fact[], Decision][] = [
   ["success", "tagged", ["first", "in doubt"], "settle"],
@@ -29,11 +31,20 @@ const TABLE: [keyof typeof ANSWERS, Situation["mode"], Fact[], Decision][] = [
   ["conflict", "tagged", ["in doubt"], "settle"],
   ["conflict", "read", ["first", "in doubt"], "settle"],
   ["outdated", "tagged", [], "fall-back"],
-  ["outdated", "tagged", ["in doubt", "plain"], "await-earlier"],
+  ["outdated", "tagged", ["in doubt", "one"], "await-earlier"],
   ["outdated", "read", [], "ask-again"],
-  ["superseded", "tagged", ["plain"], "fall-back"],
+  ["superseded", "tagged", ["one"], "fall-back"],
   ["superseded", "tagged", ["in doubt"], "await-earlier"],
-  ["superseded", "tagged", ["in doubt", "plain"], "overwritten"],
+  ["superseded", "tagged", ["in doubt", "one"], "overwritten"],
+  ["superseded", "tagged", ["first", "in doubt", "one"], "ask-again"],
+  ["success", "read", ["may find majority"], "settle"],
+  ["degraded", "read", ["may find majority"], "seek-majority"],
+  ["degraded", "tagged", ["may find majority"], "seek-majority"],
+  ["degraded", "untagged", ["may find majority"], "settle"],
+  ["degraded", "tagged", [], "settle"],
+  ["degraded refusal", "tagged", ["may find majority"], "seek-majority"],
+  ["degraded refusal", "tagged", [], "fall-back"],
+  ["degraded refusal", "tagged", ["in doubt"], "overwritten"],
   ["unreachable", "tagged", ["in doubt"], "fail-over"],
   ["unreachable", "untagged", [], "fail-over"],
   ["unreachable", "untagged", ["in doubt"], "settle"],
@@ -54,7 +65,8 @@ describe("decide()", () => {
         mode,
         isFirst: facts.includes("first"),
         isInDoubt: facts.includes("in doubt"),
-        isPlainWrite: facts.includes("plain"),
+        isLevelOne: facts.includes("one"),
+        mayFindMajority: facts.includes("may find majority"),
       };
 
       expect(decide(ANSWERS[answer], situation)).to.equal(decision);

@@ -7,6 +7,7 @@
 // 4. Only one of a node's requests is hedged in each delay, which grows with the latency. If a
 //    request is too costly or unsafe to copy, a small read is hedged as its *stand-in*.
 // 5. The client returns to a node once that has passed its health checks (ejections.ts).
+// 6. A degraded answer counts as a failure, unless no node has a majority (majority_search.ts).
 //
 // A call tries the nodes in *rotations*, with a backoff between them. Failures end it after a few
 // rotations. Overload (429) is expected to pass, so only the deadline ends that.
@@ -18,6 +19,7 @@ import type { Call, Carrier } from "./call.ts";
 import { type Answer, isTransient } from "./decide.ts";
 import type { Endpoint, Transfer } from "./endpoint.ts";
 import { type HedgeDelay, MIN_DELAY_MS } from "./hedge_delay.ts";
+import { MajoritySearch } from "./majority_search.ts";
 import type { Failure, NodeSelector } from "./node_selector.ts";
 
 const MAX_FAILED_ROTATIONS = 3;
@@ -35,6 +37,8 @@ const LAST_CHANCE_MS = 2_000;
 const NOT_NEEDED = new Error("The response is no longer needed");
 const TIMED_OUT = new DndError("timeout", "The call has timed out");
 
+const DEGRADED = new DndError("unavailable", "no node with a majority has answered", { status: 0 });
+
 export interface Copy<C extends Call = Call> extends Transfer {
   readonly endpoint: Endpoint;
   readonly calls: readonly C[];
@@ -44,6 +48,8 @@ export interface Copy<C extends Call = Call> extends Transfer {
   /** Aborts the request. */
   readonly deadline: Deadline;
   isSilent: boolean;
+  /** Whether the response as a whole is degraded. A batch says that of each answer instead. */
+  isDegraded: boolean;
 }
 
 export interface DeliveryPlan<C extends Call> {
@@ -81,6 +87,7 @@ export class Delivery<C extends Call> implements Carrier {
   #failures: Failure[] = [];
   #failedRotations = 0;
   #backoff: Backoff | undefined;
+  #search: MajoritySearch | "not-begun" | "failed" = "not-begun";
   #state: "active" | "paused" | "ended" = "active";
   #hedgeTimer: ReturnType<typeof setTimeout> | undefined;
   #backoffTimer: ReturnType<typeof setTimeout> | undefined;
@@ -125,6 +132,10 @@ export class Delivery<C extends Call> implements Carrier {
     if (this.#endIfSettled() || this.#state === "paused") {
       return;
     }
+    this.#continueSearch();
+    if (this.#endIfSettled()) {
+      return;
+    }
     const calls = this.#select(({ openCount, limit }) => openCount === 0 && !limit.isOver);
     if (calls.length === 0) {
       return;
@@ -167,7 +178,53 @@ export class Delivery<C extends Call> implements Carrier {
 
   #nextEndpoint(busy: readonly Copy[], failures = this.#failures): Endpoint | undefined {
     const endpoints = busy.map(({ endpoint }) => endpoint);
-    return this.#context.nodes.next({ failures, busy: endpoints, partition: this.#plan.partition });
+    const { partition } = this.#plan;
+    const isEligible = typeof this.#search === "object" ? this.#search.isCandidate : undefined;
+    return this.#context.nodes.next({ failures, busy: endpoints, partition, isEligible });
+  }
+
+  #beginSearch(origin: Endpoint): void {
+    const search = new MajoritySearch(origin, this.#context.nodes);
+    this.#search = search;
+    this.#continueSearch();
+
+    const latest = this.#open.at(-1);
+    if (this.#search === search) {
+      search.limit({
+        sentAt: latest?.sentAt ?? performance.now(),
+        remainingMs: this.#firstPending.limit.remainingMs,
+        onNarrowed: () => this.#advance(),
+      });
+    }
+  }
+
+  /** Keeps a copy open on a node that may have a majority, or settles for the degraded answers. */
+  #continueSearch(): void {
+    const search = this.#search;
+    if (
+      typeof search !== "object" ||
+      this.#open.some(({ endpoint }) => search.isCandidate(endpoint))
+    ) {
+      return;
+    }
+    const endpoint = this.#nextEndpoint(this.#open);
+    // An overloaded node may well have a majority, and is asked again after a backoff.
+    const isOverloaded = ({ endpoint, error }: Failure) =>
+      error.status === 429 && search.isCandidate(endpoint);
+    if (endpoint !== undefined || (this.#open.length === 0 && this.#failures.some(isOverloaded))) {
+      return this.#repeatAt(endpoint);
+    }
+
+    const unreachable = this.#failures.filter(({ error }) => error.code === "unreachable");
+    search.stop();
+    this.#search = "failed";
+    this.#failures = [];
+    this.#plan.calls.forEach((call) => call.settleForLess());
+    this.#context.nodes.recordOutage();
+    this.#context.nodes.recordWin(search.origin, [
+      ...this.#open.map(({ endpoint }) => ({ endpoint, isSilent: true })),
+      ...unreachable.map(({ endpoint }) => ({ endpoint, isSilent: false })),
+    ]);
   }
 
   async #send(endpoint: Endpoint, calls: readonly C[]): Promise<void> {
@@ -181,6 +238,7 @@ export class Delivery<C extends Call> implements Carrier {
       uploadBytes: 0,
       hasResponse: false,
       isSilent: false,
+      isDegraded: false,
       onSilence: () => this.#moveAway(copy),
     };
     calls.forEach((call) => call.openCount++);
@@ -199,6 +257,9 @@ export class Delivery<C extends Call> implements Carrier {
       const error = copyError(cause, { url: endpoint.url, isSilent: copy.deadline.hasExpired });
       answers = calls.map(() => ({ error }));
     }
+    if (copy.isDegraded) {
+      answers.forEach((answer) => (answer.isDegraded = true));
+    }
     copy.deadline.release();
     endpoint.transfers.delete(copy);
     if (this.#state !== "ended") {
@@ -215,12 +276,14 @@ export class Delivery<C extends Call> implements Carrier {
     this.#attempt = isFirst ? 1 : this.#attempt + 1;
     for (const call of calls) {
       if (call.needsTag && (isFirst || call.tag === undefined)) {
-        call.tag = clock.createTag(call.description.kind as "write" | "update");
+        call.tag =
+          call.description.kind === "write"
+            ? clock.createTimestamp(call.description.ttlMs)
+            : clock.createIdempotencyKey();
       }
     }
 
-    const hasTags = calls.some(({ tag }) => tag !== undefined);
-    return hasTags || (!isFirst && clock.acceptsTags) ? this.#attempt : undefined;
+    return !isFirst || calls.some(({ tag }) => tag !== undefined) ? this.#attempt : undefined;
   }
 
   /** Passes each answer to its call, and acts on what they show about the node. */
@@ -230,8 +293,11 @@ export class Delivery<C extends Call> implements Carrier {
     this.#open = this.#open.filter((each) => each !== copy);
 
     const undecidedKeys = new Set<string | undefined>();
+    let seeksMajority = false;
     let failure: DndError | undefined;
     let hasWon = false;
+    const mayFindMajority =
+      this.#search === "not-begun" ? !this.#context.nodes.isInOutage : this.#search !== "failed";
     for (const [position, call] of copy.calls.entries()) {
       call.openCount--;
       // Ignore a read that follows an undecided write of its key, which it has to see.
@@ -241,11 +307,13 @@ export class Delivery<C extends Call> implements Carrier {
       }
 
       const answer = answers[position] as Answer;
+      const decision = call.receive(answer, { isFirst: copy.attempt === 1, mayFindMajority });
       const hasFailed = answer.error !== undefined && isTransient(answer.error);
-      call.receive(answer, { isFirst: copy.attempt === 1 }, this.#context.clock);
+      const isSecondBest = answer.isDegraded === true && mayFindMajority;
       failure = hasFailed ? answer.error : failure;
-      hasWon ||= call.isSettled && !hasFailed;
-      if (call.isSettled && hasFailed) {
+      seeksMajority ||= decision === "seek-majority";
+      hasWon ||= call.isSettled && !hasFailed && !isSecondBest;
+      if (call.isSettled && (hasFailed || isSecondBest)) {
         // A write that cannot be repeated will not show whether another node does better.
         this.#sendStandIns([copy]);
       } else if (call.isWrite && !call.isSettled) {
@@ -261,6 +329,7 @@ export class Delivery<C extends Call> implements Carrier {
       const { sentAt } = earlier.find(({ endpoint }) => endpoint.url !== copy.endpoint.url) ?? copy;
       this.#context.delay.addSample(performance.now() - sentAt, delayMs);
     }
+    failure = seeksMajority ? DEGRADED : failure;
     const failures = this.#failures;
     this.#failures = hasWon ? [] : [...failures];
     if (failure !== undefined) {
@@ -276,6 +345,9 @@ export class Delivery<C extends Call> implements Carrier {
       // A hedge that has failed is replaced at once, unless that would add to an overload.
       this.#repeatAt(this.#nextEndpoint(this.#open));
     }
+    if (seeksMajority && this.#search === "not-begun") {
+      this.#beginSearch(copy.endpoint);
+    }
   }
 
   #leaveLosers(winner: Copy<C>, earlier: readonly Copy<C>[], failures: readonly Failure[]): void {
@@ -284,7 +356,7 @@ export class Delivery<C extends Call> implements Carrier {
     const latencyMs = now - winner.sentAt;
 
     // After a narrow or a slow win, the earlier node may only be overloaded, and copies of all its
-    // calls would add to that. The client must still move, to read its own writes.
+    // calls would add to that. The client still moves, to stay with its latest write.
     const isConclusive = this.#isStandIn || latencyMs < MIN_DELAY_MS;
     const isSilent = ({ sentAt }: Copy) => isConclusive && now - sentAt > SILENCE_RATIO * latencyMs;
     const overtaken = earlier.filter((copy) => isSilent(copy) || !this.#isStandIn);
@@ -421,6 +493,9 @@ export class Delivery<C extends Call> implements Carrier {
       this.#state = "ended";
       clearTimeout(this.#hedgeTimer);
       clearTimeout(this.#backoffTimer);
+      if (typeof this.#search === "object") {
+        this.#search.stop();
+      }
       const reason = hasTimedOut ? TIMED_OUT : NOT_NEEDED;
       this.#open.forEach(({ deadline }) => deadline.abort(reason));
       this.#onEnd();

@@ -17,6 +17,7 @@ import {
   hang,
   isTagged,
   loseResponse,
+  NO_QUORUM,
   refusal,
   refuse,
   refuseTags,
@@ -26,7 +27,6 @@ import {
 import { MIN_DELAY_MS } from "./hedge_delay.ts";
 
 const QUORUM = { w: "quorum" } as const;
-const NO_QUORUM = refusal("quorum-unavailable", 503);
 
 /** Answers a batch with these results, without running it. */
 function answer(...results: WireResult[]): Fault {
@@ -166,7 +166,8 @@ describe("Delivery", () => {
     });
 
     for (const [options, standIn] of [
-      [{}, "GET /health"],
+      [{ w: "one" }, "GET /health"],
+      [{}, "HEAD /kv/k"],
       [QUORUM, "HEAD /kv/k"],
     ] as const) {
       it(`hedges ${standIn} in place of a large write, and then moves the write`, async () => {
@@ -337,10 +338,10 @@ describe("Delivery", () => {
     it("counts a superseded repeat as a success only at the level one", async () => {
       cluster.write("k", 7, 5_000);
       cluster.faults = { a: loseResponse };
-      await run(client.put("k", 1));
+      await run(client.put("k", 1, { w: "one" }));
 
       cluster.faults = { b: loseResponse };
-      expect(await errorOf(client.put("k", 2, QUORUM))).to.include({ outcome: "unknown" });
+      expect(await errorOf(client.put("k", 2))).to.include({ outcome: "unknown" });
       expect(cluster.applied).to.deep.equal([]);
     });
 
@@ -378,15 +379,31 @@ describe("Delivery", () => {
       expect(Number(cluster.calls[2]?.ops[0]?.timestamp) / 1000).to.be.closeTo(EPOCH_MS, 100);
     });
 
-    it("falls back to an untagged write, and stamps the next one above its version", async () => {
-      cluster.write("k", 7, 5_000);
+    it("falls back to an untagged write, whose version dates no other write", async () => {
+      cluster.write("k", 7, 9_000);
 
-      await run(client.put("k", 1, QUORUM));
-      await run(client.put("k", 2, QUORUM));
+      await run(client.put("k", 1));
+      await run(client.put("other", 2));
 
       expect(tags()).to.deep.equal([true, false, true]);
       expect(cluster.values).to.deep.equal([1, 2]);
+      expect(Number(cluster.calls[2]?.ops[0]?.timestamp) / 1000).to.be.closeTo(EPOCH_MS, 100);
     });
+
+    for (const w of ["one", undefined] as const) {
+      it(`returns the stored version if a copy is refused for its own twin, at w=${w}`, async () => {
+        const refuseTwin: Fault = async (serve, { attempt }) => {
+          await sleep(300);
+          return serve(() => (attempt === 1 ? refusal("superseded") : undefined));
+        };
+        cluster.faults = { a: refuseTwin, b: loseResponse, c: loseResponse };
+
+        const { acked } = await run(client.put("k", 1, { w }));
+
+        expect(acked).to.equal(2);
+        expect(cluster.values).to.deep.equal([1]);
+      });
+    }
 
     for (const [name, fault] of Object.entries({ hang, loseResponse })) {
       it(`does not repeat a fallback: ${name}`, async () => {
@@ -401,8 +418,10 @@ describe("Delivery", () => {
       });
 
       it(`sends a write once if the nodes send no time: ${name}`, async () => {
-        cluster.isOld = true;
+        cluster.hostsWithoutTime = ["a", "b", "c"];
         await connect();
+        await hostsOf(client.put("warm-up", 1));
+        cluster.requests = [];
         cluster.faults = { a: fault };
 
         expect(await errorOf(client.increment("k"))).to.include({ outcome: "unknown" });
@@ -410,13 +429,21 @@ describe("Delivery", () => {
       });
     }
 
-    it("falls back if a node has been downgraded", async () => {
-      cluster.isOld = true;
+    it("takes the time from another node if its home cannot confirm it", async () => {
+      cluster.hostsWithoutTime = ["a"];
+      await connect();
 
-      await run(client.increment("k"));
-      await run(client.increment("k"));
+      await run(client.put("k", 1));
 
-      expect(tags()).to.deep.equal([true, false, false]);
+      expect(tags()).to.deep.equal([true]);
+    });
+
+    it("reports an invalid argument as such, although the node sends no time", async () => {
+      cluster.hostsWithoutTime = ["a"];
+      cluster.faults = { a: refuse(refusal("invalid-argument", 400)) };
+
+      expect(await errorOf(client.put("k", 1))).to.include({ code: "invalid-argument" });
+      expect(tags()).to.deep.equal([true]);
     });
   });
 

@@ -15,7 +15,7 @@ const CHECK_INTERVAL_MS = 2_000;
 const CHECK_TIMEOUT_MS = 1_500;
 
 /** Failing checks stop this long after the last call, so that an unused client can be collected. */
-const IDLE_MS = 60_000;
+export const IDLE_MS = 60_000;
 
 type Health = "ready" | "unready" | "silent";
 
@@ -34,6 +34,7 @@ export class Ejections {
   readonly #ejections = new Map<string, Ejection>();
   /** When each node has last returned, and after how many checks. */
   readonly #returns = new Map<string, { at: number; requiredChecks: number }>();
+  readonly #checksInFlight = new Map<string, Promise<Health>>();
   /** When the latest call ended, by the monotonic clock. */
   #usedAt = 0;
 
@@ -97,7 +98,7 @@ export class Ejections {
         ejection.isChecking = false;
         return;
       }
-      const health = await this.#check(url);
+      const health = await this.check(url);
       ejection.isSilent = health === "silent";
       passedCount = health === "ready" ? passedCount + 1 : 0;
     }
@@ -109,7 +110,8 @@ export class Ejections {
     }
   }
 
-  #check(url: string): Promise<Health> {
+  /** Asks a node whether it is ready and has a majority. Concurrent callers share one request. */
+  check(url: string): Promise<Health> {
     const ask = async (signal: AbortSignal): Promise<Health> => {
       const response = await this.#get(url + READINESS_PATH, signal);
       await response.bytes();
@@ -120,7 +122,13 @@ export class Ejections {
     };
     // The reason does not matter here. Calls to the node report it, if no other node serves them.
     const limits = { timeoutMs: CHECK_TIMEOUT_MS, signal: this.#closing };
-    return withTimeout(ask, limits).catch(() => "silent");
+    const check =
+      this.#checksInFlight.get(url) ??
+      withTimeout(ask, limits)
+        .catch((): Health => "silent")
+        .finally(() => this.#checksInFlight.delete(url));
+    this.#checksInFlight.set(url, check);
+    return check;
   }
 }
 

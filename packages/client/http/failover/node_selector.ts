@@ -1,24 +1,27 @@
 // Chooses the node for a client's requests: the first of its URLs that it has not left. That is
 // normally its *home*, and clients differ in their homes. Spreading one client's keys instead would
-// split its batches, and no node could list what the client has just written: only its coordinator
-// is sure to see a write at `w=one` at once.
+// split its batches.
 //
 // A client leaves a node only when another has served a call that the first has failed or has not
 // answered. If no node serves it, the fault may lie with the key, the cluster or this process.
 //
-// A quorum sees every quorum write through any node, so a client at that level is not tied to its
-// home. It *routes* each call to the first of its URLs that is a replica of the key, which splits
-// its batches only by replica group.
+// A quorum sees every quorum write through any node, so only calls at the level `one` are tied to
+// the home. Any other call on a key is *routed* to the first URL that is a replica of the key,
+// which splits the batches only by replica group.
 //
 // A single URL may be a load balancer. The next node is then a new connection to the same URL.
 import { BUCKETS_PER_PARTITION, type DndError, hashKey } from "@dnd/api";
+import { performance } from "@dnd/async";
 import type { Get } from "../http_client.ts";
-import { Ejections } from "./ejections.ts";
+import { Ejections, IDLE_MS } from "./ejections.ts";
 import { Endpoint } from "./endpoint.ts";
 import { PartitionMap } from "./partition_map.ts";
 
 /** How many failures end a rotation through a single URL. */
 const MAX_FAILED_CHANNELS = 3;
+
+/** For this long after it has found no node with a majority, a client accepts degraded answers. */
+const OUTAGE_MEMORY_MS = 1_000;
 
 /** The order in which a client tries its nodes. */
 const RANKS = { replica: 0, other: 1, ejected: 2, silent: 3 };
@@ -62,6 +65,8 @@ interface Choice {
   /** The nodes that are already working on the call. */
   busy?: readonly Endpoint[];
   partition?: number | undefined;
+  /** Default: every node. */
+  isEligible?: ((endpoint: Endpoint) => boolean) | undefined;
 }
 
 /** Fails over from a client's nodes, and returns to them once they have recovered. */
@@ -71,14 +76,35 @@ export class NodeSelector {
   readonly #partitions: PartitionMap | undefined;
   readonly #ejections: Ejections;
   readonly #listeners: (() => void)[] = [];
+  /** When a search has last found no node with a majority, by the monotonic clock. */
+  #outageSeenAt = -Infinity;
 
-  constructor(
-    urls: readonly string[],
-    { get, closing, isRouting }: { get: Get; closing: AbortSignal; isRouting: boolean },
-  ) {
+  constructor(urls: readonly string[], { get, closing }: { get: Get; closing: AbortSignal }) {
     this.#endpoints = [...new Set(urls)].map((url) => new Endpoint(url));
-    this.#partitions = isRouting ? new PartitionMap(urls, get, closing) : undefined;
+    this.#partitions = urls.length > 1 ? new PartitionMap(urls, get, closing) : undefined;
     this.#ejections = new Ejections(get, closing, () => this.#notify());
+  }
+
+  /** Whether a search has just found no node with a majority, so that another would be in vain. */
+  get isInOutage(): boolean {
+    return performance.now() - this.#outageSeenAt < OUTAGE_MEMORY_MS;
+  }
+
+  recordOutage(): void {
+    this.#outageSeenAt = performance.now();
+  }
+
+  /** Whether a node is silent during an outage. Its checks notice when it answers again. */
+  isLostInOutage(url: string): boolean {
+    const isChecked = performance.now() - this.#outageSeenAt < IDLE_MS;
+    return isChecked && this.#ejections.of(url)?.isSilent === true;
+  }
+
+  /** Checks the health of all nodes but one, and reports those that have a majority. */
+  checkOthers(except: Endpoint, onMajority: (url: string) => void): void {
+    for (const { url } of this.#endpoints.filter(({ url }) => url !== except.url)) {
+      void this.#ejections.check(url).then((health) => health === "ready" && onMajority(url));
+    }
   }
 
   get hasLeftAny(): boolean {
@@ -90,7 +116,7 @@ export class NodeSelector {
     this.#listeners.push(listener);
   }
 
-  /** Returns the partition by which a quorum call is routed, if this client routes. */
+  /** Returns the partition by which a call is routed, if this client has several URLs. */
   route(key: string): number | undefined {
     this.#partitions?.refresh(this.preferredUrl());
     return this.#partitions && Math.floor(hashKey(key) / BUCKETS_PER_PARTITION);
@@ -102,9 +128,11 @@ export class NodeSelector {
   }
 
   /** Returns the best node for a copy, or undefined if none is left in this rotation. */
-  next({ failures = [], busy = [], partition }: Choice): Endpoint | undefined {
+  next({ failures = [], busy = [], partition, isEligible }: Choice): Endpoint | undefined {
     const isUntried = (endpoint: Endpoint) =>
-      !busy.includes(endpoint) && !failures.some((failure) => failure.endpoint === endpoint);
+      !busy.includes(endpoint) &&
+      !failures.some((failure) => failure.endpoint === endpoint) &&
+      isEligible?.(endpoint) !== false;
     const best = this.#bestOf(this.#endpoints.filter(isUntried), partition);
 
     if (this.#endpoints.length === 1 && best === undefined) {
@@ -112,7 +140,7 @@ export class NodeSelector {
       const isOverloaded = failures.some(({ error }) => error.status === 429);
       return isOverloaded || failures.length >= MAX_FAILED_CHANNELS
         ? undefined
-        : (this.#endpoints[0] as Endpoint).createSibling();
+        : [(this.#endpoints[0] as Endpoint).createSibling()].find(isUntried);
     }
 
     // If a node finds no quorum, the silent ones are the cause. A copy for them would only turn a

@@ -142,6 +142,6 @@ describe("Clients whose home is silent", () => {
       Promise.all([home.stop(), other.stop()]),
     );
 
-    expect(home.requests).to.include("GET /health/ready?quorum=true");
+    expect(home.backgroundPaths).to.include("/health/ready?quorum=true");
   });
 });

@@ -155,7 +155,9 @@ for (const [name, options] of Object.entries<ClientOptions>({
 
     beforeEach(() => {
       setTimerSource(globalThis);
-      clock = install({ toFake: ["setTimeout", "clearTimeout", "setImmediate", "performance"] });
+      clock = install({
+        toFake: ["setTimeout", "clearTimeout", "setImmediate", "performance", "Date"],
+      });
     });
     afterEach(() => clock.uninstall());
 

@@ -46,7 +46,7 @@ function reporting(inSync: unknown, clusterId = "ours"): Fault {
   return only("/partitions", () => respond(200, { clusterId, inSync }));
 }
 
-describe("A client with quorum consistency", () => {
+describe("A client with several URLs", () => {
   let clock: Clock;
   let client: Client;
   let faults: Record<string, Fault>;
@@ -94,13 +94,17 @@ describe("A client with quorum consistency", () => {
   async function connect(options: Partial<ClientOptions> = {}): Promise<void> {
     const urls = HOSTS.map((host) => `http://${host}`);
     client = createClient({ urls, fetch, inOrder: true, consistency: "quorum", ...options });
-    expect(await hostsOf(client.get(B, { r: "quorum", timeoutMs: 10 }))).to.equal("a1");
+    expect(await hostsOf(client.get(B, { timeoutMs: 10 }))).to.equal("a1");
     await clock.tickAsync(100);
+    // With its first write, the client learns that these nodes send no time, and so take no tags.
+    await hostsOf(client.put(A, 0));
   }
 
   beforeEach(() => {
     setTimerSource(globalThis);
-    clock = install({ toFake: ["setTimeout", "clearTimeout", "setImmediate", "performance"] });
+    clock = install({
+      toFake: ["setTimeout", "clearTimeout", "setImmediate", "performance", "Date"],
+    });
     faults = {};
     requests = [];
   });
@@ -121,7 +125,7 @@ describe("A client with quorum consistency", () => {
     ["a key of its home", () => client.get(A), "a1", "r=quorum"],
     ["a get at one", () => client.get(B, { r: "one" }), "a1", "r=one"],
     ["a put at 1", () => client.put(B, 1, { w: 1 }), "a1", "w=1"],
-    ["an update at one", () => client.update(B, () => 1, { w: "one" }), "a1", "r=one w=one"],
+    ["an update at one", () => client.update(B, () => 1, { w: "one" }), "a1 b1", "r=quorum w=one"],
     ["list", () => client.list({ prefix: B }), "a1", "r=quorum"],
     ["entries", () => client.entries().next(), "a1", "r=quorum"],
     ["deletePrefix", () => client.deletePrefix(B), "a1", "r=quorum"],
@@ -136,33 +140,33 @@ describe("A client with quorum consistency", () => {
 
       const sentLevels = calls().flatMap(({ search }) => search.match(/\b[rw]=\w+/g) ?? []);
       expect(sentLevels.join(" ")).to.equal(levels);
-      expect([...new Set(calls().map((url) => url.host))]).to.deep.equal([host]);
+      expect([...new Set(calls().map((url) => url.host))]).to.have.members(host.split(" "));
     });
   }
 
   it("refuses any other level", async () => {
     await connect();
-    expect(() => createClient({ urls: ["http://a1"], consistency: "one" as never })).to.throw(
-      'Invalid consistency "one"',
+    expect(() => createClient({ urls: ["http://a1"], consistency: "all" as never })).to.throw(
+      'Invalid consistency "all"',
     );
   });
 
-  it("splits its batches only by group", async () => {
-    await connect();
+  it("routes without an option, and splits its batches only by group", async () => {
+    await connect({ consistency: undefined });
     const keys = [...MORE_OF_A.slice(0, 50), ...MORE_OF_B.slice(0, 50)];
 
     expect(await hostsOf(Promise.all(keys.map((key) => client.put(key, 1))))).to.equal("a1 b1");
   });
 
   for (const [name, options] of Object.entries({
-    "without the option": { consistency: undefined },
+    "at the level one": { consistency: "one" },
     "with a single URL": { urls: ["http://a1"] },
-  })) {
+  } as const)) {
     it(`neither polls nor routes ${name}`, async () => {
       await connect(options);
       await clock.tickAsync(POLL_INTERVAL_MS);
 
-      await Promise.all([client.get(B, { r: "quorum" }), clock.tickAsync(100)]);
+      await Promise.all([client.get(B), clock.tickAsync(100)]);
 
       expect(requests.map(({ host }) => host)).to.deep.equal(["a1"]);
     });

@@ -18,7 +18,7 @@ import type { StartupContext } from "../startup/startup_context.ts";
 import { foreignClusterIssue } from "./cluster_id.ts";
 import type { Founding } from "./founding.ts";
 import { checkGroups } from "./groups.ts";
-import { readMetadata, RELEASE_WITH_RECEIPTS } from "./metadata.ts";
+import { readMetadata } from "./metadata.ts";
 import { checkSharedHost, type HostedPeer } from "./shared_host.ts";
 
 /**
@@ -232,7 +232,7 @@ function isPeer({ self, state, ephemeral }: GossipMember | DepartedMember): bool
 }
 
 function toPeer(member: GossipMember): HostedPeer {
-  const { v = 0, zone, group, weight, host, leaving } = readMetadata(member);
+  const { zone, group, weight, host, leaving } = readMetadata(member);
 
   return {
     id: member.id,
@@ -246,7 +246,6 @@ function toPeer(member: GossipMember): HostedPeer {
     isStopped: member.state === "stopped",
     isStalled: member.stalled,
     isLeaving: leaving,
-    dropsReceipts: v < RELEASE_WITH_RECEIPTS,
   };
 }
 

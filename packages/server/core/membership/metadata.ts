@@ -7,8 +7,8 @@ import type { NodeSettings } from "../../options.ts";
 
 const MACHINE_HASH_LENGTH = 8;
 
-/** The first value of `v`. Members of older releases have none, and drop receipts. */
-export const RELEASE_WITH_RECEIPTS = 2;
+/** A peer of release 0.1.0 refuses idempotency keys while any member announces less. */
+const FEATURE_LEVEL = 2;
 
 export interface NodeMetadata {
   /** Rises with each release whose features need all members. There is no room for a long name. */
@@ -36,16 +36,15 @@ export interface NodeMetadata {
 export function fixedMetadata({ zone, group, weight, machine }: NodeSettings): NodeMetadata {
   const hash = machine && createHash("sha256").update(machine).digest("base64url");
   const host = hash?.slice(0, MACHINE_HASH_LENGTH);
-  return { v: RELEASE_WITH_RECEIPTS, zone, group, weight, host };
+  return { v: FEATURE_LEVEL, zone, group, weight, host };
 }
 
 /** Reads the metadata of a member. It came over the network, so invalid fields are dropped. */
 export function readMetadata({ metadata }: GossipMember): NodeMetadata {
-  const { v, zone, group, weight, host, availableBytes, leaving } = metadata;
+  const { zone, group, weight, host, availableBytes, leaving } = metadata;
   const { http, webPort, redisCluster, draining } = metadata;
 
   return {
-    v: typeof v === "number" ? v : undefined,
     zone: typeof zone === "string" ? zone : undefined,
     group: typeof group === "string" ? group : undefined,
     weight: typeof weight === "number" && weight > 0 ? weight : undefined,
