@@ -22,13 +22,8 @@ import { describeConditionalWrites, describeTtl, describeWrites } from "./writes
  * @param name identifies the implementation in the test report
  * @param open creates a node or client whose data nothing else modifies. The suite calls it once,
  * shares the result between its tests, and closes it.
- * @param options `defaultAcks` is how many replicas a put without `w` requires. Default: 1.
  */
-export function keyValueContract(
-  name: string,
-  open: () => Promise<KeyValue>,
-  { defaultAcks = 1 }: { defaultAcks?: number } = {},
-): void {
+export function keyValueContract(name: string, open: () => Promise<KeyValue>): void {
   describe(`KeyValue contract: ${name}`, () => {
     let dnd: KeyValue;
     const subject = (): KeyValue => dnd;
@@ -43,7 +38,7 @@ export function keyValueContract(
     describeValues(subject);
     describeKeys(subject);
     describeValidation(subject);
-    describeWrites(subject, defaultAcks);
+    describeWrites(subject);
     describeConditionalWrites(subject);
     describeTtl(subject);
     describeIncrement(subject);

@@ -3,7 +3,7 @@ import type { KeyValue } from "../key_value.ts";
 import { assertRejectsWith } from "./assertions.ts";
 
 /** Registers the tests of what a write returns. */
-export function describeWrites(subject: () => KeyValue, defaultAcks: number): void {
+export function describeWrites(subject: () => KeyValue): void {
   describe("write results", () => {
     it("assigns each write a greater version", async () => {
       const dnd = subject();
@@ -16,10 +16,10 @@ export function describeWrites(subject: () => KeyValue, defaultAcks: number): vo
       assert.ok(deletion.version > second.version);
     });
 
-    it("reports replica counts, and the acknowledgements that it requires by default", async () => {
+    it("reports replica counts, and requires a majority by default", async () => {
       const { acked, required, replicas } = await subject().put("write/counts", 1);
 
-      assert.equal(required, defaultAcks);
+      assert.equal(required, Math.floor(replicas / 2) + 1);
       assert.ok(acked >= required);
       assert.ok(replicas >= 1);
     });

@@ -5,11 +5,11 @@ import { createNode } from "../node/create_node.ts";
 import type { DndNode } from "../node/dnd_node.ts";
 import { checkReadiness } from "./readiness.ts";
 
-describe("readiness of a node that has caught up", () => {
+describe("readiness of a node that has its data", () => {
   it("ends while its store is older than the purge horizon", async () => {
     const quarantine = { isOutdated: false };
     const replicator = {
-      status: { hasCaughtUp: true, partitionsBehind: 0, issues: () => [] },
+      status: { hasBecomeReady: true, partitionsBehind: 0, issues: () => [] },
       quarantine,
     };
     const sources = { map: { recordCount: 1 }, membership: { peers: [] }, replicator } as never;
@@ -37,7 +37,7 @@ describe("readiness for quorums", () => {
   for (const [title, { members, reached, lacking, ready }] of cases) {
     it(`${ready ? "lasts" : "ends"} if ${title}`, async () => {
       const status = {
-        hasCaughtUp: true,
+        hasBecomeReady: true,
         reachableReplicas: () => ({ size: reached }),
         issues: () => [],
         reportedHealth: () => ({ partitionsWithoutQuorum: lacking }),

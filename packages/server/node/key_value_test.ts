@@ -97,6 +97,6 @@ for (const [name, connect] of Object.entries(IMPLEMENTATIONS)) {
       expect(lastStatuses).to.deep.equal([200, 413, 204]);
     });
 
-    keyValueContract(name, async () => dnd, { defaultAcks: name.includes("routing") ? 2 : 1 });
+    keyValueContract(name, async () => dnd);
   });
 }

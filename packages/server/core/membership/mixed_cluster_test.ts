@@ -32,7 +32,12 @@ for (const [kind, otherKind] of [
 
     async function start(storage: typeof kind, options: NodeOptions = {}): Promise<DndNode> {
       const dataDir = storage === "durable" ? join(directory, options.name ?? storage) : undefined;
-      const node = await createNode({ dataDir, profile: "local", ...options });
+      const node = await createNode({
+        dataDir,
+        ephemeral: dataDir === undefined,
+        profile: "local",
+        ...options,
+      });
       nodes.push(node);
       return node;
     }

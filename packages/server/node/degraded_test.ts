@@ -1,0 +1,132 @@
+import { rejects } from "node:assert/strict";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { WireResult } from "@dnd/api";
+import { expect } from "chai";
+import { eventually, GENEROUS_TIMEOUT, TEST_TIMEOUT_MS } from "../_test_utils.ts";
+import type { NodeOptions } from "../options.ts";
+import { createNode } from "./create_node.ts";
+import type { DndNode } from "./dnd_node.ts";
+
+const ORIGIN = "https://app.example";
+const NO_QUORUM = { code: "quorum-unavailable" };
+
+/** Starts two members for a suite, and stops the second. `node` is the survivor. */
+function useSurvivor(options: NodeOptions = {}): { node: DndNode } {
+  const fixture = {} as { node: DndNode };
+  let directory: string;
+
+  before(async () => {
+    directory = await mkdtemp(join(tmpdir(), "dnd-degraded-"));
+    const start = (name: string, more: NodeOptions) =>
+      createNode({ dataDir: join(directory, name), profile: "local", ...more });
+    const node = await start("survivor", { http: {}, allowOrigin: [ORIGIN], ...options });
+    fixture.node = node;
+    await using peer = await start("peer", { seeds: [node.gossipAddress] });
+    await peer.ready(GENEROUS_TIMEOUT);
+    await eventually(async () => {
+      const { members } = await node.ring();
+      expect(members.map(({ inSync }) => inSync)).to.deep.equal([1024, 1024]);
+    });
+    expect(await node.put("k", 1, { w: "prefer-quorum" })).not.to.have.property("degraded");
+  });
+  after(async () => {
+    await fixture.node.close();
+    await rm(directory, { recursive: true, force: true });
+  });
+  return fixture;
+}
+
+describe("A node without a majority", function () {
+  this.timeout(TEST_TIMEOUT_MS);
+  const fixture = useSurvivor();
+
+  function send(method: string, path: string, body?: unknown): Promise<Response> {
+    const headers = { Origin: ORIGIN, "Content-Type": "application/json" };
+    const init = { method, headers, body: JSON.stringify(body) };
+    return fetch(`http://${fixture.node.httpAddress}${path}`, init);
+  }
+
+  for (const [method, path, status, mark] of [
+    ["PUT", "/kv/k", 200, "true"],
+    ["GET", "/kv/k", 200, "true"],
+    ["HEAD", "/kv/k", 200, "true"],
+    ["GET", "/kv/absent", 404, "true"],
+    ["DELETE", "/kv/absent", 204, "true"],
+    ["GET", "/kv", 200, "true"],
+    ["PUT", "/kv/k?w=prefer-quorum", 200, "true"],
+    ["PUT", "/kv/k?w=one", 200, null],
+    ["GET", "/kv/k?r=one", 200, null],
+    ["GET", "/kv/k?r=quorum", 503, null],
+    ["PATCH", "/kv/k", 503, null],
+    ["DELETE", "/kv?prefix=k", 503, null],
+    ["GET", "/export?r=prefer-quorum", 503, null],
+  ] as const) {
+    it(`answers ${method} ${path} with ${status}, and Dnd-Degraded: ${mark}`, async () => {
+      const response = await send(method, path, method.startsWith("P") ? 1 : undefined);
+
+      expect([response.status, response.headers.get("Dnd-Degraded")]).to.deep.equal([status, mark]);
+      expect(response.headers.get("Access-Control-Expose-Headers")).to.include("Dnd-Degraded");
+    });
+  }
+
+  it("marks each degraded result of a batch", async () => {
+    const ops = [
+      { op: "put", key: "a", value: 1 },
+      { op: "put", key: "k", value: 1, timestamp: (Date.now() - 60_000) * 1000 },
+      { op: "get", key: "absent" },
+      { op: "increment", key: "counter" },
+    ];
+    const response = await send("POST", "/batch", { ops });
+    const { results } = (await response.json()) as { results: WireResult[] };
+
+    expect(results.map(({ code, degraded }) => [code, degraded])).to.deep.equal([
+      [undefined, true],
+      ["superseded", true],
+      ["not-found", true],
+      ["quorum-unavailable", undefined],
+    ]);
+  });
+
+  it("marks the results of an embedded caller", async () => {
+    const { node } = fixture;
+    const results = [
+      await node.put("b", 1),
+      await node.entry("b"),
+      await node.list(),
+      ...(await node.batch([{ op: "get", key: "b" }])),
+      await node.delete("b"),
+    ];
+
+    expect(results.map((result) => result?.degraded)).to.deep.equal(results.map(() => true));
+  });
+
+  it("does not pass a value that may be stale to update()", async () => {
+    const updater = () => expect.fail("The function was called");
+    await rejects(fixture.node.update("k", updater), NO_QUORUM);
+  });
+
+  it("counts its degraded requests in the metrics and the status", async () => {
+    const { node } = fixture;
+    await node.get("k");
+    const own = (await node.ring()).members.find(({ id }) => id === node.id);
+
+    expect(await node.metrics()).to.match(/^dnd_degraded_requests_total{operation="read"} [1-9]/m);
+    expect(own?.degraded?.count).to.be.above(0);
+  });
+});
+
+describe("A node without a majority, whose default level is quorum", function () {
+  this.timeout(TEST_TIMEOUT_MS);
+  const fixture = useSurvivor({ consistency: "quorum" });
+
+  it("degrades only the requests that ask for prefer-quorum", async () => {
+    const { node } = fixture;
+    await rejects(node.get("k"), NO_QUORUM);
+    await rejects(node.put("k", 2), NO_QUORUM);
+    await rejects(node.list(), NO_QUORUM);
+
+    expect(await node.entry("k", { r: "prefer-quorum" })).to.include({ value: 1, degraded: true });
+  });
+});
