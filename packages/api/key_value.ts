@@ -15,11 +15,13 @@ import type {
   TouchOptions,
   UpdateOptions,
   WatchOptions,
+  InitialWatchOptions,
   WriteOptions,
 } from "./options.ts";
 import type {
   BatchResult,
   Change,
+  Synced,
   DeleteResult,
   Item,
   Lock,
@@ -132,11 +134,12 @@ export interface KeyValue {
   ): Promise<BatchResult<T>[]>;
 
   /**
-   * Streams changes until the signal aborts or the caller stops iterating. To read the current
-   * state and then every later change, call `list({ watch: true })` and pass its `watchCursor` as
-   * `after`.
+   * Streams changes until the signal aborts or the caller stops iterating. It may skip the
+   * intermediate versions of a key. A `reset` means that changes may have been missed.
    */
-  watch<T = unknown>(options?: WatchOptions): AsyncIterableIterator<Change<T>>;
+  watch<T = unknown>(options?: WatchOptions & { initial?: false }): AsyncGenerator<Change<T>, void>;
+  /** With `initial`, a watch first delivers the current keys, as a local copy needs. */
+  watch<T = unknown>(options?: InitialWatchOptions): AsyncGenerator<Change<T> | Synced, void>;
 
   /**
    * Waits until the node is ready, which means that its assigned partitions are in sync. A client

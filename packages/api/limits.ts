@@ -24,3 +24,14 @@ export const TIMEOUT_ADVICE = "Large values or a slow link need a longer timeout
 
 /** The request header that makes each get of a batch fail if its value has more bytes. */
 export const MAX_VALUE_BYTES_HEADER = "Dnd-Max-Value-Bytes";
+
+/**
+ * A watcher that sends this `Accept` header also gets frequent *pulses*: blocks without an event,
+ * whose fields give the milliseconds until the next one, and say if the node lacks a majority.
+ */
+export const WATCH_PULSE = {
+  accept: "text/event-stream; pulse=true",
+  minIntervalMs: 400,
+  intervalField: "pulse",
+  cutOffField: "cut-off",
+} as const;

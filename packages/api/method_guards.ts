@@ -75,6 +75,7 @@ const SIGNATURES: { [Name in keyof Methods]: Signature<OptionsOf<Name>> } = {
       key: "a string",
       values: "a boolean",
       raw: "a boolean",
+      initial: "a boolean",
       after: "a string",
       signal: "an AbortSignal",
     },

@@ -69,11 +69,13 @@ export type {
   TouchOptions,
   UpdateOptions,
   WatchOptions,
+  InitialWatchOptions,
   WriteOptions,
 } from "./options.ts";
 export type {
   BatchResult,
   Change,
+  Synced,
   Degradable,
   DeleteResult,
   Item,
@@ -111,6 +113,7 @@ export {
   PACED_TIMEOUT_MS,
   TIMEOUT_ADVICE,
   WATCH_HEARTBEAT_INTERVAL_MS,
+  WATCH_PULSE,
 } from "./limits.ts";
 export {
   checkIncrement,

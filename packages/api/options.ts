@@ -181,3 +181,12 @@ export interface WatchOptions extends Pick<ReadOptions, "raw"> {
   /** Ends the iteration without an error. */
   signal?: AbortSignal;
 }
+
+/** Options for a `watch()` that may start with the current keys. */
+export interface InitialWatchOptions extends WatchOptions {
+  /**
+   * Starts with a `put` for each current key, and then `synced`. After a `reset`, all of that comes
+   * again. With `after`, it comes only after a `reset`. Default: false.
+   */
+  initial?: boolean;
+}

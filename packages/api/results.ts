@@ -114,3 +114,9 @@ export type Change<T = unknown> =
   | ({ type: "put"; id: string } & Item<T>)
   | { type: "delete" | "expire"; id: string; key: string; version: string }
   | { type: "reset"; id: string; reason: string };
+
+/** With `initial`: the watch has delivered every current key, and changes follow. */
+export interface Synced extends Degradable {
+  type: "synced";
+  id: string;
+}

@@ -78,6 +78,8 @@ export type {
   UpdateResult,
   Updater,
   WatchOptions,
+  InitialWatchOptions,
+  Synced,
   WriteOptions,
   WriteOutcome,
   WriteResult,

@@ -6,7 +6,7 @@
 // peer may ask for them: in most clusters, nothing watches.
 import { randomUUID } from "node:crypto";
 import { EventEmitter, once } from "node:events";
-import { hasCode } from "@dnd/api";
+import { type ConsistencyLevel, hasCode } from "@dnd/api";
 import { performance, resultWithin, Semaphore, sleep, withTimeout } from "@dnd/async";
 import {
   type ChangeMessage,
@@ -24,13 +24,14 @@ import { gatherResponses } from "./peers/gather_responses.ts";
 import type { Placement } from "./placement/placement.ts";
 import { type KeyRecord, omitsValue, toClientEntry, toEntry } from "./replica/replica.ts";
 import { TINY_VALUE_BYTES } from "./size_classes.ts";
+import { findUnsettled, type HeldChange } from "./unsettled_changes.ts";
 
 const BUFFER_SIZE = 10_000;
 const MAX_CHANGES_PER_POLL = 1_000;
 const LONG_POLL_MS = 3_000;
 const RETRY_DELAY_MS = 500;
 
-/** How long `subscribe` waits for the first response of each peer. */
+/** How long `subscribe` waits for the first response of each responsive peer. */
 const SUBSCRIBE_TIMEOUT_MS = 500;
 
 /** Polling stops this long after the last call of `subscribe`. */
@@ -90,7 +91,7 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
   /** The cursors by peer id. They outlast a peer's absence, so that polling can resume. */
   readonly #cursors = new Map<string, Cursor>();
   /** The last emitted change of the most recently changed keys. */
-  readonly #lastEmitted = new Map<string, ChangeMessage>();
+  readonly #lastEmitted = new Map<string, HeldChange>();
   #subscribedAt: number | undefined;
   #leaseExpiresAt = -Infinity;
 
@@ -129,7 +130,7 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
       this.#sequence++;
     }
     if (this.#isSubscribed) {
-      this.#emitNew(changes);
+      this.#emitNew(changes, this.#placement.self.id);
     }
     this.#bufferEvents.emit("append");
   }
@@ -151,8 +152,28 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
     this.#leaseExpiresAt = now + SUBSCRIPTION_LEASE_MS;
     this.membersChanged();
 
-    const firstPolls = this.#placement.livePeers.flatMap(({ id }) => this.#pollers.get(id) ?? []);
-    await resultWithin(Promise.all(firstPolls), SUBSCRIBE_TIMEOUT_MS);
+    const peers = this.#placement.livePeers.filter(({ id }) => !this.#cursors.has(id));
+    const isAwaited = (peer: Peer) =>
+      !this.#cursors.has(peer.id) && this.#rpc.to(peer).isResponsive;
+    if (peers.some(isAwaited)) {
+      const firstPolls = peers.flatMap(({ id }) => this.#pollers.get(id) ?? []);
+      await gatherResponses(firstPolls, {
+        isSufficient: () => !peers.some(isAwaited),
+        shouldGiveUp: () =>
+          performance.now() - now > SUBSCRIBE_TIMEOUT_MS || !peers.some(isAwaited),
+      });
+    }
+  }
+
+  /** Returns the changes emitted so far that a list of a prefix at a level could still miss. */
+  findUnsettled(prefix: string, level: ConsistencyLevel): Promise<ChangeMessage[]> {
+    const context = { map: this.#map, placement: this.#placement, rpc: this.#rpc };
+    const emitted = [...this.#lastEmitted.values()];
+    return findUnsettled(
+      context,
+      emitted.filter(({ change }) => change.key.startsWith(prefix)),
+      level,
+    );
   }
 
   /**
@@ -270,7 +291,7 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
           this.emit("gap");
         }
         hasTimedOut = false;
-        this.#emitNew(response.changes);
+        this.#emitNew(response.changes, id);
       } catch (error) {
         // Remember only timeouts. A peer that refuses connections is not running, whereas one that
         // times out may still be storing writes.
@@ -291,15 +312,17 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
   }
 
   /** Emits the changes that supersede the last one emitted for their key. */
-  #emitNew(changes: readonly ChangeMessage[]): void {
+  #emitNew(changes: readonly ChangeMessage[], reporterId: string): void {
     const newChanges: ChangeMessage[] = [];
     for (const change of changes) {
       const previous = this.#lastEmitted.get(change.key);
-      if (previous === undefined || supersedes(change, previous)) {
+      if (previous === undefined || supersedes(change, previous.change)) {
         // Delete the key first, so that it moves to the end of the map and is evicted last.
         this.#lastEmitted.delete(change.key);
-        this.#lastEmitted.set(change.key, change);
+        this.#lastEmitted.set(change.key, { change, holderIds: new Set([reporterId]) });
         newChanges.push(change);
+      } else if (change.version === previous.change.version) {
+        previous.holderIds.add(reporterId);
       }
     }
 

@@ -44,6 +44,46 @@ export function describeWatches(subject: () => KeyValue): void {
       assert.equal(change.type === "put" && change.value, "two");
     });
 
+    it("starts with the current keys if asked to, and goes on with the changes", async () => {
+      const dnd = subject();
+      await dnd.batch(
+        ["a", "b", "c"].map((name) => ({ op: "put", key: `now/${name}`, value: name })),
+      );
+      await dnd.delete("now/b");
+
+      const events: string[] = [];
+      for await (const change of dnd.watch({ prefix: "now/", values: true, initial: true })) {
+        events.push(change.type === "put" ? `${change.key}=${String(change.value)}` : change.type);
+        if (change.type === "synced") {
+          await dnd.delete("now/a");
+        } else if (change.type === "delete") {
+          break;
+        }
+      }
+
+      assert.deepEqual(events, ["now/a=a", "now/c=c", "synced", "delete"]);
+    });
+
+    it("repeats a key after a reset, but not when it resumes after synced", async () => {
+      const dnd = subject();
+      await dnd.batch(["again", "again/not"].map((key) => ({ op: "put", key, value: 1 })));
+      const take = async (count: number, after?: string) => {
+        const events = [];
+        for await (const event of dnd.watch({ key: "again", initial: true, after })) {
+          if (events.push(event) === count) {
+            break;
+          }
+        }
+        return events;
+      };
+      const typesOf = (events: { type: string }[]) => events.map(({ type }) => type);
+
+      const [put, synced] = await take(2);
+      assert.deepEqual(typesOf(await take(3, put?.id)), ["reset", "put", "synced"]);
+      await dnd.delete("again");
+      assert.deepEqual(typesOf(await take(1, synced?.id)), ["delete"]);
+    });
+
     it("ends without an error when its signal aborts", async () => {
       const dnd = subject();
       const controller = new AbortController();

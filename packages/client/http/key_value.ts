@@ -117,7 +117,9 @@ function createMethods(transport: Transport, batcher: AutoBatcher): Omit<KeyValu
 
     async *entries<T>(options: EntriesOptions = {}) {
       for await (const page of listAllPages<T>(transport, options)) {
-        yield* page.items;
+        yield* page.degraded
+          ? page.items.map((item) => ({ ...item, degraded: true as const }))
+          : page.items;
       }
     },
 
@@ -129,7 +131,8 @@ function createMethods(transport: Transport, batcher: AutoBatcher): Omit<KeyValu
       });
     },
 
-    watch: (options = {}) => watchChanges(transport, options),
+    // Only a watch with `initial` yields `synced`, which the overloads of `KeyValue` express.
+    watch: ((options = {}) => watchChanges(transport, options)) as KeyValue["watch"],
   };
   return api;
 }

@@ -37,13 +37,30 @@ export async function listPage<T>(
     method: "GET",
     isWrite: false,
     isCheap: values !== true,
-    path: withQuery("/kv", { prefix, limit, cursor, values, raw, delimiter, watch, r, timeout }),
+    path: withQuery("/kv", {
+      prefix,
+      ...rangeQuery(options),
+      limit,
+      cursor,
+      values,
+      raw,
+      delimiter,
+      watch,
+      r,
+      timeout,
+    }),
     signal,
     timeoutMs,
     overloadTimeoutMs: options.overloadTimeoutMs,
   });
 
   return decodePage<T>(response, options);
+}
+
+function rangeQuery({ start, end, reverse }: ListOptions) {
+  checkPrefix(start, "start");
+  checkPrefix(end, "end");
+  return { start, end, reverse };
 }
 
 /** Fetches every page of a listing, each one only when the consumer asks for it. */

@@ -1,5 +1,6 @@
 // The package eventsource-parser does not fit, because its releases for Node.js 20 drop the id of
 // a block without data. A watch that has received no change resumes from the id of a heartbeat.
+import { WATCH_PULSE } from "@dnd/api";
 
 /** One block of an event stream. A block without `data` is a heartbeat or only sets a field. */
 export interface ServerSentEvent {
@@ -9,6 +10,9 @@ export interface ServerSentEvent {
   id?: string;
   /** How long the server asks the client to wait before reconnecting. */
   retryMs?: number;
+  /** In a node's pulse: the time until the next one, and whether the node lacks a majority. */
+  pulseMs?: number;
+  isCutOff?: boolean;
 }
 
 /**
@@ -43,6 +47,12 @@ export async function* parseEventStream(
         break;
       case "retry":
         event.retryMs = Number(value);
+        break;
+      case WATCH_PULSE.intervalField:
+        event.pulseMs = Number(value);
+        break;
+      case WATCH_PULSE.cutOffField:
+        event.isCutOff = true;
         break;
       default:
         // The standard requires ignoring comments and unknown fields.

@@ -1,7 +1,13 @@
 import { DndError } from "@dnd/api";
+import type { Copy } from "./failover/delivery.ts";
 import type { ApiRequest } from "./request.ts";
 import { copyError, errorOfCall } from "./request_errors.ts";
 import type { Transport } from "./transport.ts";
+
+/** A response whose body has yet to be read. */
+export interface OpenStream extends Pick<Copy, "deadline" | "endpoint"> {
+  chunks: AsyncIterator<Uint8Array>;
+}
 
 /**
  * Sends a request and yields the response as it arrives. The request's timeout covers the response
@@ -13,15 +19,29 @@ export async function* streamBytes(
   request: ApiRequest,
   idleTimeoutMs: number,
 ): AsyncGenerator<Uint8Array, void> {
-  const { deadline, endpoint, chunks } = await transport.retry(request, async (copy) => {
+  yield* readStream(transport, request, await openStream(transport, request), () => idleTimeoutMs);
+}
+
+/** The first half of {@linkcode streamBytes}. */
+export function openStream(transport: Transport, request: ApiRequest): Promise<OpenStream> {
+  return transport.retry(request, async (copy) => {
     return { ...copy, chunks: (await transport.open(request, copy)).chunks() };
   });
+}
+
+/** The second half of {@linkcode streamBytes}. It closes the stream in the end. */
+export async function* readStream(
+  transport: Transport,
+  request: ApiRequest,
+  { deadline, endpoint, chunks }: OpenStream,
+  idleTimeoutMs: () => number,
+): AsyncGenerator<Uint8Array, void> {
   deadline.abortWith(request.signal);
   deadline.abortWith(transport.closing);
 
   try {
     while (true) {
-      deadline.restart(idleTimeoutMs);
+      deadline.restart(idleTimeoutMs());
       const chunk = await deadline.wait(chunks.next());
       // The time that the consumer spends on a chunk must not count against the node.
       deadline.restart(undefined);
@@ -43,13 +63,17 @@ export async function* streamBytes(
 }
 
 /** Like {@linkcode streamBytes}, for a body in UTF-8. */
-export async function* streamText(
+export function streamText(
   transport: Transport,
   request: ApiRequest,
   idleTimeoutMs: number,
 ): AsyncGenerator<string, void> {
+  return toText(streamBytes(transport, request, idleTimeoutMs));
+}
+
+export async function* toText(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string, void> {
   const decoder = new TextDecoder();
-  for await (const chunk of streamBytes(transport, request, idleTimeoutMs)) {
+  for await (const chunk of chunks) {
     yield decoder.decode(chunk, { stream: true });
   }
 }

@@ -3,26 +3,24 @@ import {
   checkPrefix,
   DndError,
   readEtag,
-  splitLines,
-  WATCH_HEARTBEAT_INTERVAL_MS,
-  type WatchOptions,
+  type Synced,
+  WATCH_PULSE,
+  type InitialWatchOptions,
   type WireItem,
 } from "@dnd/api";
+import { performance } from "@dnd/async";
 import { decodeItem, foreignResponseError } from "./decode.ts";
 import { withQuery } from "./paths.ts";
 import type { ApiRequest } from "./request.ts";
-import { parseEventStream, type ServerSentEvent } from "./sse.ts";
-import { streamText } from "./stream.ts";
+import type { ServerSentEvent } from "./sse.ts";
 import type { Transport } from "./transport.ts";
-
-/** A node is presumed dead once it has missed two heartbeats, with a margin for their delay. */
-const IDLE_TIMEOUT_MS = 2 * WATCH_HEARTBEAT_INTERVAL_MS + 5_000;
+import { IDLE_TIMEOUT_MS, WatchStream } from "./watch_stream.ts";
 
 /** Applies until the node sets another delay with the `retry` field. */
 const DEFAULT_RECONNECT_DELAY_MS = 1000;
 
 /**
- * Streams changes from `GET /watch`, reconnecting when the connection breaks or goes idle.
+ * Streams changes from `GET /watch`, reconnecting when the connection breaks, or its node fails.
  *
  * A reconnection resumes after the last event id. Ids are local to a node, so after a failover the
  * new node starts with a `reset`. Events are not buffered: a slow consumer applies backpressure to
@@ -30,9 +28,9 @@ const DEFAULT_RECONNECT_DELAY_MS = 1000;
  */
 export async function* watchChanges<T>(
   transport: Transport,
-  options: WatchOptions,
+  options: InitialWatchOptions,
   { idleTimeoutMs = IDLE_TIMEOUT_MS }: { idleTimeoutMs?: number } = {},
-): AsyncGenerator<Change<T>, void> {
+): AsyncGenerator<Change<T> | Synced, void> {
   const { signal } = options;
   checkPrefix(options.prefix);
   const isStopped = (): boolean => transport.closing.aborted || signal?.aborted === true;
@@ -40,15 +38,17 @@ export async function* watchChanges<T>(
   let lastEventId = options.after ?? "";
   let reconnectDelayMs = DEFAULT_RECONNECT_DELAY_MS;
   let hasConnected = false;
+  let patience = 1;
 
   while (!isStopped()) {
     const request = watchRequest(options, lastEventId);
     // Without an id to resume from, the node cannot know that this client missed changes.
     let needsReset = hasConnected && lastEventId === "";
 
+    const stream = new WatchStream(transport, { idleTimeoutMs, patience });
+    const connectedAt = performance.now();
     try {
-      const lines = splitLines(streamText(transport, request, idleTimeoutMs));
-      for await (const event of parseEventStream(lines)) {
+      for await (const event of stream.events(request)) {
         hasConnected = true;
         lastEventId = event.id ?? lastEventId;
         reconnectDelayMs = event.retryMs ?? reconnectDelayMs;
@@ -76,15 +76,22 @@ export async function* watchChanges<T>(
       }
     }
 
+    // Wait longer if one connection after another times out. On a congested link, a large event
+    // would otherwise never arrive.
+    const isRepeated =
+      stream.ending === "timeout" && performance.now() - connectedAt < IDLE_TIMEOUT_MS;
+    patience = isRepeated ? 2 * patience : 1;
     // The jitter keeps the watchers of a restarted node from all reconnecting at once.
-    await transport.sleep(reconnectDelayMs * (1 + Math.random() / 2), signal);
+    if (stream.ending === undefined) {
+      await transport.sleep(reconnectDelayMs * (1 + Math.random() / 2), signal);
+    }
   }
 }
 
-function watchRequest(options: WatchOptions, lastEventId: string): ApiRequest {
-  const { prefix, key, values, raw, signal } = options;
-  const path = withQuery("/watch", { prefix, key, values, raw });
-  const headers: Record<string, string> = { accept: "text/event-stream" };
+function watchRequest(options: InitialWatchOptions, lastEventId: string): ApiRequest {
+  const { prefix, key, values, raw, initial, signal } = options;
+  const path = withQuery("/watch", { prefix, key, values, raw, initial });
+  const headers: Record<string, string> = { accept: WATCH_PULSE.accept };
   if (lastEventId !== "") {
     headers["last-event-id"] = lastEventId;
   }
@@ -103,8 +110,8 @@ function isTransient(error: unknown): boolean {
 function decodeChange<T>(
   { type, data }: ServerSentEvent,
   id: string,
-  options: WatchOptions,
-): Change<T> | undefined {
+  options: InitialWatchOptions,
+): Change<T> | Synced | undefined {
   if (data === undefined) {
     return undefined;
   }
@@ -121,6 +128,8 @@ function decodeChange<T>(
       const { reason } = JSON.parse(data) as { reason: string };
       return { type, id, reason };
     }
+    case "synced":
+      return { type, id, ...(JSON.parse(data) as Pick<Synced, "degraded">) };
     default:
       return undefined;
   }

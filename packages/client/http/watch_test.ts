@@ -1,4 +1,3 @@
-import type { Change } from "@dnd/api";
 import { expect } from "chai";
 import type { ServerResponse } from "node:http";
 import { fetchIgnoringSignal, ScriptedNode } from "../_test_utils.ts";
@@ -25,8 +24,8 @@ function serveEvents(
   });
 }
 
-async function take(changes: AsyncIterable<Change>, count: number): Promise<Change[]> {
-  const taken: Change[] = [];
+async function take<T>(changes: AsyncIterable<T>, count: number): Promise<T[]> {
+  const taken: T[] = [];
   for await (const change of changes) {
     taken.push(change);
     if (taken.length === count) {

@@ -6,6 +6,7 @@ import { rejectConnection } from "../limits/client_port.ts";
 import type { NodeSettings } from "../options.ts";
 import type { ApiContext } from "./api_context.ts";
 import { createApp, createMountableApi } from "./app.ts";
+import { askToReconnect, isFromEventSource } from "./event_source.ts";
 import { AccessControl } from "./middleware/auth.ts";
 import { rawProblemResponse } from "./problem.ts";
 import { HttpServer } from "./server.ts";
@@ -44,7 +45,13 @@ export class HttpApi {
       return;
     }
 
-    if (this.#callback === undefined) {
+    if (this.#callback === undefined && isFromEventSource(request)) {
+      const { origin = "" } = request.headers;
+      if (this.#settings.allowOrigin.includes(origin)) {
+        response.setHeader("Access-Control-Allow-Origin", origin);
+      }
+      askToReconnect(response);
+    } else if (this.#callback === undefined) {
       const error = new DndError("not-ready", "The node is still starting");
       rejectConnection(socket, rawProblemResponse(error));
     } else {

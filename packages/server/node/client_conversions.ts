@@ -92,8 +92,11 @@ function describeResult<T>(result: OperationResult): client.BatchResult<T> {
   return status === NO_CONTENT ? { status, version, existed: write?.existed } : { status, version };
 }
 
-export function toChange<T>(event: WatchEvent, options: { raw?: boolean }): client.Change<T> {
-  if (event.type === "reset") {
+export function toChange<T>(
+  event: WatchEvent,
+  options: { raw?: boolean },
+): client.Change<T> | client.Synced {
+  if (event.type === "reset" || event.type === "synced") {
     return event;
   }
 

@@ -87,7 +87,7 @@ async function serve(
   metrics: Metrics,
   { http, redis }: { http: HttpApi; redis: RedisApi },
 ): Promise<DndNode> {
-  const changes = new ChangeLog(core.replicator.changeFeed);
+  const changes = new ChangeLog(core.replicator.changeFeed, core.replicator.coordinator);
   const admission = new Admission(core.replicator.coordinator);
   const limits = new ResourceLimits(metrics.limits, admission);
   const shutdown = new Shutdown({ core, changes, http, redis });

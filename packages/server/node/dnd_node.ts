@@ -38,7 +38,7 @@ import { deletePrefix, listPage, scanEntries } from "../services/list.ts";
 import { describeRing, updateRing } from "../services/ring.ts";
 import type { ChangeLog } from "../services/watch/change_log.ts";
 import { describeTop } from "../services/top.ts";
-import { watchEvents } from "../services/watch/watch.ts";
+import { watchFromPresent } from "../services/watch/initial.ts";
 import { CallRecorder } from "./call_recorder.ts";
 import {
   toBatchResult,
@@ -280,7 +280,15 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     return results.map(toBatchResult<T>);
   }
 
-  watch<T = unknown>(options: client.WatchOptions = {}): AsyncGenerator<client.Change<T>, void> {
+  watch<T = unknown>(
+    options?: client.WatchOptions & { initial?: false },
+  ): AsyncGenerator<client.Change<T>, void>;
+  watch<T = unknown>(
+    options?: client.InitialWatchOptions,
+  ): AsyncGenerator<client.Change<T> | client.Synced, void>;
+  watch<T>(
+    options: client.InitialWatchOptions = {},
+  ): AsyncGenerator<client.Change<T> | client.Synced, void> {
     return this.#calls.recordStream(this.#watch<T>(options), options);
   }
 
@@ -439,7 +447,9 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     return runBatch(this.#core, operations, toOperation, { r, w, request });
   }
 
-  async *#watch<T>(options: client.WatchOptions): AsyncGenerator<client.Change<T>, void> {
+  async *#watch<T>(
+    options: client.InitialWatchOptions,
+  ): AsyncGenerator<client.Change<T> | client.Synced, void> {
     try {
       await requireCluster(this.#core, requestFor(options));
     } catch (error) {
@@ -450,7 +460,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
       throw error;
     }
 
-    for await (const { event } of watchEvents(this.#changes, options)) {
+    for await (const { event } of watchFromPresent(this.#core, this.#changes, options)) {
       if (event.type !== "heartbeat") {
         yield toChange<T>(event, options);
       }

@@ -40,7 +40,7 @@ import {
 import type { ChangeLog } from "./watch/change_log.ts";
 
 const DEFAULT_PAGE_SIZE = 100;
-const MAX_PAGE_SIZE = 1000;
+export const MAX_PAGE_SIZE = 1000;
 
 /**
  * About the most that the values of a page, or a replica's answer to one fetch, may have. The page
@@ -89,6 +89,9 @@ export async function listPage(
     if (query.values === true) {
       request.trace?.recordValue?.(page.entries.reduce((sum, { size }) => sum + size, 0));
     }
+    if (request.isDegraded && query.watch === true) {
+      changes.resetAfterOutage();
+    }
     return request.isDegraded ? { ...page, degraded: true } : page;
   } catch (error) {
     request.signal?.throwIfAborted();
@@ -106,6 +109,7 @@ async function fillPage(
   if (!Number.isInteger(limit) || limit < 1 || limit > MAX_PAGE_SIZE) {
     throw invalidArgument(`Invalid limit ${limit}: expected an integer from 1 to ${MAX_PAGE_SIZE}`);
   }
+  checkLevel(r);
   let range = toListRange(query);
   if (cursor !== "") {
     range = rangeAfter(decodeCursor(cursor, range), range);
@@ -114,7 +118,7 @@ async function fillPage(
   const page: EntryPage = { entries: [], prefixes: [] };
   if (query.watch === true) {
     // Take the cursor first, so that a watch also replays the writes that race with the list.
-    page.watchCursor = await changes.cursor();
+    page.watchCursor = await changes.cursor({ prefix: range.prefix, r });
   }
   const fillsUntil = performance.now() + request.remainingMs * FILLING_SHARE_OF_TIMEOUT;
   let valueBytes = 0;

@@ -39,6 +39,13 @@ interface WriteFlags extends KeyFlags {
 
 interface ListFlags extends KeyFlags {
   values?: boolean;
+  start?: string;
+  end?: string;
+  reverse?: boolean;
+}
+
+interface WatchFlags extends ClientFlags {
+  initial?: boolean;
 }
 
 interface PutFlags extends WriteFlags {
@@ -113,12 +120,16 @@ export function register(program: Command): void {
     .alias("list")
     .description("list keys")
     .option("--values", "also print the values; with --json, in a form that `dnd import` reads")
+    .option("--start <key>", "list only this key and greater ones")
+    .option("--end <key>", "list only keys that are less than this one")
+    .option("--reverse", "list the greatest key first")
     .addOption(consistencyOption())
     .addHelpText("after", "\nExample: dnd ls user/")
     .action(list);
 
   addClientCommand(program, "watch [prefix]")
     .description("stream changes to keys")
+    .option("--initial", "start with the current keys, and repeat them after a reset")
     .addHelpText("after", "\nExample: dnd watch user/")
     .action(watch);
 }
@@ -256,14 +267,14 @@ async function deletePrefix(prefix: string, flags: KeyFlags): Promise<void> {
 
 /** Prints a table on a terminal, and bare keys to a pipe. */
 async function list(prefix: string | undefined, flags: ListFlags): Promise<void> {
-  const { values, json, consistency: r } = flags;
+  const { values, json, start, end, reverse, consistency: r } = flags;
   const isTable = process.stdout.isTTY && !json && !values;
   if (isTable) {
     await print(formatListRow({ size: "SIZE", modified: "MODIFIED", key: "KEY" }));
   }
 
   const client = createClientFromFlags(flags);
-  const options = { prefix, r, values, raw: values, limit: PAGE_SIZE };
+  const options = { prefix, start, end, reverse, r, values, raw: values, limit: PAGE_SIZE };
   let cursor: string | undefined;
   do {
     const page = await client.list<Uint8Array>({ ...options, cursor });
@@ -292,15 +303,18 @@ function formatListRow(row: { size: string; modified: string; key: string }): st
   return `${row.size.padStart(10)}  ${row.modified.padEnd(24)}  ${row.key}\n`;
 }
 
-async function watch(prefix: string | undefined, flags: ClientFlags): Promise<void> {
+async function watch(prefix: string | undefined, flags: WatchFlags): Promise<void> {
   const client = createClientFromFlags(flags);
   exitWhenOutputCloses();
 
-  for await (const change of client.watch<Uint8Array>({ prefix, values: true, raw: true })) {
+  const options = { prefix, initial: flags.initial, values: true, raw: true };
+  for await (const change of client.watch<Uint8Array>(options)) {
     if (flags.json && change.type === "put") {
       await print(`${formatJsonWithValue(change, change.contentType)}\n`);
     } else if (flags.json) {
       await printJson(change);
+    } else if (change.type === "synced" || (change.type === "reset" && flags.initial === true)) {
+      await print(`${change.type}\n`);
     } else if (change.type === "reset") {
       printNotice(`dnd: Some changes may have been missed: ${change.reason}`);
     } else {

@@ -1,6 +1,7 @@
 import type { Core } from "../../core/core.ts";
 import { isServerFailure } from "../../metrics/traffic_history.ts";
 import { toDndError } from "../../services/errors.ts";
+import { askToReconnect, isFromEventSource } from "../event_source.ts";
 import { PROBLEM_CONTENT_TYPE, toProblem } from "../problem.ts";
 import type { RequestContext } from "../request_context.ts";
 
@@ -28,6 +29,12 @@ export function respondWithError(
     // truncated. Flush it first, because its last chunk may explain the failure.
     ctx.respond = false;
     ctx.socket.destroySoon();
+    return;
+  }
+
+  if (error.status > 500 && isFromEventSource(ctx.req)) {
+    ctx.respond = false;
+    askToReconnect(ctx.res);
     return;
   }
 

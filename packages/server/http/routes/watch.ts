@@ -1,24 +1,29 @@
 // `GET /watch`: the change feed as server-sent events. The format is specified at
 // https://html.spec.whatwg.org/multipage/server-sent-events.html.
-import { writeEtag } from "@dnd/api";
+import { WATCH_PULSE, writeEtag } from "@dnd/api";
 import { z } from "zod";
-import type { ChangeLog } from "../../services/watch/change_log.ts";
 import type { WatchEvent } from "../../services/watch/watch_event.ts";
 import { requireCluster } from "../../services/execute.ts";
 import { toWireItem } from "../../services/item.ts";
-import { watchEvents, type WatcherOptions } from "../../services/watch/watch.ts";
+import { watchFromPresent } from "../../services/watch/initial.ts";
+import type { WatcherOptions } from "../../services/watch/watch.ts";
 import type { ApiContext } from "../api_context.ts";
+import { RECONNECT_DELAY_MS } from "../event_source.ts";
 import { defineRoute, type Route } from "../route.ts";
 import { booleanParam, prefixParam, rawParam } from "../schemas.ts";
-
-/** How long an `EventSource` should wait before it reconnects. */
-const RECONNECT_DELAY_MS = 1000;
+import { WatchPulse } from "./watch_pulse.ts";
 
 const watchQuerySchema = z.strictObject({
   prefix: prefixParam,
   key: z.string().min(1).optional().describe("Watch only this key"),
   values: booleanParam.default(false).describe("Include the value in `put` events. Default: false"),
   raw: rawParam,
+  initial: booleanParam
+    .default(false)
+    .describe(
+      "Start with a `put` for each current key, and then `synced`. After a `reset`, all of that " +
+        "comes again. Default: false",
+    ),
   after: z
     .string()
     .min(1)
@@ -34,6 +39,8 @@ const watchHeadersSchema = z.object({
 });
 
 export function watchRoute(api: ApiContext): Route {
+  const pulse = new WatchPulse(api.core);
+
   return defineRoute({
     operationId: "watchChanges",
     method: "get",
@@ -42,8 +49,11 @@ export function watchRoute(api: ApiContext): Route {
     description:
       "Streams `put`, `delete` and `expire` events. The data of a `put` is an item as in " +
       "`GET /kv`; the other two carry `key` and `etag`. A `reset` event, which carries a " +
-      "`reason`, means that changes may have been missed: the client should list the keys again. " +
-      "A client that reads too slowly is disconnected, and can resume after its last event.",
+      "`reason`, means that changes may have been missed: without `initial`, the client should " +
+      "list the keys again. The data of `synced` has `degraded: true` if the keys came from less " +
+      "than a majority; a `reset` then follows once that is back. " +
+      "A client that reads too slowly is disconnected, and can resume after its last event. " +
+      "A node that is not ready ends the stream of an EventSource at once, so that it reconnects.",
     op: "watch",
     role: "read",
     scope: { keysOf: ({ key, prefix }) => key ?? prefix },
@@ -61,8 +71,13 @@ export function watchRoute(api: ApiContext): Route {
         disconnected.abort();
       }
 
+      const hasPulse = ctx.get("accept") === WATCH_PULSE.accept && !ctx.socket.destroyed;
+      if (hasPulse) {
+        pulse.add(ctx.res);
+      }
+
       ctx.set("Content-Type", "text/event-stream");
-      return eventStream(api.changes, {
+      return eventStream(api, hasPulse ? pulse.fields : "", {
         ...query,
         after: headers["last-event-id"] ?? query.after,
         signal: disconnected.signal,
@@ -73,13 +88,14 @@ export function watchRoute(api: ApiContext): Route {
 }
 
 async function* eventStream(
-  changes: ChangeLog,
-  options: WatcherOptions & { raw: boolean },
+  { core, changes }: ApiContext,
+  firstFields: string,
+  options: WatcherOptions & { raw: boolean; initial: boolean },
 ): AsyncGenerator<string | Buffer, void> {
-  let comment = `: dnd\nretry: ${RECONNECT_DELAY_MS}\n`;
-  let lastId = options.after;
+  let comment = `: dnd\nretry: ${RECONNECT_DELAY_MS}\n${firstFields}`;
+  let lastId: string | undefined;
 
-  for await (const { event, shared } of watchEvents(changes, options)) {
+  for await (const { event, shared } of watchFromPresent(core, changes, options)) {
     if (event.type === "heartbeat") {
       // A heartbeat lets both sides detect a dead connection. Its id lets a watcher resume even if
       // it has received no event yet, or if its last event has long left the change log.
@@ -108,5 +124,7 @@ function toEventData(event: WatchEvent, raw: boolean): object {
       return { key: event.item.key, etag: writeEtag(event.item.version) };
     case "reset":
       return { reason: event.reason };
+    case "synced":
+      return { degraded: event.degraded };
   }
 }

@@ -8,14 +8,14 @@
 // An event id is `<epoch>-<position>`. Every start of a node has a new epoch, because each node
 // numbers the changes in the order in which it happens to receive them.
 import { randomBytes } from "node:crypto";
-import { DndError, type Item, WATCH_HEARTBEAT_INTERVAL_MS } from "@dnd/api";
-import { clearInterval, setInterval } from "@dnd/async";
+import { type ConsistencyLevel, DndError, type Item, WATCH_HEARTBEAT_INTERVAL_MS } from "@dnd/api";
+import { clearInterval, Semaphore, setInterval, sleepInBackground } from "@dnd/async";
 import { type ChangeMessage, ChangeType } from "@dnd/protocol";
-import type { ChangeFeed } from "@dnd/replication";
+import { type ChangeFeed, ClientRequest, type RequestCoordinator } from "@dnd/replication";
 import { versionTime } from "@dnd/store/replica";
 import { EventCache } from "./event_cache.ts";
 import { RunQueue } from "./run_queue.ts";
-import type { KeyEvent, WatchEvent } from "./watch_event.ts";
+import type { KeyEvent, ResetEvent } from "./watch_event.ts";
 import { type KeySelector, type Watcher, WatcherIndex } from "./watcher_index.ts";
 
 /** Events are kept for watchers that are slow or reconnect, up to both of these limits. */
@@ -30,6 +30,11 @@ export const MAX_WATCHERS = 10_000;
 
 /** The cost of skipping an event, in steps of the run queue. Delivering an event costs one. */
 const SKIP_STEPS = 1 / 32;
+
+/** How many watchers read a page of their current keys at once. */
+const MAX_CONCURRENT_LISTS = 4;
+
+const OUTAGE_CHECK_INTERVAL_MS = 1_000;
 
 /** Positions that are before the start of any log, so that their watcher is reset. */
 const FOREIGN_POSITION = -2;
@@ -53,8 +58,11 @@ export class ChangeLog {
   readonly cache: EventCache;
   /** Keeps the watchers from occupying the event loop. */
   readonly runQueue = new RunQueue();
+  /** Keeps the watchers that list their keys from crowding out requests, as after a restart. */
+  readonly listSlots = new Semaphore(MAX_CONCURRENT_LISTS);
 
   readonly #feed: ChangeFeed;
+  readonly #coordinator: RequestCoordinator;
   readonly #epoch = randomBytes(6).toString("hex");
   readonly #buffer: (KeyEvent | undefined)[] = [];
   readonly #watchers = new WatcherIndex();
@@ -65,9 +73,11 @@ export class ChangeLog {
   #bytes = 0;
   /** Runs while there are watchers. */
   #heartbeatTimer: NodeJS.Timeout | undefined;
+  #awaitsEndOfOutage = false;
   #isClosed = false;
 
-  constructor(feed: ChangeFeed) {
+  constructor(feed: ChangeFeed, coordinator: RequestCoordinator) {
+    this.#coordinator = coordinator;
     this.#feed = feed;
     this.cache = new EventCache(feed);
     feed.on("change", (changes) => this.#append(changes));
@@ -82,10 +92,40 @@ export class ChangeLog {
     return this.#watchers.all.size;
   }
 
-  /** Returns a cursor from which a watcher sees every later change in the cluster. */
-  async cursor(): Promise<string> {
+  /**
+   * Returns a cursor from which a watcher sees every change that a later list may lack. That is the
+   * end of the log, unless it has a change that has yet to reach the replicas of such a list.
+   */
+  async cursor({
+    prefix = "",
+    r,
+  }: { prefix?: string; r?: ConsistencyLevel } = {}): Promise<string> {
     await this.#feed.subscribe();
-    return this.#formatId(this.#end);
+    const end = this.#end;
+    const unsettled = await this.#feed.findUnsettled(prefix, r ?? this.#coordinator.defaultLevel);
+
+    const versions = new Map(unsettled.map(({ key, version }) => [key, version]));
+    for (let position = this.#start; versions.size > 0 && position < end; position++) {
+      const item = this.#buffer[position % MAX_EVENTS]?.item;
+      if (item !== undefined && versions.get(item.key) === item.version) {
+        return this.#formatId(position);
+      }
+    }
+    return this.#formatId(end);
+  }
+
+  /**
+   * Resets the watchers once a list is no longer degraded. A degraded one may have lacked older
+   * writes, which this node gets by anti-entropy, and which no event reports.
+   */
+  resetAfterOutage(): void {
+    if (!this.#awaitsEndOfOutage) {
+      this.#awaitsEndOfOutage = true;
+      void this.#awaitMajority().then(() => {
+        this.#awaitsEndOfOutage = false;
+        this.#resetWatchers();
+      });
+    }
   }
 
   /**
@@ -93,7 +133,9 @@ export class ChangeLog {
    *
    * @throws {DndError} `too-many-requests` if the node has {@linkcode MAX_WATCHERS} watchers
    */
-  async *follow(options: FollowOptions = {}): AsyncGenerator<WatchEvent | HeartbeatEvent, void> {
+  async *follow(
+    options: FollowOptions = {},
+  ): AsyncGenerator<KeyEvent | ResetEvent | HeartbeatEvent, void> {
     const { key, prefix, after, signal } = options;
     const selector = { key, prefix };
     if (this.watcherCount >= MAX_WATCHERS) {
@@ -135,7 +177,7 @@ export class ChangeLog {
   async *#read(
     watcher: Watcher,
     selector: KeySelector,
-  ): AsyncGenerator<WatchEvent | HeartbeatEvent, void> {
+  ): AsyncGenerator<KeyEvent | ResetEvent | HeartbeatEvent, void> {
     const { caughtUp } = watcher.group;
     let steps = 0;
     let isHeartbeatDue = false;
@@ -183,6 +225,19 @@ export class ChangeLog {
         isHeartbeatDue = true;
         steps = 0;
       }
+    }
+  }
+
+  async #awaitMajority(): Promise<void> {
+    const query = { prefix: "", after: "", upTo: "", limit: 1, includeValues: false };
+    let hasMajority = false;
+    while (!hasMajority && !this.#isClosed) {
+      await sleepInBackground(OUTAGE_CHECK_INTERVAL_MS);
+      const request = new ClientRequest({ priority: "unpaced" });
+      hasMajority = await this.#coordinator.list({ ...query, r: "prefer-quorum" }, request).then(
+        () => !request.isDegraded,
+        () => false,
+      );
     }
   }
 

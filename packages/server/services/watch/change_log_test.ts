@@ -2,7 +2,7 @@ import { EventEmitter } from "node:events";
 import { setImmediate } from "node:timers/promises";
 import type { DndError } from "@dnd/api";
 import { type ChangeMessage, ChangeType } from "@dnd/protocol";
-import type { ChangeFeed } from "@dnd/replication";
+import type { ChangeFeed, RequestCoordinator } from "@dnd/replication";
 import { nextVersion } from "@dnd/store/replica";
 import { expect } from "chai";
 import { ChangeLog, MAX_WATCHERS } from "./change_log.ts";
@@ -22,12 +22,13 @@ describe("ChangeLog", () => {
     fetchCount = 0;
     feed = Object.assign(new EventEmitter(), {
       subscribe: () => Promise.resolve(),
+      findUnsettled: () => Promise.resolve([]),
       fetchEntry({ key }: ChangeMessage) {
         fetchCount++;
         return Promise.resolve({ key, version, value: LARGE_VALUE });
       },
     });
-    changes = new ChangeLog(feed as unknown as ChangeFeed);
+    changes = new ChangeLog(feed as unknown as ChangeFeed, {} as RequestCoordinator);
   });
   afterEach(() => changes.close());
 

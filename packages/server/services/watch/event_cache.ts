@@ -49,6 +49,7 @@ export class EventCache {
   /** Oldest first. */
   readonly #events = new Map<string, SharedEvent>();
   #bytes = 0;
+  #pageCount = 0;
 
   constructor(feed: Pick<ChangeFeed, "fetchEntry">) {
     this.#feed = feed;
@@ -75,6 +76,15 @@ export class EventCache {
       this.#charge(shared, OVERHEAD_BYTES);
     }
     return shared;
+  }
+
+  /** Counts memory that one watcher holds, such as a page, until the returned function is called. */
+  holdBytes(bytes: number, holder: EventHolder): () => void {
+    const cacheKey = `page ${this.#pageCount++}`;
+    const held: SharedEvent = { cacheKey, holders: new Set([holder]), bytes: 0 };
+    this.#events.set(cacheKey, held);
+    this.#charge(held, bytes);
+    return () => this.#remove(held);
   }
 
   /** Returns the same buffer to every caller. Only the first one's `encode` is called. */

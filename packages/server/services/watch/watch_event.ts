@@ -1,4 +1,4 @@
-import type { Item } from "@dnd/api";
+import type { Item, Synced } from "@dnd/api";
 
 /** A key was written or deleted, or has expired. */
 export interface KeyEvent {
@@ -16,4 +16,4 @@ export interface ResetEvent {
   reason: string;
 }
 
-export type WatchEvent = KeyEvent | ResetEvent;
+export type WatchEvent = KeyEvent | ResetEvent | Synced;

@@ -1,4 +1,7 @@
+import { mock } from "node:test";
 import type { Change } from "@dnd/api";
+import { sleep } from "@dnd/async";
+import { VersionedMap } from "@dnd/store";
 import { expect } from "chai";
 import { createNode } from "../../node/create_node.ts";
 import type { DndNode } from "../../node/dnd_node.ts";
@@ -58,6 +61,116 @@ describe("DndNode.watch", () => {
       const [event] = await takeEvents(nodeAt(0).watch({ after: watchCursor, signal }), 1);
 
       expect(event).to.match(/^reset /);
+    });
+  });
+
+  describe("after a list, while only one replica has stored a write", () => {
+    let cluster: TestCluster;
+    let slowMaps: Set<unknown>;
+    let onDisk: Promise<void> | undefined;
+
+    before(async () => {
+      const opens = mock.method(VersionedMap, "open").mock;
+      cluster = await createTestCluster();
+      slowMaps = new Set(await Promise.all(opens.calls.slice(1).map(({ result }) => result)));
+
+      const merge = Reflect.get(VersionedMap.prototype, "merge");
+      const mergeLate: typeof merge = async function (this: VersionedMap, ...args) {
+        await (slowMaps.has(this) ? onDisk : undefined);
+        return merge.apply(this, args);
+      };
+      mock.method(VersionedMap.prototype, "merge", mergeLate);
+    });
+    after(async () => {
+      mock.reset();
+      await cluster.close();
+    });
+
+    for (const r of ["one", "prefer-quorum"] as const) {
+      it(`has the write in the list or in the watch, at ${r}`, async () => {
+        const [fast, ...slow] = cluster.nodes as [DndNode, ...DndNode[]];
+        for (const [index, node] of slow.entries()) {
+          const prefix = `${r}/${index}/`;
+          const earlier = node.watch({
+            prefix,
+            after: (await node.list({ watch: true })).watchCursor,
+          });
+          let flush = () => {};
+          onDisk = new Promise((resolve) => (flush = resolve));
+          const written = fast.put(`${prefix}racing`, 1);
+          await takeEvents(earlier, 1);
+
+          const { items, watchCursor } = await node.list({ prefix, r, watch: true });
+          flush();
+          await written;
+          await fast.put(`${prefix}later`, 1);
+
+          const [first] = await takeEvents(node.watch({ prefix, after: watchCursor, signal }), 1);
+          expect([...items.map(({ key }) => `put ${key}`), first]).to.include(
+            `put ${prefix}racing`,
+          );
+        }
+      });
+    }
+  });
+
+  describe("with initial", () => {
+    it("keeps a copy of several pages right while the keys change", async () => {
+      await using cluster = await createTestCluster({ nodes: 4 });
+      const [watcher, writer] = cluster.nodes as [DndNode, DndNode];
+      const keys = numberedKeys("flag/", 1_500);
+      for (const part of [keys.slice(0, 750), keys.slice(750)]) {
+        await writer.batch(part.map((key) => ({ op: "put", key, value: 0 })));
+      }
+      const writes = (async () => {
+        for (const [index, key] of keys.filter((_, position) => position % 25 === 0).entries()) {
+          await (index % 2 === 0 ? writer.put(key, 1) : writer.delete(key));
+        }
+        await sleep(100);
+        await writer.put("flag/done", 1);
+      })();
+
+      const copy = new Map<string, unknown>();
+      let isSynced = false;
+      for await (const change of watcher.watch({ values: true, initial: true, signal })) {
+        isSynced ||= change.type === "synced";
+        if (change.type === "put") {
+          copy.set(change.key, change.value);
+        } else if (change.type === "delete") {
+          copy.delete(change.key);
+        }
+        if (isSynced && copy.has("flag/done")) {
+          break;
+        }
+      }
+      await writes;
+
+      const stored = new Map<string, unknown>();
+      for await (const { key, value } of writer.entries({ values: true })) {
+        stored.set(key, value);
+      }
+      expect(copy).to.deep.equal(stored);
+    });
+
+    it("starts again if its reader is so slow that changes are dropped", async () => {
+      await using node = await createNode({ ephemeral: true });
+      await node.put("a", 1);
+      const watch = node.watch({ initial: true, signal });
+      await watch.next();
+
+      for (let round = 0; round < 11; round++) {
+        await node.batch(
+          Array.from({ length: 1000 }, (_, index) => ({ op: "delete", key: `b${index}` })),
+        );
+      }
+
+      const types = [];
+      for await (const { type } of watch) {
+        if (types.push(type) === 4) {
+          break;
+        }
+      }
+      expect(types).to.deep.equal(["synced", "reset", "put", "synced"]);
     });
   });
 

@@ -1,0 +1,80 @@
+// The gap between a list and a watch. The change feed emits a write as soon as one replica has
+// stored it, and drops the reports of the others as duplicates. A list that starts afterwards can
+// still miss that write, by reading only the slower replicas. Until no list can, the change is
+// *unsettled*, and a watch that continues a list must replay it.
+import type { ConsistencyLevel } from "@dnd/api";
+import { resultWithin } from "@dnd/async";
+import { type ChangeMessage, partitionOf } from "@dnd/protocol";
+import type { NodeContext } from "./context.ts";
+import { majorityOf, needsQuorum } from "./coordinator/levels.ts";
+import { gatherResponses } from "./peers/gather_responses.ts";
+import type { Placement } from "./placement/placement.ts";
+import { type KeyRecord, toClientEntry } from "./replica/replica.ts";
+
+/** How long the replicas get to confirm a change. Without that, it is merely replayed. */
+const CONFIRMATION_TIMEOUT_MS = 100;
+
+type Context = Pick<NodeContext, "map" | "placement" | "rpc">;
+
+export interface HeldChange {
+  change: ChangeMessage;
+  /** The members that are known to have stored it, or a newer version. */
+  holderIds: Set<string>;
+}
+
+/** Returns those of the changes that a list at a level could miss if it started now. */
+export async function findUnsettled(
+  context: Context,
+  changes: readonly HeldChange[],
+  level: ConsistencyLevel,
+): Promise<ChangeMessage[]> {
+  const isUnsettled = (held: HeldChange) => !isSettled(context.placement, held, level);
+  const candidates = changes.filter(isUnsettled);
+  if (candidates.length > 0) {
+    // Ask the replicas, because their reports may be on the way, and a repair causes none.
+    const lookups = candidates.map((held) => findHolders(context, held, level));
+    await resultWithin(Promise.all(lookups), CONFIRMATION_TIMEOUT_MS);
+  }
+  return candidates.filter(isUnsettled).map(({ change }) => change);
+}
+
+function isSettled(
+  placement: Placement,
+  { change, holderIds }: HeldChange,
+  level: ConsistencyLevel,
+): boolean {
+  const { routingTable, self, states } = placement;
+  const partition = partitionOf(change.key);
+  const replicaIds = routingTable.replicasOf(partition);
+  const lackingIds = replicaIds.filter((id) => !holderIds.has(id));
+
+  const isAlwaysRead = needsQuorum(level)
+    ? replicaIds.length - lackingIds.length >= majorityOf(replicaIds.length)
+    : states.isInSync(partition) && holderIds.has(self.id);
+  const isLive = (id: string) => id === self.id || placement.findPeer(id)?.isAlive === true;
+  return isAlwaysRead || !lackingIds.some(isLive);
+}
+
+/** Adds to the holders of a change, until it is settled or all replicas have answered. */
+async function findHolders(
+  { map, placement, rpc }: Context,
+  held: HeldChange,
+  level: ConsistencyLevel,
+): Promise<void> {
+  const { change, holderIds } = held;
+  const { key, version } = change;
+  const check = (memberId: string, record: KeyRecord | undefined) => {
+    if (record !== undefined && toClientEntry(record).version >= version) {
+      holderIds.add(memberId);
+    }
+  };
+
+  const local = map.reader.read(key, "header").then((record) => check(placement.self.id, record));
+  const remote = placement
+    .liveReplicas(partitionOf(key))
+    .filter(({ id }) => !holderIds.has(id))
+    .map(async (peer) => check(peer.id, (await rpc.to(peer).read(key, "header")).record));
+  await gatherResponses([local, ...remote], {
+    isSufficient: () => isSettled(placement, held, level),
+  });
+}

@@ -1,0 +1,74 @@
+// Frequent signs of life on the streams of watchers that ask for them, so that an idle client
+// notices within a second that its node hangs, or is cut off from the other nodes.
+import type { ServerResponse } from "node:http";
+import { WATCH_PULSE } from "@dnd/api";
+import { performance, setTimeout } from "@dnd/async";
+import type { Core } from "../../core/core.ts";
+
+/** With many streams, the interval grows, so that the pulses take a small share of the CPU. */
+const MAX_PULSES_PER_SECOND = 2_000;
+
+const READINESS_INTERVAL_MS = 1_000;
+
+/** Writes a pulse to each of its streams, between their events. */
+export class WatchPulse {
+  readonly #core: Pick<Core, "readiness">;
+  readonly #streams = new Set<ServerResponse>();
+  #isRunning = false;
+  #isCutOff = false;
+  #checkedAt = -Infinity;
+
+  constructor(core: Pick<Core, "readiness">) {
+    this.#core = core;
+  }
+
+  /** The fields of a pulse: the time until the next one, and whether this node lacks a majority. */
+  get fields(): string {
+    const cutOff = this.#isCutOff ? `${WATCH_PULSE.cutOffField}: true\n` : "";
+    return `${WATCH_PULSE.intervalField}: ${this.#intervalMs}\n${cutOff}`;
+  }
+
+  get #intervalMs(): number {
+    const affordableMs = Math.ceil((1000 * this.#streams.size) / MAX_PULSES_PER_SECOND);
+    return Math.max(WATCH_PULSE.minIntervalMs, affordableMs);
+  }
+
+  /** Adds a stream, until it closes. */
+  add(stream: ServerResponse): void {
+    this.#streams.add(stream);
+    stream.on("close", () => this.#streams.delete(stream));
+    if (!this.#isRunning) {
+      this.#schedule();
+    }
+  }
+
+  #schedule(): void {
+    this.#isRunning = this.#streams.size > 0;
+    if (this.#isRunning) {
+      setTimeout(() => this.#beat(), this.#intervalMs).unref();
+    } else {
+      this.#isCutOff = false;
+    }
+  }
+
+  #beat(): void {
+    const pulse = `${this.fields}\n`;
+    for (const stream of this.#streams) {
+      // Skip a stream that has not started, has ended, or has data that its client has yet to read.
+      if (stream.headersSent && !stream.writableEnded && stream.writableLength === 0) {
+        stream.write(pulse);
+      }
+    }
+    this.#schedule();
+
+    if (performance.now() - this.#checkedAt >= READINESS_INTERVAL_MS) {
+      this.#checkedAt = performance.now();
+      this.#core.readiness({ quorum: true }).then(
+        ({ issues = [] }) =>
+          (this.#isCutOff = issues.some(({ code }) => code === "quorum-unavailable")),
+        // A node that cannot tell is closing, which ends its streams.
+        () => undefined,
+      );
+    }
+  }
+}

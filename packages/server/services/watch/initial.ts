@@ -1,0 +1,167 @@
+// A watch that starts with the present: a put for each current key, `synced`, and then the changes.
+//
+// It is a list and a watch from that list's cursor. The watcher joins the change log before the
+// list starts, and holds only one page and its position in the log. If the log overwrites that
+// position, the watcher gets a `reset`, and everything starts again.
+import { DndError } from "@dnd/api";
+import { sleep } from "@dnd/async";
+import { ClientRequest } from "@dnd/replication";
+import type { Core } from "../../core/core.ts";
+import { toItem } from "../item.ts";
+import { type EntryPage, listPage, MAX_PAGE_SIZE } from "../list.ts";
+import type { ChangeLog } from "./change_log.ts";
+import { type WatcherEvent, watchEvents, type WatcherOptions } from "./watch.ts";
+
+/**
+ * The id of every event before `synced`. No change log knows it, so a watcher that resumes from it
+ * is reset, and does not go on with a part of the keys.
+ */
+const UNSYNCED_ID = "unsynced";
+
+const RETRY_DELAY_MS = 500;
+
+/**
+ * The watch replays the writes that have raced with the list. So that a key does not go back to an
+ * older value, a watcher remembers the listed versions of this age, and up to this many.
+ */
+const RECENT_WRITES = { ageMs: 2_000, count: 1_000 };
+
+/** An estimate of a listed entry's size without its key and value. */
+const ENTRY_OVERHEAD_BYTES = 200;
+
+/** Like {@linkcode watchEvents}. With `initial`, it lists the keys first, and after each reset. */
+export function watchFromPresent(
+  core: Core,
+  changes: ChangeLog,
+  options: WatcherOptions & { initial?: boolean | undefined },
+): AsyncGenerator<WatcherEvent, void> {
+  return options.initial === true
+    ? listAndWatch(core, changes, options)
+    : watchEvents(changes, options);
+}
+
+async function* listAndWatch(
+  core: Core,
+  changes: ChangeLog,
+  options: WatcherOptions,
+): AsyncGenerator<WatcherEvent, void> {
+  let resumeId = options.after;
+
+  while (!hasEnded(changes, options)) {
+    const after = resumeId ?? (await changes.cursor({ prefix: options.key ?? options.prefix }));
+    const events = watchEvents(changes, { ...options, after });
+    try {
+      const listedVersions = new Map<string, string>();
+      if (resumeId === undefined) {
+        // The first event is a heartbeat, with which the watcher has joined the log.
+        await events.next();
+        yield { event: { type: "heartbeat", id: UNSYNCED_ID } };
+        const mark = yield* listCurrent(core, changes, options, listedVersions);
+        if (hasEnded(changes, options)) {
+          return;
+        }
+        yield { event: { type: "synced", id: after, ...mark } };
+      }
+
+      for await (const next of events) {
+        const { event } = next;
+        if (event.type === "reset") {
+          yield { event: { ...event, id: UNSYNCED_ID } };
+          break;
+        }
+        const listed = "item" in event ? listedVersions.get(event.item.key) : undefined;
+        if (listed === undefined || !isCoveredBy(listed, event)) {
+          yield next;
+        }
+      }
+    } finally {
+      await events.return();
+    }
+    resumeId = undefined;
+  }
+}
+
+/** Whether a listed version is at least as new as an event. An expiry has the version of its put. */
+function isCoveredBy(listedVersion: string, event: WatcherEvent["event"]): boolean {
+  const version = "item" in event ? event.item.version : "";
+  return event.type === "put" ? version <= listedVersion : version < listedVersion;
+}
+
+/** Yields a put for each selected key, and records the recent ones in `listedVersions`. */
+async function* listCurrent(
+  core: Core,
+  changes: ChangeLog,
+  options: WatcherOptions,
+  listedVersions: Map<string, string>,
+): AsyncGenerator<WatcherEvent, Pick<EntryPage, "degraded">> {
+  const { key, prefix = "" } = options;
+  const recentSince = core.map.clock.now() - RECENT_WRITES.ageMs;
+  let isDegraded = false;
+  let cursor: string | undefined;
+
+  do {
+    const page = await readPage(core, changes, options, cursor);
+    const entries = page.entries.filter(
+      (entry) => entry.key.startsWith(prefix) && (key === undefined || entry.key === key),
+    );
+    const bytes = entries.reduce(
+      (sum, entry) =>
+        sum + ENTRY_OVERHEAD_BYTES + 2 * entry.key.length + (entry.value?.length ?? 0),
+      0,
+    );
+
+    const release = changes.cache.holdBytes(bytes, options);
+    try {
+      for (const entry of entries) {
+        if (hasEnded(changes, options)) {
+          return {};
+        }
+        const item = toItem(entry);
+        if (item.modifiedAt >= recentSince && listedVersions.size < RECENT_WRITES.count) {
+          listedVersions.set(item.key, item.version);
+        }
+        yield { event: { type: "put", id: UNSYNCED_ID, item, value: entry.value } };
+      }
+    } finally {
+      release();
+    }
+    isDegraded ||= page.degraded === true;
+    cursor = key === undefined ? page.cursor : undefined;
+  } while (cursor !== undefined);
+
+  if (isDegraded) {
+    changes.resetAfterOutage();
+  }
+  return isDegraded ? { degraded: true } : {};
+}
+
+/** Reads a page, and waits out the failures of the cluster. It is empty if the watch has ended. */
+async function readPage(
+  core: Core,
+  changes: ChangeLog,
+  options: WatcherOptions,
+  cursor: string | undefined,
+): Promise<EntryPage> {
+  const { key, prefix, values, signal } = options;
+  // A key is the first of all those that start with it.
+  const query = key === undefined ? { prefix, limit: MAX_PAGE_SIZE } : { prefix: key, limit: 1 };
+  const read = () =>
+    listPage(core, changes, { ...query, values, cursor, request: new ClientRequest({ signal }) });
+
+  while (!hasEnded(changes, options)) {
+    try {
+      return await changes.listSlots.run(read);
+    } catch (error) {
+      const mayPass = error instanceof DndError && error.status >= 429;
+      if (!mayPass && !hasEnded(changes, options)) {
+        throw error;
+      }
+      await sleep(RETRY_DELAY_MS, signal);
+    }
+  }
+  return { entries: [], prefixes: [] };
+}
+
+function hasEnded(changes: ChangeLog, { signal }: WatcherOptions): boolean {
+  return changes.isClosed || signal?.aborted === true;
+}
