@@ -22,6 +22,8 @@ export class DndStore extends ExpressStore {
   readonly #storage: SessionStorage;
   /** When each recently loaded session expires, the least recently loaded first. */
   readonly #expiries = new Map<string, number>();
+  /** The id under which each session object was loaded. */
+  readonly #loadedIds = new WeakMap<object, unknown>();
 
   constructor(options: SessionOptions) {
     super();
@@ -32,9 +34,17 @@ export class DndStore extends ExpressStore {
     callbackify(() => this.#load(id))(callback);
   }
 
+  /** express-session calls this for each session that it has loaded, but not for a new one. */
+  override createSession<Session>(request: object, data: SessionData): Session {
+    const session = super.createSession<Session & { id: unknown }>(request, data);
+    this.#loadedIds.set(session, session.id);
+    return session;
+  }
+
   set(id: string, session: SessionData, callback: Callback = noop): void {
     this.#expiries.delete(id);
-    callbackify(() => this.#storage.set(id, session, cookieTtlMs(session)))(callback);
+    const options = { ttlMs: cookieTtlMs(session), wasLoaded: this.#loadedIds.get(session) === id };
+    callbackify(() => this.#storage.set(id, session, options))(callback);
   }
 
   /**

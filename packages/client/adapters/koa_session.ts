@@ -24,7 +24,8 @@ interface SessionLifetime {
 /** A session as a request has loaded it. */
 interface LoadedSession {
   id: string;
-  content: string;
+  /** Undefined once the request has saved a change. */
+  content: string | undefined;
   expiresAt: number | undefined;
 }
 
@@ -56,9 +57,12 @@ export function koaStore(options: SessionOptions): KoaStore {
     async set(id, session, maxAge, { ctx = {} } = {}) {
       const ttlMs = typeof maxAge === "number" ? maxAge : undefined;
       const loaded = loadedByRequest.get(ctx);
-      if (loaded?.id !== id || loaded.content !== contentOf(session as object)) {
-        loadedByRequest.delete(ctx);
-        return storage.set(id, session, ttlMs);
+      if (loaded?.id !== id) {
+        return storage.set(id, session, { ttlMs, wasLoaded: false });
+      }
+      if (loaded.content !== contentOf(session as object)) {
+        loaded.content = undefined;
+        return storage.set(id, session, { ttlMs, wasLoaded: true });
       }
 
       const { _expire, _maxAge } = session as SessionLifetime;

@@ -1,4 +1,4 @@
-import type { ConsistencyLevel, Item, KeyValue } from "@dnd/api";
+import { type ConsistencyLevel, hasCode, type Item, type KeyValue } from "@dnd/api";
 import { checkAdapterOptions } from "./adapter_options.ts";
 import { storageKey } from "./storage_key.ts";
 
@@ -32,6 +32,12 @@ export interface SessionOptions {
   consistency?: ConsistencyLevel;
 }
 
+interface SaveOptions {
+  ttlMs: number | undefined;
+  /** Whether the request has found the session under this id, and not created it. */
+  wasLoaded: boolean;
+}
+
 /** Stores each session as JSON under its own key. Both session adapters are built on this class. */
 export class SessionStorage {
   readonly #client: KeyValue;
@@ -51,12 +57,25 @@ export class SessionStorage {
     return this.#client.entry<Session>(this.#key(id), { r: this.#consistency });
   }
 
-  async set(id: string, session: unknown, ttlMs?: number): Promise<void> {
-    // Both libraries specify `JSON.stringify()`, which accepts values that `put()` would reject.
-    await this.#client.put(this.#key(id), JSON.stringify(session), {
-      ...this.#writeOptions(ttlMs),
-      contentType: "application/json",
-    });
+  /**
+   * Saves a session. One that was loaded earlier is saved only if it still exists, or a slow request
+   * would undo a logout. That condition needs a majority, so the level `one` goes without it.
+   */
+  async set(id: string, session: unknown, { ttlMs, wasLoaded }: SaveOptions): Promise<void> {
+    const isConditional = wasLoaded && this.#consistency !== "one" && this.#consistency !== 1;
+    try {
+      // Both libraries specify `JSON.stringify()`, which accepts values that `put()` would reject.
+      await this.#client.put(this.#key(id), JSON.stringify(session), {
+        ...this.#writeOptions(ttlMs),
+        contentType: "application/json",
+        ifMatch: isConditional ? "*" : undefined,
+      });
+    } catch (error) {
+      // The session has ended, as it would have if the logout had come just after this save.
+      if (!hasCode(error, "precondition-failed")) {
+        throw error;
+      }
+    }
   }
 
   /**

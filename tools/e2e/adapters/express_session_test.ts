@@ -28,6 +28,13 @@ function route(request: Request, response: Response): void {
       Reflect.set(request, "session", null);
       response.end();
       break;
+    case "/change-after-logout":
+      // Another request logs out while this one is running.
+      request.sessionStore.destroy(request.sessionID, () => {
+        request.session.user = "Jill";
+        response.end();
+      });
+      break;
     case "/save":
       request.session.save(() => response.end());
       break;
@@ -81,6 +88,15 @@ describe("DndStore", () => {
     await second.get("/logout", cookie);
 
     expect((await first.get("/", cookie)).body).to.equal("");
+  });
+
+  it("does not undo a logout by saving the change of a slower request", async () => {
+    using app = await startApp();
+    const { cookie } = await app.get("/login");
+
+    await app.get("/change-after-logout", cookie);
+
+    expect((await app.get("/", cookie)).body).to.equal("");
   });
 
   it("expires a session together with its cookie", async () => {

@@ -47,6 +47,9 @@ function testKoaStore(loadHost: () => { Koa: typeof Koa; createSession: typeof c
         context.session.save?.();
       } else if (context.path === "/concurrent-logout") {
         await fixture.client.deletePrefix("session/");
+      } else if (context.path === "/change-after-logout" && context.session !== null) {
+        await fixture.client.deletePrefix("session/");
+        context.session.user = "Jill";
       }
       context.body = context.session?.user ?? "";
     });
@@ -117,6 +120,15 @@ function testKoaStore(loadHost: () => { Koa: typeof Koa; createSession: typeof c
     await setRemainingLifetime(HOUR_MS / 2);
 
     expect((await app.get("/concurrent-logout", cookie)).body).to.equal(USER);
+
+    expect(await storedSessions()).to.deep.equal([]);
+  });
+
+  it("does not undo a logout by saving the change of a slower request", async () => {
+    using app = await startApp();
+    const { cookie } = await app.get("/login");
+
+    expect((await app.get("/change-after-logout", cookie)).body).to.equal("Jill");
 
     expect(await storedSessions()).to.deep.equal([]);
   });
