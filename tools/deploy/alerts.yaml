@@ -145,6 +145,17 @@ groups:
             with `dnd doctor`.
           runbook_url: http://dnd:6080/docs/monitoring.md#dndpeersunreachable
 
+      - alert: DndDegradedRequests
+        # There is no delay, because a single degraded write can override what a majority has done.
+        expr: increase(dnd_degraded_requests_total{job="dnd"}[10m]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has answered {{ $labels.operation }}s without a majority"
+          description: >-
+            Degraded reads may be stale, and degraded writes may override those of the majority. Run
+            `dnd status` against the node to find the members that it cannot reach.
+          runbook_url: http://dnd:6080/docs/monitoring.md#dnddegradedrequests
+
       - alert: DndQuorumFailures
         expr: sum by (operation) (rate(dnd_quorum_failures_total{job="dnd"}[2m])) > 0
         for: 5m

@@ -87,6 +87,25 @@ tests:
           - { labels: '{alertname="DndQuorumFailures"}', value: 1 }
           - { labels: '{alertname="DndRequestsFail"}', value: 1 }
 
+  - name: A node was cut off for a moment, and accepted one write
+    interval: 1m
+    input_series:
+      - series: dnd_degraded_requests_total{job="dnd", instance="a", operation="write"}
+        values: 0x4 1x25
+      - series: dnd_degraded_requests_total{job="dnd", instance="a", operation="read"}
+        values: 0x30
+      - series: dnd_degraded_requests_total{job="dnd", instance="b", operation="write"}
+        values: 7x30
+    promql_expr_test:
+      - expr: count by (alertname, instance, operation) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - labels: '{alertname="DndDegradedRequests", instance="a", operation="write"}'
+            value: 1
+      - expr: ALERTS
+        eval_time: 20m
+        exp_samples: []
+
   - name: A member is running with another key
     interval: 1m
     input_series:
