@@ -6,6 +6,9 @@ import { format, resolveConfig } from "prettier";
 
 export const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 
+/** The page with all tables, relative to the root. The manual has only a summary and two charts. */
+export const RESULTS_PAGE = "tools/bench/README.md";
+
 /**
  * Mid-tones, which are legible on light and dark backgrounds. A media query would follow the
  * operating system instead of the embedding page, and needs an inline style sheet, which the

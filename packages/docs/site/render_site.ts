@@ -24,7 +24,7 @@ const PAGE_NAMES_BY_TASK = {
   ],
   "Replace Redis": ["redis.md", "redis_compatibility.md", "redis_migration.md"],
   Deploy: ["security.md", "deployment.md", "kubernetes.md", "proxies.md"],
-  Operate: ["operations.md", "backup.md", "monitoring.md", "scaling.md"],
+  Operate: ["operations.md", "backup.md", "monitoring.md"],
   "Look up": ["how_it_works.md", "reference.md", API_INDEX_NAME],
 };
 
@@ -41,9 +41,6 @@ const ASSET_PATHS = {
   "search.js": "dist/site/search.js",
   "failover.svg": "failover.svg",
   "load.svg": "load.svg",
-  "scaling.svg": "scaling.svg",
-  "benchmarks.svg": "benchmarks.svg",
-  "benchmarks.json": "benchmarks.json",
 };
 
 const PACKAGE_ROOT = new URL("../../", import.meta.url);

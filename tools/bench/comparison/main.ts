@@ -1,4 +1,4 @@
-// Compares dnd with etcd and Redis, on Linux. packages/docs/benchmarks.md describes the method.
+// Compares dnd with etcd and Redis, on Linux. tools/bench/README.md describes the method.
 //
 //     npx nx run bench:comparison                        runs all cases
 //     npx nx run bench:comparison -- --publish           also updates the page
@@ -46,6 +46,6 @@ await runProgram(async () => {
 
   if (flags.publish) {
     await publish(report, ROOT);
-    console.log("\nUpdated benchmarks.{md,svg,json} in packages/docs");
+    console.log("\nUpdated README.md and comparison/results.{svg,json} in tools/bench");
   }
 });

@@ -1,5 +1,5 @@
 // Measures what the failure of one node costs the clients of dnd, Redis Cluster and etcd.
-// packages/docs/benchmarks.md describes the method.
+// tools/bench/README.md describes the method.
 //
 //     --only dnd,etcd        any of dnd, dnd-ioredis, dnd-ioredis-tuned, redis, redis-tuned, etcd
 //     --faults hang,dead     any of kill, hang, dead, cut, stutter, loss
@@ -120,7 +120,9 @@ await runProgram(async () => {
   if (flags.publish) {
     assertPublishable(report.trials.length, report.faultMs);
     await publish(report);
-    console.log("\nUpdated benchmarks.md and failover.svg in packages/docs");
+    console.log(
+      "\nUpdated the table and the chart. Check the summary in packages/docs/benchmarks.md",
+    );
   }
   return 0;
 });

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { median } from "@dnd/harness";
 import { joinBlocks, table } from "@dnd/reference/markdown";
 import { type Environment, renderEnvironment } from "../comparison/environment.ts";
-import { COLORS, replaceResults, ROOT } from "../pages.ts";
+import { COLORS, replaceResults, RESULTS_PAGE, ROOT } from "../pages.ts";
 import { type Anomaly, countOf, DUPLICATES } from "./audit.ts";
 import { renderChart } from "./chart.ts";
 import { DEAD_MACHINE } from "./faults.ts";
@@ -60,9 +60,8 @@ export async function publish(report: Report): Promise<void> {
     report,
     "Times are in seconds, and medians of three trials, except for the worst. Counts are totals.",
   );
-  const docs = join(ROOT, "packages/docs");
   const results = joinBlocks([environment, renderTable(report)]);
-  await replaceResults(join(docs, "benchmarks.md"), "failover", results);
+  await replaceResults(join(ROOT, RESULTS_PAGE), "failover", results);
 
   const deaths = report.trials.filter(({ fault }) => fault === DEAD_MACHINE.label);
   const panels = PANELS.map(({ system: { label }, color }) => ({
@@ -70,5 +69,5 @@ export async function publish(report: Report): Promise<void> {
     color,
     trials: deaths.filter(({ system }) => system === label),
   }));
-  writeFileSync(join(docs, "failover.svg"), renderChart(panels));
+  writeFileSync(join(ROOT, "packages/docs/failover.svg"), renderChart(panels));
 }

@@ -1,7 +1,6 @@
 // Runs a cluster under a fixed load of mixed commands, through the events of its life. Linux only.
 // It exits with 1 after a wrong reply, or a phase that has failed or has not ended.
 // options.ts has the flags.
-import { join } from "node:path";
 import { runProgram, select } from "@dnd/harness";
 import { ROOT } from "../pages.ts";
 import { formatBackupRatios } from "./backup.ts";
@@ -23,7 +22,7 @@ import { createWorkload } from "./workload.ts";
 await runProgram(async () => {
   const options = parseOptions();
   if (options.publish !== undefined) {
-    await publish(options.publish, join(ROOT, "packages/docs"));
+    await publish(options.publish, ROOT);
     return 0;
   }
 

@@ -1,11 +1,11 @@
 import { execFile } from "node:child_process";
-import { copyFile, mkdtemp, readFile, rm } from "node:fs/promises";
+import { cp, mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { TEST_TIMEOUT_MS } from "@dnd/harness";
 import { expect } from "chai";
-import { ROOT } from "../pages.ts";
+import { RESULTS_PAGE, ROOT } from "../pages.ts";
 import { publish } from "./curve/publish.ts";
 import type { Report } from "./report.ts";
 
@@ -76,11 +76,12 @@ describe("bench:service", function () {
   it("measures a load curve, which can be published", async () => {
     await run("--phases=curve", "--curve-rates=7,20");
 
-    const page = join(directory, "benchmarks.md");
-    await copyFile(join(ROOT, "packages/docs/benchmarks.md"), page);
+    const page = join(directory, RESULTS_PAGE);
+    await cp(join(ROOT, RESULTS_PAGE), page);
+    await mkdir(join(directory, "packages/docs"), { recursive: true });
     await publish([join(directory, "report.json")], directory);
     expect(await readFile(page, "utf8")).to.match(/\| dnd +\| 7 /);
-    const chart = await readFile(join(directory, "load.svg"), "utf8");
+    const chart = await readFile(join(directory, "packages/docs/load.svg"), "utf8");
     expect(chart).to.include("<polyline").and.not.include("NaN");
   });
 

@@ -45,7 +45,7 @@ const USAGE = `npx nx run bench:service -- --memory-mib 1024 --phases steady,res
 --memory-mib <n>      a cgroup for each node, which needs root; the Helm chart allows 1024
 --report <file>       default: .reports/service/<time>.json, see "report.ts";
                       samples are appended to <file>.samples as JSON lines, see "samples.ts"
---publish <files>     runs nothing, and writes the curves of these reports into packages/docs`;
+--publish <files>     runs nothing, and writes the curves of these reports into the docs`;
 
 export function parseOptions() {
   const text = { type: "string" } as const;

@@ -4,6 +4,7 @@
 // - A `python` or `go` block that starts with a file name in a comment is saved under that name.
 // - `<!-- run: command -->` performs a step that the reader does by hand, such as killing a node.
 // - `<!-- include: page.md, Heading -->` runs the examples of that section of another page.
+// - `<!-- start afresh -->` ends a script. The examples after it run without the earlier nodes.
 // - A comment of the form `# prints text` or `// prints text` states expected output.
 // - A `bash` block does not run here. It is for steps that rebuild the repository, or that need
 //   Kubernetes, a Redis server (see redis/migration_test.ts) or the

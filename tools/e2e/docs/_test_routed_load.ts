@@ -1,4 +1,4 @@
-// The application that runs while scaling.md grows and shrinks its cluster. Its arguments are the
+// The application that runs while operations.md grows and shrinks a cluster. Its arguments are the
 // URLs of all nodes, including those that have yet to start. It ends at the first failed request or
 // wrong value, and reports its successes to the page by creating files:
 //
@@ -23,7 +23,7 @@ const MIN_OPERATIONS_PER_WINDOW = 30;
 
 const urls = process.argv.slice(2);
 const token = process.env["DND_TOKEN"];
-const client = createClient({ urls, token, consistency: "quorum" });
+const client = createClient({ urls, token });
 const acknowledged = new Map<string, number>();
 const stopping = new AbortController();
 

@@ -17,13 +17,24 @@ const DOCS_ROOT = new URL("../", import.meta.resolve("@dnd/docs"));
 const PAGE_NAMES = readdirSync(DOCS_ROOT).filter(
   (name) => name.endsWith(".md") && name !== "reference.md" && name !== "CHANGELOG.md",
 );
-const PAGES = new Map([
+const PAGES = [
   ...PAGE_NAMES.map((name) => [name, new URL(name, DOCS_ROOT)] as const),
-  ["repository-README.md", new URL("../../README.md", DOCS_ROOT)],
-]);
+  ["repository-README.md", new URL("../../README.md", DOCS_ROOT)] as const,
+];
+
+/** The parts of the pages that run independently. Most pages have one. */
+const PARTS = PAGES.flatMap(([page, url]) =>
+  readFileSync(url, "utf8")
+    .split("<!-- start afresh -->")
+    .map((markdown, index) => ({
+      page,
+      name: index === 0 ? page : `${page}-part-${index + 1}`,
+      markdown,
+    })),
+);
 
 /** These pages start several clusters or compile other languages. Only the full suite runs them. */
-const SLOW_PAGES = ["backup", "deployment", "languages", "operations", "scaling", "security"];
+const SLOW_PAGES = ["backup", "deployment", "languages", "operations", "security"];
 
 const OPTIONAL_PROGRAMS = /\b(?:redis-cli|openssl)\b|^python3\b|^go\b/gm;
 
@@ -51,8 +62,7 @@ describe("documentation examples", () => {
 
   before(() => {
     directory = mkdtempSync(join(tmpdir(), "dnd-docs-"));
-    for (const [name, url] of PAGES) {
-      const markdown = readFileSync(url, "utf8");
+    for (const { name, markdown } of PARTS) {
       scripts.set(name, extractExamples(markdown, join(directory, name)));
     }
     compileExamples(directory);
@@ -60,8 +70,8 @@ describe("documentation examples", () => {
 
   after(() => rmSync(directory, { recursive: true, force: true }));
 
-  for (const name of PAGES.keys()) {
-    const tag = SLOW_PAGES.includes(basename(name, ".md")) ? " @slow" : "";
+  for (const { page, name } of PARTS) {
+    const tag = SLOW_PAGES.includes(basename(page, ".md")) ? " @slow" : "";
 
     it(`work as described in ${name}${tag}`, async function () {
       const script = scripts.get(name) as PageScript;

@@ -16,7 +16,7 @@ describe("/docs", () => {
 
   it("serves images, and allows the pages to show them", async () => {
     const page = await api.request("GET /docs/benchmarks.md");
-    const chart = await api.request("GET /docs/benchmarks.svg");
+    const chart = await api.request("GET /docs/load.svg");
 
     expect(page.headers["content-security-policy"]).to.include("img-src 'self'");
     expect(chart.headers["content-type"]).to.include("image/svg+xml");

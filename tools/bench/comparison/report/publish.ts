@@ -3,20 +3,24 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { joinBlocks } from "@dnd/reference/markdown";
-import { replaceResults, writeFormatted } from "../../pages.ts";
+import { replaceResults, RESULTS_PAGE, writeFormatted } from "../../pages.ts";
 import { CASES } from "../cases.ts";
 import { renderChart } from "./chart.ts";
 import { renderReport, type Report } from "./tables.ts";
 
 /** @throws if a page lacks its markers. The raw results are saved even then. */
 export async function publish(report: Report, root: string): Promise<void> {
-  const basePath = join(root, "packages/docs/benchmarks");
+  const basePath = join(root, "tools/bench/comparison/results");
   const published = JSON.parse(readFileSync(`${basePath}.json`, "utf8")) as Report[];
   const reports = addReport(published, report);
 
   await writeFormatted(`${basePath}.json`, JSON.stringify(reports, roundFractions, 2));
   writeFileSync(`${basePath}.svg`, renderChart(reports.flatMap(({ results }) => results)));
-  await replaceResults(`${basePath}.md`, "comparison", joinBlocks(reports.map(renderReport)));
+  await replaceResults(
+    join(root, RESULTS_PAGE),
+    "comparison",
+    joinBlocks(reports.map(renderReport)),
+  );
 }
 
 /** Replaces whole cases, so that the systems of a case are always compared within one run. */

@@ -5,7 +5,7 @@ import { type Environment, renderEnvironment } from "../environment.ts";
 import { DEFAULT_SETTINGS, type Result, type Settings } from "../measure.ts";
 import { formatRange, medianOf, valuesOf } from "./figures.ts";
 
-/** One run. benchmarks.json lists the runs that the published cases come from. */
+/** One run. results.json lists the runs that the published cases come from. */
 export interface Report extends Environment {
   settings: Settings;
   results: Result[];

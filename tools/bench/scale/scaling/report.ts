@@ -4,7 +4,14 @@ import { join } from "node:path";
 import { sum } from "@dnd/harness";
 import { joinBlocks, table } from "@dnd/reference/markdown";
 import type { Environment } from "../../comparison/environment.ts";
-import { COLORS, formatNumber, replaceResults, ROOT, svgDocument } from "../../pages.ts";
+import {
+  COLORS,
+  formatNumber,
+  replaceResults,
+  RESULTS_PAGE,
+  ROOT,
+  svgDocument,
+} from "../../pages.ts";
 import { type Layout, layoutsOf, nameOf } from "./layout.ts";
 import type { ScalingResult, ScalingSettings } from "./measure.ts";
 import { CALLERS_PER_NODE } from "./traffic.ts";
@@ -74,9 +81,8 @@ export function renderReport(report: ScalingReport): string {
 
 /** Writes the tables and the chart of the benchmarks page. */
 export async function publish(report: ScalingReport): Promise<void> {
-  const docs = join(ROOT, "packages/docs");
-  writeFileSync(join(docs, "scaling.svg"), renderChart(report));
-  await replaceResults(join(docs, "benchmarks.md"), "scale", renderReport(report));
+  writeFileSync(join(ROOT, "tools/bench/scale/results.svg"), renderChart(report));
+  await replaceResults(join(ROOT, RESULTS_PAGE), "scale", renderReport(report));
 }
 
 /** Draws a bar for each layout, inside the outline that linear scaling would fill. */

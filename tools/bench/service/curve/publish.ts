@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { joinBlocks } from "@dnd/reference/markdown";
 import { renderEnvironment } from "../../comparison/environment.ts";
-import { formatNumber, replaceResults } from "../../pages.ts";
+import { formatNumber, replaceResults, RESULTS_PAGE } from "../../pages.ts";
 import type { Report } from "../report.ts";
 import { renderChart } from "./chart.ts";
 import { type Curve, renderPoints } from "./points.ts";
@@ -14,14 +14,14 @@ const MIX_TITLES = {
 };
 
 /** Writes a table for each mix of commands. The first report gives the chart its mix. */
-export async function publish(reportPaths: string[], docsDirectory: string): Promise<void> {
+export async function publish(reportPaths: string[], root: string): Promise<void> {
   const runs = reportPaths.map(readRun);
   const [{ options, curve }] = runs as [Run];
   const pointsOf = (mix: string) =>
     runs.filter((run) => run.options.mix === mix).flatMap((run) => run.curve.points);
 
   const title = `Latency and CPU of ${options.nodes} nodes with ${formatNumber(options.keys)} keys`;
-  writeFileSync(join(docsDirectory, "load.svg"), renderChart(title, pointsOf(options.mix)));
+  writeFileSync(join(root, "packages/docs/load.svg"), renderChart(title, pointsOf(options.mix)));
 
   const conditions = renderEnvironment(
     curve,
@@ -30,7 +30,7 @@ export async function publish(reportPaths: string[], docsDirectory: string): Pro
   const mixes = [...new Set(runs.map((run) => run.options.mix))];
   const tables = mixes.flatMap((mix) => [`With ${MIX_TITLES[mix]}:`, renderPoints(pointsOf(mix))]);
   const markdown = joinBlocks([conditions, ...tables]);
-  await replaceResults(join(docsDirectory, "benchmarks.md"), "service", markdown);
+  await replaceResults(join(root, RESULTS_PAGE), "service", markdown);
 }
 
 interface Run {
