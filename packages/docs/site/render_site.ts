@@ -23,7 +23,7 @@ const PAGE_NAMES_BY_TASK = {
     "languages.md",
   ],
   "Replace Redis": ["redis.md", "redis_compatibility.md", "redis_migration.md"],
-  Deploy: ["security.md", "deployment.md", "kubernetes.md", "proxies.md"],
+  Deploy: ["security.md", "deployment.md", "kubernetes.md"],
   Operate: ["operations.md", "backup.md", "monitoring.md"],
   "Look up": ["how_it_works.md", "reference.md", API_INDEX_NAME],
 };

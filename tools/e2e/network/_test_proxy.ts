@@ -11,7 +11,7 @@ import { findFreePort } from "../support/free_port.ts";
 export type ProxyProgram = "nginx" | "haproxy";
 
 const HOST = "127.0.0.1";
-const PAGE = await readFile(new URL("../proxies.md", import.meta.resolve("@dnd/docs")), "utf8");
+const PAGE = await readFile(new URL("../deployment.md", import.meta.resolve("@dnd/docs")), "utf8");
 const TESTDATA = new URL("../http/testdata/", import.meta.resolve("@dnd/server"));
 
 /** The authority that has signed the proxy's certificate. */
@@ -21,7 +21,7 @@ const PRIVATE_KEY = await readFile(new URL("key.pem", TESTDATA), "utf8");
 
 /** Returns the configuration on the page, for these nodes and with `LISTEN` as its address. */
 export function documentedConfig(program: ProxyProgram, nodes: readonly string[]): string {
-  const section = new RegExp(`^## ${program}$.*?^\`\`\`text\n(.*?)^\`\`\`$`, "ims");
+  const section = new RegExp(`^### ${program}$.*?^\`\`\`text\n(.*?)^\`\`\`$`, "ims");
   const [, config = ""] = section.exec(PAGE) ?? [];
 
   return config
