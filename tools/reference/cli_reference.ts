@@ -20,7 +20,10 @@ const REQUEST_FLAGS = /^--(if-match|if-absent|consistency)\b/;
 
 const EXIT_CODES = [
   ["0", "Success"],
-  ["1", "The key or member was not found, the request was rejected, or a check failed"],
+  [
+    "1",
+    "The key or member was not found, the request was rejected, a check failed, or a node cannot start for now",
+  ],
   ["2", "An argument, option, environment variable or file is invalid"],
   ["3", "No node could be reached"],
   ["4", "The request timed out, or the outcome of a write is unknown"],

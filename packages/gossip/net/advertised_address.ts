@@ -16,7 +16,8 @@ const LINK_LOCAL_ADDRESS = /^(fe80:|169\.254\.)/;
  *
  * @param bound the address that the socket is bound to
  * @param advertise the `host[:port]` that overrides it, if any
- * @throws {TypeError} for a wildcard host, unless the machine has exactly one external address
+ * @throws {TypeError} for a wildcard host, unless the machine has exactly one external address.
+ *   If it has none, the error has the `code` `EADDRNOTAVAIL`.
  */
 export function advertisedAddress(bound: HostPort, advertise?: string): string {
   const { host, port } = advertise ? parseHostPort(advertise, bound.port) : bound;
@@ -29,10 +30,12 @@ export function advertisedAddress(bound: HostPort, advertise?: string): string {
   if (candidate === undefined || candidates.length > 1) {
     const found = candidates.join(", ") || "none";
     const needsIpv6 = candidate === undefined && externalAddresses({ allowIpv6: true }).length > 0;
-    throw new TypeError(
+    const error = new TypeError(
       `Cannot choose an address to advertise for ${host} (found ${found}): ` +
         (needsIpv6 ? "bind :: on an IPv6-only network" : "set the advertise option"),
     );
+    // A machine that has just booted may still get its address.
+    throw candidate === undefined ? Object.assign(error, { code: "EADDRNOTAVAIL" }) : error;
   }
 
   return formatHostPort(candidate, port);

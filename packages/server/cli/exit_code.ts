@@ -3,7 +3,7 @@ import { DndError } from "@dnd/api";
 /** The exit codes of the `dnd` command. Scripts depend on these values. */
 export const ExitCode = {
   success: 0,
-  /** The key or member was not found, the node rejected the request, or a check failed. */
+  /** Something was not found or was rejected, a check failed, or a node cannot run for now. */
   failure: 1,
   /** An argument, option, environment variable or file is invalid. */
   usage: 2,
@@ -16,6 +16,14 @@ export const ExitCode = {
   /** The command of `dnd lock` does not exist. A shell uses the same code. */
   notFound: 127,
 } as const;
+
+/** Causes that can pass without an operator: a missing address, or a busy or exhausted resource. */
+const TRANSIENT_CODES: readonly unknown[] = [
+  ...["EADDRINUSE", "EADDRNOTAVAIL", "EAI_AGAIN", "ENETDOWN", "ENODEV"],
+  ...["EAGAIN", "EBUSY", "EMFILE", "ENFILE", "ENOBUFS", "ENOMEM", "ERR_WORKER_INIT_FAILED"],
+  ...["EDQUOT", "EIO", "ENOSPC", "ESTALE", "ETIMEDOUT", "LEVEL_IO_ERROR"],
+  ...["in-use", "storage-full", "timeout"],
+];
 
 /** A failure for which the command has chosen the exit code. */
 export class CommandError extends Error {
@@ -41,4 +49,16 @@ export function exitCodeOf(error: Error): number {
     return ExitCode.unknownOutcome;
   }
   return error.code === "unreachable" ? ExitCode.unreachable : ExitCode.failure;
+}
+
+/**
+ * Returns the exit code for an error that ended a node. A process manager does not restart a node
+ * after code 2, so that is only for a cause that a restart cannot fix.
+ */
+export function exitCodeOfNode(error: unknown): number {
+  if (!(error instanceof Error)) {
+    return ExitCode.usage;
+  }
+  const isTransient = "code" in error && TRANSIENT_CODES.includes(error.code);
+  return isTransient ? ExitCode.failure : exitCodeOfNode(error.cause);
 }

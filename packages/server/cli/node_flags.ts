@@ -59,6 +59,13 @@ export function resolveNodeSettings(command: Command, seeds: readonly string[]):
   const options: Record<string, unknown> = {};
   for (const [name, info] of NODE_OPTIONS) {
     const value = flags[name] ?? variables[name];
+    // A CRLF file that a shell has read would otherwise name another directory or cluster.
+    if (typeof value === "string" && value.endsWith("\r")) {
+      const source = name in variables ? variableName(name) : flagName(name);
+      command.error(`${source} ends in a carriage return. Save its file with LF line endings`, {
+        exitCode: ExitCode.usage,
+      });
+    }
     if (value !== undefined) {
       options[name] = typeof value === "string" ? coerce(value, info) : value;
     }

@@ -5,7 +5,7 @@ import { reachableAddress } from "../addresses.ts";
 import type { DndNode } from "../node/dnd_node.ts";
 import type { Logger, NodeSettings } from "../options.ts";
 import { escapeLines } from "./escape.ts";
-import { ExitCode } from "./exit_code.ts";
+import { ExitCode, exitCodeOfNode } from "./exit_code.ts";
 import { createLogFormat } from "./log_format.ts";
 import { LogOutput } from "./log_output.ts";
 
@@ -161,7 +161,7 @@ async function exitWithError(error: Error & { code?: string }): Promise<never> {
         "--redis-cluster-port"
       : "";
   logOutput.write(`dnd: ${escapeLines(error.message)}${remedy}\n`);
-  return exit(ExitCode.usage);
+  return exit(exitCodeOfNode(error));
 }
 
 /** Ends the process after its last log lines. */

@@ -43,6 +43,12 @@ const USAGE_ERRORS: UsageError[] = [
     message: /DND_PORT ""/,
   },
   {
+    problem: "a variable from a CRLF file",
+    commandLine: "start",
+    env: { DND_DATA_DIR: "data\r", DND_PORT: "none" },
+    message: /DND_DATA_DIR.*carriage return/,
+  },
+  {
     problem: "a variable that Kubernetes has injected",
     commandLine: "start",
     env: { DND_REDIS_PORT: "tcp://10.0.0.1:6379" },

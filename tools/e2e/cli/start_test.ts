@@ -1,12 +1,12 @@
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { cp, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { join } from "node:path";
-import { eventually, type NodeProcess, runDnd } from "@dnd/harness";
+import { DND_BIN, eventually, type NodeProcess, runDnd } from "@dnd/harness";
 import { expect } from "chai";
 import { temporaryPath, useNodeProcesses } from "../support/fixtures.ts";
-import { requirePrograms } from "../support/prerequisites.ts";
+import { requirePrograms, skip } from "../support/prerequisites.ts";
 
 const FREE_PORTS = ["--port", "0", "--server-port", "0"];
 
@@ -166,20 +166,43 @@ describe("dnd start and dnd join", function () {
       await running.start();
     });
 
-    it("exits with 2 if it is given the same data directory", async () => {
+    it("exits with 1 if it is given the same data directory", async () => {
       const { exitCode, stderr } = await runJoin(running, running);
 
-      expect(exitCode).to.equal(2);
+      expect(exitCode).to.equal(1);
       expect(stderr).to.match(/^dnd: [^\n]+\n$/);
     });
 
-    it("exits with 2 if it is given the same HTTP port", async () => {
+    it("exits with 1 if it is given the same HTTP port", async () => {
       const address = [`--address=${running.host.address}`, `--server-port=${running.httpPort}`];
 
       const { exitCode, stderr } = await runDnd("start", "--ephemeral", "--port=0", ...address);
 
-      expect(exitCode).to.equal(2);
+      expect(exitCode).to.equal(1);
       expect(stderr).to.match(/^dnd: [^\n]*in use/);
+    });
+
+    for (const address of ["192.0.2.1", "0.0.0.0"]) {
+      it(`exits with 1 if the machine has no address yet for ${address}`, function () {
+        if (spawnSync("unshare", ["--net", "ip", "link"]).status !== 0) {
+          skip(this, "this test needs a network namespace");
+        }
+        const start = [DND_BIN, "start", "--ephemeral", "--insecure", `--address=${address}`];
+        const shell = ["sh", "-c", 'ip link set lo up && exec "$@"', "sh", process.execPath];
+
+        const { status, stderr } = spawnSync("unshare", ["--net", ...shell, ...start], {
+          timeout: 30_000,
+        });
+
+        expect(status, String(stderr)).to.equal(1);
+        expect(String(stderr)).to.include(address);
+      });
+    }
+
+    it("exits with 2 if its data directory is a file", async () => {
+      const flags = [...FREE_PORTS, `--data-dir=${DND_BIN}`];
+
+      expect(await runDnd("start", ...flags)).to.include({ exitCode: 2 });
     });
 
     it("exits with 2 if it is ephemeral, and joins a node with a data directory", async () => {
