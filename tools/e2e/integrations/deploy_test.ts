@@ -112,7 +112,12 @@ describe("Monitoring with Prometheus", function () {
 
   it("fires DndRequestsFail for each API of a node that fails operations", async () => {
     // A node that reaches no seed has no cluster, and fails every operation.
-    const failing = await createNode({ http: {}, redisPort: 0, seeds: ["127.0.0.1:1"] });
+    const failing = await createNode({
+      ephemeral: true,
+      http: {},
+      redisPort: 0,
+      seeds: ["127.0.0.1:1"],
+    });
     const { hostname, port } = new URL(`redis://${failing.redisAddress}`);
     const redis = connect(Number(port), hostname);
     let metrics: string;
@@ -268,6 +273,16 @@ describe("The Helm chart", () => {
 
     expect(new Set(names).size).to.equal(3);
     expect(jobName("logLevel=debug")).to.equal(names[0]);
+  });
+
+  it("tells the guard whether an upgrade restarts the pods", () => {
+    function checksum(values: string): string | undefined {
+      const args = ["template", "db", join(DEPLOY_DIRECTORY, "helm/dnd"), "--set", values];
+      return /podChecksum: "\w+"/.exec(spawnSync("helm", args, { encoding: "utf8" }).stdout)?.[0];
+    }
+
+    expect(checksum("replicaCount=4")).to.equal(checksum("replicaCount=3"));
+    expect(checksum("logLevel=debug")).not.to.equal(checksum("replicaCount=3"));
   });
 
   describe("on the Redis Cluster port", () => {

@@ -1,6 +1,8 @@
-// Checks what guide_check.ts cannot expect of a given cluster: IPv6 alone, uneven zones, and custom
-// resource definitions. It starts a control plane, and runs the pods as local processes. Run it
-// with `npx nx run e2e:chart-check`, which provides an empty network namespace.
+// Checks what guide_check.ts cannot expect of a given cluster: IPv6 alone, uneven zones, custom
+// resource definitions, and a pod that stays down.
+//
+// It starts a control plane, and runs the pods as local processes. Run it with
+// `npx nx run e2e:chart-check`, which provides an empty network namespace.
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { type Client, createClient } from "@dnd/client";
@@ -14,6 +16,7 @@ const CHART = fileURLToPath(new URL("../../../deploy/helm/dnd", import.meta.url)
 const ZONE_LABEL = "topology.kubernetes.io/zone";
 const NODE_SELECTOR = "app.kubernetes.io/component=node";
 const INIT_SELECTOR = "app.kubernetes.io/instance=db,app.kubernetes.io/component=init";
+const GUARD_SELECTOR = "app.kubernetes.io/component=guard";
 const POD_NAMES = ["db-dnd-0", "db-dnd-1", "db-dnd-2", "db-dnd-3"];
 
 /** Helm allows no longer name. */
@@ -70,6 +73,7 @@ describe("The Helm chart on an IPv6 cluster", function () {
   let runner: PodRunner;
   let secret: Record<string, string>;
   let client: Client;
+  let firstPod: RunningPod;
 
   before(async function () {
     requirePrograms(this, CONTROL_PLANE_PROGRAMS);
@@ -124,6 +128,17 @@ describe("The Helm chart on an IPv6 cluster", function () {
         expect((await fetch(`${urlOf(name)}${probe?.httpGet.path}`)).status).to.equal(200);
       }
     });
+  }
+
+  /** Does what the pod's kubelet would. */
+  async function reportStatus(name: string, status: object): Promise<void> {
+    const command = `kubectl patch pod ${name} --subresource=status --patch-file=/dev/stdin`;
+    await kubernetes.run(`cat | ${command}`, JSON.stringify({ status }));
+  }
+
+  async function terminatingPods(): Promise<string[]> {
+    const { items } = await kubernetes.get<{ items: Pod[] }>(`pods -l ${NODE_SELECTOR}`);
+    return items.flatMap(({ metadata }) => (metadata.deletionTimestamp ? metadata.name : []));
   }
 
   async function runInitJob(): RunningPod["exited"] {
@@ -181,7 +196,7 @@ describe("The Helm chart on an IPv6 cluster", function () {
   });
 
   it("serves no data on a pod whose seed resolves only to itself", async () => {
-    await startPod("db-dnd-0");
+    firstPod = await startPod("db-dnd-0");
     client = createClient({ urls: [urlOf("db-dnd-0")], token: secret["write-token"] });
 
     await eventually(async () => {
@@ -208,5 +223,31 @@ describe("The Helm chart on an IPv6 cluster", function () {
     expect(container.readinessProbe?.httpGet.path).to.equal("/health/ready?quorum=true");
     await Promise.all(POD_NAMES.map(waitForProbes));
     await client.put("user/1", "Jack", { w: "all", ...GENEROUS_TIMEOUT });
+  });
+
+  it("refuses a rollout while the first pod is down", async () => {
+    firstPod.kill();
+    await using observer = createClient({ urls: [urlOf("db-dnd-1")], token: secret["read-token"] });
+    await eventually(async () => expect((await observer.ring()).failureTolerance).to.equal(0));
+    for (const name of POD_NAMES) {
+      const conditions = [{ type: "Ready", status: name === "db-dnd-0" ? "False" : "True" }];
+      await reportStatus(name, { phase: "Running", conditions });
+    }
+
+    const rollout = kubernetes.run(`helm upgrade db ${CHART} --reuse-values --set logLevel=debug`);
+    const refusal = assert.rejects(rollout, /pre-upgrade/);
+    const [guard] = (await waitForPods(GUARD_SELECTOR, 1)) as [Pod];
+    const { exitCode, output } = await (await runner.start(guard)).exited;
+    await reportStatus(guard.metadata.name, { phase: exitCode === 0 ? "Succeeded" : "Failed" });
+
+    await refusal;
+    expect(output).to.include("db-dnd-0 is down");
+    expect(await terminatingPods()).to.deep.equal([]);
+  });
+
+  it("would otherwise stop the last pod as well", async () => {
+    await upgrade("logLevel=debug");
+
+    await eventually(async () => expect(await terminatingPods()).to.deep.equal(["db-dnd-3"]));
   });
 });

@@ -14,11 +14,16 @@ import type { ControlPlane } from "./control_plane.ts";
 interface Variable {
   name: string;
   value?: string;
-  valueFrom?: { fieldRef?: { fieldPath: string }; secretKeyRef?: { name: string; key: string } };
+  valueFrom?: {
+    fieldRef?: { fieldPath: string };
+    secretKeyRef?: { name: string; key: string };
+    configMapKeyRef?: { name: string; key: string };
+  };
 }
 
 interface Container {
-  args: string[];
+  command?: string[];
+  args?: string[];
   env: Variable[];
   volumeMounts?: { name: string; mountPath: string }[];
   livenessProbe?: { httpGet: { path: string } };
@@ -35,6 +40,7 @@ export interface Pod {
   metadata: {
     name: string;
     uid: string;
+    deletionTimestamp?: string;
     labels: Record<string, string>;
   };
   spec: { containers: [Container]; volumes?: Volume[]; subdomain?: string; nodeName: string };
@@ -43,6 +49,7 @@ export interface Pod {
 export interface RunningPod {
   /** Resolves when the process has exited. The output includes standard error. */
   exited: Promise<{ exitCode: number | null; output: string }>;
+  kill(): void;
 }
 
 export class PodRunner {
@@ -82,7 +89,7 @@ export class PodRunner {
       env[variable.name] = value.replace(/\$\((\w+)\)/g, (text, name: string) => env[name] ?? text);
     }
 
-    const argv = ["dnd", ...container.args];
+    const argv = [...(container.command ?? ["dnd"]), ...(container.args ?? [])];
     const script = 'mount --bind "$0" /etc/hosts && exec "$@" 2>&1';
     const args = ["--mount", "sh", "-c", script, join(this.#directory, "hosts"), ...argv];
     const child = spawn(...host.command("unshare", args), {
@@ -94,6 +101,7 @@ export class PodRunner {
     const exited = Promise.all([text(child.stdout), once(child, "exit")]);
     return {
       exited: exited.then(([output]) => ({ exitCode: child.exitCode, output })),
+      kill: () => child.kill("SIGKILL"),
     };
   }
 
@@ -128,7 +136,7 @@ export class PodRunner {
       const headless = pod.spec.subdomain;
       if (headless !== undefined) {
         const service = headless.replace(/-nodes$/, "");
-        records.push(`${host.address} ${name}.${headless} ${headless} ${service}`);
+        records.push(`${host.address} ${name}.${headless}.default.svc ${headless} ${service}`);
       }
     }
     await writeFile(join(this.#directory, "hosts"), `${records.join("\n")}\n`);
@@ -160,6 +168,14 @@ export class PodRunner {
     if (valueFrom?.secretKeyRef !== undefined) {
       const { name, key } = valueFrom.secretKeyRef;
       return (await this.readSecret(name))[key] ?? "";
+    }
+
+    if (valueFrom?.configMapKeyRef !== undefined) {
+      const { name, key } = valueFrom.configMapKeyRef;
+      const { data } = await this.#controlPlane.get<{ data: Record<string, string> }>(
+        `configmap/${name}`,
+      );
+      return data[key] ?? "";
     }
 
     const fields = new Map([

@@ -89,3 +89,9 @@ resources:
   limits: { memory: 256Mi }
 securityContext: {{- toYaml .Values.securityContext | nindent 2 }}
 {{- end }}
+
+{{/* Changes whenever the pod template does, which makes the StatefulSet restart its pods. */}}
+{{- define "dnd.podChecksum" -}}
+{{- $statefulSet := include (print .Template.BasePath "/statefulset.yaml") . | fromYaml }}
+{{- $statefulSet.spec.template | toJson | sha256sum }}
+{{- end }}

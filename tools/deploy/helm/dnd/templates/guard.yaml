@@ -1,6 +1,7 @@
 {{- $name := include "dnd.fullname" . -}}
-# Refuses to remove the pod of a member. A check in a template would miss rollbacks, for which Helm
-# renders nothing. It runs the hooks of the revision to which it returns.
+# Refuses to remove the pod of a member, or to restart one that a quorum needs. A check in a template
+# would miss rollbacks, for which Helm renders nothing. It runs the hooks of the revision to which it
+# returns.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -41,6 +42,10 @@ spec:
             - name: CURRENT_POD_COUNT
               valueFrom:
                 configMapKeyRef: { name: {{ $name }}-size, key: replicaCount, optional: true }
+            - { name: TARGET_POD_CHECKSUM, value: {{ include "dnd.podChecksum" . | quote }} }
+            - name: CURRENT_POD_CHECKSUM
+              valueFrom:
+                configMapKeyRef: { name: {{ $name }}-size, key: podChecksum, optional: true }
             - name: DND_TOKEN
               valueFrom:
                 secretKeyRef:

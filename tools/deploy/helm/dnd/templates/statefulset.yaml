@@ -7,16 +7,6 @@
 {{- $advertisesName = and $advertisesName (ne .name "DND_REDIS_CLUSTER_ADVERTISE") }}
 {{- $assignsGroups = and $assignsGroups (not (has .name (list "DND_ZONE" "DND_GROUP"))) }}
 {{- end -}}
-# Tells the guard how many pods there are while no node responds, without access to the API server.
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: {{ include "dnd.fullname" . }}-size
-  namespace: {{ .Release.Namespace | quote }}
-  labels: {{- include "dnd.labels" . | nindent 4 }}
-data:
-  replicaCount: "{{ int .Values.replicaCount }}"
----
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
