@@ -1,5 +1,6 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { isSendable } from "./shared/access.ts";
 
 export interface LoginFormProps {
   /** Whether the node has rejected a token that the user entered earlier. */
@@ -10,12 +11,13 @@ export interface LoginFormProps {
 /** Asks for a bearer token when the node requires authentication. */
 export function LoginForm({ wasRejected, onSubmit }: LoginFormProps): JSX.Element {
   const [input, setInput] = useState("");
+  const token = input.trim();
+  const isMalformed = token !== "" && !isSendable(token);
 
   function submit(event: Event): void {
     event.preventDefault();
 
-    const token = input.trim();
-    if (token !== "") {
+    if (isSendable(token)) {
       onSubmit(token);
     }
   }
@@ -34,7 +36,9 @@ export function LoginForm({ wasRejected, onSubmit }: LoginFormProps): JSX.Elemen
           onInput={(event) => setInput(event.currentTarget.value)}
         />
         <p role="alert" class="error">
-          {wasRejected && "Invalid token."}
+          {isMalformed
+            ? "Invalid token: it can have only Latin letters, digits and punctuation. Check the keyboard layout."
+            : wasRejected && "Invalid token."}
         </p>
         <button class="primary">Sign in</button>
       </form>

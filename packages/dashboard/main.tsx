@@ -1,100 +1,77 @@
-import { type Client, type ClusterInfo, createClient, DndError } from "@dnd/client";
+import { hasCode, type WireGrants } from "@dnd/api";
+import type { Client, ClusterInfo } from "@dnd/client";
 import { type JSX, render } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { ClusterPage } from "./cluster/cluster_page.tsx";
+import { discardAllDrafts, unsavedKeys } from "./editor/use_editor.ts";
 import { KeysPage } from "./keys/keys_page.tsx";
 import { LoginForm } from "./login_form.tsx";
+import { connect, covers, fetchGrants, storedToken, storeToken } from "./shared/access.ts";
 import { assignColors } from "./shared/member_colors.ts";
-import { usePolling } from "./shared/polling.ts";
+import { type Polled, usePolling } from "./shared/polling.ts";
 import { type ViewRoute, useRoute } from "./shared/route.ts";
 
 /** After this long without a response, the dashboard reports its node as unreachable. */
-const CLUSTER_TIMEOUT_MS = 4000;
+const TIMEOUT_MS = 4000;
 
-/** The token is kept in session storage, so closing the tab signs the user out. */
-const TOKEN_STORAGE_KEY = "dnd-token";
-
-/** A relative URL keeps the dashboard working when the API is mounted under a path prefix. */
-const API_URL = new URL(".", document.baseURI).href;
+/** What the node says about the user, and about itself. */
+interface Connection {
+  grants: WireGrants;
+  /** Undefined for a token that is limited to key prefixes. */
+  cluster: ClusterInfo | undefined;
+}
 
 function App(): JSX.Element {
-  const [token, setToken] = useState(sessionStorage.getItem(TOKEN_STORAGE_KEY) ?? undefined);
-  const client = useMemo(() => createClient({ urls: [API_URL], token }), [token]);
+  const [token, setToken] = useState(storedToken);
+  const client = useMemo(() => connect(), [token]);
   const route = useRoute();
-  const { value: cluster, error } = usePolling(() => fetchCluster(client), [client]);
+  const connection = usePolling(() => fetchConnection(client), [client]);
+  const { grants, cluster } = connection.value ?? {};
 
   useEffect(() => {
     document.title = cluster === undefined ? "dnd" : `${cluster.name} · dnd`;
   }, [cluster?.name]);
 
-  function signIn(newToken: string): void {
-    sessionStorage.setItem(TOKEN_STORAGE_KEY, newToken);
+  function changeToken(newToken: string | undefined): void {
+    storeToken(newToken);
     setToken(newToken);
   }
 
   function signOut(): void {
-    sessionStorage.removeItem(TOKEN_STORAGE_KEY);
-    setToken(undefined);
+    if (unsavedKeys().length === 0 || confirm("Sign out, and discard your unsaved drafts?")) {
+      discardAllDrafts();
+      changeToken(undefined);
+    }
   }
 
-  if (error instanceof DndError && error.code === "unauthorized") {
-    return <LoginForm wasRejected={token !== undefined} onSubmit={signIn} />;
-  }
-  if (error instanceof DndError && error.code === "forbidden") {
-    return (
-      <>
-        <Header currentPage={route.page} />
-        {route.page === "keys" ? (
-          // The token's role is unknown, so the node has to refuse a write that it does not allow.
-          <KeysPage client={client} canWrite route={route} />
-        ) : (
-          <LimitedTokenNotice onSignOut={signOut} />
-        )}
-      </>
-    );
-  }
-  if (cluster === undefined) {
-    return <main>{error && <h1>{error.message}</h1>}</main>;
+  if (hasCode(connection.error, "unauthorized")) {
+    return <LoginForm wasRejected={token !== undefined} onSubmit={changeToken} />;
   }
 
+  const page = cluster === undefined ? "keys" : route.page;
   return (
     <>
-      <Header
-        currentPage={route.page}
-        nodeName={cluster.name}
-        isDisconnected={error !== undefined}
-      />
-      {route.page === "keys" ? (
-        <KeysPage client={client} canWrite={cluster.role !== "read"} route={route} />
-      ) : (
-        <ClusterPage client={client} cluster={cluster} isDisconnected={error !== undefined} />
+      <Header page={page} connection={connection} onSignOut={token ? signOut : undefined} />
+      {grants === undefined && <main class="error">{connection.error?.message}</main>}
+      {grants !== undefined && page === "keys" && (
+        <KeysPage client={client} grants={grants} connection={connection} route={route} />
+      )}
+      {cluster !== undefined && page === "cluster" && (
+        <ClusterPage client={client} cluster={cluster} connection={connection} />
       )}
     </>
   );
 }
 
-function LimitedTokenNotice({ onSignOut }: { onSignOut: () => void }): JSX.Element {
-  return (
-    <main>
-      <div class="summary muted">
-        <h1>This token is limited to a key prefix.</h1>
-        <p>
-          It cannot see the cluster. To browse its keys, open <a href="#keys">Keys</a> and enter the
-          prefix.
-        </p>
-        <button onClick={onSignOut}>Use another token</button>
-      </div>
-    </main>
-  );
-}
-
 function Header(props: {
-  currentPage: ViewRoute["page"];
-  nodeName?: string;
-  isDisconnected?: boolean;
+  page: ViewRoute["page"];
+  connection: Polled<Connection>;
+  onSignOut: (() => void) | undefined;
 }): JSX.Element {
+  const { value, error } = props.connection;
+  const nodeName = value?.cluster?.name ?? location.host;
   const pageLink = (page: ViewRoute["page"], title: string): JSX.Element => (
-    <a href={`#${page}`} aria-current={page === props.currentPage ? "page" : undefined}>
+    <a href={`#${page}`} aria-current={page === props.page ? "page" : undefined}>
       {title}
     </a>
   );
@@ -103,27 +80,37 @@ function Header(props: {
     <header>
       <b>dnd</b>
       <nav>
-        {pageLink("cluster", "Cluster")}
-        {pageLink("keys", "Keys")}
+        {value?.cluster !== undefined && pageLink("cluster", "Cluster")}
+        {value !== undefined && pageLink("keys", "Keys")}
         <a href="docs">Docs</a>
       </nav>
-      {props.nodeName !== undefined && (
+      {value !== undefined && (
         <span class="small muted">
-          {props.isDisconnected === true ? (
-            <span class="error">No connection to</span>
-          ) : (
+          {error === undefined ? (
             <span class="desktop-only">Connected to</span>
+          ) : (
+            <span class="error">No connection to</span>
           )}{" "}
-          {props.nodeName}
+          {nodeName}
         </span>
+      )}
+      {props.onSignOut !== undefined && (
+        <button class="link small" onClick={props.onSignOut}>
+          Sign out
+        </button>
       )}
     </header>
   );
 }
 
+async function fetchConnection(client: Client): Promise<Connection> {
+  const grants = await fetchGrants(AbortSignal.timeout(TIMEOUT_MS));
+  return { grants, cluster: covers(grants.read, "") ? await fetchCluster(client) : undefined };
+}
+
 /** Fetches the membership, sorts it by name, and assigns a color to each new member. */
 async function fetchCluster(client: Client): Promise<ClusterInfo> {
-  const cluster = await client.cluster({ timeoutMs: CLUSTER_TIMEOUT_MS });
+  const cluster = await client.cluster({ timeoutMs: TIMEOUT_MS });
   const members = cluster.members.toSorted((a, b) =>
     a.name.localeCompare(b.name, "en", { numeric: true }),
   );

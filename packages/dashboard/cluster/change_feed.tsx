@@ -1,15 +1,11 @@
-import type { Change, Client, Item } from "@dnd/client";
+import type { Item } from "@dnd/client";
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
 import { type Column, TableHead } from "../shared/components.tsx";
 import { formatBytes, describeDuration, formatTime } from "../shared/format.ts";
-import { delay, useWhileVisible } from "../shared/polling.ts";
+import { Panel } from "../shared/panel.tsx";
+import type { Freshness } from "../shared/polling.ts";
 import { hrefOf } from "../shared/route.ts";
-
-const MAX_ROWS = 8;
-/** Thousands of changes can arrive per second, so the list is rendered on a timer. */
-const RENDER_INTERVAL_MS = 250;
-const RETRY_DELAY_MS = 1000;
+import { type FeedRow, useChangeFeed } from "./use_change_feed.ts";
 
 const COLUMNS: Column[] = [
   { title: "Time", class: "time" },
@@ -18,80 +14,58 @@ const COLUMNS: Column[] = [
   { title: "Size or TTL", class: "number desktop-only" },
 ];
 
-interface FeedRow {
-  change: Exclude<Change, { type: "reset" }>;
-  receivedAt: number;
-}
-
 /** Lists the latest changes to keys anywhere in the cluster, newest first. */
-export function ChangeFeedView({ client }: { client: Client }): JSX.Element {
-  const rows = useRecentChanges(client);
+export function ChangeFeedView({ connection }: { connection: Freshness }): JSX.Element {
+  const feed = useChangeFeed();
+  const { rows, startedAt } = feed;
 
   return (
-    <section>
-      <h2>Recent changes to keys</h2>
-      {rows.length === 0 && <p class="muted">No changes since this page was opened.</p>}
+    <Panel class="changes" title="Recent changes to keys" sources={[feed, connection]}>
+      {rows.length === 0 && startedAt !== undefined && feed.staleAt === undefined && (
+        <p class="muted">No changes since {formatTime(startedAt)}.</p>
+      )}
       {rows.length > 0 && (
         <table class="feed">
           <TableHead columns={COLUMNS} />
           <tbody>
-            {rows.map(({ change, receivedAt }) => (
-              <tr key={change.id}>
-                <td class="muted">{formatTime(receivedAt)}</td>
-                <td>{change.type}</td>
-                <td>
-                  <a href={hrefOf({ key: change.key, prefix: folderOf(change.key) })}>
-                    {change.key}
-                  </a>
-                </td>
-                <td class="number muted desktop-only">
-                  {change.type === "put" && describePut(change)}
-                </td>
-              </tr>
+            {rows.map((row) => (
+              <Row key={row.change?.id ?? row.time} {...row} />
             ))}
           </tbody>
         </table>
       )}
-    </section>
+    </Panel>
   );
 }
 
-function useRecentChanges(client: Client): FeedRow[] {
-  const [renderedRows, setRenderedRows] = useState<FeedRow[]>([]);
-
-  useWhileVisible((signal) => {
-    let rows = renderedRows;
-
-    async function watch(): Promise<void> {
-      while (!signal.aborted) {
-        try {
-          for await (const change of client.watch({ signal })) {
-            if (change.type !== "reset") {
-              rows = [{ change, receivedAt: Date.now() }, ...rows].slice(0, MAX_ROWS);
-            }
-          }
-        } catch {
-          // The summary banner already reports a node that is failing, so the feed only retries.
-        }
-        await delay(RETRY_DELAY_MS);
-      }
-    }
-
-    void watch();
-    const renderTimer = setInterval(() => setRenderedRows(rows), RENDER_INTERVAL_MS);
-    signal.addEventListener("abort", () => clearInterval(renderTimer));
-  });
-
-  return renderedRows;
+function Row({ time, change }: FeedRow): JSX.Element {
+  return (
+    <tr>
+      <td class="muted">{formatTime(time)}</td>
+      {change === undefined ? (
+        <td class="warning" colSpan={COLUMNS.length - 1}>
+          Changes before this may have been missed.
+        </td>
+      ) : (
+        <>
+          <td>{change.type}</td>
+          <td>
+            <a href={hrefOf({ key: change.key, prefix: folderOf(change.key) })}>{change.key}</a>
+          </td>
+          <td class="number muted desktop-only">{change.type === "put" && describePut(change)}</td>
+        </>
+      )}
+    </tr>
+  );
 }
 
-/** Returns the remaining TTL of a value that expires, and the size of any other value. */
-function describePut({ size, expiresAt }: Item): string {
+/** Returns the TTL of a value that expires, and the size of any other value. */
+function describePut({ size, modifiedAt, expiresAt }: Item): string {
   if (expiresAt === undefined) {
     return formatBytes(size);
   }
 
-  return `TTL ${describeDuration(expiresAt - Date.now())}`;
+  return `TTL ${describeDuration(expiresAt - modifiedAt)}`;
 }
 
 /** Returns the key up to and including its last slash. */

@@ -64,6 +64,11 @@ export function isCatchingUp({ assigned, inSync }: RingMember): boolean {
   return inSync !== null && inSync < assigned;
 }
 
+/** Like {@linkcode isCatchingUp}, but also while an in-sync member fetches the writes it missed. */
+export function isBehind(member: RingMember): boolean {
+  return isCatchingUp(member) || member.issues.some(({ code }) => code === "catching-up");
+}
+
 /** Checks whether a member's clock differs from the connected node's enough to warn about it. */
 export function hasClockSkew({ clockOffsetMs }: Member): boolean {
   return clockOffsetMs !== null && Math.abs(clockOffsetMs) > MAX_CLOCK_SKEW_MS;

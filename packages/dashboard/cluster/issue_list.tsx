@@ -1,15 +1,19 @@
 import type { Member, Ring } from "@dnd/client";
 import type { JSX } from "preact";
 import { formatNames } from "../shared/format.ts";
+import { Panel } from "../shared/panel.tsx";
+import type { Freshness } from "../shared/polling.ts";
 import { groupIssues } from "./cluster_stats.ts";
 
 /** Lists what the members report, such as unreachable peers and blocked replacements. */
 export function IssueList({
   members,
   ring,
+  sources,
 }: {
   members: readonly Member[];
   ring: Ring;
+  sources: readonly Freshness[];
 }): JSX.Element | null {
   // The summary already names the members that are down.
   const downIds = new Set(members.filter(({ state }) => state !== "alive").map(({ id }) => id));
@@ -21,8 +25,7 @@ export function IssueList({
   }
 
   return (
-    <section class="issues">
-      <h2>Issues</h2>
+    <Panel class="issues" title="Issues" sources={sources}>
       <ul>
         {groups.map(({ id, issue, reporters }) => (
           <li key={id}>
@@ -30,6 +33,6 @@ export function IssueList({
           </li>
         ))}
       </ul>
-    </section>
+    </Panel>
   );
 }

@@ -3,7 +3,9 @@ import type { CacheStatus, Member, Ring, RingMember } from "@dnd/client";
 import type { JSX } from "preact";
 import { Cell, type Column, MemberSwatch, TableHead } from "../shared/components.tsx";
 import { formatBytes, formatCount, describeDuration } from "../shared/format.ts";
-import { hasClockSkew, isCatchingUp, isResponding } from "./cluster_stats.ts";
+import { Panel } from "../shared/panel.tsx";
+import type { Freshness } from "../shared/polling.ts";
+import { hasClockSkew, isBehind, isResponding } from "./cluster_stats.ts";
 import { cacheFacts } from "./describe_cache.ts";
 
 const NO_DATA = "–";
@@ -22,7 +24,8 @@ const COLUMNS = {
 
 export interface MemberTableViewProps {
   members: readonly Member[];
-  ring: Ring;
+  ring: Ring | undefined;
+  sources: readonly Freshness[];
   /** The time on the connected node. */
   now: number;
   /** The id of the member that is hovered or focused, here or in the ring chart. */
@@ -32,14 +35,13 @@ export interface MemberTableViewProps {
 
 /** Lists the members with their addresses, state and load. Unhealthy members come first. */
 export function MemberTableView(props: MemberTableViewProps): JSX.Element {
-  const { members, ring, now, highlightedId, onHighlight } = props;
-  const statsById = new Map(ring.members.map((stats) => [stats.id, stats]));
+  const { members, ring, sources, now, highlightedId, onHighlight } = props;
+  const statsById = new Map(ring?.members.map((stats) => [stats.id, stats]));
   const rank = (member: Member) => Number(isHealthy(member, statsById.get(member.id)));
   const sortedMembers = members.toSorted((a, b) => rank(a) - rank(b));
 
   return (
-    <section class="members">
-      <h2>Members</h2>
+    <Panel class="members" title="Members" sources={sources}>
       <table class="cards" onMouseLeave={() => onHighlight(undefined)}>
         <TableHead columns={Object.values(COLUMNS)} />
         <tbody>
@@ -57,13 +59,13 @@ export function MemberTableView(props: MemberTableViewProps): JSX.Element {
           ))}
         </tbody>
       </table>
-    </section>
+    </Panel>
   );
 }
 
 interface MemberCellsProps {
   member: Member;
-  /** Undefined for a member that joined after the ring was fetched. */
+  /** Undefined until a ring with this member has been fetched. */
   stats: RingMember | undefined;
   now: number;
 }
@@ -155,7 +157,9 @@ function MemberState({ member, stats, now }: MemberCellsProps): JSX.Element {
       stateSince === null ? undefined : `for ${describeDuration(now - Date.parse(stateSince))}`;
   } else if (stats !== undefined && !isResponding(stats)) {
     detail = "RPCs fail";
-  } else if (stats !== undefined && isCatchingUp(stats)) {
+  } else if (member.leaving) {
+    detail = "handing off";
+  } else if (stats !== undefined && isBehind(stats)) {
     detail = "catching up";
   }
 

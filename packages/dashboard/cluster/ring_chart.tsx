@@ -3,7 +3,9 @@ import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import { formatCount, formatEstimate, formatRange, formatReplicas } from "../shared/format.ts";
 import { colorOf } from "../shared/member_colors.ts";
-import { isCatchingUp, isResponding, liveReplicasPerKey } from "./cluster_stats.ts";
+import { Panel } from "../shared/panel.tsx";
+import type { Freshness } from "../shared/polling.ts";
+import { isBehind, isResponding, liveReplicasPerKey } from "./cluster_stats.ts";
 import { estimateKeyCount } from "./key_count.ts";
 import { CENTER, layOutRing, VIEW_SIZE } from "./ring_layout.ts";
 
@@ -12,6 +14,7 @@ const CAPTION_OFFSET = 23;
 export interface RingChartProps {
   members: readonly Member[];
   ring: Ring;
+  sources: readonly Freshness[];
   /** The id of the member that is hovered or focused, here or in the member table. */
   highlightedId: string | undefined;
   onHighlight: (memberId: string | undefined) => void;
@@ -19,7 +22,7 @@ export interface RingChartProps {
 
 /** Shows which members each partition is assigned to, with one concentric ring per replica. */
 export function RingChart(props: RingChartProps): JSX.Element {
-  const { members, ring, highlightedId, onHighlight } = props;
+  const { members, ring, sources, highlightedId, onHighlight } = props;
   const pathsByMember = useMemo(() => layOutRing(ring), [ring]);
   const keyCount = formatKeyCount(ring);
   const replicas = formatReplicas(liveReplicasPerKey(ring));
@@ -30,7 +33,7 @@ export function RingChart(props: RingChartProps): JSX.Element {
     if (!aliveIds.has(member.id) || !isResponding(member)) {
       return "unreachable";
     }
-    if (isCatchingUp(member)) {
+    if (isBehind(member)) {
       return "catching-up";
     }
 
@@ -39,8 +42,7 @@ export function RingChart(props: RingChartProps): JSX.Element {
   }
 
   return (
-    <section class="ring">
-      <h2>Partition assignment</h2>
+    <Panel class="ring" title="Partition assignment" sources={sources}>
       <svg
         viewBox={`0 0 ${VIEW_SIZE} ${VIEW_SIZE}`}
         role="img"
@@ -73,7 +75,7 @@ export function RingChart(props: RingChartProps): JSX.Element {
         Each slice is a group of partitions, and each ring is a replica. Faded: down. Blinking:
         catching up.
       </p>
-    </section>
+    </Panel>
   );
 }
 

@@ -1,9 +1,17 @@
 import type { Ring } from "@dnd/client";
 import type { JSX } from "preact";
+import { Panel } from "../shared/panel.tsx";
+import type { Freshness } from "../shared/polling.ts";
 import { describeTasks } from "./describe_task.ts";
 
 /** Shows the long background work of the members. */
-export function TaskListView({ ring }: { ring: Ring }): JSX.Element | null {
+export function TaskListView({
+  ring,
+  sources,
+}: {
+  ring: Ring;
+  sources: readonly Freshness[];
+}): JSX.Element | null {
   const rows = describeTasks(ring).map(({ id, text, share }) => (
     <li key={id}>
       <label>
@@ -17,9 +25,8 @@ export function TaskListView({ ring }: { ring: Ring }): JSX.Element | null {
   }
 
   return (
-    <section class="tasks">
-      <h2>Tasks</h2>
+    <Panel class="tasks" title="Tasks" sources={sources}>
       <ul>{rows}</ul>
-    </section>
+    </Panel>
   );
 }

@@ -1,6 +1,8 @@
 import type { History } from "@dnd/client";
 import type { JSX } from "preact";
 import { formatLatency, formatRate } from "../shared/format.ts";
+import { Panel } from "../shared/panel.tsx";
+import type { Freshness } from "../shared/polling.ts";
 
 const WINDOW_MS = 600_000;
 /** The time axis of a node that has just started is shorter, but not shorter than this. */
@@ -29,7 +31,11 @@ interface ChartProps {
 }
 
 /** Plots the requests, errors and latency that the connected node has recorded. */
-export function TrafficCharts(props: { history: History; nodeName: string }): JSX.Element {
+export function TrafficCharts(props: {
+  history: History;
+  nodeName: string;
+  sources: readonly Freshness[];
+}): JSX.Element {
   const { traffic, intervalMs } = props.history;
   const coveredMs = Math.ceil((traffic.length * intervalMs) / MIN_WINDOW_MS) * MIN_WINDOW_MS;
   const windowMs = Math.min(WINDOW_MS, Math.max(MIN_WINDOW_MS, coveredMs));
@@ -39,10 +45,11 @@ export function TrafficCharts(props: { history: History; nodeName: string }): JS
   ];
 
   return (
-    <section class="traffic">
-      <h2>
-        Traffic on {props.nodeName}, last {windowMs / 60_000} min
-      </h2>
+    <Panel
+      class="traffic"
+      title={`Traffic on ${props.nodeName}, last ${windowMs / 60_000} min`}
+      sources={props.sources}
+    >
       <div class="charts">
         <Chart
           title="Requests"
@@ -70,7 +77,7 @@ export function TrafficCharts(props: { history: History; nodeName: string }): JS
           format={formatLatency}
         />
       </div>
-    </section>
+    </Panel>
   );
 }
 

@@ -1,38 +1,41 @@
-import { type Client, DndError, type Item, type Page } from "@dnd/client";
+import type { WireGrants } from "@dnd/api";
+import type { Client } from "@dnd/client";
 import type { JSX } from "preact";
-import { type Column, TableHead } from "../shared/components.tsx";
-import { formatAge, formatBytes } from "../shared/format.ts";
-import { type PollState, usePolling } from "../shared/polling.ts";
+import { KeyEditor } from "../editor/key_editor.tsx";
+import { NewKeyForm } from "../editor/new_key_form.tsx";
+import { useUnsavedKeys } from "../editor/use_editor.ts";
+import { covers } from "../shared/access.ts";
+import { DegradedNote } from "../shared/components.tsx";
+import { Panel } from "../shared/panel.tsx";
+import { type Freshness, type Polled, usePolling } from "../shared/polling.ts";
 import { hrefOf, NEW_KEY, replaceRoute, type ViewRoute } from "../shared/route.ts";
-import { KeyEditor } from "./key_editor.tsx";
-import { NewKeyForm } from "./new_key_form.tsx";
+import { KeyTable, type RawPage } from "./key_table.tsx";
 
-const MAX_PREVIEW_LENGTH = 100;
-
-const COLUMNS: Column[] = [
-  { title: "Key" },
-  { title: "Value", class: "desktop-only" },
-  { title: "Size", class: "number desktop-only" },
-  { title: "Modified", class: "number" },
-];
+/** A broken watch looks like a quiet one, so the keys are listed again after this long anyway. */
+const MAX_WAIT_MS = 10_000;
 
 export interface KeysPageProps {
   client: Client;
-  canWrite: boolean;
+  grants: WireGrants;
+  /** The dashboard's contact with its node. */
+  connection: Freshness;
   route: ViewRoute;
 }
 
 /** A key browser that treats slashes as folder separators, with an editor for the selected key. */
-export function KeysPage({ client, canWrite, route }: KeysPageProps): JSX.Element {
-  const { prefix, after, key } = route;
-  const { value: lastPage, error } = useLiveListing(client, route);
-  const isForbidden = error instanceof DndError && error.code === "forbidden";
-  const page = isForbidden ? undefined : lastPage;
+export function KeysPage({ client, grants, connection, ...props }: KeysPageProps): JSX.Element {
+  const route = { ...props.route, page: "keys" } as const;
+  const { prefix, key } = route;
+  const isListable = covers(grants.read, prefix);
+  const listing = useLiveListing(client, route, isListable);
+  const newKeyPrefix = covers(grants.write, prefix)
+    ? prefix
+    : grants.write.find((granted) => granted.startsWith(prefix));
 
   return (
     <main class="keys">
       <h1 class="visually-hidden">Keys</h1>
-      <section class="list">
+      <Panel class="list" title="Keys" sources={[listing, connection]}>
         <div class="row">
           <input
             type="search"
@@ -40,82 +43,95 @@ export function KeysPage({ client, canWrite, route }: KeysPageProps): JSX.Elemen
             placeholder="Filter by prefix"
             spellcheck={false}
             value={prefix}
-            onInput={(event) => replaceRoute({ prefix: event.currentTarget.value, key })}
+            onInput={(event) =>
+              replaceRoute({ ...route, prefix: event.currentTarget.value, after: undefined })
+            }
           />
-          {canWrite && (
-            <a class="button" href={hrefOf({ prefix, after, key: NEW_KEY })}>
+          {newKeyPrefix !== undefined && (
+            <a class="button" href={hrefOf({ ...route, key: NEW_KEY })}>
               New key
             </a>
           )}
         </div>
-        <Breadcrumbs prefix={prefix} />
-        <p role="alert" class="error">
-          {error?.message}
-        </p>
-        <table>
-          <TableHead columns={COLUMNS} />
-          <tbody>
-            {page?.prefixes.map((folder) => (
-              <FolderRow key={folder} folder={folder} />
-            ))}
-            {page?.items.map((item) => (
-              <KeyRow key={item.key} item={item} route={route} />
-            ))}
-          </tbody>
-        </table>
-        <p class="small muted">
-          {isForbidden
-            ? "This token is limited to a key prefix. Enter it above."
-            : describeListing(page, prefix)}
-        </p>
-        <p class="small row">
-          {after !== undefined && <a href={hrefOf({ prefix })}>First page</a>}
-          {page?.cursor !== undefined && (
-            <a href={hrefOf({ prefix, after: page.cursor })}>Next page</a>
-          )}
-        </p>
-      </section>
-      {key === NEW_KEY && <NewKeyForm client={client} prefix={prefix} />}
+        <div class="row small">
+          <Breadcrumbs route={route} />
+          <a
+            class="align-end"
+            href={hrefOf({ ...route, after: undefined, reverse: !route.reverse })}
+          >
+            {route.reverse ? "Normal order" : "Reverse order"}
+          </a>
+        </div>
+        <UnsavedDrafts route={route} />
+        {!isListable && <GrantedPrefixes prefixes={grants.read} />}
+        {listing.value && <Listing page={listing.value} route={route} />}
+      </Panel>
+      {key === NEW_KEY && grants.write.length > 0 && (
+        <NewKeyForm client={client} prefix={newKeyPrefix ?? ""} writable={grants.write} />
+      )}
       {key !== undefined && key !== NEW_KEY && (
-        <KeyEditor key={key} keyName={key} client={client} canWrite={canWrite} />
+        <KeyEditor key={key} keyName={key} client={client} canWrite={covers(grants.write, key)} />
       )}
     </main>
   );
 }
 
 /** Fetches the route's page of keys, and fetches it again after any change under the prefix. */
-function useLiveListing(client: Client, { prefix, after }: ViewRoute): PollState<Page> {
-  async function fetchPage(signal: AbortSignal, previous?: Page): Promise<Page> {
+function useLiveListing(
+  client: Client,
+  { prefix, after, reverse }: ViewRoute,
+  isListable: boolean,
+): Polled<RawPage | undefined> {
+  async function fetchPage(signal: AbortSignal, previous?: RawPage): Promise<RawPage | undefined> {
+    if (!isListable) {
+      return undefined;
+    }
+
     if (previous !== undefined) {
-      const changes = client.watch({ prefix, after: previous.watchCursor, signal });
-      await changes.next();
+      const waiting = AbortSignal.any([signal, AbortSignal.timeout(MAX_WAIT_MS)]);
+      const changes = client.watch({ prefix, after: previous.watchCursor, signal: waiting });
+      // If the watch fails, the list below is merely fetched more often, and reports its own error.
+      await changes.next().catch(() => undefined);
       await changes.return?.();
     }
 
-    return client.list({
-      prefix,
-      cursor: after,
-      delimiter: "/",
-      values: true,
-      watch: true,
-      signal,
-    });
+    const position = { prefix, cursor: after, ...(reverse && { reverse }), delimiter: "/" };
+    return client.list({ ...position, values: true, raw: true, watch: true, signal });
   }
 
-  return usePolling(fetchPage, [prefix, after]);
+  const dependencies = [client, prefix, after, reverse, isListable];
+  return usePolling<RawPage | undefined>(fetchPage, dependencies, { waitMs: MAX_WAIT_MS });
 }
 
-function Breadcrumbs({ prefix }: { prefix: string }): JSX.Element {
+function Listing({ page, route }: { page: RawPage; route: ViewRoute }): JSX.Element {
+  return (
+    <>
+      {page.degraded && <DegradedNote subject="list" />}
+      <KeyTable page={page} route={route} />
+      <p class="small muted">{describeListing(page, route)}</p>
+      <p class="small row">
+        {route.after !== undefined && (
+          <a href={hrefOf({ ...route, after: undefined })}>First page</a>
+        )}
+        {page.cursor !== undefined && (
+          <a href={hrefOf({ ...route, after: page.cursor })}>Next page</a>
+        )}
+      </p>
+    </>
+  );
+}
+
+function Breadcrumbs({ route: { prefix, reverse } }: { route: ViewRoute }): JSX.Element {
   const folders = [...prefix.matchAll(/[^/]*\//g)].map((match) => ({
     name: match[0],
     path: prefix.slice(0, match.index + match[0].length),
   }));
 
   return (
-    <nav class="breadcrumbs small" aria-label="Folders">
-      <a href={hrefOf({ page: "keys" })}>All keys</a>
+    <nav class="breadcrumbs" aria-label="Folders">
+      <a href={hrefOf({ reverse })}>All keys</a>
       {folders.map(({ name, path }) => (
-        <a key={path} href={hrefOf({ prefix: path })}>
+        <a key={path} href={hrefOf({ prefix: path, reverse })}>
           {name}
         </a>
       ))}
@@ -123,45 +139,40 @@ function Breadcrumbs({ prefix }: { prefix: string }): JSX.Element {
   );
 }
 
-function FolderRow({ folder }: { folder: string }): JSX.Element {
+/** Links to the drafts that are not on the screen, so that the user does not forget them. */
+function UnsavedDrafts({ route }: { route: ViewRoute }): JSX.Element | null {
+  const keys = useUnsavedKeys().filter((key) => key !== route.key);
+  if (keys.length === 0) {
+    return null;
+  }
+
   return (
-    <tr>
-      <td class="key">
-        <a href={hrefOf({ prefix: folder })}>{folder}</a>
-      </td>
-      <td class="desktop-only muted">folder</td>
-      <td class="desktop-only" />
-      <td />
-    </tr>
+    <p class="small row drafts">
+      <span class="warning">Unsaved drafts:</span>
+      {keys.map((key) => (
+        <a key={key} href={hrefOf({ ...route, key })}>
+          {key === NEW_KEY ? "a new key" : key}
+        </a>
+      ))}
+    </p>
   );
 }
 
-function KeyRow({ item, route }: { item: Item; route: ViewRoute }): JSX.Element {
-  const isSelected = item.key === route.key;
-
+function GrantedPrefixes({ prefixes }: { prefixes: readonly string[] }): JSX.Element {
   return (
-    <tr class={isSelected ? "selected" : ""}>
-      <td class="key">
-        <a
-          href={hrefOf({ ...route, key: item.key })}
-          aria-current={isSelected ? "true" : undefined}
-        >
-          {item.key}
+    <p class="row">
+      <span class="muted">This token is limited to the keys with a prefix:</span>
+      {prefixes.map((prefix) => (
+        <a key={prefix} class="key" href={hrefOf({ prefix })}>
+          {prefix}
         </a>
-      </td>
-      <td class="desktop-only muted">{previewOf(item)}</td>
-      <td class="number desktop-only muted">{formatBytes(item.size)}</td>
-      <td class="number muted">{formatAge(item.modifiedAt)}</td>
-    </tr>
+      ))}
+    </p>
   );
 }
 
 /** Returns the note below the table. A complete, non-empty listing needs none. */
-function describeListing(page: Page | undefined, prefix: string): string | undefined {
-  if (page === undefined) {
-    return "Loading…";
-  }
-
+function describeListing(page: RawPage, { prefix, after }: ViewRoute): string | undefined {
   const rowCount = page.items.length + page.prefixes.length;
   if (page.cursor !== undefined) {
     return `Showing ${rowCount} entries. More are on the next page.`;
@@ -170,15 +181,9 @@ function describeListing(page: Page | undefined, prefix: string): string | undef
     return undefined;
   }
 
-  return prefix === "" ? "No keys yet." : "No keys match this prefix.";
-}
-
-/** Returns the start of a text or JSON value, or the content type of a binary one. */
-function previewOf({ value, contentType }: Item): string {
-  if (value instanceof Uint8Array) {
-    return contentType;
+  if (after !== undefined) {
+    return "No more keys.";
   }
 
-  const text = typeof value === "string" ? value : JSON.stringify(value);
-  return text.slice(0, MAX_PREVIEW_LENGTH);
+  return prefix === "" ? "No keys yet." : "No keys match this prefix.";
 }

@@ -37,6 +37,16 @@ export function Cell({
   );
 }
 
+/** Warns that a read has settled for less than a majority. */
+export function DegradedNote({ subject }: { subject: "value" | "list" }): JSX.Element {
+  return (
+    <p class="degraded small warning" role="status">
+      Degraded: fewer than a majority of the replicas have answered, so this {subject} may lack
+      recent writes.
+    </p>
+  );
+}
+
 /** A small square in a member's color. */
 export function MemberSwatch({ memberId }: { memberId: string }): JSX.Element {
   return <span class="swatch" style={{ background: colorOf(memberId) }} />;

@@ -1,48 +1,74 @@
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 
 export const POLL_INTERVAL_MS = 1000;
 
-export interface PollState<T> {
+/** How long a poll may take before the value that it is to replace counts as stale. */
+const GRACE_MS = 3000;
+
+/** How old a value is. Both times are from `Date.now()`, which also advances during sleep. */
+export interface Freshness {
+  /** When the value arrived. Undefined until one has. */
+  receivedAt?: number | undefined;
+  /** From when on the value must not pass for current. */
+  staleAt?: number | undefined;
+  /** The error of the latest attempt to update the value, if that failed. */
+  error?: Error | undefined;
+}
+
+export interface Polled<T> extends Freshness {
   /** The latest successful result. It remains available while later polls fail. */
-  value?: T;
-  /** The error of the latest poll, if that poll failed. */
-  error?: Error;
+  value?: T | undefined;
+}
+
+export interface PollOptions {
+  /** The pause after each result. */
+  intervalMs?: number;
+  /** How long `fetchValue` waits for a change, at most. */
+  waitMs?: number;
 }
 
 /**
- * Calls `fetchValue` repeatedly while the tab is visible, pausing after each result.
- * Polling restarts immediately when a dependency changes.
+ * Calls `fetchValue` repeatedly while the tab is visible. If a dependency changes, the value is
+ * dropped, because it answers another question, and polling restarts immediately.
  *
- * @param fetchValue receives the previous result since the last restart, so that it can wait for a
- * change instead of fetching the same data again
+ * @param fetchValue receives the result of the previous poll, if that has succeeded, so that it can
+ * wait for a change instead of fetching the same data again
  */
 export function usePolling<T>(
   fetchValue: (signal: AbortSignal, previous?: T) => Promise<T>,
-  dependencies: readonly unknown[] = [],
-  intervalMs: number = POLL_INTERVAL_MS,
-): PollState<T> {
-  const [state, setState] = useState<PollState<T>>({});
+  dependencies: readonly unknown[],
+  { intervalMs = POLL_INTERVAL_MS, waitMs = 0 }: PollOptions = {},
+): Polled<T> {
+  const question = useMemo(() => Symbol(), dependencies);
+  const [state, setState] = useState<Polled<T> & { question?: symbol }>({});
+
+  function update(change: Polled<T>): void {
+    setState((current) => ({ ...(current.question === question && current), ...change, question }));
+  }
 
   async function poll(signal: AbortSignal): Promise<void> {
-    let previous: T | undefined;
+    // A hidden tab does not poll, so its value is stale until the first result after its return.
+    signal.addEventListener("abort", () => document.hidden && update({ staleAt: Date.now() }));
+    let result: Polled<T> = {};
 
     while (!signal.aborted) {
-      const result: PollState<T> = await fetchValue(signal, previous).then(
-        (value) => ({ value }),
-        (error: Error) => ({ error }),
+      result = await fetchValue(signal, result.value).then(
+        (value) => {
+          const receivedAt = Date.now();
+          const staleAt = receivedAt + intervalMs + waitMs + GRACE_MS;
+          return { value, receivedAt, staleAt, error: undefined };
+        },
+        (error: Error) => ({ error, staleAt: Date.now() }),
       );
-      if (signal.aborted) {
-        return;
+      if (!signal.aborted) {
+        update(result);
+        await delay(intervalMs);
       }
-
-      previous = result.value ?? previous;
-      setState((current) => ({ value: result.value ?? current.value, error: result.error }));
-      await delay(intervalMs);
     }
   }
 
-  useWhileVisible((signal) => void poll(signal), [intervalMs, ...dependencies]);
-  return state;
+  useWhileVisible((signal) => void poll(signal), [question, intervalMs]);
+  return state.question === question ? state : {};
 }
 
 /**

@@ -11,16 +11,18 @@ export interface ViewRoute {
   prefix: string;
   /** The cursor of the list's current page. Absent on the first page. */
   after?: string;
+  /** Whether the keys are listed in descending order. */
+  reverse: boolean;
   /** The key that is open in the editor, or {@linkcode NEW_KEY}. */
   key?: string;
 }
 
 /** Returns the current route, and re-renders the component when it changes. */
 export function useRoute(): ViewRoute {
-  const [route, setRoute] = useState(parseRoute);
+  const [route, setRoute] = useState(currentRoute);
 
   useEffect(() => {
-    const update = (): void => setRoute(parseRoute());
+    const update = (): void => setRoute(currentRoute());
     addEventListener("hashchange", update);
     return () => removeEventListener("hashchange", update);
   }, []);
@@ -29,13 +31,17 @@ export function useRoute(): ViewRoute {
 }
 
 /** Builds the `href` of a route. The page defaults to the key browser. */
-export function hrefOf({ page = "keys", prefix, after, key }: Partial<ViewRoute>): string {
+export function hrefOf(route: Partial<ViewRoute>): string {
+  const { page = "keys", prefix, after, reverse, key } = route;
   const parameters = new URLSearchParams();
   if (prefix) {
     parameters.set("prefix", prefix);
   }
   if (after) {
     parameters.set("after", after);
+  }
+  if (reverse) {
+    parameters.set("reverse", "true");
   }
   if (key !== undefined) {
     parameters.set("key", key);
@@ -52,14 +58,15 @@ export function replaceRoute(route: Partial<ViewRoute>): void {
   dispatchEvent(new Event("hashchange"));
 }
 
-function parseRoute(): ViewRoute {
-  const [page, query] = location.hash.slice(1).split("?", 2);
-  const parameters = new URLSearchParams(query);
+export function currentRoute(): ViewRoute {
+  const [page, ...query] = location.hash.slice(1).split("?");
+  const parameters = new URLSearchParams(query.join("?"));
 
   return {
     page: page === "keys" ? "keys" : "cluster",
     prefix: parameters.get("prefix") ?? "",
     after: parameters.get("after") || undefined,
+    reverse: parameters.get("reverse") === "true",
     key: parameters.get("key") ?? undefined,
   };
 }

@@ -6,9 +6,7 @@ export type Severity = "ok" | "warning" | "error";
 export interface ClusterState {
   cluster: ClusterInfo;
   ring: Ring;
-  /** Whether the dashboard has lost contact with its node, which makes the other fields stale. */
-  isDisconnected: boolean;
-  /** The time of the node's last response, on its own clock. */
+  /** The current time on the node's clock. */
   now: number;
 }
 

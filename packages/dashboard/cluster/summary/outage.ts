@@ -1,13 +1,16 @@
 // Answers an operator's questions about members that are down: since when, which requests work,
 // what the cluster will do by itself, and what is left for the operator.
 import type { Member, Ring } from "@dnd/api";
-import { formatDateTime, describeDuration, formatNames } from "../../shared/format.ts";
+import { formatCount, formatDateTime, describeDuration, formatNames } from "../../shared/format.ts";
 import { isResponding, reportersOf } from "../cluster_stats.ts";
 
 /** Fewer replicas have no majority once one of them fails. */
 const MIN_FAULT_TOLERANT_REPLICAS = 3;
 
 const MAX_DESCRIBED_MEMBERS = 3;
+
+/** How long degraded requests are reported, so that an outage that has just ended is noticed. */
+const RECENT_MS = 600_000;
 
 export interface Outage {
   /** The members that are not alive. There is at least one. */
@@ -45,7 +48,7 @@ export function describeSince({ down, now }: Outage): string {
   return sentences.join("\n");
 }
 
-/** Says whether plain and quorum requests work now. */
+/** Says whether default and quorum requests work now. */
 export function describeRequests(ring: Ring): string {
   const { partitions, partitionsWithoutQuorum, unavailablePartitions } = ring;
   const keysOf = (count: number) => {
@@ -56,7 +59,7 @@ export function describeRequests(ring: Ring): string {
   if (partitionsWithoutQuorum === 0 && unavailablePartitions === 0) {
     return reportersOf(ring, "slow-disk").length > 0
       ? "Writes that need a member with a slow disk take seconds, and can time out."
-      : "Plain and quorum requests work.";
+      : "Default and quorum requests work.";
   }
 
   const hasDiskFault = reportersOf(ring, "disk-full", "disk-stalled").length > 0;
@@ -64,11 +67,25 @@ export function describeRequests(ring: Ring): string {
     return `Quorum writes fail for ${keysOf(partitionsWithoutQuorum)}. Other requests may fail too.`;
   }
 
-  const quorum = `Quorum requests fail for ${keysOf(partitionsWithoutQuorum)}.`;
+  const quorum = `Updates and quorum requests fail for ${keysOf(partitionsWithoutQuorum)}.`;
   if (unavailablePartitions > 0) {
-    return `Reads fail for ${keysOf(unavailablePartitions)}. ${quorum} Writes at w=one work.`;
+    return `Reads fail for ${keysOf(unavailablePartitions)}. ${quorum} Default writes work, but are degraded.`;
   }
-  return `Plain requests work. ${quorum}`;
+  return `Default reads and writes work, but are degraded for ${keysOf(partitionsWithoutQuorum)}. Updates and quorum requests fail for those.`;
+}
+
+/** Names the members that have recently answered without a majority, one per line. */
+export function describeDegradedRequests({ members }: Ring): string | undefined {
+  const sentences = members.flatMap(({ name, degraded }) => {
+    if (degraded === undefined || degraded.latestAgeMs > RECENT_MS) {
+      return [];
+    }
+
+    const count = formatCount(degraded.count);
+    const age = describeDuration(degraded.latestAgeMs);
+    return `${name} has answered ${count} without a majority since its start, the latest ${age} ago.`;
+  });
+  return sentences.length === 0 ? undefined : sentences.join("\n");
 }
 
 /** Says what the cluster will do by itself, and when. */

@@ -1,12 +1,12 @@
 // Chooses the headline of the cluster page and of `dnd status`. The node reports the cluster's
 // health, and the checks look for a cause or another problem. The first check that applies
 // wins, so they are ordered by importance.
-import type { Ring } from "@dnd/api";
+import type { ClusterInfo, Ring } from "@dnd/api";
 import { formatDateTime } from "../../shared/format.ts";
 import type { ClusterState, Condition, Severity } from "./condition.ts";
 import * as faults from "./fault_checks.ts";
 import { joinCommand } from "./join_command.ts";
-import { describeRequests } from "./outage.ts";
+import { describeDegradedRequests, describeRequests } from "./outage.ts";
 import * as upkeep from "./upkeep_checks.ts";
 
 /** A verdict on a cluster, with its consequences and its remedy. */
@@ -17,13 +17,17 @@ export interface Summary {
   facts: Partial<Record<FactLabel, string>>;
 }
 
-type FactLabel = "Down" | "Effect" | "Requests" | "Failure tolerance" | "Next" | "What to do";
+type FactLabel =
+  | "Down"
+  | "Effect"
+  | "Requests"
+  | "Degraded requests"
+  | "Failure tolerance"
+  | "Next"
+  | "What to do";
 
 /** Describes the health of the cluster, and its most important problem, in English sentences. */
 export function summarize(state: ClusterState): Summary {
-  if (state.isDisconnected) {
-    return describeLostConnection(state);
-  }
   if (state.cluster.clusterId === null) {
     return describeWaitingNode(state);
   }
@@ -64,6 +68,7 @@ export function summarize(state: ClusterState): Summary {
       Down: condition?.down,
       Effect: condition?.effect,
       Requests: condition?.requests ?? describeRequests(ring),
+      ...degradedFact(ring),
       "Failure tolerance": describeTolerance(ring),
       Next: condition?.next,
       "What to do": condition?.remedy ?? "If this lasts, run `dnd doctor`.",
@@ -80,6 +85,11 @@ function severityOf(ring: Ring, condition: Condition | undefined): Severity {
   return severity === "ok" && ring.health === "degraded" ? "warning" : severity;
 }
 
+function degradedFact(ring: Ring): Summary["facts"] {
+  const text = describeDegradedRequests(ring);
+  return text === undefined ? {} : { "Degraded requests": text };
+}
+
 function describeTolerance({ failureTolerance, partitionsWithoutQuorum }: Ring): string {
   if (partitionsWithoutQuorum > 0) {
     return "0 members.";
@@ -92,12 +102,13 @@ function describeTolerance({ failureTolerance, partitionsWithoutQuorum }: Ring):
   return `${failureTolerance} ${members} can fail without interrupting quorum requests.`;
 }
 
-function describeLostConnection({ cluster, now }: ClusterState): Summary {
+/** Describes a node that has not responded since `respondedAt`. */
+export function describeLostConnection(cluster: ClusterInfo, respondedAt: number): Summary {
   return {
     severity: "error",
     title: `${cluster.name} is unreachable.`,
     facts: {
-      Effect: `This page shows its last response, from ${formatDateTime(now)}, and keeps retrying.`,
+      Effect: `This page shows its last response, from ${formatDateTime(respondedAt)}, and keeps retrying.`,
       "What to do":
         cluster.members.length > 1
           ? "Open the dashboard of another member. The rest of the cluster may be working."
@@ -129,7 +140,7 @@ function describeHealthyCluster({ cluster, ring }: ClusterState): Summary {
     return {
       severity: "ok",
       title: "The cluster is healthy.",
-      facts: { "Failure tolerance": describeTolerance(ring) },
+      facts: { ...degradedFact(ring), "Failure tolerance": describeTolerance(ring) },
     };
   }
 

@@ -111,7 +111,6 @@ function clusterState(overrides: Overrides = {}): ClusterState {
       owners: preferenceLists,
       ...overrides.ring,
     },
-    isDisconnected: false,
     now: NOW,
   };
 }
@@ -271,7 +270,7 @@ describe("summarize()", () => {
 
     expect(severity).to.equal("error");
     expect(title).to.match(/\bd\b.*stopped.*\be\b.*dead/);
-    expect(facts.Requests).to.match(/plain.*work.*quorum.*40%/i);
+    expect(facts.Requests).to.match(/default.*work.*degraded.*40%/i);
     expect(facts["What to do"]).not.to.include("forget");
   });
 
@@ -452,12 +451,26 @@ describe("summarize()", () => {
     expect(summary.title).to.match(/\bb\b.*2 days behind/);
   });
 
-  it("reports a lost connection ahead of any other problem", () => {
-    const state = clusterState({ members: { b: { clockOffsetMs: -180_000_000 } } });
+  it("names a restarted member that is in sync, but has yet to fetch what it has missed", () => {
+    const issues = [{ code: "catching-up", message: "Any wording" } as const];
+    const ring = { health: "degraded", pendingPartitions: 3 } as const;
 
-    const summary = summarize({ ...state, isDisconnected: true });
+    const { title, facts } = summarize(clusterState({ ring, ringMembers: { b: { issues } } }));
 
-    expect(summary.severity).to.equal("error");
-    expect(summary.title).to.match(/\ba\b.*unreachable/);
+    expect(title).to.equal("The cluster is degraded: b is catching up.");
+    expect(facts["What to do"]).to.match(/stop no/i);
+  });
+
+  it("reports the degraded requests of the last ten minutes, even after a recovery", () => {
+    const ringMembers = {
+      a: { degraded: { count: 1200, latestAgeMs: 120_000 } },
+      b: { degraded: { count: 7, latestAgeMs: 11 * 60_000 } },
+    };
+
+    const { facts } = summarize(clusterState({ ringMembers }));
+
+    expect(facts["Degraded requests"])
+      .to.match(/^a .*1,200.*2 minutes ago/)
+      .and.not.to.match(/\bb\b/);
   });
 });

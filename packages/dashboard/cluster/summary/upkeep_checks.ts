@@ -2,7 +2,7 @@
 // operator. Each returns the condition that it has found, or undefined.
 import type { IssueCode } from "@dnd/api";
 import { describeDuration, formatNames } from "../../shared/format.ts";
-import { groupIssues, hasClockSkew, isCatchingUp, reportersOf } from "../cluster_stats.ts";
+import { groupIssues, hasClockSkew, isBehind, reportersOf } from "../cluster_stats.ts";
 import type { ClusterState, Condition } from "./condition.ts";
 
 /** Advice on the layout of the cluster, which delays no transfer. */
@@ -77,19 +77,21 @@ export function checkPurgeHorizon({ cluster, ring }: ClusterState): Condition | 
 
 export function checkRebalancing({ cluster, ring }: ClusterState): Condition | undefined {
   const leaving = cluster.members.filter((member) => member.leaving);
-  if (ring.pendingPartitions === 0 && leaving.length === 0) {
+  const behind = ring.members.filter(isBehind);
+  if (ring.pendingPartitions === 0 && leaving.length === 0 && behind.length === 0) {
     return undefined;
   }
 
   const headline =
     describeActivity(leaving, "leaving") ??
-    describeActivity(ring.members.filter(isCatchingUp), "catching up") ??
+    describeActivity(behind, "catching up") ??
     "it is rebalancing";
 
   if (groupIssues(ring).some(({ issue }) => !LAYOUT_ISSUES.includes(issue.code))) {
     return { severity: "warning", headline, remedy: "Check the issues below, which may delay it." };
   }
-  return { severity: "ok", headline, remedy: "Nothing. It finishes by itself." };
+  const remedy = ring.health === "healthy" ? "Nothing." : "Stop no member meanwhile.";
+  return { severity: "ok", headline, remedy: `${remedy} It finishes by itself.` };
 }
 
 function describeActivity(

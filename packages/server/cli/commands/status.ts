@@ -124,7 +124,7 @@ async function showStatus(client: Client, flags: ClientFlags): Promise<void> {
     return;
   }
 
-  const { title, facts } = summarize({ cluster, ring, isDisconnected: false, now: Date.now() });
+  const { title, facts } = summarize({ cluster, ring, now: Date.now() });
   const { "What to do": remedy, ...otherFacts } = facts;
   const aliveCount = members.filter((each) => each.state === "alive" && !each.keyMismatch).length;
   const nodeState =

@@ -1,0 +1,102 @@
+// A draft is all that the user has entered for a key. No control writes anything by itself: it
+// changes the draft, and only Save stores that.
+import { isJsonType, isTextType, isWellFormed, type Item, JSON_TYPE, TEXT_TYPE } from "@dnd/api";
+import { type EditableText, fromEditableText, toEditableText } from "./editable_text.ts";
+import { findJsonError } from "./format_json.ts";
+
+/** A value with its media type. */
+export interface Content {
+  value: Uint8Array<ArrayBuffer>;
+  contentType: string;
+}
+
+/** An item whose value is the stored bytes. */
+export type RawItem = Item & Content;
+
+/** `keep` leaves the expiry time as it is. A number is a new TTL in milliseconds. */
+export type Expiry = "keep" | "never" | number;
+
+export interface Draft {
+  key: string;
+  /** The media type of the text. If it is empty, the text is JSON if it parses. */
+  contentType: string;
+  body: EditableText;
+  /** Replaces the value, instead of the text. */
+  file: (Content & { name: string }) | undefined;
+  expiry: Expiry;
+}
+
+/** Returns the draft of a key that does not exist. */
+export function blankDraft(key: string): Draft {
+  const body = { kind: "text", text: "", layout: { lineEnding: "\n", isCompact: true } } as const;
+  return { key, contentType: "", body, file: undefined, expiry: "never" };
+}
+
+/** Returns the draft that changes nothing. */
+export function draftOf({ key, value, contentType }: RawItem): Draft {
+  const body = toEditableText(value, contentType);
+  return { key, contentType, body, file: undefined, expiry: "keep" };
+}
+
+export function hasSameContent(a: Draft, b: Draft): boolean {
+  return a.file === b.file && a.contentType === b.contentType && textOf(a) === textOf(b);
+}
+
+export function isSameDraft(a: Draft, b: Draft): boolean {
+  return a.key === b.key && a.expiry === b.expiry && hasSameContent(a, b);
+}
+
+/** Carries over to `onto` whatever the user has changed since the draft was `since`. */
+export function rebase(draft: Draft, { since, onto }: { since: Draft; onto: Draft }): Draft {
+  const isRetyped = textOf(draft) !== textOf(since) || draft.contentType !== since.contentType;
+  const { body, contentType } = isRetyped ? draft : onto;
+
+  return {
+    key: onto.key,
+    contentType,
+    body,
+    file: draft.file === since.file ? onto.file : draft.file,
+    expiry: draft.expiry === since.expiry ? onto.expiry : draft.expiry,
+  };
+}
+
+/** Returns the media type with which the text is stored. */
+export function typeOfText(draft: Draft): string {
+  const inferred = () => (findJsonError(textOf(draft) ?? "") ? TEXT_TYPE : JSON_TYPE);
+  return draft.contentType.trim() || inferred();
+}
+
+/** Returns the file or the text. Returns undefined for a read-only value without a file. */
+export function contentOf(draft: Draft): Content | undefined {
+  const { file, body } = draft;
+  if (file !== undefined || body.kind === "read-only") {
+    return file;
+  }
+
+  const contentType = typeOfText(draft);
+  const layout = { ...body.layout, isCompact: body.layout.isCompact && isJsonType(contentType) };
+  return { value: fromEditableText(body.text, layout), contentType };
+}
+
+/** Says why the text cannot be stored as it was entered, if that is so. */
+export function findProblem(draft: Draft): string | undefined {
+  const text = textOf(draft);
+  if (draft.file !== undefined || text === undefined) {
+    return undefined;
+  }
+
+  const contentType = typeOfText(draft);
+  if (!isWellFormed(text)) {
+    return "The text has half of a Unicode character, which UTF-8 cannot store. Remove it.";
+  }
+  if (/^text\//i.test(contentType) && !isTextType(contentType)) {
+    return `Typed text is stored as UTF-8, so its type cannot be ${contentType}.`;
+  }
+
+  const jsonError = isJsonType(contentType) ? findJsonError(text) : undefined;
+  return jsonError && `Invalid JSON: ${jsonError}`;
+}
+
+function textOf({ body }: Draft): string | undefined {
+  return body.kind === "text" ? body.text : undefined;
+}

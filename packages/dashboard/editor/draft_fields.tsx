@@ -1,0 +1,121 @@
+// The controls that change a draft.
+import { BINARY_TYPE } from "@dnd/api";
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { describeDuration, formatBytes } from "../shared/format.ts";
+import type { Draft, Expiry } from "./draft.ts";
+import type { Dispatch } from "./use_editor.ts";
+
+const MIN_ROWS = 6;
+const MAX_ROWS = 24;
+
+/** The most that any node can be set to accept. A far larger file would exhaust the memory. */
+const MAX_FILE_BYTES = 16 * 2 ** 20;
+
+const MINUTE_MS = 60_000;
+const HOUR_MS = 60 * MINUTE_MS;
+const DAY_MS = 24 * HOUR_MS;
+const TTL_CHOICES_MS = [5 * MINUTE_MS, HOUR_MS, DAY_MS, 7 * DAY_MS, 30 * DAY_MS];
+
+const READ_ONLY_NOTES = {
+  binary: "This value is binary.",
+  "not-utf-8": "This text is not UTF-8, so it is read-only: editing it here would change it.",
+  "mixed-line-endings":
+    "This text mixes line endings, so it is read-only: editing it here would change them.",
+};
+
+interface FieldProps {
+  draft: Draft;
+  dispatch: Dispatch;
+}
+
+/** The text, or the file that replaces it. */
+export function ValueField(props: FieldProps & { canWrite: boolean }): JSX.Element {
+  const { draft, dispatch, canWrite } = props;
+  const { file, body } = draft;
+
+  if (file !== undefined) {
+    return (
+      <p class="pending-file">
+        Save will store {file.name} ({file.contentType}, {formatBytes(file.value.length)}) as the
+        value.{" "}
+        <button onClick={() => dispatch({ type: "edit", change: { file: undefined } })}>
+          Remove file
+        </button>
+      </p>
+    );
+  }
+  if (body.kind === "read-only") {
+    return <p class="muted">{READ_ONLY_NOTES[body.reason]}</p>;
+  }
+
+  return (
+    <textarea
+      aria-label="Value"
+      rows={Math.max(MIN_ROWS, body.text.split("\n", MAX_ROWS).length)}
+      spellcheck={false}
+      readOnly={!canWrite}
+      value={body.text}
+      onInput={({ currentTarget: { value: text } }) =>
+        dispatch({ type: "edit", change: { body: { ...body, text } } })
+      }
+    />
+  );
+}
+
+export function FileField({ label, dispatch }: { label: string; dispatch: Dispatch }): JSX.Element {
+  const [error, setError] = useState<Error>();
+
+  async function choose(input: HTMLInputElement): Promise<void> {
+    const chosen = input.files?.[0];
+    // Without this, choosing the same file again would fire no event.
+    input.value = "";
+    setError(undefined);
+
+    if (chosen !== undefined && chosen.size > MAX_FILE_BYTES) {
+      throw new RangeError(`it has ${formatBytes(chosen.size)}, but no value can exceed 16 MiB`);
+    }
+    if (chosen !== undefined) {
+      const value = new Uint8Array(await chosen.arrayBuffer());
+      // A browser reports an unknown file type as an empty string.
+      const file = { name: chosen.name, value, contentType: chosen.type || BINARY_TYPE };
+      dispatch({ type: "edit", change: { file } });
+    }
+  }
+
+  return (
+    <>
+      <label class="file">
+        {label}
+        <input type="file" onChange={(event) => void choose(event.currentTarget).catch(setError)} />
+      </label>
+      {error && <span class="error">Cannot use the file: {error.message}</span>}
+    </>
+  );
+}
+
+/** @param props.current describes the stored expiry time, for a key that exists */
+export function ExpiryField(props: FieldProps & { current?: string | undefined }): JSX.Element {
+  const { draft, dispatch, current } = props;
+
+  function select(choice: string): void {
+    const expiry: Expiry = choice === "keep" || choice === "never" ? choice : Number(choice);
+    dispatch({ type: "edit", change: { expiry } });
+  }
+
+  return (
+    <select
+      aria-label="Expires"
+      value={String(draft.expiry)}
+      onChange={(event) => select(event.currentTarget.value)}
+    >
+      {current !== undefined && <option value="keep">{current}</option>}
+      {(current !== "never" || draft.expiry === "never") && <option value="never">never</option>}
+      {TTL_CHOICES_MS.map((ttlMs) => (
+        <option key={ttlMs} value={ttlMs}>
+          in {describeDuration(ttlMs)}
+        </option>
+      ))}
+    </select>
+  );
+}

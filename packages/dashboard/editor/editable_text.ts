@@ -1,0 +1,44 @@
+// Converts between a stored value and the content of a text area, so that an edit changes no byte
+// but those that the user has edited. A value for which that is impossible has no editable text.
+import { decodeUtf8, isJsonType, isTextType } from "@dnd/api";
+import { compactJson, findJsonError, formatJson } from "./format_json.ts";
+
+const LINE_ENDING = /\r\n|\r|\n/g;
+
+/** What a text area does not preserve. It turns every line ending into a line feed. */
+export interface Layout {
+  lineEnding: string;
+  /** Whether the value is JSON without whitespace, which is indented only for display. */
+  isCompact: boolean;
+}
+
+export type EditableText =
+  | { kind: "text"; text: string; layout: Layout }
+  | { kind: "read-only"; reason: "binary" | "not-utf-8" | "mixed-line-endings" };
+
+export function toEditableText(value: Uint8Array, contentType: string): EditableText {
+  const isJson = isJsonType(contentType);
+  if (!isJson && !/^text\//i.test(contentType)) {
+    return { kind: "read-only", reason: "binary" };
+  }
+
+  const stored = isJson || isTextType(contentType) ? decodeUtf8(value) : undefined;
+  if (stored === undefined) {
+    return { kind: "read-only", reason: "not-utf-8" };
+  }
+
+  const [lineEnding = "\n", otherEnding] = new Set(stored.match(LINE_ENDING));
+  if (otherEnding !== undefined) {
+    return { kind: "read-only", reason: "mixed-line-endings" };
+  }
+
+  const isCompact = isJson && findJsonError(stored) === undefined && compactJson(stored) === stored;
+  const text = isCompact ? formatJson(stored) : stored.replace(LINE_ENDING, "\n");
+  return { kind: "text", text, layout: { lineEnding, isCompact } };
+}
+
+/** The inverse of {@linkcode toEditableText}. Text with a compact layout must be valid JSON. */
+export function fromEditableText(text: string, layout: Layout): Uint8Array<ArrayBuffer> {
+  const stored = layout.isCompact ? compactJson(text) : text.replaceAll("\n", layout.lineEnding);
+  return new TextEncoder().encode(stored);
+}

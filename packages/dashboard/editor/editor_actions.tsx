@@ -1,0 +1,190 @@
+// The buttons of the editor, its questions, and its account of the last write.
+import type { ComponentChildren, JSX } from "preact";
+import { describeDuration } from "../shared/format.ts";
+import { findProblem, hasSameContent, type RawItem } from "./draft.ts";
+import { toEditableText } from "./editable_text.ts";
+import {
+  type Action,
+  canSave,
+  findConflict,
+  hasChanges,
+  type OpenState,
+  type Result,
+  type Session,
+} from "./editor_state.ts";
+import type { Dispatch } from "./use_editor.ts";
+import { lifetimeOf } from "./write.ts";
+
+const MODIFIED = "Another client has modified this key.";
+
+const WORDS = {
+  save: { done: "Saved", notDone: "Not saved", underWay: "Saving…" },
+  delete: { done: "Deleted", notDone: "Not deleted", underWay: "Deleting…" },
+} satisfies Record<Action, object>;
+
+export interface EditorActionsProps {
+  state: OpenState;
+  dispatch: Dispatch;
+  /** Says why the user may not write the key, if that is so. */
+  refusal?: string | undefined;
+  /** Further buttons. */
+  children?: ComponentChildren;
+}
+
+/**
+ * The buttons stay in place, and all messages appear below them. Otherwise the second click of a
+ * double click could answer the question that the first has raised.
+ */
+export function EditorActions(props: EditorActionsProps): JSX.Element {
+  const { state, dispatch, refusal, children } = props;
+  const { session } = state;
+
+  return (
+    <>
+      <div class="row actions">
+        <button
+          class="primary"
+          disabled={state.phase !== "editing" || !canSave(session) || refusal !== undefined}
+          onClick={() => dispatch({ type: "save" })}
+        >
+          Save
+        </button>
+        <button
+          disabled={state.phase === "writing" || !hasChanges(session)}
+          onClick={() => dispatch({ type: "discard" })}
+        >
+          Discard changes
+        </button>
+        {children}
+      </div>
+      <div class="small status" role="status">
+        {state.phase === "writing" && <p class="muted">{WORDS[state.attempt.action].underWay}</p>}
+        {state.phase === "editing" && state.result && (
+          <ResultNote result={state.result} session={session} />
+        )}
+        {state.phase === "editing" && <DraftNote session={session} />}
+        {hasChanges(session) && <p class="warning">{refusal ?? describeProblem(session)}</p>}
+      </div>
+      {state.phase === "asking" && <Question state={state} dispatch={dispatch} />}
+    </>
+  );
+}
+
+export function ResultNote({ result, session }: { result: Result; session: Session }): JSX.Element {
+  const { done, notDone } = WORDS[result.action];
+
+  switch (result.outcome) {
+    case "stored":
+      return <p class="ok">{done}.</p>;
+    case "degraded":
+      return (
+        <p class="warning">
+          {done}, but degraded: fewer than a majority of the replicas have the write so far.
+        </p>
+      );
+    case "partial":
+      return (
+        <p class="warning">
+          {done}, but too few replicas have confirmed it. {result.reason}
+        </p>
+      );
+    case "unknown":
+      return (
+        <p class="warning">
+          The outcome is unknown: the key may have been {done.toLowerCase()}, or may still be. It is
+          safe to try again. <span class="muted">{result.reason}</span>
+        </p>
+      );
+    case "not-applied":
+      return (
+        <p class="error">
+          {notDone}. {result.reason}
+          {session.unconfirmed.length > 0 && " The outcome of an earlier attempt is still unknown."}
+        </p>
+      );
+  }
+}
+
+function DraftNote({ session }: { session: Session }): JSX.Element | null {
+  const conflict = findConflict(session);
+  if (conflict === undefined) {
+    return hasChanges(session) ? <p class="muted">This draft has unsaved changes.</p> : null;
+  }
+
+  const fact = conflict === "gone" ? describeGone(session.base) : MODIFIED;
+  return <p class="warning">{fact} Saving will ask for confirmation.</p>;
+}
+
+function describeProblem({ base, draft, original }: Session): string | undefined {
+  return base !== undefined && hasSameContent(draft, original) ? undefined : findProblem(draft);
+}
+
+function describeGone(item: RawItem | undefined): string {
+  return `This key has ${item?.expiresAt === undefined ? "" : "expired or "}been deleted.`;
+}
+
+function Question(props: {
+  state: OpenState & { phase: "asking" };
+  dispatch: Dispatch;
+}): JSX.Element {
+  const { state, dispatch } = props;
+  const { session, action, concern } = state;
+  const { message, label } = wordQuestion(state);
+
+  return (
+    <div class="confirmation" role="alert">
+      <p>{message}</p>
+      <div class="row">
+        <button
+          class="primary"
+          disabled={action === "save" && !canSave(session)}
+          onClick={() => dispatch({ type: "confirm" })}
+        >
+          {label}
+        </button>
+        <button onClick={() => dispatch({ type: "cancel" })}>Cancel</button>
+      </div>
+      {concern === "modified" && session.latest && <OtherVersion item={session.latest} />}
+    </div>
+  );
+}
+
+function wordQuestion(state: OpenState & { phase: "asking" }): { message: string; label: string } {
+  const { session, action, concern } = state;
+  const { base, draft } = session;
+
+  switch (concern) {
+    case "irreversible":
+      return { message: `Permanently delete ${draft.key}?`, label: "Delete key" };
+    case "modified":
+      return { message: MODIFIED, label: action === "save" ? "Overwrite" : "Delete anyway" };
+    case "gone": {
+      const ttl = draft.expiry === "keep" && base ? lifetimeOf(base) : draft.expiry;
+      const expiry = typeof ttl === "number" ? `a TTL of ${describeDuration(ttl)}` : "no TTL";
+      const message = `${describeGone(base)} Create it again, with ${expiry}?`;
+      return { message, label: "Create again" };
+    }
+    case "no-majority":
+      return {
+        message:
+          `${WORDS[action].notDone}: without a majority of the replicas, this node cannot check ` +
+          "whether the key has changed. A degraded write skips that check, and replaces any " +
+          "value that the other replicas have.",
+        label: action === "save" ? "Save anyway" : "Delete anyway",
+      };
+  }
+}
+
+function OtherVersion({ item }: { item: RawItem }): JSX.Element | null {
+  const body = toEditableText(item.value, item.contentType);
+  if (body.kind === "read-only") {
+    return null;
+  }
+
+  return (
+    <details class="small">
+      <summary>The stored value</summary>
+      <pre>{body.text}</pre>
+    </details>
+  );
+}

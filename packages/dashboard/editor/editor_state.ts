@@ -1,0 +1,317 @@
+// The editor of one key, as a state machine. `transition` is pure: it sends a write by returning
+// the phase `writing`, and its caller answers that with a report.
+//
+//     loading --observed--> editing --save--> writing --stored, failed--> editing
+//                            |   ^             ^   |
+//                    delete, |   | cancel      |   | conflict, no majority
+//             known conflict v   |     confirm |   |
+//                            asking -----------+ <-+
+//
+// Three rules keep an edit from being lost. Only the user discards a draft that has changes. A
+// write is made from the draft as it is at that moment, never from an earlier one. And a write is
+// conditional on the version that the draft was made from, unless the user has agreed otherwise.
+import type { Preconditions, WriteOutcome } from "@dnd/api";
+import {
+  blankDraft,
+  contentOf,
+  type Draft,
+  draftOf,
+  findProblem,
+  hasSameContent,
+  isSameDraft,
+  type RawItem,
+  rebase,
+} from "./draft.ts";
+import { isResultOf, lifetimeOf, type Write, type WriteReport } from "./write.ts";
+
+export type Action = "save" | "delete";
+
+/** A write, with the draft from which it was made. */
+interface Attempt {
+  action: Action;
+  write: Write;
+  draft: Draft;
+}
+
+/** What the editor knows once it has read the key. An undefined item is an absent key. */
+export interface Session {
+  /** The version that the draft was made from. */
+  base: RawItem | undefined;
+  /** The draft of `base`, without changes. */
+  original: Draft;
+  draft: Draft;
+  /** The newest version that the editor has seen. */
+  latest: RawItem | undefined;
+  /** The failed writes that may be stored nevertheless, now or later. */
+  unconfirmed: readonly Attempt[];
+  /** The number of writes that have ended. */
+  writeCount: number;
+}
+
+/** Why the editor asks before it acts. A delete always asks, as `irreversible`. */
+export type Concern = "irreversible" | "modified" | "gone" | "no-majority";
+
+/** What has become of the last write. */
+export type Result =
+  | { action: Action; outcome: "stored" | "degraded" }
+  | { action: Action; outcome: WriteOutcome; reason: string };
+
+export type OpenState =
+  | { phase: "editing"; session: Session; result?: Result }
+  | { phase: "asking"; session: Session; action: Action; concern: Concern }
+  | { phase: "writing"; session: Session; attempt: Attempt };
+
+export type EditorState = { phase: "loading"; key: string } | OpenState;
+
+export type EditorEvent =
+  /** A read has returned. `writeCount` is that of the session when the read began. */
+  | { type: "observed"; item: RawItem | undefined; writeCount: number }
+  | { type: "edit"; change: Partial<Draft> }
+  | { type: Action | "confirm" | "cancel" | "discard" }
+  | WriteReport;
+
+/** Returns the state for a key that was just read, or for a new key. */
+export function open(key: string, item: RawItem | undefined): OpenState {
+  const original = item === undefined ? blankDraft(key) : draftOf(item);
+  const versions = { base: item, latest: item };
+  const session = { ...versions, original, draft: original, unconfirmed: [], writeCount: 0 };
+  return { phase: "editing", session };
+}
+
+/** Returns the next state. An event that has no meaning in a phase, as a second click, is ignored. */
+export function transition(state: EditorState, event: EditorEvent): EditorState {
+  if (state.phase === "loading") {
+    return event.type === "observed" ? open(state.key, event.item) : state;
+  }
+
+  const { session } = state;
+  switch (event.type) {
+    case "edit":
+      return edit(state, event.change);
+    case "observed":
+      // A read that has overlapped a write may show the key as it was before.
+      return state.phase === "writing" || event.writeCount !== session.writeCount
+        ? state
+        : observe(state, event.item);
+    case "save":
+      return state.phase === "editing" && canSave(session) ? begin(session, "save") : state;
+    case "delete":
+      return state.phase === "editing" ? ask(session, "delete", "irreversible") : state;
+    case "confirm":
+      return state.phase === "asking" ? confirm(state) : state;
+    case "cancel":
+      return state.phase === "asking" ? follow({ phase: "editing", session }) : state;
+    case "discard":
+      return state.phase === "writing" ? state : { phase: "editing", session: reset(session) };
+    default:
+      return state.phase === "writing" ? finish(state, event) : state;
+  }
+}
+
+export function hasChanges({ draft, original }: Session): boolean {
+  return !isSameDraft(draft, original);
+}
+
+export function canSave(session: Session): boolean {
+  const { base, draft, original } = session;
+  if (base !== undefined && hasSameContent(draft, original)) {
+    return hasChanges(session);
+  }
+  return hasChanges(session) && findProblem(draft) === undefined;
+}
+
+/** Says what has happened to the key since the draft was made, if anything. */
+export function findConflict({ base, latest }: Session): "modified" | "gone" | undefined {
+  if (latest?.version === base?.version) {
+    return undefined;
+  }
+  return latest === undefined ? "gone" : "modified";
+}
+
+function edit(state: OpenState, change: Partial<Draft>): OpenState {
+  const session = { ...state.session, draft: { ...state.session.draft, ...change } };
+  if (state.phase !== "editing") {
+    return { ...state, session };
+  }
+  return { phase: "editing", session, result: keepFailure(state.result) };
+}
+
+function observe(state: OpenState, item: RawItem | undefined): OpenState {
+  const { base, latest } = state.session;
+  const isOlder = item !== undefined && latest !== undefined && item.version < latest.version;
+  if (isOlder || item === latest) {
+    return state;
+  }
+
+  const ownAttempt = findOwnAttempt(state.session, item);
+  if (ownAttempt !== undefined) {
+    const session = settle(state.session, ownAttempt, item);
+    const result = { action: ownAttempt.action, outcome: "stored" } as const;
+    return state.phase === "editing"
+      ? { phase: "editing", session, result }
+      : { ...state, session };
+  }
+
+  // The same version replaces `base` too, whose times after a write are only estimates.
+  const isBase = item?.version === base?.version;
+  const next = {
+    ...state,
+    session: { ...state.session, latest: item, base: isBase ? item : base },
+  };
+  return next.phase === "editing" ? follow(next) : next;
+}
+
+/** Shows the latest version, unless the user has changes. */
+function follow(state: OpenState & { phase: "editing" }): OpenState {
+  const { session, result } = state;
+  if (hasChanges(session) || findConflict(session) === undefined) {
+    return state;
+  }
+  return { phase: "editing", session: reset(session), result: keepFailure(result) };
+}
+
+/** A success no longer describes a value that has changed since. A failure remains true. */
+function keepFailure(result: Result | undefined): Result | undefined {
+  return result !== undefined && "reason" in result ? result : undefined;
+}
+
+function reset(session: Session): Session {
+  const { original } = open(session.original.key, session.latest).session;
+  return { ...session, base: session.latest, original, draft: original };
+}
+
+function ask(session: Session, action: Action, concern: Concern): OpenState {
+  return { phase: "asking", session, action, concern };
+}
+
+/** Starts a write that is conditional on `base`, unless that is already known to fail. */
+function begin(session: Session, action: Action): OpenState {
+  const conflict = findConflict(session);
+  if (conflict === "modified" || (conflict === "gone" && action === "save")) {
+    return ask(session, action, conflict);
+  }
+
+  const { base } = session;
+  return start(session, action, base ? { ifMatch: base.version } : { ifNoneMatch: "*" });
+}
+
+function confirm(state: OpenState & { phase: "asking" }): OpenState {
+  const { session, action, concern } = state;
+  if (action === "save" && !canSave(session)) {
+    return state;
+  }
+
+  // The key may have changed again while the question was open. The user has agreed only to what
+  // the question said, so anything else is asked anew.
+  const conflict = findConflict(session);
+  if (concern === conflict) {
+    return start(session, action, conflict === "gone" ? { ifNoneMatch: "*" } : {});
+  }
+  if (concern === "no-majority" && conflict !== "modified") {
+    return start(session, action, {});
+  }
+  return begin(session, action);
+}
+
+function start(session: Session, action: Action, precondition: Preconditions): OpenState {
+  const { draft } = session;
+  const change = action === "delete" ? ({ op: "delete" } as const) : planSave(session);
+  const write = { key: draft.key, precondition, ...change };
+  return { phase: "writing", session, attempt: { action, write, draft } };
+}
+
+function planSave({ base, latest, draft, original }: Session) {
+  const isValueKept = base !== undefined && hasSameContent(draft, original);
+  const content = (isValueKept ? (latest ?? base) : contentOf(draft)) ?? base;
+  if (content === undefined) {
+    throw new Error("A draft without a stored value has no content");
+  }
+
+  if (latest !== undefined) {
+    return { op: isValueKept ? "touch" : "put", content, expiry: draft.expiry } as const;
+  }
+  // An absent key has no expiry time to keep, so it gets the TTL that it had.
+  const formerTtl = base === undefined ? "never" : lifetimeOf(base);
+  return {
+    op: "put",
+    content,
+    expiry: draft.expiry === "keep" ? formerTtl : draft.expiry,
+  } as const;
+}
+
+function finish(state: OpenState & { phase: "writing" }, report: WriteReport): OpenState {
+  const { attempt } = state;
+  const session = { ...state.session, writeCount: state.session.writeCount + 1 };
+
+  switch (report.type) {
+    case "stored":
+      return {
+        phase: "editing",
+        session: settle(session, attempt, report.item),
+        result: { action: attempt.action, outcome: report.isDegraded ? "degraded" : "stored" },
+      };
+    case "conflict":
+      return resolveConflict(session, attempt, report.item);
+    case "failed":
+      return fail(session, attempt, report);
+  }
+}
+
+function resolveConflict(session: Session, attempt: Attempt, item: RawItem | undefined): OpenState {
+  const { action } = attempt;
+  const stored = { action, outcome: "stored" } as const;
+  if (action === "delete" && item === undefined) {
+    return { phase: "editing", session: settle(session, attempt, item), result: stored };
+  }
+
+  // If the other writer is an earlier attempt of this editor, the write continues from there.
+  const ownAttempt = findOwnAttempt(session, item);
+  if (ownAttempt !== undefined) {
+    const settled = settle(session, ownAttempt, item);
+    return action === "delete" || canSave(settled)
+      ? begin(settled, action)
+      : { phase: "editing", session: settled, result: stored };
+  }
+
+  if (session.base === undefined) {
+    const reason = `The key ${attempt.write.key} already exists.`;
+    return { phase: "editing", session, result: { action, outcome: "not-applied", reason } };
+  }
+  return ask({ ...session, latest: item }, action, item === undefined ? "gone" : "modified");
+}
+
+function fail(
+  session: Session,
+  attempt: Attempt,
+  { outcome, reason, lacksMajority }: WriteReport & { type: "failed" },
+): OpenState {
+  const { action, write } = attempt;
+  if (outcome !== "not-applied") {
+    const unconfirmed = [...session.unconfirmed, attempt];
+    const result = { action, outcome, reason };
+    return { phase: "editing", session: { ...session, unconfirmed }, result };
+  }
+
+  // A write that depends on the stored key needs a majority. Any other works without one.
+  const keepsExpiry =
+    write.op === "put" && write.expiry === "keep" && session.latest?.expiresAt !== undefined;
+  const isConditional = Object.keys(write.precondition).length > 0;
+  if (lacksMajority && isConditional && write.op !== "touch" && !keepsExpiry) {
+    return ask(session, action, "no-majority");
+  }
+
+  const remedy = lacksMajority && keepsExpiry ? ". To save without one, choose a new expiry." : "";
+  return { phase: "editing", session, result: { action, outcome, reason: reason + remedy } };
+}
+
+function findOwnAttempt(session: Session, item: RawItem | undefined): Attempt | undefined {
+  const isNew = item?.version !== session.base?.version;
+  return isNew ? session.unconfirmed.findLast(({ write }) => isResultOf(write, item)) : undefined;
+}
+
+/** Builds on a write that is stored, and keeps what the user has entered since it was sent. */
+function settle(session: Session, attempt: Attempt, item: RawItem | undefined): Session {
+  const { original } = open(attempt.write.key, item).session;
+  const draft = rebase(session.draft, { since: attempt.draft, onto: original });
+  return { ...session, base: item, latest: item, original, draft, unconfirmed: [] };
+}

@@ -1,0 +1,148 @@
+import type { WriteOutcome } from "@dnd/api";
+import { expect } from "chai";
+import type { Draft, RawItem } from "./draft.ts";
+import {
+  type EditorEvent,
+  type EditorState,
+  hasChanges,
+  open,
+  transition,
+} from "./editor_state.ts";
+
+const HOUR_MS = 3_600_000;
+
+/** An event, which may depend on the state that it meets. */
+type Step = EditorEvent | ((state: EditorState) => EditorEvent);
+
+function item(text: string, version: string, ttlMs?: number): RawItem {
+  const value = new TextEncoder().encode(text);
+  const times = { modifiedAt: 0, expiresAt: ttlMs };
+  return { key: "k", version, value, contentType: "text/plain", size: value.length, ...times };
+}
+
+const OLD = item("old", "1");
+const THEIRS = item("theirs", "2");
+const MINE = item("mine", "3");
+const EXPIRING = item("old", "1", HOUR_MS);
+const FILE = { name: "f", value: new TextEncoder().encode("file"), contentType: "image/png" };
+
+const save = { type: "save" } as const;
+const remove = { type: "delete" } as const;
+const confirm = { type: "confirm" } as const;
+const cancel = { type: "cancel" } as const;
+const discard = { type: "discard" } as const;
+
+const edit = (change: Partial<Draft>): Step => ({ type: "edit", change });
+const type = (text: string) =>
+  edit({ body: { kind: "text", text, layout: { lineEnding: "\n", isCompact: false } } });
+const stored = (item?: RawItem, isDegraded = false): Step => ({ type: "stored", item, isDegraded });
+const conflict = (item?: RawItem): Step => ({ type: "conflict", item });
+const failed = (outcome: WriteOutcome, lacksMajority = false): Step => {
+  return { type: "failed", outcome, reason: "Any reason", lacksMajority };
+};
+const observe = (item?: RawItem): Step => {
+  return (state) => {
+    const writeCount = state.phase === "loading" ? 0 : state.session.writeCount;
+    return { type: "observed", item, writeCount };
+  };
+};
+const noMajority = failed("not-applied", true);
+
+/** Shows the text, with a star if the draft has changes, and then what the editor is doing. */
+function describeState(state: EditorState): string {
+  if (state.phase === "loading") {
+    return "loading";
+  }
+
+  const { body } = state.session.draft;
+  const text = `[${body.kind === "text" ? body.text : ""}]${hasChanges(state.session) ? "*" : ""}`;
+  if (state.phase === "editing") {
+    return state.result === undefined ? text : `${text} ${state.result.outcome}`;
+  }
+  if (state.phase === "asking") {
+    return `${text} ${state.action}? ${state.concern}`;
+  }
+
+  const { write } = state.attempt;
+  const { ifMatch, ifNoneMatch } = write.precondition;
+  const condition = ifMatch ?? (ifNoneMatch === undefined ? "any" : "absent");
+  const content =
+    write.op === "delete"
+      ? ""
+      : ` ${new TextDecoder().decode(write.content.value)} ${write.expiry}`;
+  return `${text} ${write.op}${content} if ${condition}`;
+}
+
+const SAVING = [type("mine"), save];
+
+// prettier-ignore
+const CASES: [behaviour: string, opened: RawItem | undefined, steps: Step[], expected: string][] = [
+  ["follows a key without changes",           OLD, [observe(THEIRS)],                              "[theirs]"],
+  ["ignores an older version",                THEIRS, [observe(OLD)],                              "[theirs]"],
+  ["keeps a draft when the key changes",      OLD, [type("mine"), observe(THEIRS)],                "[mine]*"],
+  ["discards a draft for the latest version", OLD, [type("mine"), observe(THEIRS), discard],       "[theirs]"],
+  ["saves nothing without changes",           OLD, [save],                                         "[old]"],
+  ["saves on condition of the base",          OLD, SAVING,                                         "[mine]* put mine keep if 1"],
+  ["reports a stored save",                   OLD, [...SAVING, stored(MINE)],                      "[mine] stored"],
+  ["reports a degraded save",                 OLD, [...SAVING, stored(MINE, true)],                "[mine] degraded"],
+  ["ignores a second click",                  OLD, [...SAVING, type("more"), save],                "[more]* put mine keep if 1"],
+  ["keeps what is typed during a save",       OLD, [...SAVING, type("more"), stored(MINE), save],  "[more]* put more keep if 3"],
+  ["keeps an undo during a save",             OLD, [...SAVING, type("old"), stored(MINE)],         "[old]* stored"],
+  ["keeps the draft of a failed save",        OLD, [...SAVING, failed("not-applied")],             "[mine]* not-applied"],
+  ["ignores a read from before a write",      OLD, [...SAVING, stored(MINE), { type: "observed", item: undefined, writeCount: 0 }], "[mine] stored"],
+
+  ["writes nothing for an expiry",            OLD, [type("mine"), edit({ expiry: 5 })],            "[mine]*"],
+  ["saves the text with the expiry",          OLD, [type("mine"), edit({ expiry: 5 }), save],      "[mine]* put mine 5 if 1"],
+  ["saves an expiry without the value",       OLD, [edit({ expiry: 5 }), save],                    "[old]* touch old 5 if 1"],
+  ["writes nothing for a file",               OLD, [edit({ file: FILE })],                         "[old]*"],
+  ["saves a file",                            OLD, [edit({ file: FILE }), save],                   "[old]* put file keep if 1"],
+
+  ["asks about a known conflict",             OLD, [type("mine"), observe(THEIRS), save],          "[mine]* save? modified"],
+  ["asks about a reported conflict",          OLD, [...SAVING, conflict(THEIRS)],                  "[mine]* save? modified"],
+  ["overwrites with the current text",        OLD, [...SAVING, conflict(THEIRS), type("more"), confirm], "[more]* put more keep if any"],
+  ["keeps the draft on Cancel",               OLD, [...SAVING, conflict(THEIRS), cancel],          "[mine]*"],
+  ["keeps their value under a new expiry",    OLD, [edit({ expiry: 5 }), save, conflict(THEIRS), confirm], "[old]* touch theirs 5 if any"],
+  ["asks anew if the key goes meanwhile",     OLD, [...SAVING, conflict(THEIRS), observe(), confirm], "[mine]* save? gone"],
+
+  ["asks before it restores a key",           EXPIRING, [...SAVING, conflict()],                   "[mine]* save? gone"],
+  ["restores a key with its TTL",             EXPIRING, [...SAVING, conflict(), confirm],          `[mine]* put mine ${HOUR_MS} if absent`],
+  ["restores a key with a new expiry",        EXPIRING, [edit({ expiry: "never" }), observe(), save, confirm], "[old]* put old never if absent"],
+
+  ["asks before a delete",                    OLD, [remove],                                       "[old] delete? irreversible"],
+  ["keeps a question while the key changes",  OLD, [remove, observe(THEIRS)],                      "[old] delete? irreversible"],
+  ["deletes no unseen version",               OLD, [remove, observe(THEIRS), confirm],             "[old] delete? modified"],
+  ["follows the key after Cancel",            OLD, [remove, observe(THEIRS), cancel],              "[theirs]"],
+  ["deletes on condition of the base",        OLD, [remove, confirm],                              "[old] delete if 1"],
+  ["deletes despite a conflict",              OLD, [remove, confirm, conflict(THEIRS), confirm],   "[old] delete if any"],
+  ["accepts that a key is gone already",      OLD, [remove, confirm, conflict()],                  "[] stored"],
+
+  ["reports an unknown outcome",              OLD, [...SAVING, failed("unknown"), observe(item("old", "1"))], "[mine]* unknown"],
+  ["recognizes its own write in a read",      OLD, [...SAVING, failed("unknown"), observe(MINE)],  "[mine] stored"],
+  ["recognizes it in a conflict",             OLD, [...SAVING, failed("partial"), save, conflict(MINE)], "[mine] stored"],
+  ["continues from its own write",            OLD, [...SAVING, failed("unknown"), type("more"), save, conflict(MINE)], "[more]* put more keep if 3"],
+  ["takes no other write for its own",        OLD, [...SAVING, failed("unknown"), observe(THEIRS)], "[mine]* unknown"],
+  ["takes no other expiry for its own",       OLD, [edit({ expiry: HOUR_MS }), save, failed("unknown"), observe(item("old", "2"))], "[old]* unknown"],
+  ["recognizes its own delete",               OLD, [remove, confirm, failed("unknown"), observe()], "[] stored"],
+
+  ["asks without a majority",                 OLD, [...SAVING, noMajority],                        "[mine]* save? no-majority"],
+  ["then writes without a condition",         OLD, [...SAVING, noMajority, confirm],               "[mine]* put mine keep if any"],
+  ["cannot keep an expiry without one",       EXPIRING, [...SAVING, noMajority],                   "[mine]* not-applied"],
+
+  ["creates only an absent key",              undefined, SAVING,                                   "[mine]* put mine never if absent"],
+  ["refuses to create an existing key",       undefined, [...SAVING, conflict(THEIRS)],            "[mine]* not-applied"],
+  ["recognizes a key that it has created",    undefined, [...SAVING, failed("unknown"), save, conflict({ ...MINE, contentType: "text/plain; charset=utf-8" })], "[mine] stored"],
+  ["does not save invalid JSON",              undefined, [edit({ contentType: "application/json" }), ...SAVING], "[mine]*"],
+];
+
+describe("transition()", () => {
+  for (const [behaviour, opened, steps, expected] of CASES) {
+    it(behaviour, () => {
+      const state = steps.reduce<EditorState>(
+        (current, step) => transition(current, typeof step === "function" ? step(current) : step),
+        open("k", opened),
+      );
+
+      expect(describeState(state)).to.equal(expected);
+    });
+  }
+});

@@ -1,0 +1,89 @@
+import type { KeyDiagnostics, ReplicaVersion } from "@dnd/client";
+import type { JSX } from "preact";
+import { MemberSwatch } from "../shared/components.tsx";
+import { describeDuration, formatAge, formatBytes, formatDateTime } from "../shared/format.ts";
+import { displayIndexOf } from "../shared/member_colors.ts";
+import { ExpiryField } from "./draft_fields.tsx";
+import type { Session } from "./editor_state.ts";
+import type { Dispatch } from "./use_editor.ts";
+import { lifetimeOf } from "./write.ts";
+
+export interface KeyMetadataProps {
+  session: Session;
+  /** Undefined while loading. */
+  diagnostics: KeyDiagnostics | undefined;
+  /** Undefined for a read-only user. */
+  dispatch: Dispatch | undefined;
+}
+
+/** Shows the type, the timestamps and the replicas of a key's latest version. */
+export function KeyMetadata({ session, diagnostics, dispatch }: KeyMetadataProps): JSX.Element {
+  const { latest, draft } = session;
+  const replicas = diagnostics?.versions.toSorted(
+    (a, b) => displayIndexOf(a.node) - displayIndexOf(b.node),
+  );
+
+  return (
+    <dl>
+      <dt>Expires</dt>
+      <dd>
+        {dispatch === undefined ? (
+          describeKeptExpiry(session)
+        ) : (
+          <ExpiryField draft={draft} dispatch={dispatch} current={describeKeptExpiry(session)} />
+        )}
+      </dd>
+      {latest !== undefined && (
+        <>
+          <dt>Type</dt>
+          <dd>
+            {latest.contentType}, {formatBytes(latest.size)}
+          </dd>
+          <dt>Modified</dt>
+          <dd>
+            {formatDateTime(latest.modifiedAt)}, {formatAge(latest.modifiedAt)}
+          </dd>
+          <dt>Replicas</dt>
+          <dd>
+            <ul>
+              {replicas?.map((replica) => (
+                <li key={replica.node}>
+                  <MemberSwatch memberId={replica.node} />
+                  {replica.name} <ReplicaState replica={replica} latestEtag={diagnostics?.etag} />
+                </li>
+              ))}
+            </ul>
+          </dd>
+        </>
+      )}
+    </dl>
+  );
+}
+
+function ReplicaState(props: {
+  replica: ReplicaVersion;
+  latestEtag: string | undefined;
+}): JSX.Element {
+  const { error, etag } = props.replica;
+  if (error !== undefined) {
+    return <span class="warning">unreachable</span>;
+  }
+  if (etag === undefined) {
+    return <span class="warning">missing</span>;
+  }
+  if (etag !== props.latestEtag) {
+    return <span class="warning">outdated</span>;
+  }
+
+  return <span class="ok">up to date</span>;
+}
+
+/** Says when the key expires if a save keeps its expiry. A key that is gone gets its former TTL. */
+function describeKeptExpiry({ base, latest }: Session): string | undefined {
+  if (latest !== undefined) {
+    return latest.expiresAt === undefined ? "never" : formatDateTime(latest.expiresAt);
+  }
+
+  const ttl = base && lifetimeOf(base);
+  return typeof ttl === "number" ? `in ${describeDuration(ttl)}, as before` : ttl;
+}
