@@ -1,0 +1,139 @@
+import { rm, writeFile } from "node:fs/promises";
+import { fileURLToPath } from "node:url";
+import { createNode, type DndNode } from "@dnd/server";
+import { expect } from "chai";
+import { documentedConfig, Proxy } from "../network/_test_proxy.ts";
+import { temporaryPath } from "../support/fixtures.ts";
+import { findProgram, skip } from "../support/prerequisites.ts";
+import { useTab } from "./_test_tab.ts";
+
+const TESTDATA = new URL("../http/testdata/", import.meta.resolve("@dnd/server"));
+
+describe("Access to the dashboard", function () {
+  const tab = useTab(this);
+  const { heading, button, link, text, valueField, showsValue } = tab;
+
+  describe("with tokens, from a link on another site", () => {
+    const tokenFile = temporaryPath();
+    let node: DndNode;
+
+    before(async () => {
+      await writeFile(
+        tokenFile,
+        "read reader-token\nadmin admin-token\nwrite app-token app/\nread app-token docs/\n",
+      );
+      node = await createNode({ ephemeral: true, http: { webPort: 0 }, tokenFile });
+      await node.put("readme", "Hello");
+      await node.put("app/1", 1);
+      await node.put("docs/1", 2);
+    });
+
+    after(async () => {
+      await node?.close();
+      await rm(tokenFile, { force: true });
+    });
+
+    beforeEach(async () => {
+      await tab.page.setContent(`<a href="http://${node.webAddress}/#keys?key=readme">dnd</a>`);
+      await tab.page.getByRole("link").click();
+    });
+
+    async function signIn(token: string): Promise<void> {
+      const tokenField = tab.page.getByLabel("token");
+      await tokenField.fill(token);
+      await tokenField.press("Enter");
+    }
+
+    it("rejects an unknown token, and accepts a second attempt", async () => {
+      await signIn("wrong-token");
+      await tab.page.getByText("Invalid token").waitFor();
+
+      await signIn("reader-token");
+      await valueField().waitFor();
+    });
+
+    it("rejects a token that no header can carry, and accepts a second attempt", async () => {
+      await signIn("reаder-token");
+      await text("Invalid token").waitFor();
+
+      await signIn("reader-token");
+      await valueField().waitFor();
+    });
+
+    it("offers a token with prefixes only what it may do, and lets it sign out", async () => {
+      await signIn("app-token");
+
+      await link("docs/").click();
+      await link("docs/1").click();
+      await showsValue("2");
+      expect(await valueField().isEditable()).to.equal(false);
+      expect(await link("New key").or(link("Cluster")).or(button("Save")).count()).to.equal(0);
+
+      await link("All keys").click();
+      await link("app/").click();
+      await link("app/1").click();
+      await button("Delete").waitFor();
+      await link("New key").waitFor();
+
+      await button("Sign out").click();
+      await signIn("reader-token");
+      await link("Cluster").click();
+      await heading(/standalone.*healthy/).waitFor();
+    });
+
+    it("shows a value to a reader, without any means to change it", async () => {
+      await signIn("reader-token");
+
+      await showsValue("Hello");
+      expect(await valueField().isEditable()).to.equal(false);
+      expect(await tab.page.getByRole("button").allTextContents()).to.deep.equal(["Sign out"]);
+    });
+  });
+
+  /** Uses the status, the watch, a write and the manual, which need different URLs. */
+  async function useEveryPart(node: DndNode, url: string): Promise<void> {
+    await tab.page.goto(url);
+    await heading(/standalone.*healthy/).waitFor();
+    await text("No changes since").waitFor();
+
+    await node.put("a//b?", "old");
+    await tab.page.locator(".feed").getByRole("link").click();
+    await showsValue("old");
+    await valueField().fill("new");
+    await button("Save").click();
+    await text("Saved.").waitFor();
+    expect(await node.get("a//b?")).to.equal("new");
+
+    await link("Docs").click();
+    await tab.page.getByRole("searchbox").fill("restore");
+    await tab.page
+      .getByRole("link", { name: /: .*restor/i })
+      .first()
+      .click();
+    await link("dnd").click();
+    await heading(/standalone.*healthy/).waitFor();
+  }
+
+  it("works over TLS", async () => {
+    const [tlsCert, tlsKey] = ["cert.pem", "key.pem"].map((name) =>
+      fileURLToPath(new URL(name, TESTDATA)),
+    );
+    await using node = await createNode({ ephemeral: true, http: { webPort: 0 }, tlsCert, tlsKey });
+
+    await useEveryPart(node, `https://${node.webAddress}/`);
+  });
+
+  it("works under the path prefix of the documented nginx configuration", async function () {
+    if (findProgram("nginx") === undefined) {
+      skip(this, "this test needs nginx");
+    }
+    await using node = await createNode({ ephemeral: true, http: {} });
+    await using proxy = new Proxy();
+    await proxy.start(
+      "nginx",
+      documentedConfig("nginx", Array(3).fill(node.httpAddress) as string[]),
+    );
+
+    await useEveryPart(node, `https://${proxy.address}/dnd/`);
+  });
+});

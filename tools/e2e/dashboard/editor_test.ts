@@ -1,0 +1,300 @@
+import { eventually } from "@dnd/harness";
+import { createNode, type DndNode } from "@dnd/server";
+import { expect } from "chai";
+import type { Route } from "playwright-core";
+import { useTab } from "./_test_tab.ts";
+
+const HOUR_MS = 3_600_000;
+
+describe("The dashboard's key browser and editor", function () {
+  const tab = useTab(this);
+  const { heading, button, link, text, valueField, showsValue } = tab;
+  const key = "user/jack";
+  let node: DndNode;
+  let url: string;
+
+  before(async () => {
+    node = await createNode({ ephemeral: true, http: { webPort: 0 } });
+    url = `http://${node.webAddress}`;
+  });
+
+  after(() => node?.close());
+
+  afterEach(() => node.deletePrefix("user/"));
+
+  async function storedText(): Promise<string> {
+    return Buffer.from((await node.get<Uint8Array>(key, { raw: true })) ?? []).toString();
+  }
+
+  async function openExistingKey(options: { ttlMs?: number } = {}): Promise<void> {
+    await node.put(key, { id: 1 }, options);
+    await tab.page.goto(`${url}/#keys?prefix=user/&key=${key}`);
+    await showsValue('{\n  "id": 1\n}');
+  }
+
+  /** Passes the writes of the key to a handler, and returns their number so far. */
+  async function interceptWrites(handle: (route: Route) => Promise<void>): Promise<() => number> {
+    let count = 0;
+    await tab.page.route(/\/(kv\/|batch)/, (route) => {
+      const isWrite = route.request().method() !== "GET";
+      count += Number(isWrite);
+      return isWrite ? handle(route) : route.continue();
+    });
+    return () => count;
+  }
+
+  async function nextPoll(): Promise<void> {
+    await tab.page.waitForResponse(/explain/);
+    await tab.page.waitForResponse(/explain/);
+  }
+
+  it("creates a key without rounding a large number", async () => {
+    await tab.page.goto(`${url}/#keys`);
+    await tab.page.getByRole("link", { name: "New key" }).click();
+    await tab.page.getByRole("textbox", { name: "Key", exact: true }).fill(key);
+    await valueField().fill('{"id": 12345678901234567890}');
+
+    await button("Save").click();
+
+    await heading("Key").waitFor();
+    expect(await storedText()).to.equal('{"id":12345678901234567890}');
+  });
+
+  it("does not offer to save invalid JSON", async () => {
+    await openExistingKey();
+
+    await valueField().fill('{"id": 2');
+
+    await tab.page.getByText("Invalid JSON").waitFor();
+    expect(await button("Save").isDisabled()).to.equal(true);
+  });
+
+  it("asks before it overwrites a concurrent write, and stores the text on the screen", async () => {
+    await openExistingKey();
+    await valueField().fill('{"id": 2}');
+    await node.put(key, { id: 3 });
+    await tab.page.getByText("Another client has modified this key").waitFor();
+
+    await button("Save").click();
+    await valueField().fill('{"id": 4}');
+    const overwrite = tab.page.waitForRequest(
+      (request) => request.method() === "PUT" && !("if-match" in request.headers()),
+    );
+    await button("Overwrite").click();
+
+    // The write is unconditional, so it needs no majority.
+    await overwrite;
+    await text("Saved.").waitFor();
+    expect(await storedText()).to.equal('{"id":4}');
+  });
+
+  it("keeps the expiry time, even if the browser's clock is fast", async () => {
+    await tab.page.clock.setFixedTime(Date.now() + 2 * HOUR_MS);
+    await openExistingKey({ ttlMs: HOUR_MS });
+    const before = await node.entry(key);
+    await valueField().fill('{"id": 2}');
+
+    await button("Save").click();
+
+    await eventually(async () => expect(await node.get(key)).not.to.deep.equal({ id: 1 }));
+    expect(await node.entry(key)).to.deep.include({
+      value: { id: 2 },
+      expiresAt: before?.expiresAt,
+    });
+  });
+
+  it("keeps the expiry time that another client has set since the key was loaded", async () => {
+    await openExistingKey({ ttlMs: HOUR_MS });
+    await valueField().fill('{"id": 2}');
+    await node.touch(key, { ttlMs: 2 * HOUR_MS });
+    const renewed = await node.entry(key);
+    await tab.page.getByText("Another client has modified this key").waitFor();
+
+    await button("Save").click();
+    await button("Overwrite").click();
+
+    await eventually(async () => expect(await storedText()).to.equal('{"id":2}'));
+    expect((await node.entry(key))?.expiresAt).to.equal(renewed?.expiresAt);
+  });
+
+  it("deletes a key after confirmation", async () => {
+    await openExistingKey();
+
+    await button("Delete").click();
+    await button("Delete key").click();
+
+    await tab.page.getByText("No keys match").waitFor();
+    expect(await node.get(key)).to.equal(undefined);
+  });
+
+  it("creates a key with a type and a TTL", async () => {
+    await tab.page.goto(`${url}/#keys?key=`);
+    await tab.page.getByRole("textbox", { name: "Key", exact: true }).fill(key);
+    await valueField().fill("1, 2");
+    await tab.page.getByLabel("Type").fill("text/csv");
+    await tab.page.getByLabel("Expires").selectOption("in 1 hour");
+
+    await button("Save").dblclick();
+
+    await heading("Key").waitFor();
+    await text("Saved.").waitFor();
+    const item = await node.entry(key);
+    expect(item).to.include({ value: "1, 2", contentType: "text/csv" });
+    expect(item?.expiresAt).to.be.closeTo((item?.modifiedAt ?? 0) + HOUR_MS, 5000);
+  });
+
+  for (const [name, contentType, stored] of [
+    ["text with CRLF", "text/plain", "é\r\nb\r\n"],
+    ["indented JSON", "application/json", '{\n\t"a": [1,  2.50]\n}\n'],
+  ] as const) {
+    it(`changes no other byte of ${name}`, async () => {
+      await node.put(key, stored, { contentType });
+      await tab.page.goto(`${url}/#keys?key=${key}`);
+
+      await valueField().press("Control+Home");
+      await valueField().press("Space");
+      await button("Save").click();
+
+      await text("Saved.").waitFor();
+      expect(await storedText()).to.equal(` ${stored}`);
+    });
+  }
+
+  it("does not offer to edit Latin-1 text", async () => {
+    await node.put(key, Buffer.from("café", "latin1"), { contentType: "text/plain" });
+    await tab.page.goto(`${url}/#keys?key=${key}`);
+
+    await text("read-only").waitFor();
+    expect(await valueField().count()).to.equal(0);
+  });
+
+  it("writes neither an expiry nor a file before Save, and keeps the text meanwhile", async () => {
+    await openExistingKey();
+    const writeCount = await interceptWrites((route) => route.continue());
+    await valueField().fill("2");
+    const file = { name: "a.bin", mimeType: "application/zip", buffer: Buffer.from("file") };
+
+    await tab.page.getByLabel("Expires").press("ArrowDown");
+    await tab.page.getByLabel("Replace with file").setInputFiles(file);
+    await button("Remove file").click();
+    await showsValue("2");
+    await tab.page.getByLabel("Replace with file").setInputFiles(file);
+    await nextPoll();
+    expect(writeCount()).to.equal(0);
+
+    await button("Save").click();
+    await text("Saved.").waitFor();
+    expect(await storedText()).to.equal("file");
+    expect(await node.entry(key)).to.have.property("expiresAt");
+  });
+
+  it("keeps a draft through any navigation, and asks before a reload", async () => {
+    await node.batch(
+      Array.from({ length: 101 }, (_, index) => ({ op: "put", key: `user/${index}`, value: 1 })),
+    );
+    await openExistingKey();
+    await valueField().fill("2");
+
+    await link("Next page").click();
+    await link("First page").click();
+    await showsValue("2");
+    await link("Cluster").click();
+    await link("Keys").click();
+    await link(key).click();
+    await showsValue("2");
+
+    const asked = tab.page.waitForEvent("dialog").then((dialog) => dialog.dismiss());
+    await tab.page.evaluate(() => location.reload());
+    await asked;
+    await showsValue("2");
+  });
+
+  it("sends one write for a double click, and keeps what is typed during the save", async () => {
+    await openExistingKey();
+    const writeCount = await interceptWrites(async (route) => {
+      await valueField().fill("3");
+      await route.continue();
+    });
+    await valueField().fill("2");
+
+    await button("Save").click({ clickCount: 2 });
+
+    await text("Saved.").waitFor();
+    await showsValue("3");
+    expect([writeCount(), await storedText()]).to.deep.equal([1, "2"]);
+  });
+
+  it("says that a save's outcome is unknown, and later that it was stored", async () => {
+    await openExistingKey();
+    await valueField().fill("2");
+    await tab.page.route(/explain/, (route) => route.abort());
+    await interceptWrites(async (route) => {
+      await route.fetch();
+      await route.abort();
+    });
+
+    await button("Save").click();
+
+    await text("outcome is unknown").waitFor();
+    await showsValue("2");
+    await tab.page.unroute(/explain/);
+    await text("Saved.").waitFor();
+    expect(await storedText()).to.equal("2");
+  });
+
+  it("says that a save was refused, and keeps the draft", async () => {
+    await openExistingKey();
+    const tooLarge = `"${"x".repeat(1_100_000)}"`;
+    await valueField().fill(tooLarge);
+
+    await button("Save").click();
+
+    await text("Not saved.").waitFor();
+    expect(await valueField().inputValue()).to.have.length(tooLarge.length);
+  });
+
+  it("says that the open key is gone, and restores it with its TTL only if asked", async () => {
+    await openExistingKey({ ttlMs: HOUR_MS });
+    await valueField().fill("2");
+    await node.delete(key);
+
+    await button("Save").click();
+    await text(/deleted\. Create it again, with a TTL of 1 hour/).waitFor();
+    expect(await node.get(key)).to.equal(undefined);
+    await button("Create again").click();
+
+    await text("Saved.").waitFor();
+    expect((await node.entry(key))?.expiresAt).to.be.closeTo(Date.now() + HOUR_MS, 300_000);
+  });
+
+  it("notices that the open key has expired", async () => {
+    await openExistingKey();
+    await node.touch(key, { ttlMs: 1500 });
+
+    await text("This key does not exist.").waitFor();
+  });
+
+  it("keeps a question open while the key changes, and asks again before deleting that", async () => {
+    await openExistingKey();
+    await button("Delete").click();
+    await node.put(key, 2);
+    await nextPoll();
+
+    await button("Delete key").click();
+    await text("Another client has modified this key").waitFor();
+    await button("Delete anyway").click();
+
+    await text("Deleted.").waitFor();
+    expect(await node.get(key)).to.equal(undefined);
+  });
+
+  it("lists all digits of a number, and the whole of a long key", async () => {
+    const longKey = `user/${"x".repeat(300)}-end`;
+    await node.put(longKey, '{"id":12345678901234567890}', { contentType: "application/json" });
+    await tab.page.goto(`${url}/#keys?prefix=user/`);
+
+    await text("12345678901234567890").waitFor();
+    const isCutOff = (cell: Element) => cell.scrollWidth > cell.clientWidth;
+    expect(await tab.page.getByRole("cell", { name: longKey }).evaluate(isCutOff)).to.equal(false);
+  });
+});

@@ -1,0 +1,53 @@
+import { startCluster } from "@dnd/harness";
+import { expect } from "chai";
+import { useNodeProcesses } from "../support/fixtures.ts";
+import { useTab } from "./_test_tab.ts";
+
+describe("The dashboard of a node whose two peers are dead", function () {
+  const tab = useTab(this);
+  const { button, link, text, valueField, showsValue } = tab;
+  const { define } = useNodeProcesses(this);
+  const survivor = define("a");
+  const peers = [define("b"), define("c")];
+
+  before(async () => {
+    await startCluster([survivor, ...peers]);
+    await survivor.client.put("plain", "old", { w: "all" });
+    await survivor.client.put("expiring", "old", { w: "all", ttlMs: 3_600_000 });
+    await Promise.all(peers.map((peer) => peer.kill()));
+  });
+
+  it("marks a list and a value as degraded, and counts those requests", async () => {
+    await tab.page.goto(`${survivor.url}/#keys?key=plain`);
+
+    await text(/Degraded: .* this value/).waitFor();
+    await text(/Degraded: .* this list/).waitFor();
+    await link("Cluster").click();
+    await text(/a has answered \d+ without a majority/).waitFor();
+  });
+
+  it("says that a save was not stored, and stores it as degraded if asked", async () => {
+    await tab.page.goto(`${survivor.url}/#keys?key=plain`);
+    await showsValue("old");
+    await valueField().fill("new");
+
+    await button("Save").click();
+    await text("Not saved").waitFor();
+    expect(await survivor.client.get("plain")).to.equal("old");
+    await button("Save anyway").click();
+
+    await text("Saved, but degraded").waitFor();
+    expect(await survivor.client.get("plain")).to.equal("new");
+  });
+
+  it("explains that it cannot keep an expiry time", async () => {
+    await tab.page.goto(`${survivor.url}/#keys?key=expiring`);
+    await showsValue("old");
+    await valueField().fill("new");
+
+    await button("Save").click();
+
+    await text(/Not saved.*choose a new expiry/).waitFor();
+    expect(await survivor.client.get("expiring")).to.equal("old");
+  });
+});
