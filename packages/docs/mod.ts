@@ -10,4 +10,4 @@
  *
  * @module
  */
-export { type DocsFile, readDocs } from "./read_docs.ts";
+export { type DocsFile, readDocs, readNotFoundPage } from "./read_docs.ts";

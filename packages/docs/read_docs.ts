@@ -12,6 +12,10 @@ export interface DocsFile {
 /** The site, as the build has rendered it. */
 const SITE_DIRECTORY = fileURLToPath(new URL("bundle", import.meta.url));
 
+/** The page for an unknown address. It is a template, because its links depend on that address. */
+export const NOT_FOUND_NAME = "not_found.template";
+export const ROOT_PLACEHOLDER = "{root}";
+
 let cachedFiles: Map<string, DocsFile> | undefined;
 
 /**
@@ -26,11 +30,22 @@ export function readDocs(name: string): DocsFile | undefined {
   return cachedFiles.get(name);
 }
 
+/**
+ * Returns the page that says that the site has no such file, with the navigation and the search.
+ *
+ * @param path the requested path within the site, as it stands in the URL
+ */
+export function readNotFoundPage(path: string): DocsFile {
+  const template = readFileSync(join(SITE_DIRECTORY, NOT_FOUND_NAME), "utf8");
+  const root = "../".repeat(path.split("/").length - 1);
+  return { type: "html", body: template.replaceAll(ROOT_PLACEHOLDER, root) };
+}
+
 function readSite(): Map<string, DocsFile> {
   const files = new Map<string, DocsFile>();
   const paths = readdirSync(SITE_DIRECTORY, { recursive: true, encoding: "utf8" });
 
-  for (const path of paths.filter((path) => extname(path) !== "")) {
+  for (const path of paths.filter((path) => extname(path) !== "" && path !== NOT_FOUND_NAME)) {
     // A page keeps the name of its source, so that the same links also work in the repository.
     const name = path.replaceAll(sep, "/").replace(/\.html$/, ".md");
     const type = extname(path).slice(1) as DocsFile["type"];

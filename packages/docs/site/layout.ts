@@ -7,9 +7,16 @@ export interface NavigationGroup {
   pages: readonly SitePage[];
 }
 
-/** Wraps a page in a complete HTML document. A page that is not listed comes last in the list. */
-export function renderLayout(page: SitePage, groups: readonly NavigationGroup[]): string {
-  const root = "../".repeat(page.name.split("/").length - 1);
+/**
+ * Wraps a page in a complete HTML document.
+ *
+ * @param root the URL of the site's root, relative to the page
+ */
+export function renderLayout(
+  page: SitePage,
+  groups: readonly NavigationGroup[],
+  root: string,
+): string {
   const itemsOf = (other: SitePage) =>
     other === page
       ? currentPageItems(page, root)
@@ -19,21 +26,22 @@ export function renderLayout(page: SitePage, groups: readonly NavigationGroup[])
     `<li class="task">${task}`,
     ...pages.flatMap(itemsOf),
   ]);
-  if (!groups.some(({ pages }) => pages.includes(page))) {
+  // Of the API reference, the groups list only the index, which comes last.
+  if (isApiPage(page) && !groups.some(({ pages }) => pages.includes(page))) {
     navigationItems.push(...itemsOf(page));
   }
 
-  // The search field stays hidden unless search.js runs.
+  // The search field stays hidden unless navigation.js runs.
   return `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <title>${page.title} - dnd</title>
 <link rel="stylesheet" href="${root}style.css">
-<script type="module" src="${root}search.js"></script>
+<script type="module" src="${root}navigation.js"></script>
 <nav aria-label="Pages">
 <a href="${root}../">dnd</a>
-<input type="search" placeholder="Search" aria-label="Search" hidden>
+<input type="search" placeholder="Search" aria-label="Search" autocomplete="off" hidden>
 <ul aria-live="polite">
 ${navigationItems.join("\n")}
 </ul>
@@ -45,12 +53,17 @@ ${highlightCodeBlocks(page.html)}</main>
 }
 
 /** The current page is the only one whose sections appear in the navigation. */
-function currentPageItems({ name, title, sections }: SitePage, root: string): string[] {
+function currentPageItems(page: SitePage, root: string): string[] {
+  const { name, title, sections } = page;
   // In the API reference, the third level names the exports, and the second only groups them.
-  const listedLevel = name.startsWith("api/") ? 3 : 2;
+  const listedLevel = isApiPage(page) ? 3 : 2;
   const sectionItems = sections
     .filter(({ level }) => level === listedLevel)
     .map((section) => `<li class="section"><a href="${root}${section.href}">${section.title}</a>`);
 
   return [`<li><a href="${root}${name}" aria-current="page">${title}</a>`, ...sectionItems];
+}
+
+function isApiPage({ name }: SitePage): boolean {
+  return name.startsWith("api/");
 }

@@ -1,7 +1,8 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { NOT_FOUND_NAME, ROOT_PLACEHOLDER } from "../read_docs.ts";
 import { renderLayout } from "./layout.ts";
 import { type SitePage, parsePage } from "./page.ts";
-import type { SearchEntry } from "./search.ts";
+import type { SearchEntry } from "./search_index.ts";
 
 /** The navigation lists only the index of the API reference, which links to its other pages. */
 const API_INDEX_NAME = "api/index.md";
@@ -35,17 +36,21 @@ The published package includes this reference. In a clone, run \`npx nx run docs
 it from the doc comments, and restart the node.
 `;
 
+const NOT_FOUND_PAGE = `# Page not found
+
+The manual has no page at this address. Search for the topic, or choose a page from the list.
+`;
+
 /** The files that are served unchanged, with their paths in the package. */
 const ASSET_PATHS = {
   "style.css": "site/style.css",
-  "search.js": "dist/site/search.js",
   "failover.svg": "failover.svg",
   "load.svg": "load.svg",
 };
 
 const PACKAGE_ROOT = new URL("../../", import.meta.url);
 
-/** Returns the contents of every file of the site, by path. */
+/** Returns the contents of every file of the site but its script, by path. */
 export function renderSite(): Map<string, string> {
   const writtenNames = Object.values(PAGE_NAMES_BY_TASK)
     .flat()
@@ -58,8 +63,11 @@ export function renderSite(): Map<string, string> {
 
   const files = new Map<string, string>();
   for (const page of pages) {
-    files.set(page.name.replace(/\.md$/, ".html"), renderLayout(page, groups));
+    const root = "../".repeat(page.name.split("/").length - 1);
+    files.set(page.name.replace(/\.md$/, ".html"), renderLayout(page, groups, root));
   }
+  const notFoundPage = parsePage(NOT_FOUND_NAME, NOT_FOUND_PAGE);
+  files.set(NOT_FOUND_NAME, renderLayout(notFoundPage, groups, ROOT_PLACEHOLDER));
   for (const [name, path] of Object.entries(ASSET_PATHS)) {
     files.set(name, readPackageFile(path));
   }

@@ -33,17 +33,37 @@ describe("The documentation in a browser", function () {
     await page.getByRole("link", { name: "Guarantees" }).waitFor();
   });
 
-  it("matches the starts of words only", async () => {
-    await page.getByRole("searchbox").fill("napshot");
-    await page.getByText("No results").waitFor();
+  it("continues from an unknown address with the search", async () => {
+    const response = await page.goto(`http://${node.httpAddress}/docs/no/such/page`);
+    expect(response?.status()).to.equal(404);
+    await page.getByRole("heading", { name: "Page not found" }).waitFor();
 
-    await page.getByRole("searchbox").fill("snapsh");
-    await page.getByRole("link", { name: /Saving a snapshot/ }).waitFor();
+    await page.getByRole("searchbox").fill("how do I save snapshots?");
+    await page.getByRole("link", { name: /Saving a snapshot/ }).click();
+
+    await page.getByRole("heading", { name: "Saving a snapshot" }).waitFor();
   });
+
+  for (const width of [1280, 360]) {
+    it(`keeps the current page in view in the navigation, at ${width} pixels`, async () => {
+      await using tab = await browser.newPage({ viewport: { width, height: 500 } });
+      const isInView = (link: Element) => {
+        const { x, y, height } = link.getBoundingClientRect();
+        return document.elementFromPoint(x + 5, y + height / 2) === link;
+      };
+
+      for (const name of ["getting_started.md", "monitoring.md", "reference.md", "api/index.md"]) {
+        await tab.goto(`http://${node.httpAddress}/docs/${name}`);
+
+        expect(await tab.locator("[aria-current]").evaluate(isInView), name).to.equal(true);
+        expect(await tab.getByRole("searchbox").evaluate(isInView), name).to.equal(true);
+      }
+    });
+  }
 
   it("finds a section, and highlights its code in both themes", async () => {
     await page.getByRole("searchbox").fill("embedding");
-    await page.locator("li.section").getByRole("link", { name: "Embedding", exact: true }).click();
+    await page.locator("li.result").getByRole("link", { name: "Embedding", exact: true }).click();
     await page.waitForURL(/#embedding$/);
 
     const colors = new Set<string>();

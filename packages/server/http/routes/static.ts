@@ -2,7 +2,7 @@
 // can be linked from other sites. The dashboard gets its data from the API, like any other client.
 import { DndError } from "@dnd/api";
 import { type Dashboard, readDashboard, type WebFile } from "@dnd/dashboard";
-import { readDocs } from "@dnd/docs";
+import { readDocs, readNotFoundPage } from "@dnd/docs";
 import type { RequestContext } from "../request_context.ts";
 import { defineRoute, keyFromPath, type Route } from "../route.ts";
 
@@ -47,14 +47,16 @@ export function docsRoutes(): Route[] {
       pathParameterDescription: "The file name, such as `guide.md`",
       responses: { 200: { description: "An HTML page or one of its assets", contentType: "*/*" } },
       handle(ctx) {
-        const name = keyFromPath(ctx);
+        // No file name needs escaping, so a malformed escape is just another unknown address.
+        const [name = ""] = ctx.captures ?? [];
         if (name === "") {
           ctx.redirect(DOCS_HOME_PAGE);
           return;
         }
 
         const file = readDocs(name);
-        if (file === undefined) {
+        // A browser gets a page from which to continue, and a program gets the usual error.
+        if (file === undefined && ctx.accepts("json", "html") !== "html") {
           throw new DndError(
             "no-such-route",
             `Documentation page ${JSON.stringify(name)} not found`,
@@ -66,8 +68,10 @@ export function docsRoutes(): Route[] {
           "Content-Security-Policy": DOCS_CONTENT_SECURITY_POLICY,
           "X-Content-Type-Options": "nosniff",
         });
-        ctx.type = file.type;
-        ctx.body = file.body;
+        const { type, body } = file ?? readNotFoundPage(name);
+        ctx.status = file === undefined ? 404 : 200;
+        ctx.type = type;
+        ctx.body = body;
       },
     }),
   ];

@@ -25,4 +25,20 @@ describe("/docs", () => {
   it("responds with 404 for an unknown page", async () => {
     expect(await api.request("GET /docs/none")).to.include({ status: 404, code: "no-such-route" });
   });
+
+  it("shows a browser a page with the navigation instead, at any depth", async () => {
+    const headers = { accept: "text/html,*/*;q=0.8" };
+
+    for (const [path, root] of [
+      ["none", ""],
+      ["%zz", ""],
+      ["a/b%2Fc/", "../../"],
+    ]) {
+      const response = await api.request(`GET /docs/${path}`, { headers });
+
+      expect(response.status).to.equal(404);
+      expect(response.headers["content-type"]).to.include("text/html");
+      expect(response.body).to.include(`href="${root}guide.md"`);
+    }
+  });
 });
