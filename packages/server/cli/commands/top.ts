@@ -22,8 +22,7 @@ export function register(program: Command): void {
 }
 
 async function showTop(top: Top): Promise<void> {
-  // A node of an older release omits `caches`.
-  const { caches = [], reads, writes, slowOperations, unreachable } = top;
+  const { caches, reads, writes, slowOperations, unreachable } = top;
   const toRows = (keys: BusyKey[]) =>
     keys.slice(0, SHOWN_KEYS).map(({ key, count }) => [count, key]);
 
@@ -43,7 +42,7 @@ async function showTop(top: Top): Promise<void> {
   );
   if (unreachable.length > 0) {
     printWarning({
-      warning: `These members are down, too slow or of an older release, and are left out: ${unreachable.join(", ")}`,
+      warning: `These members are down or too slow, and are left out: ${unreachable.join(", ")}`,
     });
   }
 }
