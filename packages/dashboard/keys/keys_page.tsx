@@ -95,7 +95,7 @@ function useLiveListing(
       await changes.return?.();
     }
 
-    const position = { prefix, cursor: after, ...(reverse && { reverse }), delimiter: "/" };
+    const position = { prefix, cursor: after, reverse, delimiter: "/" };
     return client.list({ ...position, values: true, raw: true, watch: true, signal });
   }
 

@@ -288,6 +288,23 @@ describe("The dashboard's key browser and editor", function () {
     expect(await node.get(key)).to.equal(undefined);
   });
 
+  it("lists the keys in reverse order, across pages and while they change", async () => {
+    const keys = Array.from({ length: 102 }, (_, index) => `user/${1000 + index}`);
+    await node.batch(keys.map((each) => ({ op: "put", key: each, value: 1 })));
+    const shows = (expected: string[]) =>
+      eventually(async () =>
+        expect(await tab.page.locator("td.key").allTextContents()).to.deep.equal(expected),
+      );
+    await tab.page.goto(`${url}/#keys?prefix=user/`);
+
+    await link("Reverse order").click();
+    await shows(keys.slice(2).reverse());
+    await link("Next page").click();
+    await shows(["user/1001", "user/1000"]);
+    await node.put("user/0", 1);
+    await shows(["user/1001", "user/1000", "user/0"]);
+  });
+
   it("lists all digits of a number, and the whole of a long key", async () => {
     const longKey = `user/${"x".repeat(300)}-end`;
     await node.put(longKey, '{"id":12345678901234567890}', { contentType: "application/json" });
