@@ -157,7 +157,8 @@ export interface Readiness {
  * The health of a cluster. Only reachable, in-sync replicas with a working disk count:
  *
  * - `healthy`: every partition has all its replicas.
- * - `degraded`: some partitions have too few replicas, or a member has a slow disk.
+ * - `degraded`: some partitions have too few replicas, or a member is catching up or has a slow
+ *   disk. Answers are degraded only where a majority is missing.
  * - `unavailable`: some partitions have none, so their keys cannot be read.
  */
 export type Health = "healthy" | "degraded" | "unavailable";

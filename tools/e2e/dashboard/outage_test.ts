@@ -23,7 +23,7 @@ describe("The dashboard of a node whose two peers are dead", function () {
     await text(/Degraded: .* this value/).waitFor();
     await text(/Degraded: .* this list/).waitFor();
     await link("Cluster").click();
-    await text(/a has answered \d+ without a majority/).waitFor();
+    await text(/a has answered \d+ requests without a majority/).waitFor();
   });
 
   it("says that a save was not stored, and stores it as degraded if asked", async () => {

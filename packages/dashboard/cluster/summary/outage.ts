@@ -9,7 +9,7 @@ const MIN_FAULT_TOLERANT_REPLICAS = 3;
 
 const MAX_DESCRIBED_MEMBERS = 3;
 
-/** How long degraded requests are reported, so that an outage that has just ended is noticed. */
+/** How long degraded answers are reported, so that an outage that has just ended is noticed. */
 const RECENT_MS = 600_000;
 
 export interface Outage {
@@ -57,9 +57,13 @@ export function describeRequests(ring: Ring): string {
   };
 
   if (partitionsWithoutQuorum === 0 && unavailablePartitions === 0) {
-    return reportersOf(ring, "slow-disk").length > 0
-      ? "Writes that need a member with a slow disk take seconds, and can time out."
-      : "Default and quorum requests work.";
+    if (reportersOf(ring, "slow-disk").length > 0) {
+      return "Writes that need a member with a slow disk take seconds, and can time out.";
+    }
+
+    // The headline calls such a cluster degraded, which says nothing about its answers.
+    const majority = " Every key has a majority, so the answers are not degraded.";
+    return `Default and quorum requests work.${ring.health === "degraded" ? majority : ""}`;
   }
 
   const hasDiskFault = reportersOf(ring, "disk-full", "disk-stalled").length > 0;
@@ -69,21 +73,21 @@ export function describeRequests(ring: Ring): string {
 
   const quorum = `Updates and quorum requests fail for ${keysOf(partitionsWithoutQuorum)}.`;
   if (unavailablePartitions > 0) {
-    return `Reads fail for ${keysOf(unavailablePartitions)}. ${quorum} Default writes work, but are degraded.`;
+    return `Reads fail for ${keysOf(unavailablePartitions)}. ${quorum} Writes at prefer-quorum, the default, get degraded answers.`;
   }
-  return `Default reads and writes work, but are degraded for ${keysOf(partitionsWithoutQuorum)}. Updates and quorum requests fail for those.`;
+  return `Reads and writes at prefer-quorum, the default, work, but get degraded answers for ${keysOf(partitionsWithoutQuorum)}. Updates and quorum requests fail for those.`;
 }
 
 /** Names the members that have recently answered without a majority, one per line. */
-export function describeDegradedRequests({ members }: Ring): string | undefined {
+export function describeDegradedAnswers({ members }: Ring): string | undefined {
   const sentences = members.flatMap(({ name, degraded }) => {
     if (degraded === undefined || degraded.latestAgeMs > RECENT_MS) {
       return [];
     }
 
-    const count = formatCount(degraded.count);
+    const requests = `${formatCount(degraded.count)} ${degraded.count === 1 ? "request" : "requests"}`;
     const age = describeDuration(degraded.latestAgeMs);
-    return `${name} has answered ${count} without a majority since its start, the latest ${age} ago.`;
+    return `${name} has answered ${requests} without a majority since its start, the latest ${age} ago.`;
   });
   return sentences.length === 0 ? undefined : sentences.join("\n");
 }

@@ -6,7 +6,7 @@ import { formatDateTime } from "../../shared/format.ts";
 import type { ClusterState, Condition, Severity } from "./condition.ts";
 import * as faults from "./fault_checks.ts";
 import { joinCommand } from "./join_command.ts";
-import { describeDegradedRequests, describeRequests } from "./outage.ts";
+import { describeDegradedAnswers, describeRequests } from "./outage.ts";
 import * as upkeep from "./upkeep_checks.ts";
 
 /** A verdict on a cluster, with its consequences and its remedy. */
@@ -18,13 +18,7 @@ export interface Summary {
 }
 
 type FactLabel =
-  | "Down"
-  | "Effect"
-  | "Requests"
-  | "Degraded requests"
-  | "Failure tolerance"
-  | "Next"
-  | "What to do";
+  "Down" | "Effect" | "Requests" | "Degraded answers" | "Failure tolerance" | "Next" | "What to do";
 
 /** Describes the health of the cluster, and its most important problem, in English sentences. */
 export function summarize(state: ClusterState): Summary {
@@ -86,8 +80,8 @@ function severityOf(ring: Ring, condition: Condition | undefined): Severity {
 }
 
 function degradedFact(ring: Ring): Summary["facts"] {
-  const text = describeDegradedRequests(ring);
-  return text === undefined ? {} : { "Degraded requests": text };
+  const text = describeDegradedAnswers(ring);
+  return text === undefined ? {} : { "Degraded answers": text };
 }
 
 function describeTolerance({ failureTolerance, partitionsWithoutQuorum }: Ring): string {

@@ -458,10 +458,12 @@ describe("summarize()", () => {
     const { title, facts } = summarize(clusterState({ ring, ringMembers: { b: { issues } } }));
 
     expect(title).to.equal("The cluster is degraded: b is catching up.");
+    expect(facts.Effect).to.match(/Quorums already count on b/);
+    expect(facts.Requests).to.match(/work.*answers are not degraded/);
     expect(facts["What to do"]).to.match(/stop no/i);
   });
 
-  it("reports the degraded requests of the last ten minutes, even after a recovery", () => {
+  it("reports the degraded answers of the last ten minutes, even after a recovery", () => {
     const ringMembers = {
       a: { degraded: { count: 1200, latestAgeMs: 120_000 } },
       b: { degraded: { count: 7, latestAgeMs: 11 * 60_000 } },
@@ -469,7 +471,7 @@ describe("summarize()", () => {
 
     const { facts } = summarize(clusterState({ ringMembers }));
 
-    expect(facts["Degraded requests"])
+    expect(facts["Degraded answers"])
       .to.match(/^a .*1,200.*2 minutes ago/)
       .and.not.to.match(/\bb\b/);
   });

@@ -2,7 +2,13 @@
 // operator. Each returns the condition that it has found, or undefined.
 import type { IssueCode } from "@dnd/api";
 import { describeDuration, formatNames } from "../../shared/format.ts";
-import { groupIssues, hasClockSkew, isBehind, reportersOf } from "../cluster_stats.ts";
+import {
+  groupIssues,
+  hasClockSkew,
+  isBehind,
+  isCatchingUp,
+  reportersOf,
+} from "../cluster_stats.ts";
 import type { ClusterState, Condition } from "./condition.ts";
 
 /** Advice on the layout of the cluster, which delays no transfer. */
@@ -86,12 +92,22 @@ export function checkRebalancing({ cluster, ring }: ClusterState): Condition | u
     describeActivity(leaving, "leaving") ??
     describeActivity(behind, "catching up") ??
     "it is rebalancing";
+  const repairing = behind.filter((member) => !isCatchingUp(member));
+  const effect =
+    repairing.length === 0
+      ? undefined
+      : `Quorums already count on ${formatNames(repairing)}, but the writes that were missed there lack a replica until they are repaired.`;
 
   if (groupIssues(ring).some(({ issue }) => !LAYOUT_ISSUES.includes(issue.code))) {
-    return { severity: "warning", headline, remedy: "Check the issues below, which may delay it." };
+    return {
+      severity: "warning",
+      headline,
+      effect,
+      remedy: "Check the issues below, which may delay it.",
+    };
   }
   const remedy = ring.health === "healthy" ? "Nothing." : "Stop no member meanwhile.";
-  return { severity: "ok", headline, remedy: `${remedy} It finishes by itself.` };
+  return { severity: "ok", headline, effect, remedy: `${remedy} It finishes by itself.` };
 }
 
 function describeActivity(
