@@ -195,13 +195,10 @@ export class RemoteReplica {
 
   /**
    * Waits until the writes sent so far have succeeded or failed. The next request cannot overtake
-   * them, so a coordinator reads its own writes from any replica.
-   *
-   * @param key waits only for this key; default: for all keys
-   * @throws the reason of the signal, if it aborts first
+   * them, so a list or a count includes this node's writes on any replica.
    */
-  async awaitPendingWrites(key?: string, signal?: AbortSignal): Promise<void> {
-    await withTimeout(this.#writes.settled(key), { signal });
+  awaitPendingWrites(): Promise<void> {
+    return this.#writes.settled();
   }
 
   /** Looks a key up. Its value is included only if it is small and newer than the known one. */

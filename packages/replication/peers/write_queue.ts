@@ -125,14 +125,8 @@ export class WriteQueue {
     return write.response;
   }
 
-  /** Resolves once the writes queued so far, of one key or of all, have succeeded or failed. */
-  async settled(key?: string): Promise<void> {
-    if (key !== undefined) {
-      // Ignoring the error is safe: the caller that queued the write receives it.
-      await this.#latest.get(key)?.response?.catch(() => undefined);
-      return;
-    }
-
+  /** Resolves once the writes queued so far have succeeded or failed. */
+  async settled(): Promise<void> {
     const generation = this.#generation;
     if (generation.pendingCount > 0) {
       const ended = new Promise<void>((resolve) => (generation.onSettled = resolve));
