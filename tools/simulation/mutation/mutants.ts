@@ -785,8 +785,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "hints: a quorum write leaves no hint for a replica that is down": {
     file: "replication/coordinator/quorum/write.ts",
-    original: "hints.addForDownReplicas(entry.key); return",
-    replacement: "return",
+    original: "context.hints.addForDownReplicas(entry.key);",
+    replacement: "",
     caughtBy: "hints-after-restart",
   },
   "hints: a register leaves no hint for a replica that is down": {

@@ -6,6 +6,7 @@ import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { SECOND_MS, sleep } from "../virtual_time.ts";
 import {
+  assertFails,
   assertNoStaleQuorumRead,
   assertNotReportedAbsent,
   assertReadableAfterHealing,
@@ -73,8 +74,16 @@ export const DATA_LOSS_SCENARIOS: readonly Scenario[] = [
       cluster.network.isolate([damaged]);
       await damaged.start();
 
-      const heal = sleep(2 * SECOND_MS).then(() => cluster.network.heal());
-      await Promise.all([assertReads(damaged, entry), heal]);
+      // Wait until the node has given up on its peers, so that it would settle for its own record.
+      await sleep(10 * SECOND_MS);
+      const { coordinator } = damaged.replicator;
+      for (const r of ["one", "prefer-quorum"] as const) {
+        await assertFails(coordinator.execute({ op: "get", key: KEY }, { r }), "not-ready");
+      }
+
+      cluster.network.heal();
+      await sleep(5 * SECOND_MS);
+      await assertReads(damaged, entry);
     },
   },
   {

@@ -172,7 +172,10 @@ export const QUORUM_LIST_SCENARIOS: readonly Scenario[] = [
     replicationFactor: 1,
     async run(cluster, [node]) {
       await writeAll(node, AFTER, "quorum");
-      cluster.network.serviceDelayMs = ({ name }) => (name === "Count" ? SECOND_MS : 0);
+      // The survey passes at once, and the partitions move while they are being counted.
+      const surveyedAt = Date.now() + SECOND_MS / 10;
+      cluster.network.serviceDelayMs = ({ name }) =>
+        name === "Count" && Date.now() > surveyedAt ? SECOND_MS : 0;
       // A count that knew of the new node would not ask the old replicas of its partitions.
       const joined = sleep(SECOND_MS / 2).then(() => cluster.addNode().start());
       await Promise.all([assertCount(node, AFTER), joined]);

@@ -1,4 +1,5 @@
 // Changes of the cluster whose bootstraps outlast many requests, as they do with much data.
+import { BUCKETS_PER_PARTITION, PARTITION_COUNT, POSITIONS_PER_BUCKET } from "@dnd/protocol";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { assertBecomesHealthy } from "../cluster/health.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
@@ -301,7 +302,9 @@ export const SLOW_BOOTSTRAP_SCENARIOS: readonly Scenario[] = [
       await sleep(REGISTRATION_MS);
 
       const { coordinator } = first.replicator;
-      const scan = coordinator.scan({ prefix: "", position: 0, count: 10 }, { r: "quorum" });
+      // The last partition alone: a scan of all might also fail by running out of time.
+      const position = (PARTITION_COUNT - 1) * BUCKETS_PER_PARTITION * POSITIONS_PER_BUCKET;
+      const scan = coordinator.scan({ prefix: "", position, count: 10 }, { r: "quorum" });
       await assertFails(scan, "quorum-unavailable");
       const list = coordinator.list({
         prefix: "",
