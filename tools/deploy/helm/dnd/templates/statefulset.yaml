@@ -145,7 +145,7 @@ spec:
             httpGet: { path: /health, {{ $probe }} }
             timeoutSeconds: 5
             failureThreshold: 6
-          # A pod is ready once it has caught up, for as long as its storage works. A rolling update
+          # A pod is ready once it has its data, for as long as its storage works. A rolling update
           # waits for that.
           readinessProbe:
             {{- if and .Values.redis.enabled (eq .Values.redis.consistency "quorum") }}
