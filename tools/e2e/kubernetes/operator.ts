@@ -12,8 +12,9 @@ import { parse } from "yaml";
 import { temporaryPath } from "../support/fixtures.ts";
 
 const ROOT = resolve(import.meta.dirname, "../../../..");
-const PAGE = readFileSync(join(ROOT, "packages/docs/kubernetes.md"), "utf8");
-const BLOCKS = [...PAGE.matchAll(/```\w+\n(.+?)```/gs)].map(([, code = ""]) => code);
+const PAGES = ["packages/docs/kubernetes.md", "tools/deploy/helm/dnd/README.md"];
+const TEXT = PAGES.map((path) => readFileSync(join(ROOT, path), "utf8")).join("\n");
+const BLOCKS = [...TEXT.matchAll(/```\w+\n(.+?)```/gs)].map(([, code = ""]) => code);
 
 const COMMAND_TIMEOUT_MS = 400_000;
 
@@ -49,7 +50,7 @@ export class Operator {
     }
   }
 
-  /** Returns the only code block of the page that contains a text. */
+  /** Returns the only code block of the pages that contains a text. */
   block(text: string): string {
     const matches = BLOCKS.filter((code) => code.includes(text));
     expect(matches, `the blocks with "${text}"`).to.have.length(1);

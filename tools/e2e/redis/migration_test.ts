@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { eventually, startCluster, TEST_TIMEOUT_MS } from "@dnd/harness";
 import { expect } from "chai";
@@ -11,6 +11,7 @@ import { findFreePort } from "../support/free_port.ts";
 import { requirePrograms, requirePython } from "../support/prerequisites.ts";
 import { type Command, elementsOf, RawConnection, scanAll, textOf } from "./_test_connection.ts";
 
+const ROOT = resolve(import.meta.dirname, "../../../..");
 const PAGE_URL = new URL("../redis_migration.md", import.meta.resolve("@dnd/docs"));
 const PAGE = await readFile(PAGE_URL, "utf8");
 
@@ -48,6 +49,7 @@ describe("The guide to moving from Redis and back", function () {
     const section = PAGE.split("\n## ").find((text) => text.startsWith(heading)) ?? "";
     return [...section.matchAll(/^```\w+\n(.*?)^```$/gms)].map(([, code = ""]) =>
       code
+        .replaceAll("~/dnd", ROOT)
         .replaceAll("localhost:6379", `${node.host.address}:${redisPort}`)
         .replaceAll("localhost:6380", `${node.host.address}:${node.redisPort}`),
     );
@@ -69,7 +71,6 @@ describe("The guide to moving from Redis and back", function () {
     await mkdir(directory);
     await startCluster([node]);
     redisPort = await findFreePort(node.host.address);
-    await writeFile(join(directory, "copy_keys.py"), blocksOf("Moving in with")[0] ?? "");
 
     const flags = ["--bind", node.host.address, "--port", String(redisPort), "--save", ""];
     flags.push("--repl-diskless-sync", "no");
@@ -146,7 +147,8 @@ describe("The guide to moving from Redis and back", function () {
       await eventually(() => run(`redis-cli -u redis://${shard} cluster info | grep state:ok`));
     }
 
-    const copy = (from: string, to: string) => run(`${python} copy_keys.py ${from} ${to}`);
+    const script = join(ROOT, "tools/deploy/copy_keys.py");
+    const copy = (from: string, to: string) => run(`${python} ${script} ${from} ${to}`);
     const redisCluster = `redis://${shards[0]}`;
     await dnd.pipeline(Array.from({ length: 150 }, (_, index) => ["SET", `key${index}`, "1"]));
     const original = await contentsOf(dnd);
