@@ -53,7 +53,7 @@ export function useChangeFeed(): Feed {
 
     const response = await fetch(url, init);
     if (response.ok) {
-      // The node resumes after the last event id, or sends a `reset`. Without an id, it does neither.
+      // The node resumes after the last event id, or sends a `reset`. Both need that id.
       const { startedAt, staleAt } = feed.current;
       if (staleAt !== undefined && !new Headers(init.headers).has("last-event-id")) {
         addRow(undefined);

@@ -78,7 +78,7 @@ export function open(key: string, item: RawItem | undefined): OpenState {
   return { phase: "editing", session };
 }
 
-/** Returns the next state. An event that has no meaning in a phase, as a second click, is ignored. */
+/** Returns the next state. It ignores an event that does not fit the phase, as a second click. */
 export function transition(state: EditorState, event: EditorEvent): EditorState {
   if (state.phase === "loading") {
     return event.type === "observed" ? open(state.key, event.item) : state;

@@ -97,9 +97,12 @@ function useStates(): void {
 function setState(key: string, state: EditorState): void {
   const createdKey = key === NEW_KEY && state.phase === "editing" && state.session.base?.key;
   if (createdKey) {
-    // The form has created its key, whose own editor continues from here.
+    // The form has created its key, whose own editor continues from here. A draft from before the
+    // key was deleted stays, because only the user discards one.
     states.delete(NEW_KEY);
-    states.set(createdKey, state);
+    if (!unsavedKeys().includes(createdKey)) {
+      states.set(createdKey, state);
+    }
     if (currentRoute().key === NEW_KEY) {
       replaceRoute({ ...currentRoute(), key: createdKey });
     }

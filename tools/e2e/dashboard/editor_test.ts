@@ -267,6 +267,20 @@ describe("The dashboard's key browser and editor", function () {
     expect((await node.entry(key))?.expiresAt).to.be.closeTo(Date.now() + HOUR_MS, 300_000);
   });
 
+  it("keeps the draft of a deleted key when a new key takes its name", async () => {
+    await openExistingKey();
+    await valueField().fill("2");
+    await node.delete(key);
+    await link("New key").click();
+    await tab.page.getByRole("textbox", { name: "Key", exact: true }).fill(key);
+    await valueField().fill("3");
+
+    await button("Save").click();
+
+    await showsValue("2");
+    expect(await storedText()).to.equal("3");
+  });
+
   it("notices that the open key has expired", async () => {
     await openExistingKey();
     await node.touch(key, { ttlMs: 1500 });
