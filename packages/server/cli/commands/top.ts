@@ -33,8 +33,16 @@ async function showTop(top: Top): Promise<void> {
     );
     await print("\n");
   }
-  await printSection("Most read keys of the last minute", ["READS", "KEY"], toRows(reads));
-  await printSection("\nMost written keys of the last minute", ["WRITES", "KEY"], toRows(writes));
+  await printSection(
+    "Most read keys of the last minute (sampled)",
+    ["READS", "KEY"],
+    toRows(reads),
+  );
+  await printSection(
+    "\nMost written keys of the last minute (sampled)",
+    ["WRITES", "KEY"],
+    toRows(writes),
+  );
   await printSection(
     "\nLatest slow operations",
     ["TIME", "NODE", "CLIENT", "MS", "QUEUED", "BYTES", "COMMAND", "KEY"],
