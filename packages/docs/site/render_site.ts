@@ -9,20 +9,9 @@ const API_INDEX_NAME = "api/index.md";
 
 /** The pages by task, in the order of the navigation. */
 const PAGE_NAMES_BY_TASK = {
-  Evaluate: [
-    "getting_started.md",
-    "guarantees.md",
-    "capacity.md",
-    "comparison.md",
-    "benchmarks.md",
-  ],
-  "Build an application": [
-    "guide.md",
-    "locks.md",
-    "integrations.md",
-    "embedding.md",
-    "languages.md",
-  ],
+  "Start here": ["getting_started.md", "guide.md", "guarantees.md"],
+  Evaluate: ["capacity.md", "comparison.md", "benchmarks.md"],
+  "Build an application": ["locks.md", "integrations.md", "embedding.md", "languages.md"],
   "Replace Redis": ["redis.md", "redis_compatibility.md", "redis_migration.md"],
   Deploy: ["security.md", "deployment.md", "kubernetes.md"],
   Operate: ["operations.md", "backup.md", "monitoring.md"],

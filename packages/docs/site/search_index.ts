@@ -1,5 +1,5 @@
 // The full-text search of the manual. A reader rarely types the words of a heading, so a section
-// need not have every word of the query: the more it has, and the rarer they are, the higher it ranks.
+// need not have every word of the query. It ranks higher the more it has, and the rarer they are.
 import MiniSearch from "minisearch";
 import { stemmer } from "stemmer";
 
