@@ -26,6 +26,13 @@ describe("The dashboard of a node whose two peers are dead", function () {
     await text(/a has answered \d+ requests without a majority/).waitFor();
   });
 
+  it("marks the absence of a key as degraded", async () => {
+    await tab.page.goto(`${survivor.url}/#keys?key=absent`);
+
+    await text("This key does not exist.").waitFor();
+    await text(/Degraded: .* this value/).waitFor();
+  });
+
   it("says that a save was not stored, and stores it as degraded if asked", async () => {
     await tab.page.goto(`${survivor.url}/#keys?key=plain`);
     await showsValue("old");

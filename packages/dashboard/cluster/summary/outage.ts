@@ -73,9 +73,9 @@ export function describeRequests(ring: Ring): string {
 
   const quorum = `Updates and quorum requests fail for ${keysOf(partitionsWithoutQuorum)}.`;
   if (unavailablePartitions > 0) {
-    return `Reads fail for ${keysOf(unavailablePartitions)}. ${quorum} Writes at prefer-quorum, the default, get degraded answers.`;
+    return `Reads fail for ${keysOf(unavailablePartitions)}. ${quorum} Writes at the default level, prefer-quorum, get degraded answers.`;
   }
-  return `Reads and writes at prefer-quorum, the default, work, but get degraded answers for ${keysOf(partitionsWithoutQuorum)}. Updates and quorum requests fail for those.`;
+  return `The default level, prefer-quorum, works, but gives degraded answers for ${keysOf(partitionsWithoutQuorum)}. Updates and quorum requests fail for those.`;
 }
 
 /** Names the members that have recently answered without a majority, one per line. */
