@@ -8,6 +8,7 @@ const TOOL_FILES = [
   "e2e/dist/docs/order_recipe",
   "simulation/dist/random/*",
   "simulation/dist/mutation/mutants",
+  "e2e/dist/defaults/*",
   "e2e/dist/membership/leave",
   "e2e/dist/membership/replacement",
   "e2e/dist/file_copy/replaced_disk",
