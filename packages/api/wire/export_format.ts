@@ -6,7 +6,7 @@
 //     {"dnd":"end","entries":1,"checksum":"5a3c09e1"}
 //
 // The checksum is the CRC-32 of the entries' lines, each ending with one line feed, so a file stays
-// valid if its line endings are converted. Earlier builds wrote no checksum, and ignore it.
+// valid if its line endings are converted. A trailer may omit the checksum.
 import crc32 from "crc-32";
 import { type DndError, invalidArgument } from "../errors.ts";
 import type { BytesAsText } from "./bytes_as_text.ts";
@@ -147,13 +147,11 @@ export class ExportVerifier {
       throw damageError(`it has ${this.#entryCount} entries instead of ${expected}`);
     }
 
-    // Skip the checksum only for the exact trailer of earlier builds. Otherwise, damage to the name
-    // of the field would turn the check off.
-    const predatesChecksums = Object.keys(trailer).every((name) =>
-      ["dnd", "entries"].includes(name),
-    );
+    // Skip the checksum only if the trailer has no field but the count. Otherwise, damage to the
+    // name of the checksum would turn the check off.
+    const omitsChecksum = Object.keys(trailer).every((name) => ["dnd", "entries"].includes(name));
     const checksum = formatChecksum(this.#checksum);
-    if (!predatesChecksums && trailer.checksum !== checksum) {
+    if (!omitsChecksum && trailer.checksum !== checksum) {
       throw damageError(
         `its checksum is "${checksum}" instead of ${JSON.stringify(trailer.checksum)}`,
       );

@@ -54,7 +54,7 @@ const CASES: [situation: string, votes: ReturnType<typeof vote>[], Partial<Curre
     { kind: "written", entry: laterWrite },
   ],
   [
-    "an update of an older release, made without a majority, after a proposal",
+    "a later update without a register, after a proposal",
     [vote(laterUpdate), vote(write, update)],
     { kind: "written", entry: laterUpdate },
   ],

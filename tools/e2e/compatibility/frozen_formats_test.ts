@@ -2,22 +2,21 @@
 // writes a new format adds a folder beside that one.
 //
 // The folders are the data directories of a cluster of two nodes. Both stores have a table and a
-// log. Node a was stopped gracefully. Then b alone stored a tombstone for `deleted` and accepted a
-// proposal that changes `proposed` from 1 to 2, and was killed.
-//
-// The exports are from a build with an earlier disk format, which must not matter to an import.
-// export.ndjson has the same values, and redis.ndjson a hash and a script from Redis clients.
+// log. Node b was killed after both had accepted a proposal that changes `proposed` from 1 to
+// 777777, and a was stopped gracefully. Then b alone stored a tombstone for `deleted`, and was
+// killed again. The export and the snapshot were taken before that proposal.
 import { cpSync } from "node:fs";
 import { join } from "node:path";
-import { runDnd, startCluster } from "@dnd/harness";
+import { type NodeProcess, runDnd, startCluster } from "@dnd/harness";
 import { expect } from "chai";
 import { Redis } from "ioredis";
 import { useNodeProcesses } from "../support/fixtures.ts";
 
-const FROZEN = join(import.meta.dirname, "../../compatibility/testdata/0.1.0");
-const WRITTEN_AT = Date.parse("2026-12-28T23:25:00Z");
+const TESTDATA = join(import.meta.dirname, "../../compatibility/testdata");
+const FROZEN = join(TESTDATA, "0.1.0");
+const WRITTEN_AT = Date.parse("2027-01-05T06:18:00Z");
+const CENTURY_EXPIRES_AT = Date.parse("2126-12-12T06:17:07.703Z");
 const MINUTE_MS = 60_000;
-const QUORUM = { r: "quorum" } as const;
 
 const VALUES = {
   json: { name: "Jack" },
@@ -27,6 +26,26 @@ const VALUES = {
   counter: 41,
   "ttl/century": "late",
 };
+
+const BACKED_UP_VALUES = { ...VALUES, proposed: 1, deleted: "x" };
+
+async function expectValues({ client }: NodeProcess, values: object): Promise<void> {
+  for (const [key, value] of Object.entries(values)) {
+    expect(await client.get(key), key).to.deep.equal(value);
+  }
+}
+
+async function expectRedisValues({ redisUrl }: NodeProcess): Promise<void> {
+  const redis = new Redis(redisUrl);
+  try {
+    expect(await redis.hgetBuffer("hash", "bytes")).to.deep.equal(Buffer.of(0, 255));
+    expect(await redis.smembers("set")).to.deep.equal(["member"]);
+    expect(await redis.zscore("scores", "Jack")).to.equal("1.5");
+    expect(await redis.evalsha("b4fd437650857f4385027911665aa648849b37e1", 0)).to.equal("frozen");
+  } finally {
+    redis.disconnect();
+  }
+}
 
 describe("The data directories of version 0.1.0", () => {
   describe("on one node alone", function () {
@@ -49,7 +68,7 @@ describe("The data directories of version 0.1.0", () => {
   })) {
     describe(when, function () {
       const { define } = useNodeProcesses(this);
-      const [a, b] = [define("a"), define("b")];
+      const [a, b] = [define("a", { redis: true }), define("b")];
 
       before(async () => {
         for (const node of [a, b]) {
@@ -63,73 +82,81 @@ describe("The data directories of version 0.1.0", () => {
         const { clusterId, issues } = await a.client.cluster();
 
         expect([a.id, b.id, clusterId]).to.deep.equal([
-          "b72a68a40d58bb6ee835c6adbd00a98f",
-          "b00082afb3584bbeaba67c8d4a63ab3c",
-          "b107bcfa349462d0",
+          "3c7d24875c4287e8ed218d433f7fa668",
+          "bca9065b1aeff5cc7034d5e1ddfc7741",
+          "8f770b7df3c94e80",
         ]);
         expect(issues.map(({ code }) => code)).not.to.include("data-loss");
         expect([...a.log, ...b.log]).to.deep.equal([]);
       });
 
       it("keep their values, types and versions", async () => {
-        for (const [key, value] of Object.entries(VALUES)) {
-          expect(await a.client.get(key, QUORUM), key).to.deep.equal(value);
-        }
-        expect(await a.client.entry("binary", QUORUM)).to.include({
+        await expectValues(a, VALUES);
+        await expectRedisValues(a);
+        expect(await a.client.entry("binary")).to.include({
           contentType: "image/png",
-          version: "0i4tcvw5y4gztfcim96",
+          version: "0i51l1lymsy01a5n7lz",
         });
       });
 
       it("keep their expiry times", async () => {
         const [hour, century] = await Promise.all(
-          ["ttl/hour", "ttl/century"].map((key) => a.client.entry(key, QUORUM)),
+          ["ttl/hour", "ttl/century"].map((key) => a.client.entry(key)),
         );
 
         expect(hour?.value).to.equal(ageMs < 60 * MINUTE_MS ? "soon" : undefined);
-        expect(century?.expiresAt).to.equal(Date.parse("2126-12-04T23:24:24.058Z"));
+        expect(century?.expiresAt).to.equal(CENTURY_EXPIRES_AT);
       });
 
       it("let the tombstone override the value that the other node has", async () => {
-        expect(await a.client.get("deleted", QUORUM)).to.equal(undefined);
+        expect(await a.client.get("deleted")).to.equal(undefined);
       });
 
       it("finish the proposal before the next update", async () => {
-        expect(await a.client.increment("proposed")).to.include({ value: 3 });
+        expect(await a.client.increment("proposed")).to.include({ value: 777_778 });
       });
     });
   }
 });
 
-describe("The exports of version 0.1.0", function () {
-  const node = useNodeProcesses(this).define("a", { redis: true });
+describe("The backups of version 0.1.0", function () {
+  const { define } = useNodeProcesses(this);
 
-  before(async () => {
+  async function importIntoNewNode(name: string, file: string): Promise<NodeProcess> {
+    const node = define(name, { redis: true });
     node.clockOffsetMs = WRITTEN_AT - Date.now();
     await startCluster([node]);
+
+    expect(await runDnd("import", file, `--url=${node.url}`)).to.include({ exitCode: 0 });
+    return node;
+  }
+
+  it("are restored from an export, with their expiry times", async () => {
+    const node = await importIntoNewNode("imported", join(FROZEN, "export.ndjson"));
+
+    await expectValues(node, { ...BACKED_UP_VALUES, "ttl/hour": "soon" });
+    await expectRedisValues(node);
+    const century = await node.client.entry("ttl/century");
+    expect(century?.expiresAt).to.be.closeTo(CENTURY_EXPIRES_AT, MINUTE_MS);
   });
 
-  it("restore the hashes and scripts of Redis clients", async () => {
-    const result = await runDnd("import", join(FROZEN, "redis.ndjson"), `--url=${node.url}`);
-    expect(result).to.include({ exitCode: 0 });
-    const redis = new Redis(node.redisUrl);
+  it("are restored from an export without a checksum", async () => {
+    const file = join(TESTDATA, "export_without_checksum.ndjson");
 
-    try {
-      expect(await redis.hgetBuffer("hash", "bytes")).to.deep.equal(Buffer.of(0, 255));
-      expect(await redis.evalsha("b4fd437650857f4385027911665aa648849b37e1", 0)).to.equal("frozen");
-    } finally {
-      redis.disconnect();
-    }
+    await expectValues(await importIntoNewNode("unchecked", file), VALUES);
   });
 
-  it("restore the values and their expiry times", async () => {
-    const result = await runDnd("import", join(FROZEN, "export.ndjson"), `--url=${node.url}`);
+  it("are restored from a snapshot, with their expiry times", async () => {
+    const node = define("restored", { redis: true });
+    const file = join(FROZEN, "snapshot.tar");
 
+    const result = await runDnd("snapshot", "restore", file, `--data-dir=${node.dataDir}`);
     expect(result).to.include({ exitCode: 0 });
-    for (const [key, value] of Object.entries({ ...VALUES, proposed: 1, "ttl/hour": "soon" })) {
-      expect(await node.client.get(key), key).to.deep.equal(value);
-    }
-    const hour = await node.client.entry("ttl/hour");
-    expect(hour?.expiresAt).to.be.closeTo(Date.parse("2026-12-29T00:24:24.788Z"), MINUTE_MS);
+    await startCluster([node]);
+
+    await expectValues(node, BACKED_UP_VALUES);
+    await expectRedisValues(node);
+    expect(await node.client.entry("ttl/century")).to.include({ expiresAt: CENTURY_EXPIRES_AT });
+    expect(node.log).to.deep.equal([]);
   });
 });
