@@ -103,7 +103,7 @@ export class NodeProcess {
     return this.#child?.exitCode === null && this.#child.signalCode === null;
   }
 
-  /** Starts the process and waits until it listens. The node may not have caught up yet. */
+  /** Starts the process and waits until it listens. The node may not be ready yet. */
   async start(seeds: readonly { gossipAddress: string }[] = []): Promise<void> {
     const { token, onExit } = this.#options;
     // Settings that are meant for the user's own nodes must not apply.

@@ -76,7 +76,7 @@ describe("A replica that has lost writes which only one other replica has", func
 
       await upToDate.start();
       await waitUntilSettled(nodes);
-      expect(await damaged.client.get(lastKey)).to.equal(value);
+      expect(await damaged.client.get(lastKey, { r: "one" })).to.equal(value);
       expect(await readinessIssues(damaged)).not.to.include("data-loss");
     });
   }

@@ -43,12 +43,12 @@ describe("Listing keys while one of four nodes is paused", function () {
 
     it("never omits a remaining key", async () => {
       for (const node of nodes) {
-        expect(await listKeys(node), node.name).to.include.members(remainingKeys);
+        expect(await listKeys(node, "one"), node.name).to.include.members(remainingKeys);
       }
     });
 
     it("stops returning the deleted keys once anti-entropy has run", async () => {
-      // After a short pause a replica does not count as stale, so it may still serve old keys.
+      // Until then, the resumed replica may still list old keys at the level one.
       await eventually(() => expectKeys([paused], remainingKeys));
 
       await expectKeys(nodes, remainingKeys);

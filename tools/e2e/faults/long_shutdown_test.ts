@@ -39,7 +39,7 @@ describe("A restart after a month of downtime", function () {
     await startCluster([current, stale]);
     await populate(current, keys);
     await stale.kill();
-    await current.client.deletePrefix(DELETED_PREFIX);
+    await current.client.deletePrefix(DELETED_PREFIX, { w: "one" });
 
     await restartAfterAMonth([current, stale]);
 

@@ -27,11 +27,11 @@ describe("A node whose two peers are paused", function () {
   });
 
   it("serves reads at the consistency level one", async () => {
-    expect(await survivor.client.get("existing")).to.equal("old");
+    expect(await survivor.client.get("existing", { r: "one" })).to.equal("old");
   });
 
   it("accepts writes at the consistency level one, and lists them", async () => {
-    await survivor.client.put("new", "value");
+    await survivor.client.put("new", "value", { w: "one" });
 
     await expectKeys([survivor], ["existing", "new"]);
   });
@@ -54,7 +54,9 @@ describe("A node whose two peers are paused", function () {
     resumePeers();
 
     for (const { client } of peers) {
-      await eventually(async () => expect(await client.get("missed")).to.equal("value"));
+      await eventually(async () =>
+        expect(await client.get("missed", { r: "one" })).to.equal("value"),
+      );
     }
   });
 

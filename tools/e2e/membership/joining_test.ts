@@ -242,7 +242,7 @@ describe("Two clusters with the same name", function () {
     await standalone.join([member.gossipAddress]);
 
     await waitUntilSettled([seed, member, standalone]);
-    await eventually(async () => expect(await seed.get("solo")).to.equal(1));
+    await eventually(async () => expect(await seed.get("solo", { r: "one" })).to.equal(1));
   });
 });
 

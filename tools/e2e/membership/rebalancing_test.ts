@@ -60,7 +60,7 @@ describe("A cluster under quorum traffic while nodes join, crash and leave", fun
 
     for (const [key, value] of workload.acknowledged) {
       for (const { name, client } of [b, d]) {
-        expect(await client.get(key), `${key} on ${name}`).to.equal(value);
+        expect(await client.get(key, { r: "one" }), `${key} on ${name}`).to.equal(value);
       }
     }
   });

@@ -32,21 +32,25 @@ export async function populate({ client }: NodeProcess, keys: readonly string[])
 }
 
 /** Lists all keys of the cluster, with this node as the coordinator. */
-export async function listKeys({ client }: NodeProcess): Promise<string[]> {
+export async function listKeys({ client }: NodeProcess, r?: "one"): Promise<string[]> {
   const keys: string[] = [];
-  for await (const { key } of client.entries()) {
+  for await (const { key } of client.entries({ r })) {
     keys.push(key);
   }
   return keys;
 }
 
-/** Asserts that each of the nodes lists exactly these keys. */
+/**
+ * Asserts that each of the nodes lists exactly these keys, by default and at the level `one`. A
+ * quorum alone would hide a replica that has other keys.
+ */
 export async function expectKeys(
   nodes: readonly NodeProcess[],
   keys: readonly string[],
 ): Promise<void> {
   for (const node of nodes) {
-    expect(await listKeys(node), `the keys that ${node.name} lists`).to.deep.equal(keys);
+    expect(await listKeys(node, "one"), `the list of ${node.name} at one`).to.deep.equal(keys);
+    expect(await listKeys(node), `the default list of ${node.name}`).to.deep.equal(keys);
   }
 }
 
