@@ -1,4 +1,4 @@
-// Sends quorum operations through @dnd/client. A call is one operation of the history, however many
+// Sends operations through @dnd/client. A call is one operation of the history, however many
 // copies the client sends. So a call that succeeds must take effect exactly once, one that fails as
 // `not-applied` never, and any other at most once.
 import { randomInt } from "node:crypto";
@@ -36,8 +36,8 @@ export interface ClientProfile {
 export const CLIENT_PROFILES: readonly ClientProfile[] = [
   { name: "default client", options: {} },
   { name: "unbatched client", options: { autoBatch: false } },
-  { name: "routing client", options: { consistency: "quorum" } },
-  { name: "unbatched routing client", options: { consistency: "quorum", autoBatch: false } },
+  { name: "quorum client", options: { consistency: "quorum" } },
+  { name: "unbatched quorum client", options: { consistency: "quorum", autoBatch: false } },
   { name: "fetch client", options: { fetch: (url, init) => fetch(url, init) } },
   { name: "lossy client", options: { fetch: lossyFetch }, isHandicapped: true },
   // Its calls expire soon after their first repeat, while several copies are unanswered.
@@ -78,7 +78,7 @@ export class Application {
   async send(invocations: readonly Invocation[]): Promise<Result[]> {
     const client = this.#currentClient();
     const { consistency, autoBatch = true } = this.profile.options;
-    const level = consistency === undefined ? "quorum" : undefined;
+    const level = consistency === undefined ? invocations[0]?.level : undefined;
     const operations = invocations.map(toBatchOperation) as BatchOperation[];
     const isBatch = operations.length > 1 && Math.random() < EXPLICIT_BATCH_PROBABILITY;
 
@@ -87,7 +87,15 @@ export class Application {
       : await Promise.all(operations.map((each) => call(client, each, level).catch(toReply)));
 
     return invocations.map((invocation, index) => {
-      const result = toResult(invocation, replies[index] as Reply);
+      const reply = replies[index] as Reply;
+      // `entry()` returns undefined for an absent key, which cannot carry the mark `degraded`.
+      const mayHideMark =
+        !isBatch && invocation.type === "get" && (level ?? consistency) === undefined;
+      if (mayHideMark && reply.code === "not-found") {
+        return { outcome: "unknown" };
+      }
+
+      const result = toResult(invocation, reply);
       if (isBatch) {
         return { ...result, position: index };
       }
@@ -122,8 +130,9 @@ async function callBatch(
 ): Promise<Reply[]> {
   try {
     const results = await client.batch<Json>(operations, { r: level, w: level });
-    return results.map(({ status, version, item, value, error }) => {
-      return { status, etag: version ?? item?.version, value: value ?? item?.value, ...error };
+    return results.map(({ status, version, item, value, degraded, error }) => {
+      const etag = version ?? item?.version;
+      return { status, etag, value: value ?? item?.value, degraded, ...error };
     });
   } catch (error) {
     return operations.map(() => toReply(error));
@@ -138,7 +147,7 @@ async function call(
   const result = await callMethod(client, operation, level);
   return result === undefined
     ? { status: 404, code: "not-found" }
-    : { status: 200, etag: result.version, value: result.value };
+    : { status: 200, etag: result.version, value: result.value, degraded: result.degraded };
 }
 
 /** Resolves to undefined if a read or a touch finds no key. */
@@ -146,7 +155,7 @@ function callMethod(
   client: Client,
   operation: BatchOperation,
   level: "quorum" | undefined,
-): Promise<{ version: string; value?: Json } | undefined> {
+): Promise<{ version: string; value?: Json; degraded?: true } | undefined> {
   const { key } = operation;
 
   switch (operation.op) {

@@ -1,4 +1,4 @@
-// Checks that quorum operations stay linearizable while empty nodes are filled with files. An
+// Checks that operations stay linearizable while empty nodes are filled with files. An
 // installation replaces the store of a node that is already voting, and drops the source's
 // registers.
 import assert from "node:assert/strict";
@@ -42,9 +42,10 @@ async function record(cluster: Cluster, history: History): Promise<void> {
   await cluster.start(1);
   const first = sample(cluster.nodes);
   await writeBallast(first);
-  await first.client.import(
-    Array.from({ length: SMALL_VALUE_COUNT }, (_, index) => `{"key":"small/${index}","value":1}`),
+  const { imported } = await first.client.import(
+    Array.from({ length: SMALL_VALUE_COUNT }, (_, index) => `{"key":"small/${index}","value":"1"}`),
   );
+  assert.equal(imported, SMALL_VALUE_COUNT);
   await Promise.all([cluster.addNode(), cluster.addNode()]);
   await waitUntilSettled(cluster.nodes);
 

@@ -35,6 +35,18 @@ describe("History", () => {
     expect(operation).to.include({ outcome: "ok" }).and.not.to.have.property("value");
   });
 
+  it("records a degraded answer as such, also that a key is absent", async () => {
+    const body = JSON.stringify({ code: "not-found" });
+    const [read] = await record(["get"], (_, response) => {
+      response.writeHead(404, { "dnd-degraded": "true" }).end(body);
+    });
+    const results = [{ status: 204, degraded: true }, { status: 204 }];
+    const batch = await record(["delete", "delete"], problem(200, { results }));
+
+    expect(read).to.include({ outcome: "degraded" });
+    expect(batch.map(({ outcome }) => outcome)).to.eql(["degraded", "ok"]);
+  });
+
   for (const outcome of ["not-applied", "partial", "unknown"]) {
     it(`holds the coordinator to the outcome ${outcome}`, async () => {
       const [operation] = await record(["delete"], problem(503, { code: "not-ready", outcome }));

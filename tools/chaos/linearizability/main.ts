@@ -1,4 +1,5 @@
-// Records quorum operations on real processes under faults, and checks that they are linearizable.
+// Records operations at the default level and at `quorum`, on real processes under faults, and
+// checks that they are linearizable, except on the keys that have had a degraded write.
 // It takes --nodes <count>, --rounds <count>, --faults <names> and --mutant <part of a name>.
 // The operations are plain HTTP requests and calls of @dnd/client. With --redis-cluster, they all
 // go to the Redis Cluster port instead.

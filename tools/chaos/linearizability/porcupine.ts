@@ -5,6 +5,8 @@ const GO_MODULE = new URL("../../porcupine", import.meta.url);
 export interface Verdict {
   /** The number of keys that were checked. */
   keys: number;
+  /** The number of keys that were not checked, because they have had a degraded write. */
+  degradedKeys: number;
   /** The keys that are not linearizable, each with the path of an HTML timeline. */
   violations: { key: string; timeline: string }[];
   /** The keys whose search timed out. */

@@ -38,7 +38,8 @@ export function reportHistory(operations: readonly Operation[], verdict: Verdict
   console.table(Object.fromEntries([...groups].map(([name, group]) => [name, row(group)])));
   reportUnknownCalls(operations);
 
-  const { keys, violations, undecided } = verdict;
+  const { keys, degradedKeys, violations, undecided } = verdict;
+  console.log(`Not checked: ${degradedKeys} keys with a degraded write`);
   if (violations.length > 0) {
     for (const { key, timeline } of violations) {
       console.log(`${key}: ${timeline}`);

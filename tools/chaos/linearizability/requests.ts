@@ -1,8 +1,9 @@
-// Sends quorum operations as plain HTTP requests, each exactly once. The retries of @dnd/client
+// Sends operations as plain HTTP requests, each exactly once. The retries of @dnd/client
 // merge several attempts into one operation, which can hide a write that a node wrongly reports as
 // not applied. Plain requests have no idempotency key or timestamp, and race with calls that do.
 import { type IncomingMessage, request as httpRequest } from "node:http";
 import { text } from "node:stream/consumers";
+import { DEGRADED_HEADER } from "@dnd/api";
 
 export const OPERATION_TYPES = [
   "get",
@@ -16,12 +17,21 @@ export const OPERATION_TYPES = [
   "touch",
 ] as const;
 
-export const OUTCOMES = ["ok", "precondition-failed", "not-applied", "partial", "unknown"] as const;
+export const OUTCOMES = [
+  "ok",
+  "degraded",
+  "precondition-failed",
+  "not-applied",
+  "partial",
+  "unknown",
+] as const;
 
 /** An operation to execute. */
 export interface Invocation {
   type: (typeof OPERATION_TYPES)[number];
   key: string;
+  /** Absent for the default level. Operations that are sent together have the same level. */
+  level?: "quorum";
   /** What a write stores or adds: a power of two that no other write of the key uses. */
   operand?: number;
   /** Whether the key stores a sum of operands as an object, such as `{"1":true,"4":true}` for 5. */
@@ -58,6 +68,7 @@ export interface Reply {
   status: number;
   etag?: string;
   value?: Json;
+  degraded?: boolean;
   code?: string;
   outcome?: Result["outcome"];
 }
@@ -78,7 +89,7 @@ export async function sendOverHttp(
 /** Sends an operation other than `touch` as a request of its own. Never rejects. */
 async function sendAlone(invocation: Invocation, target: Target): Promise<Result> {
   const { op, key, value, by, ifMatch, ifNoneMatch } = toBatchOperation(invocation);
-  const level = op === "get" ? "r=quorum" : writeLevel([invocation]);
+  const level = levelQuery(op === "get" ? "r" : "w", invocation);
   const route =
     op === "increment"
       ? { method: "POST", path: `/increment/${key}?by=${by}&${level}` }
@@ -89,13 +100,13 @@ async function sendAlone(invocation: Invocation, target: Target): Promise<Result
   };
 
   try {
-    const { status, etag, body } = await send(target, { ...route, headers, json: value });
+    const { body, ...head } = await send(target, { ...route, headers, json: value });
     const returnsValue = op === "get" || op === "increment" || op === "patch";
     const fields =
-      status < 300
+      head.status < 300
         ? { value: returnsValue ? (JSON.parse(body) as Json) : undefined }
         : parseReply(body);
-    return toResult(invocation, { ...fields, status, etag });
+    return toResult(invocation, { ...fields, ...head });
   } catch (error) {
     return transportFailure(error);
   }
@@ -104,11 +115,12 @@ async function sendAlone(invocation: Invocation, target: Target): Promise<Result
 /** Sends operations as one batch, and returns a result for each. Never rejects. */
 async function sendBatch(invocations: readonly Invocation[], target: Target): Promise<Result[]> {
   const json = { ops: invocations.map(toBatchOperation) };
+  const [first = {}] = invocations;
 
   try {
     const { body } = await send(target, {
       method: "POST",
-      path: `/batch?r=quorum&${writeLevel(invocations)}`,
+      path: `/batch?${levelQuery("r", first)}&${levelQuery("w", first)}`,
       json,
     });
     // If the whole batch has failed, its error applies to each operation.
@@ -160,7 +172,7 @@ export function toBatchOperation({
 async function send(
   { node, timeoutMs, sizeBytes = 0 }: Target,
   request: { method: string; path: string; headers?: Record<string, string>; json?: unknown },
-): Promise<{ status: number; etag?: string; body: string }> {
+): Promise<Pick<Reply, "status" | "etag" | "degraded"> & { body: string }> {
   const { method, path, headers, json } = request;
   const url = `${node.url}${path}&timeout=${timeoutMs}ms`;
   const body = json === undefined ? undefined : JSON.stringify(json).padEnd(sizeBytes);
@@ -174,7 +186,8 @@ async function send(
     httpRequest(url, options, resolve).on("error", reject).end(body);
   });
   const { statusCode: status = 0 } = response;
-  return { status, etag: response.headers.etag, body: await text(response) };
+  const degraded = response.headers[DEGRADED_HEADER.toLowerCase()] === "true";
+  return { status, etag: response.headers.etag, degraded, body: await text(response) };
 }
 
 function parseReply(body: string): Reply & { results?: Reply[] } {
@@ -183,8 +196,11 @@ function parseReply(body: string): Reply & { results?: Reply[] } {
 
 export function toResult(
   { type }: Invocation,
-  { status, etag, value, code, outcome }: Reply,
+  { status, etag, value, degraded, code, outcome }: Reply,
 ): Result {
+  if (degraded === true && (status < 300 || code === "not-found")) {
+    return { outcome: "degraded" };
+  }
   if (status === 200 || status === 204) {
     // A node that is short of memory leaves a patched document out of a batch response.
     if (type === "patch" && value === undefined) {
@@ -215,16 +231,6 @@ function transportFailure(error: unknown): Result {
   return { outcome: code === "ECONNREFUSED" ? "not-applied" : "unknown", error: code ?? message };
 }
 
-/**
- * Half of the requests without unconditional writes give no level, which has the guarantees of
- * `quorum`.
- */
-function writeLevel(invocations: readonly Invocation[]): string {
-  const hasUnconditionalWrite = invocations
-    .map(toBatchOperation)
-    .some(
-      ({ op, ifMatch, ifNoneMatch }) =>
-        (op === "put" || op === "delete") && (ifMatch ?? ifNoneMatch) === undefined,
-    );
-  return hasUnconditionalWrite || Math.random() < 0.5 ? "w=quorum" : "";
+function levelQuery(parameter: "r" | "w", { level }: Pick<Invocation, "level">): string {
+  return level === undefined ? "" : `${parameter}=${level}`;
 }

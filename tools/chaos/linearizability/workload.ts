@@ -9,6 +9,9 @@
 //   through every node at the same moment.
 // - A call that @dnd/client applies twice is soon overwritten on the hot key, so owners also work
 //   on keys of their own, where every later result depends on it.
+//
+// The operations on half of the keys name no level. A degraded write exempts its key from the
+// check, so the other half use `quorum`, or a partition would leave no contended key to check.
 import { setTimeout } from "node:timers/promises";
 import { type Cluster, type NodeProcess, sample } from "@dnd/harness";
 import { Application, CLIENT_PROFILES } from "./client_calls.ts";
@@ -52,17 +55,27 @@ const COUNTER_UPDATES = ["increment", "compare-and-set", "compare-and-delete"] a
  */
 const DOCUMENT_UPDATES = ["patch", "touch"] as const;
 const DOCUMENT_PROBABILITY = 0.4;
+const DEFAULT_LEVEL_PROBABILITY = 0.5;
+
+interface WorkloadOptions {
+  /** Whether some operations are calls of `@dnd/client`. Default: true. */
+  usesClient?: boolean;
+  /** Whether some operations leave their level to the node. Default: true. */
+  usesDefaultLevel?: boolean;
+}
 
 /** What the clients know about one key. */
 class Key {
   readonly name: string;
+  readonly #level: Invocation["level"];
   readonly #isDocument = Math.random() < DOCUMENT_PROBABILITY;
   writes = 0;
   /** The value that was reported last, which may be stale by now. */
   #lastSeen: Pick<Invocation, "expected" | "ifMatch"> | undefined;
 
-  constructor(name: string) {
+  constructor(name: string, level: Invocation["level"]) {
     this.name = name;
+    this.#level = level;
   }
 
   /** The read-modify-writes that apply to this key once it exists. */
@@ -79,8 +92,9 @@ class Key {
   /** Returns a new operation. A comparison becomes a create until there is a version to compare. */
   invoke(type: Invocation["type"]): Invocation {
     const key = this.name;
+    const level = this.#level;
     if (type === "get" || type === "touch") {
-      return { type, key };
+      return { type, key, level };
     }
 
     const isComparison = type === "compare-and-set" || type === "compare-and-delete";
@@ -93,6 +107,7 @@ class Key {
     return {
       type,
       key,
+      level,
       operand,
       isDocument: this.#isDocument,
       ...(isComparison && this.#lastSeen),
@@ -106,22 +121,25 @@ class Key {
   }
 }
 
-/** Concurrent clients that send quorum operations to random nodes, or via `@dnd/client`. */
+/** Concurrent clients that send operations to random nodes, or via `@dnd/client`. */
 export class Workload {
   readonly #cluster: Cluster;
   readonly #history: History;
   readonly #applications: Application[];
   readonly #keys: Key[] = [];
-  #hotKey = this.#createKey("hot");
+  readonly #usesDefaultLevel: boolean;
+  #hotKey: Key;
   #averageLatencyMs = INITIAL_LATENCY_MS;
 
   constructor(
     cluster: Cluster,
     history: History,
-    { usesClient = true }: { usesClient?: boolean } = {},
+    { usesClient = true, usesDefaultLevel = true }: WorkloadOptions = {},
   ) {
     this.#cluster = cluster;
     this.#history = history;
+    this.#usesDefaultLevel = usesDefaultLevel;
+    this.#hotKey = this.#createKey("hot");
     const profiles = usesClient ? CLIENT_PROFILES : [];
     this.#applications = profiles.map((profile) => new Application(cluster, profile));
   }
@@ -174,7 +192,7 @@ export class Workload {
     await Promise.all(roles.map(runClient));
   }
 
-  /** Reads every key once more. The cluster has recovered, so no read may fail. */
+  /** Reads every key once more. The cluster has recovered, so no read may fail or degrade. */
   async #readAllKeys(): Promise<void> {
     // The clients share this iterator, so each key goes to one of them.
     const keys = this.#keys.values();
@@ -185,7 +203,7 @@ export class Workload {
         const [read] = await this.#history.execute([key.invoke("get")], call);
         if (read?.outcome !== "ok") {
           throw new Error(
-            `Cannot read ${key.name} via ${node.name} after recovery: ${read?.error}`,
+            `Cannot read ${key.name} via ${node.name} after recovery: ${read?.error ?? read?.outcome}`,
           );
         }
       }
@@ -195,7 +213,8 @@ export class Workload {
   }
 
   #createKey(prefix: string): Key {
-    const key = new Key(`${prefix}${this.#keys.length}`);
+    const isDefault = this.#usesDefaultLevel && Math.random() < DEFAULT_LEVEL_PROBABILITY;
+    const key = new Key(`${prefix}${this.#keys.length}`, isDefault ? undefined : "quorum");
     this.#keys.push(key);
     return key;
   }

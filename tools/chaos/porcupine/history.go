@@ -47,11 +47,12 @@ func (op operation) validate(earlier []operation) error {
 	traits, isKnown := operationTypes[op.Type]
 	isDeterminate := op.Outcome == "ok" || op.Outcome == "not-applied" ||
 		op.Outcome == "precondition-failed" && traits.isConditional
+	mayDegrade := op.Type == "get" || op.Type == "put" || op.Type == "delete"
 
 	switch {
 	case !isKnown:
 		return fmt.Errorf("unknown type %q", op.Type)
-	case !isDeterminate && !op.isIndeterminate():
+	case !isDeterminate && !op.isIndeterminate() && !(op.Outcome == "degraded" && mayDegrade):
 		return fmt.Errorf("a %s cannot have the outcome %q", op.Type, op.Outcome)
 	case traits.hasOperand != (bits.OnesCount64(uint64(op.Operand)) == 1):
 		return fmt.Errorf("a %s cannot have the operand %d", op.Type, op.Operand)
@@ -79,6 +80,17 @@ func (op operation) hasResult() bool {
 // An indeterminate write takes effect at most once, at any time after its call.
 func (op operation) isIndeterminate() bool {
 	return op.Outcome == "partial" || op.Outcome == "unknown"
+}
+
+// hasDegradedWrite reports whether a write of a key has settled for less than a majority. It may
+// then override later writes, or be missed by later reads, so the key has no guarantee.
+func hasDegradedWrite(history []operation) bool {
+	for _, op := range history {
+		if op.Outcome == "degraded" && op.Type != "get" {
+			return true
+		}
+	}
+	return false
 }
 
 // isAddition reports whether an operation adds its operand to the value instead of replacing it.
@@ -117,7 +129,7 @@ func intervals(history []operation) []porcupine.Operation {
 		case op.hasResult():
 			interval.Return = op.ReturnNs
 		case op.Type == "get" || op.Type == "touch":
-			// A failed read or touch observed nothing, and cannot have changed the value.
+			// A failed read or touch, or a degraded read, proves nothing, and changed no value.
 			continue
 		case op.Outcome == "not-applied":
 			// The write is omitted, so an operation that observed it has no explanation.

@@ -28,9 +28,10 @@ type violation struct {
 }
 
 type verdict struct {
-	Keys       int         `json:"keys"`
-	Violations []violation `json:"violations"`
-	Undecided  []string    `json:"undecided"` // Keys whose search timed out.
+	Keys         int         `json:"keys"` // The number of keys that were checked.
+	DegradedKeys int         `json:"degradedKeys"`
+	Violations   []violation `json:"violations"`
+	Undecided    []string    `json:"undecided"` // Keys whose search timed out.
 }
 
 func readHistoryByKey(path string) (map[string][]operation, error) {
@@ -71,8 +72,14 @@ func main() {
 		log.Fatalf("Cannot read the history: %v", err)
 	}
 
-	result := verdict{Keys: len(byKey), Violations: []violation{}, Undecided: []string{}}
+	result := verdict{Violations: []violation{}, Undecided: []string{}}
 	for key, history := range byKey {
+		if hasDegradedWrite(history) {
+			result.DegradedKeys++
+			continue
+		}
+
+		result.Keys++
 		operations := intervals(history)
 		status, info := porcupine.CheckOperationsVerbose(registerModel, operations, timeoutPerKey)
 

@@ -47,6 +47,20 @@ func expectLinearizable(t *testing.T, expected bool, histories map[string]string
 	}
 }
 
+func TestDegradedOperations(t *testing.T) {
+	expectLinearizable(t, true, map[string]string{"a stale degraded read": "ok put 1, degraded get"})
+
+	if hasDegradedWrite(sequence("ok put 1, degraded get, unknown delete")) {
+		t.Error("a degraded read must not exempt its key")
+	}
+	if !hasDegradedWrite(sequence("ok put 1, degraded delete")) {
+		t.Error("a degraded write must exempt its key")
+	}
+	if sequence("degraded increment 1")[0].validate(nil) == nil {
+		t.Error("an update must never degrade")
+	}
+}
+
 func TestAccepts(t *testing.T) {
 	expectLinearizable(t, true, map[string]string{
 		"plain operations":         "ok get, ok put 1, ok get =1, ok delete, ok get",
