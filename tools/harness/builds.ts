@@ -4,6 +4,8 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import process from "node:process";
+import { pathToFileURL } from "node:url";
+import type { createClient } from "@dnd/client";
 
 const REPOSITORY = new URL("../../..", import.meta.url);
 
@@ -19,8 +21,24 @@ export function binOf(checkout: string): string {
   return resolve(checkout, "packages/server/bin/dnd.js");
 }
 
+export type CreateClient = typeof createClient;
+
 /**
- * Builds the server of a commit, and returns a checkout that lasts until this process exits.
+ * Loads the `createClient` of a checkout.
+ *
+ * @throws {RangeError} if the checkout has not been built
+ */
+export async function importCreateClient(checkout: string): Promise<CreateClient> {
+  const path = resolve(checkout, "packages/client/dist/mod.js");
+  if (!existsSync(path)) {
+    throw new RangeError(`"${checkout}" has no build of @dnd/client: run npm run build there`);
+  }
+  const exports = (await import(pathToFileURL(path).href)) as { createClient: CreateClient };
+  return exports.createClient;
+}
+
+/**
+ * Builds the server and the client of a commit, and returns a checkout that lasts until this process exits.
  *
  * @throws {RangeError} if the repository does not have the commit
  */
@@ -41,6 +59,10 @@ export function buildCommit(commit: string): string {
   const options = { cwd, stdio: "inherit" } as const;
   execFileSync("tar", ["-xf", archive], options);
   execFileSync("npm", ["ci", "--no-audit", "--no-fund"], options);
-  execFileSync(process.execPath, ["tools/build.mjs", "packages/server"], options);
+  execFileSync(
+    process.execPath,
+    ["tools/build.mjs", "packages/server", "packages/client"],
+    options,
+  );
   return cwd;
 }

@@ -18,7 +18,7 @@
  * @module
  */
 export { canDegradeLinks, type LinkConditions, type Traffic } from "./bridge_port.ts";
-export { binOf, buildCommit } from "./builds.ts";
+export { binOf, buildCommit, type CreateClient, importCreateClient } from "./builds.ts";
 export {
   Cluster,
   type ClusterOptions,

@@ -2,8 +2,7 @@
 import { once } from "node:events";
 import { Agent, type IncomingMessage, request } from "node:http";
 import type { Client } from "@dnd/client";
-import type { NodeProcess } from "@dnd/harness";
-import { importCreateClient } from "../client_build.ts";
+import { importCreateClient, type NodeProcess } from "@dnd/harness";
 import { check, CheckedCommands, type Send } from "../service/checked_commands.ts";
 import { createValue, DATABASES, sessionKey } from "../service/data_set.ts";
 import { DATA_PREFIX } from "../service/fill.ts";
@@ -92,14 +91,7 @@ async function withClient(
   const createClient = await importCreateClient(checkout);
   const urls = nodes.map(({ url }) => url);
   // The clients of a process choose different homes.
-  const clients = nodes.map(() => {
-    try {
-      return createClient({ urls, consistency: "quorum" });
-    } catch {
-      // A build without routing rejects the option. Each call names its level anyway.
-      return createClient({ urls });
-    }
-  });
+  const clients = nodes.map(() => createClient({ urls, consistency: "quorum" }));
   return {
     send: (index, origin) => call(inRotation(clients, origin[spreadBy]), index),
     close: () => Promise.all(clients.map((client) => client.close())),

@@ -2,8 +2,8 @@
 // neither add to the load by repeating them, nor move from node to node.
 import { setTimeout } from "node:timers/promises";
 import type { Client } from "@dnd/client";
-import { type NodeProcess, percentile, sum } from "@dnd/harness";
-import { type CreateClient, startingAt } from "../client_build.ts";
+import { type CreateClient, type NodeProcess, percentile, sum } from "@dnd/harness";
+import { startingAt } from "../client_home.ts";
 import { ClientProxy } from "./client_proxy.ts";
 import { sendRequest, WRITE_TOKEN } from "./requests.ts";
 import { hold, type Row, type RowContext } from "./row.ts";

@@ -8,8 +8,7 @@
 //     npx nx run bench:soak -- --memory-mib 1024               a cgroup for each node; needs root
 //     npx nx run bench:soak -- --client ../other               that checkout's client in client-*
 import { parseArgs } from "node:util";
-import { parsePositive, runProgram, select } from "@dnd/harness";
-import { importCreateClient } from "../client_build.ts";
+import { importCreateClient, parsePositive, runProgram, select } from "@dnd/harness";
 import { ROOT } from "../pages.ts";
 import { clientRows } from "./client_rows.ts";
 import { CONNECTION_ROWS } from "./connection_rows.ts";

@@ -2,8 +2,10 @@
 // A change that adds an RPC or a field adds a check that makes nodes send it.
 import assert from "node:assert/strict";
 import { devNull } from "node:os";
+import { type Client, createClient } from "@dnd/client";
 import {
   Cluster,
+  type CreateClient,
   DEADLINE_MS,
   DND_BIN,
   eventually,
@@ -12,7 +14,6 @@ import {
   sample,
   startCluster,
   uuidV7,
-  waitUntil,
   waitUntilSettled,
   writeBallast,
 } from "@dnd/harness";
@@ -22,8 +23,7 @@ import { Redis } from "ioredis";
 export interface Stage {
   cluster: Cluster;
   replaced: NodeProcess;
-  /** Whether nodes of the older version keep the receipts of idempotency keys. */
-  baselineHasReceipts: boolean;
+  createBaselineClient: CreateClient;
 }
 
 const PREFIX = "fixture/";
@@ -36,9 +36,9 @@ export async function writeFixture({ nodes }: Cluster): Promise<void> {
   // With this many keys, a node that joins makes a bulk copy.
   const ballast = Array.from(
     { length: 3_000 },
-    (_, index) => `{"key":"ballast/${index}","value":1}`,
+    (_, index) => `{"key":"ballast/${index}","value":"1"}`,
   );
-  await sample(nodes).client.import(ballast);
+  assert.equal((await sample(nodes).client.import(ballast)).imported, ballast.length);
 }
 
 async function assertFixtureOnAllReplicas({ client }: NodeProcess): Promise<void> {
@@ -49,11 +49,30 @@ async function assertFixtureOnAllReplicas({ client }: NodeProcess): Promise<void
   assert.deepEqual(values, KEYS);
 }
 
-/** Whether the node sends `Dnd-Time`, which tells clients that they may repeat writes. */
-export async function sendsClusterTime({ url }: NodeProcess): Promise<boolean> {
-  const response = await fetch(`${url}/kv/${PREFIX}0`);
-  await response.body?.cancel();
-  return response.headers.has("dnd-time");
+/** Makes each kind of call without a level, through one node. */
+async function useWithDefaults(client: Client): Promise<void> {
+  const prefix = `client/${crypto.randomUUID()}/`;
+  const [cart, counter] = [`${prefix}cart`, `${prefix}counter`];
+
+  const { version } = await client.put(cart, { items: 1 });
+  assert.equal((await client.entry(cart))?.version, version);
+  await client.patch(cart, { isPaid: true });
+  await client.increment(counter);
+  await client.update<number>(counter, (count = 0) => count + 1);
+  assert.deepEqual(await Promise.all([client.get(cart), client.get(counter)]), [
+    { items: 1, isPaid: true },
+    2,
+  ]);
+
+  await using _lock = await client.lock(`locks/${prefix}`);
+  assert.equal((await client.delete(cart)).existed, true);
+  const { items } = await client.list({ prefix });
+  assert.deepEqual(
+    items.map(({ key }) => key),
+    [counter],
+  );
+  await client.deletePrefix(prefix);
+  assert.equal(await client.get(counter), undefined);
 }
 
 export const CHECKS: Record<string, (stage: Stage) => Promise<void>> = {
@@ -111,26 +130,36 @@ export const CHECKS: Record<string, (stage: Stage) => Promise<void>> = {
     }
   },
 
-  async "nodes offer to repeat writes only if all members keep receipts"(stage) {
-    const { nodes } = stage.cluster;
-    const capable = nodes.filter(({ bin }) => bin === DND_BIN || stage.baselineHasReceipts);
+  async "every node recognizes the repeat of an update"({ cluster }) {
     const key = `repeated/${crypto.randomUUID()}`;
     const request = { method: "POST", headers: { "idempotency-key": uuidV7() } };
 
-    for (const node of capable) {
-      const increment = () => fetch(`${node.url}/increment/${key}`, request);
+    for (const { url } of cluster.nodes) {
+      const response = await fetch(`${url}/increment/${key}`, request);
+      assert.deepEqual([response.status, await response.text()], [200, "1"]);
+    }
+  },
 
-      if (capable.length === nodes.length) {
-        await waitUntil(`${node.name} sends Dnd-Time`, () => sendsClusterTime(node));
-        const response = await increment();
-        assert.deepEqual([response.status, await response.text()], [200, "1"]);
-        assert.equal(await node.client.get(key, { r: "quorum" }), 1);
-      } else {
-        assert(!(await sendsClusterTime(node)), `${node.name} sends Dnd-Time in a mixed cluster`);
-        const response = await increment();
-        const { code } = (await response.json()) as { code?: string };
-        assert.deepEqual([response.status, code], [409, "outdated"]);
-        assert.equal(await node.client.get(key, { r: "quorum" }), undefined);
+  async "upgraded nodes read each other's default writes"({ cluster }) {
+    const upgraded = cluster.nodes.filter(({ bin }) => bin === DND_BIN);
+    for (const writer of upgraded) {
+      const key = `default/${crypto.randomUUID()}`;
+      assert.equal((await writer.client.put(key, 1)).degraded, undefined);
+
+      for (const { client } of upgraded) {
+        assert.equal(await client.get(key), 1);
+        const { items, degraded } = await client.list({ prefix: key });
+        assert.deepEqual([items.length, degraded], [1, undefined]);
+      }
+    }
+  },
+
+  async "the clients of both versions work with every node"({ cluster, createBaselineClient }) {
+    for (const { url } of cluster.nodes) {
+      for (const create of [createBaselineClient, createClient]) {
+        await using client = create({ urls: [url], timeoutMs: DEADLINE_MS });
+        await useWithDefaults(client);
+        assert.equal((await client.ring()).members.length, cluster.nodes.length);
       }
     }
   },

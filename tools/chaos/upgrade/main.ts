@@ -6,12 +6,13 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import {
+  binOf,
   Cluster,
   DND_BIN,
+  importCreateClient,
   type NodeProcess,
   reportSkip,
   runProgram,
-  sample,
   waitUntil,
   waitUntilSettled,
 } from "@dnd/harness";
@@ -25,7 +26,7 @@ import { mutantExecArgv } from "../mutant.ts";
 import { prepareRecoveryCheck, type Recovery } from "../recovery/check.ts";
 import { Load } from "../recovery/load.ts";
 import { prepareBaseline } from "./baseline.ts";
-import { CHECKS, sendsClusterTime, type Stage, writeFixture } from "./checks.ts";
+import { CHECKS, type Stage, writeFixture } from "./checks.ts";
 
 const NODE_COUNT = 3;
 const MIN_WRITES = 30;
@@ -79,7 +80,9 @@ async function main(): Promise<number> {
     reportSkip("the upgrade check needs Go (https://go.dev/doc/install)");
     return 0;
   }
-  const baseline = prepareBaseline();
+  const checkout = prepareBaseline();
+  const baseline = binOf(checkout);
+  const createBaselineClient = await importCreateClient(checkout);
   prepareChecker();
 
   const logDirectory = createReportDirectory("upgrade");
@@ -100,12 +103,12 @@ async function main(): Promise<number> {
     });
     await cluster.start(NODE_COUNT);
     await writeFixture(cluster);
-    const baselineHasReceipts = await sendsClusterTime(sample(cluster.nodes));
-    const context = { cluster, history, baselineHasReceipts };
+    const context = { cluster, history, createBaselineClient };
 
     await using load = new Load(cluster);
     const checkRecovery = await prepareRecoveryCheck(cluster, load);
-    await using workload = new Workload(cluster, history);
+    // The default level of the baseline is `one`, which is not linearizable.
+    await using workload = new Workload(cluster, history, { usesDefaultLevel: false });
 
     await workload.runDuring(() => replaceNodes(DND_BIN, context));
     // After the downgrade, the check would judge a release that can no longer be changed.

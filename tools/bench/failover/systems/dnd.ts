@@ -2,7 +2,7 @@
 import { hasCode } from "@dnd/api";
 import { type Client, createClient } from "@dnd/client";
 import type { ClusterOptions } from "ioredis";
-import { startingAt } from "../../client_build.ts";
+import { startingAt } from "../../client_home.ts";
 import { NODE_COUNT } from "../../comparison/systems/system.ts";
 import { connectIoredis } from "./redis.ts";
 import type { Store, System } from "./system.ts";
@@ -17,7 +17,7 @@ const DOCUMENTED_IOREDIS: ClusterOptions = {
 
 export const dndWithClient: System = {
   name: "dnd",
-  label: "dnd, `@dnd/client` at quorum",
+  label: "dnd, `@dnd/client`",
   programs: [],
 
   async deploy(cluster) {
@@ -27,7 +27,7 @@ export const dndWithClient: System = {
 
     // A client sends all calls to its home, so the fault could miss a single client.
     const clients = urls.map((_, home) =>
-      createClient({ urls: startingAt(urls, home), inOrder: true, consistency: "quorum" }),
+      createClient({ urls: startingAt(urls, home), inOrder: true }),
     );
     return {
       servers: nodes,
