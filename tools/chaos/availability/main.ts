@@ -1,12 +1,14 @@
-// Measures plain writes on real processes during network faults. CONTRIBUTING.md describes it.
+// Measures default writes on real processes during network faults. CONTRIBUTING.md describes it.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import {
   canCreateNamespaces,
   canFilterPackets,
   type Cluster,
   isIsolated,
+  type NodeProcess,
   parsePositive,
   percentile,
   rerunIsolated,
@@ -18,18 +20,22 @@ import {
 import { createReportDirectory, NODES_OPTION, withCluster } from "../experiment.ts";
 import { prepareRecoveryCheck, type Recovery, type RecoveryCheck } from "../recovery/check.ts";
 import { type Call, Load } from "../recovery/load.ts";
-import { HOT_KEY_STREAMS, NEW_KEY_UPDATES } from "../recovery/streams.ts";
+import { HOT_KEY_STREAMS, NEW_KEY_UPDATES, type Stream } from "../recovery/streams.ts";
 import { createOutages, type Outage } from "./outages.ts";
 import { DIRECT_PUTS, findUnreadable } from "./puts.ts";
 import { fetchPeerReport, type PeerReport, staysReady } from "./reports.ts";
 
 /** Longer than the client's timeout, and than gossip takes to declare a member dead. */
 const OUTAGE_MS = 12_000;
+/** The first writes of an outage may wait until a silent replica counts as unavailable. */
+const DETECTION_MS = 1_500;
 const TARGET_P99_MS = 500;
 
 const EXIT_TARGET_MISSED = 1;
 
 interface Measurement {
+  /** The writes that began within `DETECTION_MS`, and the later ones. */
+  firstPuts: Call[];
   puts: Call[];
   stayedReady: boolean;
   /** What each running node reported at the end of the outage. */
@@ -46,9 +52,13 @@ async function measure(
   const { nodes } = cluster;
   const { runningNodes } = outage;
 
+  const isMeasured = (stream: Stream, home: NodeProcess) =>
+    stream === DIRECT_PUTS && runningNodes.includes(home);
+
   await outage.begin();
-  const [puts, readiness] = await Promise.all([
-    load.record(OUTAGE_MS, (stream, home) => stream === DIRECT_PUTS && runningNodes.includes(home)),
+  const [firstPuts, puts, readiness] = await Promise.all([
+    load.record(DETECTION_MS, isMeasured),
+    setTimeout(DETECTION_MS).then(() => load.record(OUTAGE_MS - DETECTION_MS, isMeasured)),
     Promise.all(runningNodes.map((node) => staysReady(node, OUTAGE_MS))),
   ]);
   const reports = await Promise.all(
@@ -56,27 +66,40 @@ async function measure(
   );
   await outage.end();
 
-  const keys = puts.filter(({ error }) => error === undefined).map(({ key }) => key);
+  const keys = [...firstPuts, ...puts]
+    .filter(({ error }) => error === undefined)
+    .map(({ key }) => key);
   const [recovery, unreadable] = await Promise.all([
     checkRecovery(),
     Promise.all(nodes.map((node) => findUnreadable(node, keys))),
   ]);
   const unreadableKeys = [...new Set(unreadable.flat())];
-  return { puts, stayedReady: readiness.every(Boolean), reports, unreadableKeys, recovery };
+  return {
+    firstPuts,
+    puts,
+    stayedReady: readiness.every(Boolean),
+    reports,
+    unreadableKeys,
+    recovery,
+  };
 }
 
 /** Returns one row of the result table. */
-function summarize({ puts, stayedReady, reports, unreadableKeys, recovery }: Measurement) {
+function summarize(measurement: Measurement) {
+  const { firstPuts, puts, stayedReady, reports, unreadableKeys, recovery } = measurement;
+  const slowestFirstMs = Math.round(Math.max(...firstPuts.map(({ latencyMs }) => latencyMs)));
   const latenciesMs = puts.map(({ latencyMs }) => Math.round(latencyMs));
 
-  const failed = puts.filter(({ error }) => error !== undefined).length;
+  const failed = [...firstPuts, ...puts].filter(({ error }) => error !== undefined).length;
   const inRing = reports.every(({ isRingCorrect }) => isRingCorrect);
   const inReadiness = reports.every(({ isReadinessCorrect }) => isReadinessCorrect);
-  const isAvailable = failed === 0 && percentile(latenciesMs, 0.99) < TARGET_P99_MS && stayedReady;
+  const isFast = slowestFirstMs < DETECTION_MS && percentile(latenciesMs, 0.99) < TARGET_P99_MS;
+  const isAvailable = failed === 0 && isFast && stayedReady;
 
   return {
-    puts: puts.length,
+    puts: firstPuts.length + puts.length,
     failed,
+    "first ms": slowestFirstMs,
     "p50 ms": percentile(latenciesMs, 0.5),
     "p99 ms": percentile(latenciesMs, 0.99),
     "max ms": percentile(latenciesMs, 1),

@@ -21,7 +21,7 @@ export const DIRECT_PUTS: Stream = {
   },
 };
 
-/** Returns the keys that a plain read through a node still does not find after a minute. */
+/** Returns the keys that a node still does not find after a minute, without a quorum to help. */
 export async function findUnreadable(node: NodeProcess, keys: string[]): Promise<string[]> {
   let remaining = await readKeys(node, keys);
 
@@ -43,7 +43,7 @@ async function readKeys(node: NodeProcess, keys: string[]): Promise<string[]> {
   const runClient = async () => {
     for (const key of queue) {
       const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
-      const response = await fetch(`${node.url}/kv/${key}`, { signal });
+      const response = await fetch(`${node.url}/kv/${key}?r=one`, { signal });
       if ((await response.text()) !== key) {
         missing.push(key);
       }

@@ -29,11 +29,11 @@ interface Operation {
 }
 
 const OPERATIONS: readonly Operation[] = [
-  ...httpOperations("Plain", {}),
-  ...httpOperations("Quorum", { r: "quorum", w: "quorum" }),
+  ...httpOperations(" at `one`", { r: "one", w: "one" }),
+  ...httpOperations("", {}),
   {
-    name: "Quorum PUT if absent",
-    run: (key, { http }) => http.put(`new/${key}`, 2, { w: "quorum", ifNoneMatch: "*" }),
+    name: "PUT if absent",
+    run: (key, { http }) => http.put(`new/${key}`, 2, { ifNoneMatch: "*" }),
   },
   { name: "Redis GET", run: (key, { redis }) => redis.call("GET", key) },
   { name: "Redis EXISTS", run: (key, { redis }) => redis.call("EXISTS", key) },
@@ -49,12 +49,12 @@ const OPERATIONS: readonly Operation[] = [
   },
 ];
 
-function httpOperations(label: string, { r, w }: { r?: "quorum"; w?: "quorum" }): Operation[] {
+function httpOperations(suffix: string, { r, w }: { r?: "one"; w?: "one" }): Operation[] {
   return [
-    { name: `${label} GET`, run: (key, { http }) => http.get(REDIS_PREFIX + key, { r }) },
-    { name: `${label} PUT`, run: (key, { http }) => http.put(REDIS_PREFIX + key, 2, { w }) },
-    { name: `${label} DELETE`, run: (key, { http }) => http.delete(REDIS_PREFIX + key, { w }) },
-    { name: `${label} list`, run: (key, { http }) => http.list({ prefix: REDIS_PREFIX + key, r }) },
+    { name: `GET${suffix}`, run: (key, { http }) => http.get(REDIS_PREFIX + key, { r }) },
+    { name: `PUT${suffix}`, run: (key, { http }) => http.put(REDIS_PREFIX + key, 2, { w }) },
+    { name: `DELETE${suffix}`, run: (key, { http }) => http.delete(REDIS_PREFIX + key, { w }) },
+    { name: `list${suffix}`, run: (key, { http }) => http.list({ prefix: REDIS_PREFIX + key, r }) },
   ];
 }
 

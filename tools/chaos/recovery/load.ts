@@ -40,7 +40,7 @@ interface Application {
 /**
  * Runs until it is disposed of. Each node is the home of two clients, so that a fault of any node
  * strikes both: one is pinned to it, and one has all URLs and can fail over. One more client
- * routes its calls.
+ * makes all its calls at `quorum`.
  */
 export class Load implements AsyncDisposable {
   readonly #cluster: Cluster;
@@ -57,7 +57,7 @@ export class Load implements AsyncDisposable {
       connect(`${home.name}-pinned`, [home]),
       connect(`${home.name}-failover`, [home, ...nodes.slice(index + 1), ...nodes.slice(0, index)]),
     ]);
-    this.#applications.push(connect("routing", [...nodes] as Application["nodes"], "quorum"));
+    this.#applications.push(connect("quorum", [...nodes] as Application["nodes"], "quorum"));
     this.#loops = this.#applications.flatMap((application) =>
       streams.map((stream) => this.#repeat(stream, application)),
     );

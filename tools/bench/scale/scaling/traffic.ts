@@ -82,7 +82,6 @@ export class Traffic {
     const options = {
       autoBatch,
       inOrder: true,
-      ...(isRouted && { consistency: "quorum" as const }),
     };
 
     for (const { nodes, commands } of this.#targets) {
