@@ -8,7 +8,6 @@
 //  3. Restore FORMAT.
 //
 // The staged files stay intact until after step 3, so step 2 can start over after any crash.
-// Earlier releases refuse the marker, and so never see a mixture of two databases.
 import { existsSync } from "node:fs";
 import { link, mkdir, readdir, rm, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
