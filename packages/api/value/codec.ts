@@ -5,11 +5,11 @@ import { DndError, invalidArgument } from "../errors.ts";
 import { parseJson, stringifyJson, tagOf } from "./json.ts";
 import {
   BINARY_TYPE,
-  checkMediaType,
   isJsonType,
   isTextType,
   JSON_TYPE,
   TEXT_TYPE,
+  toStoredType,
 } from "./media_type.ts";
 import type { StoredValue } from "./stored_value.ts";
 import { decodeText } from "./text.ts";
@@ -27,7 +27,7 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true, fatal: true });
  * JSON's conventions apply: `toJSON()` is called, so a `Date` becomes a string; a class instance
  * becomes its public fields; undefined properties are omitted; -0 becomes 0.
  *
- * @param contentType overrides the media type. Strings and bytes are stored verbatim under it,
+ * @param declaredType overrides the media type. Strings and bytes are stored verbatim under it,
  *   except that JSON loses a byte order mark.
  * @throws {DndError} `invalid-argument` if encoding would lose data, as for a `Map`, `Set`, `NaN`,
  *   bigint, function, cycle or lone surrogate; `invalid-json` if the content does not match a JSON
@@ -35,9 +35,9 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true, fatal: true });
  */
 export function encodeValue(
   value: unknown,
-  contentType: string = defaultType(value),
+  declaredType: string = defaultType(value),
 ): StoredValue & { value: Bytes; contentType: string } {
-  checkMediaType(contentType);
+  const contentType = toStoredType(declaredType);
 
   if (typeof value === "string" || isBytes(value)) {
     const bytes = typeof value === "string" ? encodeText(value) : new Uint8Array(value);

@@ -8,9 +8,12 @@ export const BINARY_TYPE = "application/octet-stream";
 
 const MAX_LENGTH = 256;
 const TOKEN = String.raw`[\w!#$&^.+-]+`;
-const QUOTED_TEXT = String.raw`[\t !#-\[\]-~]*`;
-const PARAMETER = String.raw`[ \t]*;[ \t]*(${TOKEN})=(?:(${TOKEN})|"(${QUOTED_TEXT})")`;
+const PARAMETER_TOKEN = "[\\w!#$%&'*+.^`|~-]+";
+const QUOTED_TEXT = String.raw`(?:[\t !#-\[\]-~]|\\[\t -~])*`;
+const PARAMETER = String.raw`[ \t]*;[ \t]*(${PARAMETER_TOKEN})=(?:(${PARAMETER_TOKEN})|"(${QUOTED_TEXT})")`;
 const PARAMETERS = new RegExp(PARAMETER, "g");
+/** Also matches quoted strings, so that a semicolon inside one is not taken for a separator. */
+const EMPTY_PARAMETERS = new RegExp(String.raw`("${QUOTED_TEXT}")|[ \t]*;[ \t]*(?=;|$)`, "g");
 const MEDIA_TYPE = new RegExp(`^${TOKEN}/${TOKEN}(?:${PARAMETER})*$`);
 
 /** Whether a media type is `application/json` or `text/json`, or has the suffix `+json`. */
@@ -42,13 +45,20 @@ export function contentTypeOf({
   return isMediaType(contentType) ? contentType : BINARY_TYPE;
 }
 
-/** Throws unless a new value may be stored under this media type. */
-export function checkMediaType(contentType: string): void {
+/**
+ * Returns the media type under which a new value is stored. It has no empty parameters, as in
+ * `application/json;`, which are valid but which many parsers refuse.
+ *
+ * @throws {DndError} `unsupported-media-type`
+ */
+export function toStoredType(declared: string): string {
   const invalidType = (remedy: string) => {
-    const shown = JSON.stringify(String(contentType).slice(0, MAX_LENGTH));
+    const shown = JSON.stringify(String(declared).slice(0, MAX_LENGTH));
     return new DndError("unsupported-media-type", `Cannot store the type ${shown}: ${remedy}`);
   };
 
+  const isShortText = typeof declared === "string" && declared.length <= MAX_LENGTH;
+  const contentType = isShortText ? declared.replace(EMPTY_PARAMETERS, "$1") : "";
   if (!isMediaType(contentType)) {
     throw invalidType(
       `use a media type like text/plain, in at most ${MAX_LENGTH} ASCII characters`,
@@ -57,6 +67,7 @@ export function checkMediaType(contentType: string): void {
   if (isJsonType(contentType) && !/^utf-?8$/i.test(charsetOf(contentType))) {
     throw invalidType("JSON must be encoded in UTF-8");
   }
+  return contentType;
 }
 
 function isMediaType(text: unknown): boolean {

@@ -23,8 +23,8 @@ const DURATION_PATTERN =
 const DURATION_ERROR = "expected a positive duration up to 99999d, such as 90, 500ms, 15m or 7d";
 const MAX_TTL_SECONDS = 9_999_999_999;
 
-/** `*`, or a comma-separated list of entity tags (RFC 9110, section 13.1.1). */
-const PRECONDITION_PATTERN = /^(\*|(W\/)?"[^",]*"(\s*,\s*(W\/)?"[^",]*")*)$/;
+/** `*`, or a comma-separated list of entity tags that may have gaps (RFC 9110, section 5.6.1.2). */
+const PRECONDITION_PATTERN = /^(\*|[\s,]*(W\/)?"[^",]*"(\s*,[\s,]*(W\/)?"[^",]*")*[\s,]*)$/;
 
 /** Converts the text of a query parameter to the boolean or integer that it spells, if any. */
 function coerceQueryValue(value: unknown): unknown {
@@ -185,7 +185,9 @@ export const prefixParam = z.string().default("").describe("Include only keys wi
 export const preconditionHeader = z
   .string()
   .regex(PRECONDITION_PATTERN, { error: "expected * or a list of ETags in double quotes" })
-  .transform((text) => text.replace(/(?:W\/)?"([^"]*)"/g, "$1").replace(/\s/g, ""))
+  .transform((text) =>
+    text === "*" ? text : Array.from(text.matchAll(/"([^"]*)"/g), ([, tag]) => tag).join(),
+  )
   .optional();
 
 /** A string rather than an enum, because `DndErrorCode` is an open-ended union. */

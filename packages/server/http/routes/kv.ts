@@ -1,13 +1,20 @@
 // `/kv/{key}`: reads, writes and deletes of a single key. A handler receives validated input, and
 // executes an operation, as the embedded node does.
-import { encodeValue, type Preconditions, type RepeatTag, writeEtag } from "@dnd/api";
-import type { Entry, EntryHeader } from "@dnd/protocol";
+import {
+  DndError,
+  encodeValue,
+  type Item,
+  type Preconditions,
+  type RepeatTag,
+  writeEtag,
+} from "@dnd/api";
 import type { WriteAck } from "@dnd/replication";
 import { z } from "zod";
 import type { Core } from "../../core/core.ts";
 import { keyNotFoundError } from "../../services/errors.ts";
 import { execute, withClientErrors } from "../../services/execute.ts";
 import { asBuffer, toItem, valueSize } from "../../services/item.ts";
+import { evaluateReadPreconditions } from "../read_preconditions.ts";
 import type { RequestContext } from "../request_context.ts";
 import { withoutCopy } from "../limits/request_body.ts";
 import { bodyContentType, defineRoute, keyFromPath, keyRoute, type Route } from "../route.ts";
@@ -85,8 +92,8 @@ export function putRoute(core: Core, method: keyof typeof PUT_VARIANTS): Route {
     },
     async handle(ctx, { query, headers, bytes, request }) {
       const key = keyFromPath(ctx);
-      const contentType = bodyContentType(ctx);
-      const value = withoutCopy(bytes, encodeValue(bytes, contentType).value);
+      const { value: copy, contentType } = encodeValue(bytes, bodyContentType(ctx));
+      const value = withoutCopy(bytes, copy);
 
       const { ttl: ttlMs, timestamp, w } = query;
       const result = await execute(
@@ -109,7 +116,8 @@ export function getRoute(core: Core): Route {
     summary: "Read a value",
     description:
       "Returns the newest version among the replicas that respond, or 404 if the key is absent, " +
-      "deleted or expired. Supports `HEAD` and `If-None-Match`.",
+      "deleted or expired. Supports `HEAD`, `If-None-Match`, `If-Match` and `If-Unmodified-Since`. " +
+      "A failed precondition results in 412.",
     query: z.strictObject({
       r: readConsistencyParam,
       timeout: timeoutParam,
@@ -145,11 +153,17 @@ export function getRoute(core: Core): Route {
         throw keyNotFoundError(key);
       }
 
-      // Koa's `fresh` depends on the status and the ETag, so set those first.
+      const item = toItem(entry);
+      const verdict = evaluateReadPreconditions(ctx.req.headers, item);
+      if (verdict === "failed") {
+        const message = `Cannot read ${JSON.stringify(key)}: the precondition failed`;
+        throw new DndError("precondition-failed", message);
+      }
+
       const { response } = ctx;
       response.status = 200;
-      setEntryHeaders(ctx, entry);
-      if (ctx.request.get("if-none-match") !== "" && ctx.request.fresh) {
+      setEntryHeaders(ctx, item);
+      if (verdict === "not-modified") {
         response.status = 304;
       } else if ("value" in entry && entry.value !== undefined) {
         response.body = asBuffer(entry.value);
@@ -210,8 +224,8 @@ export function setWriteResultHeaders({ res }: RequestContext, result: WriteAck)
   res.setHeader("Dnd-Replicas", `acked=${acked}, required=${required}, replicas=${replicas}`);
 }
 
-function setEntryHeaders({ res }: RequestContext, entry: Entry | EntryHeader): void {
-  const { version, contentType, modifiedAt, expiresAt } = toItem(entry);
+function setEntryHeaders({ res }: RequestContext, item: Item): void {
+  const { version, contentType, modifiedAt, expiresAt } = item;
   res.setHeader("ETag", writeEtag(version));
   res.setHeader("Last-Modified", new Date(modifiedAt).toUTCString());
   res.setHeader("Cache-Control", "no-cache");

@@ -1,3 +1,6 @@
+import { once } from "node:events";
+import { type IncomingMessage, request } from "node:http";
+import { gzipSync } from "node:zlib";
 import { expect } from "chai";
 import { useNode } from "../_test_utils.ts";
 
@@ -63,6 +66,47 @@ describe("/kv/{key}", () => {
       });
     }
 
+    for (const line of ["PUT /kv/whole", "POST /kv/whole", "PATCH /kv/whole"]) {
+      it(`refuses a part of a value in ${line}`, async () => {
+        await api.node.put("whole", 1234);
+
+        const headers = { "Content-Range": "bytes 2-3/4" };
+        expect(await api.request(line, { body: "34", headers })).to.include({ status: 400 });
+        expect(await api.node.get("whole")).to.equal(1234);
+      });
+    }
+
+    for (const [sent, stored = sent] of [
+      ["application/json;", "application/json"],
+      ["text/plain ; ;charset=utf-8; ", "text/plain;charset=utf-8"],
+      [String.raw`text/plain; note="a;;\"b;"`],
+      ["multipart/mixed; boundary=a'b*c"],
+    ] as [string, string?][]) {
+      it(`accepts Content-Type: ${sent}`, async () => {
+        const headers = { "Content-Type": sent, "Content-Encoding": "Identity" };
+        await api.request("PUT /kv/typed", { body: "1", headers });
+
+        expect(await api.node.entry("typed")).to.include({ contentType: stored });
+      });
+    }
+
+    it("skips the empty elements of a list of ETags", async () => {
+      const { version } = await api.node.put("listed", 1);
+      const headers = { "If-Match": `, ${UNKNOWN_ETAG},, W/"${version}",` };
+
+      expect(await api.request("PUT /kv/listed", { body: "2", headers })).to.include({
+        status: 200,
+      });
+    });
+
+    it("does not store a body whose transfer coding it cannot undo", async () => {
+      const headers = { "Content-Type": "text/plain", "Transfer-Encoding": "gzip, chunked" };
+      const put = request(`http://${api.address}/kv/coded`, { method: "PUT", headers });
+      const [response] = (await once(put.end(gzipSync("a")), "response")) as [IncomingMessage];
+
+      expect(response.resume().statusCode).to.equal(415);
+    });
+
     const unsupportedHeaders = [
       ["Content-Type", "nonsense"],
       ["Content-Type", "application/json; charset=latin1"],
@@ -120,6 +164,33 @@ describe("/kv/{key}", () => {
 
       expect(await api.request("GET /kv/jack", { headers })).to.include({ status: 304, body: "" });
     });
+
+    const PAST = "Sun, 06 Nov 1994 08:49:37 GMT";
+    const preconditions: [headers: Record<string, string>, status: number][] = [
+      [{ "If-None-Match": "ETAG", "Cache-Control": "no-cache" }, 304],
+      [{ "If-None-Match": "W/ETAG", "If-Modified-Since": PAST }, 304],
+      [{ "If-None-Match": "*" }, 304],
+      [{ "If-None-Match": UNKNOWN_ETAG }, 200],
+      [{ "If-Match": UNKNOWN_ETAG }, 412],
+      [{ "If-Match": UNKNOWN_ETAG, "If-None-Match": "ETAG" }, 412],
+      [{ "If-Match": "ETAG", "If-Unmodified-Since": PAST }, 200],
+      [{ "If-Match": "*" }, 200],
+      [{ "If-Unmodified-Since": PAST }, 412],
+      [{ "If-Unmodified-Since": "DATE" }, 200],
+      [{ "If-Unmodified-Since": "soon" }, 200],
+    ];
+    for (const [template, status] of preconditions) {
+      it(`responds with ${status} to ${JSON.stringify(template)}`, async () => {
+        const { "last-modified": date = "" } = (await api.request("HEAD /kv/jack")).headers;
+        const fill = (text: string) => text.replace("ETAG", String(etag)).replace("DATE", date);
+        const headers = Object.fromEntries(
+          Object.entries(template).map(([name, text]) => [name, fill(text)]),
+        );
+
+        expect(await api.request("GET /kv/jack", { headers })).to.include({ status });
+        expect(await api.request("HEAD /kv/jack", { headers })).to.include({ status });
+      });
+    }
 
     it("accepts a timeout beyond the range of Node's timers", async () => {
       const response = await api.request("GET /kv/absent?timeout=99999d");
