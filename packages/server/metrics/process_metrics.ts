@@ -11,8 +11,10 @@ const MISNAMED_METRICS = [
 /** At the default of 10 ms, sampling the event loop costs more than the rest of an idle node. */
 const LAG_SAMPLE_INTERVAL_MS = 100;
 
-/** Node.js measures the time between two samples, so these statistics include the interval. */
-const LAG_STATISTICS = ["min", "max", "mean", "p50", "p90", "p99"];
+const LAG_STATISTICS = ["min", "max", "mean", "stddev", "p50", "p90", "p99"];
+
+/** Without a sample since the last scrape, the minimum is 2^63 ns, and the mean is NaN. */
+const NO_SAMPLE_SECONDS = 2 ** 62 / 1e9;
 
 let registry: Registry | undefined;
 
@@ -35,8 +37,10 @@ function createRegistry(): Registry {
   for (const statistic of LAG_STATISTICS) {
     const gauge = register.getSingleMetric(`nodejs_eventloop_lag_${statistic}_seconds`) as Gauge;
     const set = gauge.set.bind(gauge) as (seconds: number) => void;
+    // Node.js measures the time between two samples, so all but the deviation include the interval.
+    const intervalSeconds = statistic === "stddev" ? 0 : LAG_SAMPLE_INTERVAL_MS / 1000;
     gauge.set = (_labels: unknown, seconds: number = 0) =>
-      set(Math.max(0, seconds - LAG_SAMPLE_INTERVAL_MS / 1000));
+      set(seconds < NO_SAMPLE_SECONDS ? Math.max(0, seconds - intervalSeconds) : 0);
   }
   return register;
 }
