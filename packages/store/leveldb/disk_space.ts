@@ -11,12 +11,13 @@
 // reserve. A compaction that runs out of space leaves its output behind. LevelDB deletes those
 // *unused tables* only at the end of the next open, which needs space, so they are deleted here.
 import { randomBytes } from "node:crypto";
-import { readdir, rm, stat, statfs, truncate, writeFile } from "node:fs/promises";
+import { readdir, rm, stat, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { performance } from "@dnd/async";
 import { diskFullError } from "../store_error.ts";
 import { listByNumber, readManifest } from "./format/manifest.ts";
 import { MIB, type Sizes } from "./sizes.ts";
+import { measureVolume } from "./volume.ts";
 
 const RESERVE_FILE = "reserve";
 
@@ -181,14 +182,13 @@ export class DiskSpace {
 
   /** Returns the free space, and the sizes of reserve and headroom, which a small disk lowers. */
   async #statFileSystem() {
-    const { bavail, blocks, bsize } = await statfs(this.#directory);
-    const volumeBytes = blocks * bsize;
+    const { freeBytes, totalBytes: volumeBytes } = await measureVolume(this.#directory);
     const maxReserveBytes = Math.min(this.#sizes.maxReserveBytes, Math.floor(volumeBytes / 4));
 
     this.#peakDataBytes = Math.max(this.#peakDataBytes, this.#estimatedDataBytes);
     const steps = Math.round(this.#peakDataBytes / RESERVE_STEP_BYTES);
     return {
-      freeBytes: bavail * bsize,
+      freeBytes,
       maxReserveBytes,
       reserveBytes: Math.min(MIN_RESERVE_BYTES + steps * RESERVE_STEP_BYTES, maxReserveBytes),
       headroomBytes: Math.min(this.#sizes.headroomBytes, volumeBytes / 2),

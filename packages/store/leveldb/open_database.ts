@@ -1,4 +1,3 @@
-import { statfs } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { inspect } from "node:util";
 import { DndError, invalidArgument } from "@dnd/api";
@@ -18,6 +17,7 @@ import { type Sizes, sizesFor } from "./sizes.ts";
 export type { Level };
 export { openDamagedSnapshot } from "./recovery/damaged_snapshot.ts";
 export { isSnapshotFile } from "./snapshot_files.ts";
+import { measureVolume } from "./volume.ts";
 
 interface OpenOptions extends Pick<DatabaseOptions, "expectedSnapshot"> {
   sync?: boolean;
@@ -70,8 +70,8 @@ export async function openDatabase(
 
 async function createLevel(path: string): Promise<{ level: Level; sizes: Sizes }> {
   // If the volume cannot be measured, the smallest sizes are safe.
-  const { blocks, bsize } = await statfs(path).catch(() => ({ blocks: 0, bsize: 0 }));
-  const sizes = sizesFor(blocks * bsize);
+  const { totalBytes } = await measureVolume(path).catch(() => ({ totalBytes: 0 }));
+  const sizes = sizesFor(totalBytes);
   const level = new DiskLevel(path, {
     ...ROW_ENCODING,
     writeBufferSize: sizes.writeBufferBytes,
