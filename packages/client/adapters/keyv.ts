@@ -44,8 +44,11 @@ export interface KeyvDndOptions {
 export default class KeyvDnd extends EventEmitter {
   /** Keyv 5 iterates only over dialects that it knows. This adapter iterates like Redis. */
   readonly opts: { dialect: string; url: string } = { dialect: "redis", url: "" };
-  /** Set by Keyv 5, which also prepends it to every key, unless `useKeyPrefix` is false. */
-  namespace?: string;
+  /**
+   * Set by Keyv 5, which also prepends it to every key, unless `useKeyPrefix` is false. Until then,
+   * the property must not exist: Keyv 6 could stop prepending its own, and miss the stored keys.
+   */
+  declare namespace?: string;
   readonly #client: KeyValue;
   readonly #prefix: string;
   readonly #consistency: ConsistencyLevel | undefined;
@@ -60,6 +63,12 @@ export default class KeyvDnd extends EventEmitter {
     this.#client = client;
     this.#prefix = prefix;
     this.#consistency = consistency;
+
+    // Keyv 5 must not see the bulk methods. It already makes its calls concurrently, expects other
+    // results, and in some releases passes keys to `setMany` without their prefix.
+    for (const [name, method] of Object.entries(createBulkMethods(this))) {
+      Object.defineProperty(this, name, { get: () => ("namespace" in this ? undefined : method) });
+    }
   }
 
   async get<Value>(key: string): Promise<Value | undefined> {
@@ -117,6 +126,18 @@ export default class KeyvDnd extends EventEmitter {
       ? (stored as [string, Value])
       : [storedKey.slice(this.#prefix.length), stored as Value];
   }
+}
+
+/** Without these, Keyv 6 waits for one key after the other. The client batches concurrent calls. */
+function createBulkMethods(store: KeyvDnd) {
+  return {
+    getMany: (keys: string[]) => Promise.all(keys.map((key) => store.get(key))),
+    hasMany: (keys: string[]) =>
+      Promise.all(keys.map(async (key) => (await store.get(key)) !== undefined)),
+    setMany: (entries: { key: string; value: unknown; ttl?: number }[]) =>
+      Promise.all(entries.map(({ key, value, ttl }) => store.set(key, value, ttl))),
+    deleteMany: (keys: string[]) => Promise.all(keys.map((key) => store.delete(key))),
+  };
 }
 
 function keyPrefixOf(namespace: string | undefined): string {

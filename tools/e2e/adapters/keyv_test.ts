@@ -32,6 +32,7 @@ describe("KeyvDnd with Keyv 5", () => {
     separator: ":",
     emptyKeys: [""],
     negativeTtl: "expired",
+    deletedOneOfTwo: false,
     variants: KEYV_5_OPTIONS,
   });
 });
@@ -42,6 +43,7 @@ describe("KeyvDnd with Keyv 6", () => {
     separator: "::",
     emptyKeys: [],
     negativeTtl: "ignored",
+    deletedOneOfTwo: [true, false],
     variants: { ...COMMON_OPTIONS, "no serializer": { serialization: false } as KeyvOptions },
   });
 });
@@ -53,10 +55,13 @@ interface KeyvVersion {
   /** The empty key, if Keyv allows it. */
   emptyKeys: string[];
   negativeTtl: "expired" | "ignored";
+  /** The result of `deleteMany` for a present and an absent key. */
+  deletedOneOfTwo: boolean | boolean[];
   variants: Record<string, KeyvOptions>;
 }
 
-function testKeyv({ load, separator, emptyKeys, negativeTtl, variants }: KeyvVersion): void {
+function testKeyv(version: KeyvVersion): void {
+  const { load, separator, emptyKeys, negativeTtl, deletedOneOfTwo, variants } = version;
   const fixture = useNode();
   let pages: Keyv;
   let users: Keyv;
@@ -95,6 +100,36 @@ function testKeyv({ load, separator, emptyKeys, negativeTtl, variants }: KeyvVer
 
     expect(await pages.delete("a")).to.equal(true);
     expect(await pages.delete("a")).to.equal(false);
+  });
+
+  it("finds the entries that earlier releases of the adapter have stored", async () => {
+    await fixture.client.put(`keyv/pages${separator}old`, '{"value":"A"}');
+
+    expect(await pages.getMany(["old", "absent"])).to.deep.equal(["A", undefined]);
+    expect(await pages.deleteMany(["old", "absent"])).to.deep.equal(deletedOneOfTwo);
+  });
+
+  it("works on all keys of a bulk call at once", async () => {
+    const keys = Array.from({ length: 200 }, (_, index) => `key${index}`);
+    const store = new KeyvDnd(fixture.client);
+    const keyv = new (load())({ store, namespace: "bulk", throwOnErrors: true });
+    const peaks = { set: 0, get: 0, delete: 0 };
+    for (const name of ["set", "get", "delete"] as const) {
+      const original = store[name].bind(store) as (...args: unknown[]) => Promise<unknown>;
+      let running = 0;
+      const counted = (...args: unknown[]) => {
+        peaks[name] = Math.max(peaks[name], ++running);
+        return original(...args).finally(() => running--);
+      };
+      Object.assign(store, { [name]: counted });
+    }
+
+    await keyv.setMany(keys.map((key) => ({ key, value: key, ttl: 60_000 })));
+    expect(await fixture.client.entry(`keyv/bulk${separator}key0`)).to.have.property("expiresAt");
+    expect(await keyv.getMany(keys)).to.deep.equal(keys);
+    await keyv.deleteMany(keys);
+
+    expect(peaks).to.deep.equal({ set: 200, get: 200, delete: 200 });
   });
 
   it("accepts a negative TTL", async () => {
