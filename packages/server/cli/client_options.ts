@@ -88,8 +88,8 @@ export function parseDurationFlag(text: string): number {
 }
 
 /** Creates `--consistency`, which sets `r` for a read and `w` for a write. */
-export function consistencyOption(defaultText = "one, or a majority for an update"): Option {
-  const description = `replicas to wait for: one, quorum, all or a number (default: ${defaultText})`;
+export function consistencyOption(defaultText = "the node's, usually prefer-quorum"): Option {
+  const description = `replicas to wait for: one, prefer-quorum, quorum, all or a number (default: ${defaultText})`;
   return new Option("--consistency <level>", description).argParser(parseConsistencyFlag);
 }
 
@@ -100,11 +100,13 @@ function collectUrls(text: string, previous: string[]): string[] {
 }
 
 function parseConsistencyFlag(text: string): ConsistencyLevel {
-  if (text === "one" || text === "quorum" || text === "all") {
+  if (text === "one" || text === "prefer-quorum" || text === "quorum" || text === "all") {
     return text;
   }
   if (!/^[1-9]\d*$/.test(text)) {
-    throw new InvalidArgumentError("Expected one, quorum, all or a positive integer.");
+    throw new InvalidArgumentError(
+      "Expected one, prefer-quorum, quorum, all or a positive integer.",
+    );
   }
   return Number(text);
 }

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import type { WireResult } from "@dnd/api";
 import { expect } from "chai";
 import { eventually, GENEROUS_TIMEOUT, TEST_TIMEOUT_MS } from "../_test_utils.ts";
+import { runDnd } from "../cli/_test_utils.ts";
 import type { NodeOptions } from "../options.ts";
 import { createNode } from "./create_node.ts";
 import type { DndNode } from "./dnd_node.ts";
@@ -46,6 +47,23 @@ describe("A node without a majority", function () {
     const headers = { Origin: ORIGIN, "Content-Type": "application/json" };
     const init = { method, headers, body: JSON.stringify(body) };
     return fetch(`http://${fixture.node.httpAddress}${path}`, init);
+  }
+
+  for (const [commandLine, exitCode, warnings] of [
+    ["put k 1", 0, 1],
+    ["get k --consistency prefer-quorum", 0, 1],
+    ["get absent", 1, 1],
+    ["del absent", 1, 1],
+    ["ls", 0, 1],
+    ["get k --consistency one", 0, 0],
+  ] as const) {
+    it(`makes dnd ${commandLine} print ${warnings} warnings on standard error`, async () => {
+      const result = await runDnd(...commandLine.split(" "), `--url=${fixture.node.httpAddress}`);
+
+      expect(result.exitCode).to.equal(exitCode);
+      expect(result.stderr.match(/Warning: .* degraded/g) ?? []).to.have.length(warnings);
+      expect(result.stdout).not.to.include("degraded");
+    });
   }
 
   for (const [method, path, status, mark] of [

@@ -1,6 +1,7 @@
 import process from "node:process";
 import {
   type ConsistencyLevel,
+  type Degradable,
   type Increment,
   type Item,
   JSON_TYPE,
@@ -18,13 +19,20 @@ import {
 import { exitWhenOutputCloses } from "../closed_output.ts";
 import { ExitCode } from "../exit_code.ts";
 import { escapeControls, escapeJson, escapeLines, toEscapedJson } from "../escape.ts";
-import { formatCount, print, printJson, printNotice } from "../output.ts";
+import { formatCount, print, printJson, printNotice, printWarning } from "../output.ts";
 import { Progress } from "../progress.ts";
 import { detectContentType, readValue } from "../value_input.ts";
 import { formatJsonWithValue, formatValue } from "../values.ts";
 
 /** The largest page that a node returns. */
 const PAGE_SIZE = 1000;
+
+const DEGRADED_WARNINGS = {
+  read: "The answer is degraded: no majority of the replicas was reachable, so it may be stale",
+  write:
+    "The write is degraded: no majority of the replicas was reachable, so other nodes may not " +
+    "show it yet",
+};
 
 interface KeyFlags extends ClientFlags {
   consistency?: ConsistencyLevel;
@@ -160,14 +168,21 @@ function toWriteOptions({ ttl, consistency, ifMatch, ifAbsent }: WriteFlags): To
   return { ttlMs: ttl, w: consistency, ifMatch, ifNoneMatch: ifAbsent === true ? "*" : undefined };
 }
 
+function warnIfDegraded({ degraded }: Degradable, kind: keyof typeof DEGRADED_WARNINGS): void {
+  printWarning({ warning: degraded && DEGRADED_WARNINGS[kind] });
+}
+
 async function get(key: string, flags: KeyFlags): Promise<void> {
-  const entry = await createClientFromFlags(flags).entry<Uint8Array>(key, {
-    raw: true,
-    r: flags.consistency,
-  });
+  const client = createClientFromFlags(flags);
+  const r = flags.consistency;
+  const entry = await client.entry<Uint8Array>(key, { raw: true, r });
   if (entry === undefined) {
+    // `entry()` has no result to mark for an absent key, but a batch has.
+    const [absence = {}] = await client.batch([{ op: "get", key }], { r });
+    warnIfDegraded(absence, "read");
     throw keyNotFoundError(key);
   }
+  warnIfDegraded(entry, "read");
 
   const { value = new Uint8Array(), contentType } = entry;
   if (flags.json) {
@@ -190,6 +205,7 @@ async function put(key: string, value: string | undefined, flags: PutFlags): Pro
     contentType: flags.type ?? detectContentType(bytes),
     ...toWriteOptions(flags),
   });
+  warnIfDegraded(result, "write");
 
   if (flags.json) {
     await printJson(result);
@@ -243,6 +259,7 @@ async function patch(key: string, text: string | undefined, flags: PutFlags): Pr
 
 async function deleteKey(key: string, flags: WriteFlags): Promise<void> {
   const result = await createClientFromFlags(flags).delete(key, toWriteOptions(flags));
+  warnIfDegraded(result, "write");
 
   if (flags.json) {
     await printJson(result);
@@ -276,8 +293,13 @@ async function list(prefix: string | undefined, flags: ListFlags): Promise<void>
   const client = createClientFromFlags(flags);
   const options = { prefix, start, end, reverse, r, values, raw: values, limit: PAGE_SIZE };
   let cursor: string | undefined;
+  let hasWarned = false;
   do {
     const page = await client.list<Uint8Array>({ ...options, cursor });
+    if (!hasWarned) {
+      warnIfDegraded(page, "read");
+      hasWarned = page.degraded === true;
+    }
     for (const item of page.items) {
       await print(isTable ? formatTableItem(item) : `${formatItem(item, flags)}\n`);
     }
@@ -309,6 +331,10 @@ async function watch(prefix: string | undefined, flags: WatchFlags): Promise<voi
 
   const options = { prefix, initial: flags.initial, values: true, raw: true };
   for await (const change of client.watch<Uint8Array>(options)) {
+    if (change.type === "synced") {
+      warnIfDegraded(change, "read");
+    }
+
     if (flags.json && change.type === "put") {
       await print(`${formatJsonWithValue(change, change.contentType)}\n`);
     } else if (flags.json) {
