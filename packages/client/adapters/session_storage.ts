@@ -26,8 +26,8 @@ export interface SessionOptions {
   /**
    * The consistency level of both reads and writes. With the default, `quorum`, every server sees a
    * login or logout at once, but a majority of the session's replicas must be reachable. With
-   * `prefer-quorum`, sessions can also be read and saved without one. They are then not renewed,
-   * and a request may see a previous session.
+   * `prefer-quorum`, sessions can also be created, read and ended without one. They are then not
+   * changed or renewed, and a request may see a previous session.
    */
   consistency?: ConsistencyLevel;
 }
