@@ -181,3 +181,22 @@ describe("A crash between the saves of the placement and the cluster id", functi
     expect(await b.client.get("key", { r: "all" })).to.equal(1);
   });
 });
+
+describe("A founder without seeds that has lost its disk", function () {
+  const { define } = useNodeProcesses(this);
+  const [founder, b, c] = [define("founder"), define("b"), define("c")];
+
+  it("returns to its cluster before it answers a request", async () => {
+    await founder.start();
+    await Promise.all([b.start([founder]), c.start([founder])]);
+    await waitUntilSettled([founder, b, c]);
+    await b.client.put("key", "value");
+
+    await founder.kill();
+    rmSync(founder.dataDir, { recursive: true });
+    await founder.start();
+
+    expect(await founder.client.get("key")).to.equal("value");
+    expect(await clusterIdsOf(founder, b, c)).to.have.length(1);
+  });
+});

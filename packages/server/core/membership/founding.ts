@@ -1,6 +1,7 @@
 // How a node gets its cluster. A node cannot tell an absent cluster from an unreachable one, so
-// silence never founds one. A node without seeds founds a cluster when it starts. Any other node
-// waits until gossip finds a member, or until an operator runs `dnd init`, as in CockroachDB.
+// silence never founds one. A node without seeds founds a cluster when it starts, unless one invites
+// it. Any other node waits until gossip finds a member, or until an operator runs `dnd init`, as in
+// CockroachDB.
 //
 // Founders and joiners take the same three steps: save the placement, save the cluster id, and only
 // then let gossip use the id. A node that others know of therefore has both on disk. After
@@ -11,6 +12,7 @@ import { sleep, withTimeout } from "@dnd/async";
 import type { ClusterOffer, GossipNode } from "@dnd/gossip";
 import type { MessageInput } from "@dnd/protocol";
 import type { Replicator } from "@dnd/replication";
+import type { VersionedMap } from "@dnd/store";
 import type { StartupContext } from "../startup/startup_context.ts";
 import { assertNotMixed, findMixedCluster } from "./mixed_cluster.ts";
 import { callNode, decideInit, pollSeeds, WaitingNodes } from "./seed_poll.ts";
@@ -20,8 +22,12 @@ const RETRY_INTERVAL_MS = 400;
 const SYNC_POLL_INTERVAL_MS = 200;
 const RESUME_INTERVAL_MS = 1_000;
 
+/** Long enough for an invitation, which members send to a missing seed once a second. */
+const INVITATION_WAIT_MS = 1_200;
+
 interface FoundingComponents {
   gossip: GossipNode;
+  map: VersionedMap;
   replicator: Replicator;
   /** Saves the id and the first peer in node.json, and then passes them to gossip. */
   enterCluster: GossipNode["setClusterId"];
@@ -37,20 +43,15 @@ export class Founding {
   /** The founding or the join that is in progress. Never rejects. */
   #change: Promise<unknown> | undefined;
   /** Set from the decision to found a cluster until it is saved, which a full disk can delay. */
-  #mustFound: boolean;
+  #mustFound = false;
   #pollsInFlight = 0;
   /** Whether another node has fetched this node's cluster id, and may be about to arrive. */
   #hasAdmittedNode = false;
   #failedJoin: { clusterId: string; reason: string } | undefined;
 
   constructor(context: StartupContext, components: FoundingComponents) {
-    const { gossip, replicator } = components;
     this.#context = context;
     this.#components = components;
-
-    const isStandalone = gossip.seeds().length === 0 && !replicator.seal.expectsPeers;
-    this.#mustFound =
-      gossip.clusterId === undefined && (isStandalone || replicator.membership.hasJoined);
   }
 
   /**
@@ -70,13 +71,22 @@ export class Founding {
   /** Founds a cluster if this node is standalone, and follows the offers of gossip. */
   async start(): Promise<void> {
     const { lifecycle, failures } = this.#context;
-    const { gossip } = this.#components;
+    const { gossip, replicator } = this.#components;
     gossip.on("offer", (offer) => void this.#accept(offer));
     gossip.on("waiting", (address) => this.#waitingNodes.record(address));
     lifecycle.onClose(() => {
       this.#shutdown.abort();
       return this.#change;
     });
+
+    if (this.#mayBeLostSeed) {
+      await sleep(INVITATION_WAIT_MS);
+      await this.#change;
+    }
+    this.#mustFound =
+      gossip.clusterId === undefined &&
+      this.#failedJoin === undefined &&
+      (this.#isStandalone || replicator.membership.hasJoined);
 
     const task = { name: "found-cluster", intervalMs: RESUME_INTERVAL_MS } as const;
     lifecycle.repeat(() => this.#foundIfDue(), task);
@@ -161,6 +171,22 @@ export class Founding {
     return { clusterId: gossip.clusterId, table: replicator.membership.routingTable };
   }
 
+  get #isStandalone(): boolean {
+    const { gossip, replicator } = this.#components;
+    return gossip.seeds().length === 0 && !replicator.seal.expectsPeers;
+  }
+
+  /**
+   * Whether this node could be the founder of a running cluster, and have lost its disk. If it
+   * founded another at once, it would tell its clients that their keys do not exist. Members find a
+   * seed by its address, so a node on a random port cannot be one.
+   */
+  get #mayBeLostSeed(): boolean {
+    const { gossip, map } = this.#components;
+    const isEmpty = gossip.clusterId === undefined && map.recordCount === 0;
+    return isEmpty && this.#isStandalone && this.#context.settings.port !== 0;
+  }
+
   get #isBusy(): boolean {
     const isClosing = this.#shutdown.signal.aborted || this.refusal.aborted;
     return this.#mustFound || this.#change !== undefined || isClosing;
@@ -203,7 +229,7 @@ export class Founding {
     const mixedCluster = findMixedCluster(this.#context.settings, [offer.member.update]);
     if (mixedCluster !== undefined) {
       // A standalone node keeps serving its own data, and reports the other as a foreign node.
-      if (this.#components.gossip.clusterId === undefined) {
+      if (this.#components.gossip.clusterId === undefined && !this.#isStandalone) {
         this.#refusal.abort(mixedCluster);
       }
       return;
@@ -281,8 +307,9 @@ export class Founding {
     const seeds = this.#components.gossip.seeds();
     if (seeds.length === 0) {
       return (
+        this.#failedJoin?.reason ??
         "Waiting to join a cluster, because this node's data is from one. Give it a seed or, to " +
-        "run it standalone, run `dnd init`"
+          "run it standalone, run `dnd init`"
       );
     }
 

@@ -116,7 +116,7 @@ export async function startGossip(
     const self = { clusterId: gossip.clusterId, ephemeral: settings.ephemeral };
     logger.warn({ ...node }, foreignClusterIssue(node, self).message);
   });
-  const founding = new Founding(context, { gossip, replicator, enterCluster });
+  const founding = new Founding(context, { gossip, map, replicator, enterCluster });
   membership.connect(gossip, replicator, founding);
   await founding.start();
   await saveState();
