@@ -12,16 +12,18 @@ import { existsSync, readdirSync, renameSync, rmdirSync, rmSync } from "node:fs"
 import { readdir, readFile, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { DndError, invalidArgument } from "@dnd/api";
+import { batched } from "@dnd/async";
 import {
   checkFormat,
   createDirectories,
   type DirectoryLock,
   LOCK_FILE,
   lockDirectory,
+  PRIVATE_FILE_MODE,
   readIfExists,
+  replaceFile,
   syncDirectory,
 } from "@dnd/store/directory";
-import { createAtomicWriter } from "./atomic_file.ts";
 import { newNodeState, type NodeState, parseNodeState, serializeNodeState } from "./node_state.ts";
 
 const NODE_STATE_FILE = "node.json";
@@ -56,8 +58,8 @@ export class DataDirectory {
     this.path = path;
     this.#lock = lock;
     this.#createdRoot = createdRoot;
-    this.#writeNodeStateFile = createAtomicWriter(join(path, NODE_STATE_FILE));
-    this.#writePlacementFile = createAtomicWriter(join(path, PLACEMENT_FILE));
+    this.#writeNodeStateFile = createStateWriter(join(path, NODE_STATE_FILE));
+    this.#writePlacementFile = createStateWriter(join(path, PLACEMENT_FILE));
   }
 
   /**
@@ -190,6 +192,21 @@ export class DataDirectory {
 
 function listContents(directory: string): string[] {
   return readdirSync(directory).filter((name) => name !== LOCK_FILE && name !== LOST_AND_FOUND);
+}
+
+/**
+ * Returns a function that replaces a file, and may be called concurrently. The calls that arrive
+ * during a write share the next one, of the newest content.
+ */
+function createStateWriter(file: string): (content: string | Uint8Array) => Promise<void> {
+  return batched<string | Uint8Array, void>(async (queued) => {
+    const newest = queued.at(-1);
+    if (newest !== undefined) {
+      await replaceFile(file, newest, { mode: PRIVATE_FILE_MODE });
+    }
+    // `batched` expects one result per call.
+    return queued.map(() => undefined);
+  });
 }
 
 function readStateFile(file: string): Promise<Buffer | undefined> {

@@ -8,18 +8,18 @@
 //
 // Nothing else in a store reveals its version, so no error may suggest writing the file by hand,
 // even if it is damaged. A wrong guess would destroy the data.
-import { readdir, rename, writeFile } from "node:fs/promises";
+import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { DndError } from "@dnd/api";
 import { openFailedError } from "../store_error.ts";
+import { replaceFile, TEMPORARY_SUFFIX } from "./atomic_file.ts";
 import { LOCK_FILE } from "./directory_lock.ts";
-import { readIfExists, syncDirectory } from "./durable_files.ts";
+import { readIfExists } from "./durable_files.ts";
 
 /** Covers the row layout, the key hash, the encoding of entries and versions, and the witness. */
 const FORMAT_VERSION = 4;
 
 export const FORMAT_FILE = "FORMAT";
-const TEMPORARY_FORMAT_FILE = "FORMAT.tmp";
 const FORMAT_PATTERN = /^dnd-store (\d+)(?: swapping)?\n$/;
 const FORMAT_LINE = `dnd-store ${FORMAT_VERSION}\n`;
 
@@ -29,7 +29,7 @@ const SWAP_MARKER = `dnd-store ${FORMAT_VERSION} swapping\n`;
 /** A directory with only these files is new. Git, the system or an interrupted open left them. */
 const FILES_OF_NEW_DIRECTORY = [
   LOCK_FILE,
-  TEMPORARY_FORMAT_FILE,
+  FORMAT_FILE + TEMPORARY_SUFFIX,
   ".gitkeep",
   ".keep",
   ".gitignore",
@@ -81,12 +81,8 @@ export async function writeFormatFile(
   directory: string,
   { isSwapping = false }: { isSwapping?: boolean } = {},
 ): Promise<void> {
-  const temporaryFile = join(directory, TEMPORARY_FORMAT_FILE);
-
   try {
-    await writeFile(temporaryFile, isSwapping ? SWAP_MARKER : FORMAT_LINE, { flush: true });
-    await rename(temporaryFile, join(directory, FORMAT_FILE));
-    await syncDirectory(directory);
+    await replaceFile(join(directory, FORMAT_FILE), isSwapping ? SWAP_MARKER : FORMAT_LINE);
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code === "ENOSPC") {
       const message = `Cannot create a store in ${directory}: the disk is full`;

@@ -13,6 +13,7 @@
  *
  * @module
  */
+export { commitFile, replaceFile } from "./atomic_file.ts";
 export { type DirectoryLock, LOCK_FILE, lockDirectory } from "./directory_lock.ts";
 export {
   createDirectories,

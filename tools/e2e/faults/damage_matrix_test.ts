@@ -67,7 +67,7 @@ const PATH_DAMAGES = {
 
 /** For a running node, the copy is what a crash would leave behind. */
 function copyDirectory(source: string, target: string): void {
-  cpSync(source, target, { recursive: true, filter: (path) => !/(reserve|\.new)$/.test(path) });
+  cpSync(source, target, { recursive: true, filter: (path) => !/(reserve|\.tmp)$/.test(path) });
 
   // A sparse reserve file saves each node from writing a real one.
   const reserve = join(storePath(target), "reserve");

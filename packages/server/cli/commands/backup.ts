@@ -11,7 +11,7 @@ import {
 } from "@dnd/api";
 import { estimateKeyCount } from "@dnd/dashboard";
 import type { Command } from "commander";
-import { writeBackup } from "../atomic_file.ts";
+import { writeBackup } from "../backup_file.ts";
 import {
   addClientCommand,
   type ClientFlags,

@@ -4,10 +4,11 @@
 // rows into new tables with valid checksums.
 //
 // Damaged files are kept in the subdirectory `lost`, where LevelDB's own repair puts them too.
-import { mkdir, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
+import { mkdir, readdir, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { performance, type TaskList } from "@dnd/async";
 import { BufferRing } from "../../buffer_ring.ts";
+import { replaceFile } from "../../directory/atomic_file.ts";
 import { linkOrCopy, readIfExists } from "../../directory/durable_files.ts";
 import { WITNESS_FILE } from "../../directory/witness_file.ts";
 import { listByNumber, readManifest } from "../format/manifest.ts";
@@ -101,9 +102,8 @@ export async function salvageTables(directory: string): Promise<void> {
     const condition = salvageTable(table);
 
     if (condition === "salvaged") {
-      await writeFile(`${file}.new`, table, { flush: true });
       await keepDamagedFile(file);
-      await rename(`${file}.new`, file);
+      await replaceFile(file, table);
     } else if (condition === "unusable") {
       await keepDamagedFile(file);
       await rm(file);

@@ -1,12 +1,10 @@
 import { randomBytes } from "node:crypto";
 import { closeSync, existsSync, fsync, openSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { link, rename } from "node:fs/promises";
 import { constants } from "node:os";
-import { dirname } from "node:path";
 import process from "node:process";
 import { promisify } from "node:util";
 import { invalidArgument } from "@dnd/api";
-import { PRIVATE_FILE_MODE, syncDirectory } from "@dnd/store/directory";
+import { commitFile, PRIVATE_FILE_MODE } from "@dnd/store/directory";
 import { fullDiskError, isFullDisk } from "../snapshot/full_disk.ts";
 import { print } from "./output.ts";
 import { TERMINATION_SIGNALS } from "./signals.ts";
@@ -49,9 +47,7 @@ export async function writeBackup<T>(
         }
       });
       await promisify(fsync)(descriptor);
-      await linkOrRename(temporaryFile, file);
-      removeTemporaryFile();
-      await syncDirectory(dirname(file));
+      await commitFile(temporaryFile, file, { overwrite: false });
       return result;
     } catch (error) {
       throw isFullDisk(error) ? fullDiskError(file) : error;
@@ -98,21 +94,5 @@ export async function undoUnlessCompleted<T>(work: () => Promise<T>, undo: () =>
     throw error;
   } finally {
     TERMINATION_SIGNALS.forEach((signal) => process.off(signal, onSignal));
-  }
-}
-
-/**
- * Prefers a hard link, which never overwrites a file created in the meantime. Falls back to a
- * rename on file systems without hard links.
- */
-async function linkOrRename(from: string, to: string): Promise<void> {
-  try {
-    await link(from, to);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "EEXIST") {
-      // Report the file that the user named, not the temporary one.
-      throw Object.assign(error as Error, { path: to });
-    }
-    await rename(from, to);
   }
 }
