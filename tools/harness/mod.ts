@@ -51,7 +51,8 @@ export {
   threadCpuTimesMs,
 } from "./proc.ts";
 export { EXIT_NO_VERDICT, parsePositive, reportSkip, runProgram, select } from "./program.ts";
-export { sample, shuffle, uuidV7 } from "./random.ts";
+export { sample, shuffle } from "./random.ts";
+export { uuidv7 as uuidV7 } from "uuidv7";
 export { median, percentile, sum } from "./statistics.ts";
 export {
   becomesTrue,

@@ -15,10 +15,3 @@ export function shuffle<T>(items: readonly T[]): T[] {
 
   return result;
 }
-
-/** Returns a UUID of version 7 (RFC 9562), which begins with the current time. */
-export function uuidV7(): string {
-  const time = Date.now().toString(16).padStart(12, "0");
-  // What follows the version digit is the same as in version 4.
-  return `${time.slice(0, 8)}-${time.slice(8)}-7${crypto.randomUUID().slice(15)}`;
-}

@@ -7,6 +7,7 @@
 // client keeps the intersection of those bounds, and uses the lower one.
 import type { RepeatTag } from "@dnd/api";
 import { performance } from "@dnd/async";
+import { V7Generator } from "uuidv7";
 
 const MAX_SAMPLE_AGE_MS = 300_000;
 const MIN_STEP_MS = 1_000;
@@ -20,9 +21,6 @@ const PRECISION_MS = 100;
 /** A timestamp may lag by this much, and may shorten a TTL by this share. */
 const MAX_LAG_MS = 1_000;
 const MAX_LAG_SHARE_OF_TTL = 0.1;
-
-/** The random bits of a UUID end with a counter, which starts low enough not to overflow. */
-const COUNTER_DIGITS = 8;
 
 interface Bounds {
   minMs: number;
@@ -39,7 +37,12 @@ export class ClusterClock {
   #sampledAtWallTime = 0;
   /** The next timestamp must exceed this one, which is in microseconds. */
   #lastTimestamp = 0;
-  #uuid = { timeMs: 0, prefix: "", counter: 0 };
+  readonly #uuids = new V7Generator();
+
+  constructor() {
+    // A key must follow the clock backwards too, or the nodes would refuse it as too far ahead.
+    this.#uuids.setRollbackAllowance(0);
+  }
 
   /** Whether the client needs another response before it tags a write. */
   get isStale(): boolean {
@@ -109,32 +112,19 @@ export class ClusterClock {
 
   /** Returns the tag of an update, or undefined if the time is not known. It dates nothing. */
   createIdempotencyKey(): RepeatTag | undefined {
-    const nowMs = this.#offset && performance.now() + this.#offset.minMs;
-    return nowMs === undefined ? undefined : { idempotencyKey: this.#nextUuid(Math.floor(nowMs)) };
+    if (this.#offset === undefined) {
+      return undefined;
+    }
+    const nowMs = Math.floor(performance.now() + this.#offset.minMs);
+    return { idempotencyKey: this.#uuids.generateOrResetWithTs(nowMs).toString() };
   }
 
   #markSampled(): void {
     this.#sampledAt = performance.now();
     this.#sampledAtWallTime = Date.now();
   }
-
-  /** Counts up from random bits within each millisecond (RFC 9562, section 6.2, method 2). */
-  #nextUuid(timeMs: number): string {
-    if (timeMs !== this.#uuid.timeMs) {
-      const [a = 0, b = 0, c = 0] = crypto.getRandomValues(new Uint32Array(3));
-      const time = hex(timeMs, 12);
-      const [version, variant] = [0x7000 | (a & 0xfff), 0x8000 | (a >>> 18)];
-      const groups = [time.slice(0, 8), time.slice(8), hex(version, 4), hex(variant, 4)];
-      this.#uuid = { timeMs, prefix: `${groups.join("-")}-${hex(b >>> 16, 4)}`, counter: c >>> 1 };
-    }
-    return this.#uuid.prefix + hex(this.#uuid.counter++, COUNTER_DIGITS);
-  }
 }
 
 function gapBetween(a: Bounds, b: Bounds): number {
   return Math.max(a.minMs - b.maxMs, b.minMs - a.maxMs);
-}
-
-function hex(value: number, digits: number): string {
-  return value.toString(16).padStart(digits, "0");
 }

@@ -14,7 +14,6 @@ import type {
 import type { Random } from "../swim/random.ts";
 import type { SavedMembership } from "../swim/saved_membership.ts";
 import { Swim } from "../swim/swim.ts";
-import type { VirtualClock } from "./virtual_clock.ts";
 
 /** The options of a `GossipNode` that apply to a {@linkcode SimulatedNode}. */
 export type SimulatedNodeOptions = Pick<
@@ -48,7 +47,8 @@ export interface SimulatedNodeEvents {
 /** What the simulation provides to one node. */
 interface SimulatedHost {
   readonly address: string;
-  readonly clock: VirtualClock;
+  readonly nowMs: () => number;
+  readonly schedule: (delayMs: number, callback: () => void) => void;
   readonly random: Random;
   send(to: string, packet: OutgoingPacket): void;
 }
@@ -118,7 +118,7 @@ export class SimulatedNode extends EventEmitter<SimulatedNodeEvents> {
       initialClusterId({ ...options, savedMembership: this.#savedMembership }),
     );
     this.foreignNodes = [];
-    this.#uptimeOriginMs = this.#host.clock.nowMs - (this.#savedMembership?.uptimeMs ?? 0);
+    this.#uptimeOriginMs = this.#host.nowMs() - (this.#savedMembership?.uptimeMs ?? 0);
     this.#swim = new Swim(
       {
         id: this.id,
@@ -214,15 +214,15 @@ export class SimulatedNode extends EventEmitter<SimulatedNodeEvents> {
   }
 
   #uptimeMs(): number {
-    return this.#host.clock.nowMs - this.#uptimeOriginMs;
+    return this.#host.nowMs() - this.#uptimeOriginMs;
   }
 
   #createEnvironment(): Environment {
-    const { clock, random } = this.#host;
+    const { nowMs, random } = this.#host;
 
     return {
       uptimeMs: () => this.#uptimeMs(),
-      wallClockMs: () => Math.floor(START_DATE_MS + clock.nowMs + this.clockOffsetMs),
+      wallClockMs: () => Math.floor(START_DATE_MS + nowMs() + this.clockOffsetMs),
       random,
       send: (to, packet) => this.#host.send(to, packet),
       schedule: (delayMs, timer) => this.#setTimer(delayMs, (swim) => swim.handleTimer(timer)),
@@ -231,7 +231,7 @@ export class SimulatedNode extends EventEmitter<SimulatedNodeEvents> {
   }
 
   #setTimer(delayMs: number, action: (swim: Swim) => void): void {
-    this.#host.clock.schedule(delayMs, this.#bindToProcess("timers", action));
+    this.#host.schedule(delayMs, this.#bindToProcess("timers", action));
   }
 
   /**

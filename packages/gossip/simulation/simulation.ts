@@ -1,9 +1,9 @@
 import { decode, encode } from "@dnd/protocol";
+import { createClock } from "@sinonjs/fake-timers";
 import type { OutgoingPacket } from "../swim/environment.ts";
 import { Random } from "../swim/random.ts";
 import { seededRandom } from "./seeded_random.ts";
 import { SimulatedNode, type SimulatedNodeOptions } from "./simulated_node.ts";
-import { VirtualClock } from "./virtual_clock.ts";
 
 /** Options of {@linkcode createSimulation}. */
 export interface SimulationOptions {
@@ -13,7 +13,7 @@ export interface SimulationOptions {
   /** The fraction of packets that are lost, from 0 to 1. Default: 0. */
   readonly lossRate?: number;
 
-  /** The maximum one-way latency of a packet. Default: 1.5. */
+  /** The maximum one-way latency of a packet, rounded up to whole milliseconds. Default: 1.5. */
   readonly maxDelayMs?: number;
 }
 
@@ -36,7 +36,7 @@ export class Simulation {
   /** The size of those packets, without datagram framing, encryption, or UDP and IP headers. */
   bytesSent = 0;
 
-  readonly #clock = new VirtualClock();
+  readonly #clock = createClock();
   readonly #random: Random;
   readonly #maxDelayMs: number;
   readonly #nodesByAddress = new Map<string, SimulatedNode>();
@@ -54,7 +54,7 @@ export class Simulation {
 
   /** Virtual milliseconds since the simulation was created. */
   get nowMs(): number {
-    return this.#clock.nowMs;
+    return this.#clock.now;
   }
 
   /** Adds a node at a new address, and starts it unless `start` is false. */
@@ -63,7 +63,8 @@ export class Simulation {
     const address = `10.0.${Math.floor(index / 256)}.${index % 256}:5000`;
     const node: SimulatedNode = new SimulatedNode(options, {
       address,
-      clock: this.#clock,
+      nowMs: () => this.nowMs,
+      schedule: (delayMs, callback) => this.#schedule(delayMs, callback),
       random: this.#random,
       send: (to, packet) => this.#send(packet, { sender: node, to }),
     });
@@ -109,7 +110,7 @@ export class Simulation {
 
   /** Advances virtual time. */
   run(durationMs: number): void {
-    this.#clock.advance(durationMs);
+    this.#clock.tick(durationMs);
   }
 
   /**
@@ -131,6 +132,11 @@ export class Simulation {
     return this.nowMs - startMs;
   }
 
+  /** The clock counts whole milliseconds, and would otherwise run a timer before it is due. */
+  #schedule(delayMs: number, callback: () => void): void {
+    this.#clock.setTimeout(callback, Math.max(Math.ceil(delayMs), 0));
+  }
+
   #send(packet: OutgoingPacket, { sender, to }: { sender: SimulatedNode; to: string }): void {
     const bytes = encode("Packet", packet);
     this.packetsSent++;
@@ -142,7 +148,7 @@ export class Simulation {
     const from = sender.address;
     const [address = to] = this.#random.sample(this.#addressesByName.get(to) ?? [], 1);
     const delayMs = MIN_DELAY_MS + this.#random.below(this.#maxDelayMs - MIN_DELAY_MS);
-    this.#clock.schedule(delayMs, () => {
+    this.#schedule(delayMs, () => {
       const receiver = this.#nodesByAddress.get(address);
       if (receiver !== undefined && this.#sides.get(sender) === this.#sides.get(receiver)) {
         receiver.receive(decode("Packet", bytes), from);

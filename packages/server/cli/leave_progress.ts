@@ -7,7 +7,8 @@ import type { Client } from "@dnd/client";
 import { describeTask } from "@dnd/dashboard";
 import { describeIssues } from "./health.ts";
 import { escapeControls } from "./escape.ts";
-import { CLEAR_LINE } from "./progress.ts";
+
+const CLEAR_LINE = "\r\u001b[K";
 
 const TERMINAL_INTERVAL_MS = 1_000;
 const LOG_INTERVAL_MS = 30_000;

@@ -1,8 +1,10 @@
-import process from "node:process";
+import cliProgress, { type Options, type Params, type SingleBar } from "cli-progress";
 
-const RENDER_INTERVAL_MS = 200;
-const BAR_WIDTH = 20;
-export const CLEAR_LINE = "\r\u001b[K";
+/** Work that ends sooner shows no indicator. */
+const DELAY_MS = 200;
+
+/** The terminal has one line for progress, which belongs to the work that has advanced last. */
+let shownBar: SingleBar | undefined;
 
 /**
  * A one-line progress indicator on standard error, with the count, the rate and the remaining time.
@@ -11,14 +13,20 @@ export const CLEAR_LINE = "\r\u001b[K";
 export class Progress {
   /** The expected final count. The bar is hidden if it is unknown or exceeded. */
   total: number | undefined;
-  readonly #unit: string;
+  readonly #bar: SingleBar;
   readonly #startedAt: number = performance.now();
-  #renderedAt: number | undefined;
   #count = 0;
 
   constructor(unit: string, total?: number) {
-    this.#unit = unit;
     this.total = total;
+    this.#bar = new cliProgress.SingleBar({
+      format: (options, params) =>
+        formatLine(params, { unit, options, elapsedMs: performance.now() - this.#startedAt }),
+      barsize: 20,
+      clearOnComplete: true,
+      // The default switches the terminal's line wrapping off, and Ctrl-C would leave it so.
+      linewrap: true,
+    });
   }
 
   /** The number of units completed so far. */
@@ -32,35 +40,35 @@ export class Progress {
 
   update(count: number): void {
     this.#count = count;
-
-    const now = performance.now();
-    const isDue = now - (this.#renderedAt ?? this.#startedAt) >= RENDER_INTERVAL_MS;
-    if (process.stderr.isTTY && isDue) {
-      this.#renderedAt = now;
-      process.stderr.write(CLEAR_LINE + this.#render(now - this.#startedAt));
+    if (shownBar === this.#bar) {
+      this.#bar.setTotal(this.total ?? 0);
+      this.#bar.update(count);
+    } else if (performance.now() - this.#startedAt >= DELAY_MS) {
+      shownBar?.stop();
+      shownBar = this.#bar;
+      this.#bar.start(this.total ?? 0, count);
     }
   }
 
-  /** Erases the indicator. */
+  /** Erases the indicator, whose timer would keep the process alive. */
   clear(): void {
-    if (this.#renderedAt !== undefined) {
-      process.stderr.write(CLEAR_LINE);
-    }
+    this.#bar.stop();
+  }
+}
+
+function formatLine(
+  { value, total, progress }: Params,
+  { unit, options, elapsedMs }: { unit: string; options: Options; elapsedMs: number },
+): string {
+  const perSecond = (value * 1000) / elapsedMs;
+  const throughput = `${formatNumber(value)} ${unit}  ${formatNumber(perSecond)}/s`;
+  if (value === 0 || value > total) {
+    return throughput;
   }
 
-  #render(elapsedMs: number): string {
-    const perSecond = (this.#count * 1000) / elapsedMs;
-    const throughput = `${formatNumber(this.#count)} ${this.#unit}  ${formatNumber(perSecond)}/s`;
-    if (this.total === undefined || this.#count <= 0 || this.#count > this.total) {
-      return throughput;
-    }
-
-    const fraction = this.#count / this.total;
-    const bar = "#".repeat(fraction * BAR_WIDTH).padEnd(BAR_WIDTH);
-    const percent = formatNumber(fraction * 100);
-    const remainingSeconds = formatNumber((this.total - this.#count) / perSecond);
-    return `[${bar}] ${percent}%  ${throughput}  ${remainingSeconds} s remaining`;
-  }
+  const bar = `[${cliProgress.Format.BarFormat(progress, options)}] ${formatNumber(progress * 100)}%`;
+  // The library's estimate uses only the last few updates, which arrive in bursts.
+  return `${bar}  ${throughput}  ${formatNumber((total - value) / perSecond)} s remaining`;
 }
 
 function formatNumber(value: number): string {

@@ -1,6 +1,6 @@
 import { MemberState, type MemberUpdate } from "@dnd/protocol";
+import { createClock } from "@sinonjs/fake-timers";
 import { expect } from "chai";
-import { VirtualClock } from "../../simulation/virtual_clock.ts";
 import { memberUpdate } from "../_test_utils.ts";
 import { createContext } from "../context.ts";
 import type { Timer } from "../environment.ts";
@@ -18,7 +18,7 @@ const TIMEOUT_MS = suspicionTimeoutMs(TIMINGS.lan, {
 
 /** Returns a node that has suspected its only peer for almost the whole timeout. */
 function suspectPeer() {
-  const clock = new VirtualClock();
+  const clock = createClock();
   const firedTimers: Timer["name"][] = [];
   const fire = (timer: Timer) => {
     firedTimers.push(timer.name);
@@ -31,12 +31,12 @@ function suspectPeer() {
     identity: { id: "0".repeat(16) },
     timing: TIMINGS.lan,
     environment: {
-      uptimeMs: () => clock.nowMs,
-      wallClockMs: () => clock.nowMs,
+      uptimeMs: () => clock.now,
+      wallClockMs: () => clock.now,
       random: new Random(() => 0.5),
       send: () => {},
       notify: () => {},
-      schedule: (delayMs, timer) => clock.schedule(delayMs, () => fire(timer)),
+      schedule: (delayMs, timer) => void clock.setTimeout(() => fire(timer), delayMs),
     },
   });
   const suspicions = new Suspicions({ ...context, membership, table });
@@ -47,7 +47,7 @@ function suspectPeer() {
   hear({});
   const peer = table.get(id) as MemberRecord;
   suspicions.suspect(peer);
-  clock.advance(TIMEOUT_MS - 10);
+  clock.tick(TIMEOUT_MS - 10);
   firedTimers.length = 0;
 
   return { clock, suspicions, peer, hear, firedTimers };
@@ -60,7 +60,7 @@ describe("Suspicions", () => {
     const { clock, peer, hear } = suspectPeer();
 
     hear(suspected);
-    clock.advance(10);
+    clock.tick(10);
 
     expect(peer.update.state).to.equal(MemberState.dead);
   });
@@ -70,7 +70,7 @@ describe("Suspicions", () => {
       const { clock, peer, hear, firedTimers } = suspectPeer();
 
       hear({ ...suspected, ...later });
-      clock.advance(2 * TIMEOUT_MS);
+      clock.tick(2 * TIMEOUT_MS);
 
       expect(peer.update.state).to.equal(MemberState.suspect);
       expect(firedTimers).to.include("confirm-suspicion");
@@ -83,9 +83,9 @@ describe("Suspicions", () => {
     hear({ incarnation: 2 });
     suspicions.suspect(peer);
 
-    clock.advance(TIMEOUT_MS - 10);
+    clock.tick(TIMEOUT_MS - 10);
     expect(peer.update.state).to.equal(MemberState.suspect);
-    clock.advance(10);
+    clock.tick(10);
     expect(peer.update.state).to.equal(MemberState.dead);
   });
 

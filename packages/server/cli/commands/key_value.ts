@@ -20,7 +20,6 @@ import { exitWhenOutputCloses } from "../closed_output.ts";
 import { ExitCode } from "../exit_code.ts";
 import { escapeControls, escapeJson, escapeLines, toEscapedJson } from "../escape.ts";
 import { formatCount, print, printJson, printNotice, printWarning } from "../output.ts";
-import { Progress } from "../progress.ts";
 import { detectContentType, readValue } from "../value_input.ts";
 import { formatJsonWithValue, formatValue } from "../values.ts";
 
@@ -270,8 +269,11 @@ async function deleteKey(key: string, flags: WriteFlags): Promise<void> {
 }
 
 async function deletePrefix(prefix: string, flags: KeyFlags): Promise<void> {
+  // Imported on demand, so that the other commands start sooner.
+  const { Progress } = await import("../progress.ts");
+  const client = createClientFromFlags(flags);
   const progress = new Progress("keys");
-  const deleted = await createClientFromFlags(flags)
+  const deleted = await client
     .deletePrefix(prefix, { w: flags.consistency, onProgress: (count) => progress.update(count) })
     .finally(() => progress.clear());
 

@@ -12,7 +12,7 @@ import { type Archive, describeUnusable, openArchive } from "../../snapshot/arch
 import { fullDiskError, isFullStore } from "../../snapshot/full_disk.ts";
 import type { RestoreResult } from "../../snapshot/restore.ts";
 import { describeConflicts, missingPartitions, rankSnapshots } from "../../snapshot/selection.ts";
-import { undoUnlessCompleted, writeBackup } from "../atomic_file.ts";
+import { undoUnlessCompleted, writeBackup } from "../backup_file.ts";
 import {
   addClientCommand,
   type ClientFlags,
@@ -269,6 +269,7 @@ async function withArchives<T>(
     } catch (error) {
       const isLastChance = archives.length === 0 && file === files.at(-1);
       if (onUnusable === undefined || isLastChance || !hasCode(error, "invalid-argument")) {
+        progress.clear();
         throw error;
       }
       onUnusable(error as Error);
