@@ -28,10 +28,11 @@ export const exportEntrySchema = z.strictObject({
 const importLineSchema = exportEntrySchema.extend({
   encoding: z.enum(["json", "utf8", "base64"]).optional(),
   value: z.unknown().optional(),
-  // RFC 3339 also allows a lower-case `t` or `z`, and a space between the date and the time.
+  // RFC 3339 also allows a lower-case `t` or `z`, and a space between the date and the time. The
+  // offsets `+0100` of strftime and `+01` of PostgreSQL are just as unambiguous.
   expires: z
     .string()
-    .transform((text) => text.toUpperCase().replace(" ", "T"))
+    .transform((text) => withFullOffset(text.toUpperCase().replace(" ", "T")))
     .pipe(timeSchema)
     .nullish(),
   expiresAt: z.int().nullish(),
@@ -67,6 +68,12 @@ export function parseImportLine(
   const expiresAt =
     typeof expires === "string" ? Date.parse(expires) : (line.expiresAt ?? undefined);
   return { key, ...encodeValue(bytes, contentType), expiresAt };
+}
+
+function withFullOffset(time: string): string {
+  return time.replace(/(:[\d.]+[+-]\d\d)(\d\d)?$/, (_, start: string, minutes: string = "00") => {
+    return `${start}:${minutes}`;
+  });
 }
 
 /** Separates the text of the value from the other fields, because parsing would round numbers. */
