@@ -115,10 +115,10 @@ async function loadTlsFiles(
   }
 
   try {
-    const ca = tlsClientCa === undefined ? undefined : await readText(tlsClientCa);
+    const ca = tlsClientCa === undefined ? undefined : await readPem(tlsClientCa);
     const tls = {
-      cert: await readText(tlsCert),
-      key: tlsKey && (await readText(tlsKey)),
+      cert: await readPem(tlsCert),
+      key: tlsKey && (await readPem(tlsKey)),
       ca,
       secureOptions: ca === undefined ? undefined : ONE_FULL_HANDSHAKE,
     };
@@ -160,4 +160,13 @@ async function loadFile<T>(
 
 async function readText(path: string): Promise<string> {
   return decodeText(await readFile(path), "The file");
+}
+
+/** OpenSSL would take an empty key for none, and then fail every handshake. */
+async function readPem(path: string): Promise<string> {
+  const text = await readText(path);
+  if (text.trim() === "") {
+    throw new Error(`${path} is empty`);
+  }
+  return text;
 }

@@ -1,3 +1,4 @@
+import { devNull } from "node:os";
 import { rejects } from "node:assert/strict";
 import { randomBytes, X509Certificate } from "node:crypto";
 import { copyFile, readFile, writeFile } from "node:fs/promises";
@@ -15,6 +16,12 @@ const FINGERPRINT = "58fb0b459350e976";
 
 describe("the status of a node's credentials", () => {
   const directory = useTemporaryDirectory();
+
+  it("refuses an empty private key", async () => {
+    const tls = { tlsCert: testdataPath("cert.pem"), tlsKey: devNull };
+
+    await rejects(createNode({ ephemeral: true, http: {}, ...tls }), /is empty/);
+  });
 
   it("shows its peers and its metrics what is loaded, also after a failed reload", async () => {
     const keyFile = join(directory(), "keys");

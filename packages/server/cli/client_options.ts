@@ -1,5 +1,10 @@
 // The options shared by every command that sends requests to a running node.
-import { type ConsistencyLevel, DEFAULT_TIMEOUT_MS, parseDuration } from "@dnd/api";
+import {
+  type ConsistencyLevel,
+  DEFAULT_TIMEOUT_MS,
+  invalidArgument,
+  parseDuration,
+} from "@dnd/api";
 import { type Client, type ClientOptions, createClient } from "@dnd/client";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { bracketIpv6, loopbackAddress } from "../addresses.ts";
@@ -112,5 +117,12 @@ function parseConsistencyFlag(text: string): ConsistencyLevel {
 }
 
 export function readOptionalFile(path: string | undefined): string | undefined {
-  return path === undefined ? undefined : readTextFile(path);
+  const text = path === undefined ? undefined : readTextFile(path);
+  // An empty list of authorities would mean those of the system.
+  if (text?.trim() === "") {
+    throw invalidArgument(
+      `The file ${path} is empty: expected a certificate or a key in PEM format`,
+    );
+  }
+  return text;
 }
