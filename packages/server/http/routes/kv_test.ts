@@ -90,6 +90,16 @@ describe("/kv/{key}", () => {
       });
     }
 
+    it("does not take an empty precondition for none", async () => {
+      await api.node.put("guarded", 1);
+
+      for (const line of ["DELETE /kv/guarded", "DELETE /kv?prefix=guarded"]) {
+        expect(await api.request(line, { headers: { "If-Match": "" } })).to.include({
+          status: 400,
+        });
+      }
+    });
+
     it("skips the empty elements of a list of ETags", async () => {
       const { version } = await api.node.put("listed", 1);
       const headers = { "If-Match": `, ${UNKNOWN_ETAG},, W/"${version}",` };
