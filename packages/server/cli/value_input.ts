@@ -67,12 +67,19 @@ function hasOwnInput(): boolean {
 /**
  * Chooses the media type for a value that was given without `--type`.
  *
- * @throws {DndError} `invalid-argument` if the value is text, but not UTF-8. Stored as bytes, it
- * would be unreadable for the applications that expect text or JSON.
+ * @throws {DndError} `invalid-argument` if the value is text, but not UTF-8, or is meant as JSON,
+ * but malformed. Stored under another type, it would be unreadable for the applications.
  */
-export function detectContentType(bytes: Uint8Array): string {
-  const isJson = hasJsonSyntax(bytes);
+export function detectContentType(bytes: Uint8Array, { file }: { file?: string } = {}): string {
+  const text = new TextDecoder().decode(bytes);
+  const isJson = hasJsonSyntax(text);
   if (isUtf8(bytes)) {
+    if (!isJson && isMeantAsJson(text, file)) {
+      throw invalidArgument(
+        "The value looks like JSON, but is not valid. Check it for comments, trailing commas or a " +
+          "missing end. To store it as text, pass --type text/plain",
+      );
+    }
     return isJson ? JSON_TYPE : TEXT_TYPE;
   }
 
@@ -85,10 +92,16 @@ export function detectContentType(bytes: Uint8Array): string {
   return BINARY_TYPE;
 }
 
+/** Lines of JSON also start like an object, but their first line is complete. */
+function isMeantAsJson(text: string, file = ""): boolean {
+  const [firstLine = ""] = text.trimStart().split("\n", 1);
+  return /\.json$/i.test(file) || (/^\s*\{\s*"/.test(text) && !hasJsonSyntax(firstLine));
+}
+
 /** A commit hash such as `12e3456` is not taken for a number, which parsers would read as infinite. */
-function hasJsonSyntax(bytes: Uint8Array): boolean {
+function hasJsonSyntax(text: string): boolean {
   try {
-    const value: unknown = JSON.parse(new TextDecoder().decode(bytes));
+    const value: unknown = JSON.parse(text);
     return typeof value !== "number" || Number.isFinite(value);
   } catch {
     // The result reports the syntax error.

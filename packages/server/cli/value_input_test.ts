@@ -19,8 +19,9 @@ describe("The input of dnd put", () => {
   function withFile(
     command: string,
     content: string | Uint8Array,
+    name = "value",
   ): ReturnType<typeof runInProcess> {
-    const file = join(directory(), "value");
+    const file = join(directory(), name);
     writeFileSync(file, content);
     return runInProcess(`${command} --file ${file} --url ${api.address}`);
   }
@@ -40,6 +41,21 @@ describe("The input of dnd put", () => {
       expect(stderr).to.include("not valid UTF-8");
     }
     expect(await api.node.get("kept")).to.equal("old");
+  });
+
+  it("is refused if it is meant as JSON, but malformed", async () => {
+    expect(await withFile("put kept", '{"limit": 3,}')).to.include({ exitCode: 2 });
+    expect(await withFile("put kept", "// limits\n[3]", "a.json")).to.include({ exitCode: 2 });
+    expect(await withFile("put kept", "", "a.json")).to.include({ exitCode: 2 });
+    expect(await api.node.get("kept")).to.equal("old");
+  });
+
+  it("is text if it has lines of JSON, or only starts with a bracket", async () => {
+    for (const text of ['{"a": 1}\n{"a": 2}\n', "[INFO] started", "{{name}}"]) {
+      await withFile("put text", text);
+
+      expect(await api.node.get("text")).to.equal(text);
+    }
   });
 
   it("stays bytes if it is binary, or has a type", async () => {

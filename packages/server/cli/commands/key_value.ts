@@ -201,7 +201,7 @@ async function get(key: string, flags: KeyFlags): Promise<void> {
 async function put(key: string, value: string | undefined, flags: PutFlags): Promise<void> {
   const bytes = await readValue(value, flags);
   const result = await createClientFromFlags(flags).put(key, bytes, {
-    contentType: flags.type ?? detectContentType(bytes),
+    contentType: flags.type ?? detectContentType(bytes, flags),
     ...toWriteOptions(flags),
   });
   warnIfDegraded(result, "write");
