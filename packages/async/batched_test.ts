@@ -64,7 +64,10 @@ describe("batched", () => {
   ] as const) {
     it(name, async () => {
       setTimerSource(globalThis);
-      const clock = install({ toFake: ["setTimeout", "clearTimeout"] });
+      const clock = install({
+        toFake: ["setTimeout", "clearTimeout"],
+        shouldClearNativeTimers: true,
+      });
       const startTimes: number[] = [];
       const run = (items: number[]) => {
         startTimes.push(clock.now);

@@ -14,7 +14,10 @@ describe("Pacer", () => {
 
   beforeEach(async () => {
     setTimerSource(globalThis);
-    clock = install({ toFake: ["setTimeout", "clearTimeout", "setInterval", "performance"] });
+    clock = install({
+      toFake: ["setTimeout", "clearTimeout", "setInterval", "performance"],
+      shouldClearNativeTimers: true,
+    });
     pacer = new Pacer();
     waitMs = 100;
     hasRequests = true;

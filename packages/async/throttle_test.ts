@@ -9,7 +9,10 @@ describe("Throttle", () => {
 
   beforeEach(() => {
     setTimerSource(globalThis);
-    clock = install({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+    clock = install({
+      toFake: ["setTimeout", "clearTimeout", "performance"],
+      shouldClearNativeTimers: true,
+    });
   });
   afterEach(() => clock.uninstall());
 

@@ -4,7 +4,10 @@ import { type Clock, install } from "@sinonjs/fake-timers";
 /** Runs a test in virtual time, which advances whenever the test waits. */
 export async function inVirtualTime(body: (clock: Clock) => Promise<void>): Promise<void> {
   const previousSource = setTimerSource(globalThis);
-  const clock = install({ toFake: ["setTimeout", "clearTimeout", "Date", "performance"] });
+  const clock = install({
+    toFake: ["setTimeout", "clearTimeout", "Date", "performance"],
+    shouldClearNativeTimers: true,
+  });
 
   let isRunning = true;
   const result = body(clock).finally(() => (isRunning = false));

@@ -50,6 +50,7 @@ function startVirtualTime(): () => void {
       "Date",
       "performance",
     ],
+    shouldClearNativeTimers: true,
   });
 
   let isRunning = true;

@@ -13,6 +13,7 @@ describe("PauseDetector", () => {
     setTimerSource(globalThis);
     clock = install({
       toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "performance"],
+      shouldClearNativeTimers: true,
     });
     idleTimeMs = 0;
     durationsMs = [];

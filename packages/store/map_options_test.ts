@@ -44,7 +44,11 @@ describe("VersionedMap in an application", () => {
 
   it("writes under fake timers, and expires a value by their date", async () => {
     const previous = setTimerSource();
-    const clock = install({ now: Date.now(), toNotFake: ["nextTick", "queueMicrotask"] });
+    const clock = install({
+      now: Date.now(),
+      toNotFake: ["nextTick", "queueMicrotask"],
+      shouldClearNativeTimers: true,
+    });
     try {
       await using map = await VersionedMap.open();
       await map.set("a", 1, { ttlMs: 60_000 });

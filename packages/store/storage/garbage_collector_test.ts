@@ -138,6 +138,7 @@ describe("Garbage collection", () => {
       setTimerSource(globalThis);
       timers = FakeTimers.install({
         toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "performance"],
+        shouldClearNativeTimers: true,
       });
       [pacer, tasks] = [new Pacer(), new TaskList()];
       map = await VersionedMap.open(new MemoryLevel(), { now: () => now, pacer, tasks });

@@ -254,6 +254,7 @@ export function useVirtualTime(): { readonly clock: Clock } {
     setTimerSource(globalThis);
     fixture.clock = install({
       toFake: ["setTimeout", "clearTimeout", "setImmediate", "performance", "Date"],
+      shouldClearNativeTimers: true,
     });
   });
   afterEach(() => {

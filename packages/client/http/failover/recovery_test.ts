@@ -157,6 +157,7 @@ for (const [name, options] of Object.entries<ClientOptions>({
       setTimerSource(globalThis);
       clock = install({
         toFake: ["setTimeout", "clearTimeout", "setImmediate", "performance", "Date"],
+        shouldClearNativeTimers: true,
       });
     });
     afterEach(() => clock.uninstall());

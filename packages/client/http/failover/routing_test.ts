@@ -104,6 +104,7 @@ describe("A client with several URLs", () => {
     setTimerSource(globalThis);
     clock = install({
       toFake: ["setTimeout", "clearTimeout", "setImmediate", "performance", "Date"],
+      shouldClearNativeTimers: true,
     });
     faults = {};
     requests = [];
