@@ -24,9 +24,10 @@ interface Method<Reply> {
 }
 
 interface Replies {
-  Range: { kvs?: { value: Buffer; modRevision: unknown }[] };
+  Range: { kvs?: { key: Buffer; value: Buffer; modRevision: unknown }[] };
   Put: object;
-  Txn: { succeeded?: boolean };
+  DeleteRange: { deleted?: unknown };
+  Txn: { succeeded?: boolean; responses?: unknown[] };
 }
 
 type KvService = { [Name in keyof Replies]: Method<Replies[Name]> };

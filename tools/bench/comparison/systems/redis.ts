@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { mkdirSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
-import { waitUntil } from "@dnd/harness";
+import { type Cluster, waitUntil } from "@dnd/harness";
 import { runPipelined, runUnpipelined } from "./redis_benchmark.ts";
 import {
   type Driver,
@@ -22,26 +22,35 @@ import {
 const LOAD_WRITES_PER_KEY = 20;
 const LOAD_PIPELINE_DEPTH = 1000;
 
+/** Starts a primary and its replicas, without any keys. */
+export async function startRedis(
+  cluster: Cluster,
+  nodeCount: number,
+): Promise<{ pids: number[]; port: number }> {
+  const ports = await freePorts(nodeCount);
+  const [primaryPort] = ports;
+
+  const pids = ports.map((port) => {
+    const dataDir = join(cluster.directory, `redis${port}`);
+    mkdirSync(dataDir);
+
+    return cluster.spawnServer("redis-server", [
+      ...["--bind", HOST, "--port", `${port}`, "--dir", dataDir],
+      ...["--appendonly", "yes", "--appendfsync", "always", "--repl-diskless-sync-delay", "0"],
+      // Snapshots and log rewrites run in child processes, whose CPU time would go uncounted.
+      ...["--save", "", "--auto-aof-rewrite-percentage", "0"],
+      ...(port === primaryPort ? [] : ["--replicaof", HOST, `${primaryPort}`]),
+    ]);
+  });
+  await waitUntil("Redis and its replicas are online", () =>
+    hasReplicas(primaryPort, nodeCount - 1),
+  );
+  return { pids, port: primaryPort };
+}
+
 function defineSystem(nodeCount: number): System {
   return async (cluster) => {
-    const ports = await freePorts(nodeCount);
-    const [primaryPort] = ports;
-
-    const pids = ports.map((port) => {
-      const dataDir = join(cluster.directory, `redis${port}`);
-      mkdirSync(dataDir);
-
-      return cluster.spawnServer("redis-server", [
-        ...["--bind", HOST, "--port", `${port}`, "--dir", dataDir],
-        ...["--appendonly", "yes", "--appendfsync", "always", "--repl-diskless-sync-delay", "0"],
-        // Snapshots and log rewrites run in child processes, whose CPU time would go uncounted.
-        ...["--save", "", "--auto-aof-rewrite-percentage", "0"],
-        ...(port === primaryPort ? [] : ["--replicaof", HOST, `${primaryPort}`]),
-      ]);
-    });
-    await waitUntil("Redis and its replicas are online", () =>
-      hasReplicas(primaryPort, nodeCount - 1),
-    );
+    const { pids, port: primaryPort } = await startRedis(cluster, nodeCount);
 
     await runTool("redis-benchmark", [
       ...["-h", HOST, "-p", primaryPort, "-t", "set", "-d", VALUE_BYTES, "-r", KEY_COUNT],
