@@ -42,6 +42,7 @@ const FOLDER_LAYERS = {
     ["transfer_progress.ts"],
     ["diagnostics.ts"],
     ["change_feed.ts", "health.ts", "disk_sampler.ts"],
+    ["unsettled_changes.ts"],
     ["rebalance/", "horizon/"],
     ["anti_entropy/"],
     ["heartbeat/"],

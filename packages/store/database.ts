@@ -207,6 +207,20 @@ export function compareKeys(left: string, right: string): number {
   return left < right ? -1 : Number(left > right);
 }
 
+/** Selects keys, and their order. Keys are compared by their UTF-8 bytes. */
+export interface KeyRange {
+  /** Yields only keys that start with this prefix. */
+  prefix?: string | undefined;
+  /** Yields only this key and greater ones, in either direction. */
+  start?: string | undefined;
+  /** Yields only keys that are less than this one, in either direction. */
+  end?: string | undefined;
+  /** Resumes after this key: with greater keys, or with lesser ones if `reverse` is set. */
+  after?: string | undefined;
+  /** Yields the greatest key first. Default: false. */
+  reverse?: boolean | undefined;
+}
+
 export function sortsBefore(left: string, right: string): boolean {
   return compareKeys(left, right) < 0;
 }

@@ -2,7 +2,7 @@
 import type { OptionTypes } from "@dnd/api";
 import type { WorkContext } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
-import type { DatabaseSnapshots } from "./database.ts";
+import type { DatabaseSnapshots, KeyRange } from "./database.ts";
 import type { Clock } from "./model/clock.ts";
 import type { WitnessStorage } from "./model/position.ts";
 
@@ -55,20 +55,6 @@ export interface SetOptions extends ConditionOptions {
    * valid JSON.
    */
   contentType?: string;
-}
-
-/** Selects keys, and their order. Keys are compared by their UTF-8 bytes. */
-export interface KeyRange {
-  /** Yields only keys that start with this prefix. */
-  prefix?: string | undefined;
-  /** Yields only this key and greater ones, in either direction. */
-  start?: string | undefined;
-  /** Yields only keys that are less than this one, in either direction. */
-  end?: string | undefined;
-  /** Resumes after this key: with greater keys, or with lesser ones if `reverse` is set. */
-  after?: string | undefined;
-  /** Yields the greatest key first. Default: false. */
-  reverse?: boolean | undefined;
 }
 
 /** Options for `VersionedMap.entries`. */

@@ -21,11 +21,10 @@
  */
 export { DndError, MAX_KEY_BYTES } from "@dnd/api";
 export type { Entry } from "@dnd/protocol";
-export type { DatabaseSnapshots, SnapshotFiles, StagedFiles } from "./database.ts";
+export type { DatabaseSnapshots, KeyRange, SnapshotFiles, StagedFiles } from "./database.ts";
 export type { IncomingSnapshot } from "./incoming_snapshot.ts";
 export { isSnapshotFile, type Level } from "./leveldb/open_database.ts";
 export type {
-  KeyRange,
   MapEntriesOptions,
   MapOptions,
   MergeOptions,
