@@ -1,5 +1,6 @@
 // The entry point of the `dnd` command. `bin/dnd.js` imports the compiled form of this file.
 import process from "node:process";
+import type * as CommandLine from "./cli/run.ts";
 
 // Without a listener, SIGUSR1 opens the inspector of Node.js, through which any local user can run
 // code in this process. Log rotation commonly sends that signal.
@@ -15,8 +16,12 @@ const { IGNORES_HANGUP } = await import("./cli/signals.ts");
 if (IGNORES_HANGUP) {
   process.on("SIGHUP", () => {});
 }
-const { run } = await import("./cli/run.ts");
-process.exitCode = await run(process.argv.slice(2));
+
+const args = process.argv.slice(2);
+const { KEY_COMMANDS } = await import("./cli/key_commands.ts");
+const entryPoint = KEY_COMMANDS.includes(args[0] ?? "") ? "./bundle/run.js" : "./cli/run.js";
+const { run } = (await import(entryPoint)) as typeof CommandLine;
+process.exitCode = await run(args);
 
 // Under a process manager, an open IPC channel would keep a finished command from exiting.
 process.channel?.unref();

@@ -5,13 +5,14 @@ import { VERSION } from "../version.ts";
 import type { ClientFlags } from "./client_options.ts";
 import { escapeControls, toEscapedJson } from "./escape.ts";
 import { ExitCode, exitCodeOf } from "./exit_code.ts";
+import { KEY_COMMANDS } from "./key_commands.ts";
 import { print } from "./output.ts";
 import { markOwnArguments } from "./own_arguments.ts";
 import { checkEncoding } from "./text_input.ts";
 
 interface CommandModule {
   /** The names and aliases of the commands that can run with only this module loaded. */
-  names: string[];
+  names: readonly string[];
   load(): Promise<{ register(program: Command): void }>;
 }
 
@@ -22,23 +23,7 @@ interface CommandModule {
 const COMMAND_MODULES: CommandModule[] = [
   { names: ["start", "join"], load: () => import("./commands/start.ts") },
   { names: ["init"], load: () => import("./commands/init.ts") },
-  {
-    names: [
-      "get",
-      "put",
-      "set",
-      "incr",
-      "patch",
-      "touch",
-      "del",
-      "delete",
-      "rm",
-      "ls",
-      "list",
-      "watch",
-    ],
-    load: () => import("./commands/key_value.ts"),
-  },
+  { names: KEY_COMMANDS, load: () => import("./commands/key_value.ts") },
   { names: ["lock"], load: () => import("./commands/lock.ts") },
   { names: ["status"], load: () => import("./commands/status.ts") },
   { names: ["top"], load: () => import("./commands/top.ts") },
