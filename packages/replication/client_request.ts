@@ -42,6 +42,8 @@ export interface NetworkClient {
   readonly hasBackpressure: boolean;
   /** Whether nobody waits for the response any more. */
   hasLeft(): boolean;
+  /** Whether it has left work that goes on without it. See overdue_writes.ts. Default: false. */
+  hasGivenUp?(): boolean;
   /** Whether the node can hold the response to a write, which it must not drop. Default: true. */
   hasRoomForResponse?(): boolean;
 }

@@ -1,8 +1,9 @@
 // Redis clients and curl send no tags (coordinator/tags.ts), but many of them give up on a silent
 // node, resend the write elsewhere, and go on. The node that resumes would then apply the first
 // copy over the later writes. It therefore refuses an *overdue* write whose key has been written
-// since the delay began. A write is overdue in three cases:
+// since the delay began. A write is overdue in four cases:
 //
+// - It is a step of a prefix delete that goes on, although its client has given up.
 // - The process has been paused since the request may have been sent.
 // - It has waited as long as a pause, while this node was cut off from its key's majority.
 // - It is unconditional, and its own first phase, or a commit that it has waited for, took as long.
@@ -19,7 +20,7 @@ import { DndError } from "@dnd/api";
 import { performance } from "@dnd/async";
 import type { VersionedMap } from "@dnd/store";
 import { firstStamp, lastStamp, versionTime } from "@dnd/store/replica";
-import type { ClientRequest } from "./client_request.ts";
+import type { ClientRequest, NetworkClient } from "./client_request.ts";
 import { MIN_PAUSE_MS, type PauseDetector } from "./pause_detector.ts";
 
 /**
@@ -54,6 +55,7 @@ interface GuardedWrite {
   key: string;
   kind: "write" | "update";
   receivedAt: number;
+  client: NetworkClient;
   firstPhase?: FirstPhase;
 }
 
@@ -65,7 +67,7 @@ interface Delay {
   /** What was written after this time, by the monotonic clock, may be newer than the write. */
   since: number;
   /** Undefined if the write is not overdue. */
-  cause: "pause" | "hold-up" | undefined;
+  cause: "pause" | "hold-up" | "given-up" | undefined;
 }
 
 export class OverdueWrites {
@@ -97,7 +99,12 @@ export class OverdueWrites {
     if (request?.client === undefined) {
       return undefined;
     }
-    const write: GuardedWrite = { key, kind, receivedAt: request.receivedAt };
+    const write: GuardedWrite = {
+      key,
+      kind,
+      receivedAt: request.receivedAt,
+      client: request.client,
+    };
     return {
       recordFirstPhase: (phase) => void (write.firstPhase = phase),
       hasSatThroughPause: () => this.#delayOf(write)?.cause === "pause",
@@ -110,6 +117,9 @@ export class OverdueWrites {
   #delayOf(write: GuardedWrite): Delay | undefined {
     const { receivedAt } = write;
     const pausedSince = this.#pauses.pausedSince(receivedAt);
+    if (write.client.hasGivenUp?.() === true) {
+      return { since: Math.min(receivedAt, pausedSince ?? Infinity), cause: "given-up" };
+    }
     if (pausedSince !== undefined) {
       return { since: pausedSince, cause: "pause" };
     }

@@ -5,6 +5,7 @@ import type {
   ChangeHints,
   ClusterState,
   CommandReport,
+  Flush,
   FullScan,
   Host,
   KeyCount,
@@ -81,7 +82,7 @@ export class MemoryKeyspace implements Keyspace {
     yield (await this.scan({ prefix })).keys.filter((key) => key.includes(substring));
   }
 
-  async deleteAll(keys: string[], onDeleted: (count: number) => void): Promise<void> {
+  async deleteAll(keys: string[], { onDeleted }: Flush): Promise<void> {
     for (const key of keys) {
       onDeleted(Number(await this.delete(key)));
     }

@@ -162,6 +162,7 @@ export class Connection {
 
     socket.on("data", (chunk: Buffer) => this.#receive(chunk));
     socket.on("end", () => {
+      this.#session.endInput();
       if (this.#input === "open") {
         this.#input = "ended";
       }

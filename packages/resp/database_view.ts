@@ -18,6 +18,7 @@ import {
 import { typeOf } from "./commands/types.ts";
 import type { KeyCount, Keyspace, Reserve } from "./host.ts";
 import { intersect } from "./permissions.ts";
+import type { Progress } from "./progress.ts";
 import type { Reply } from "./reply.ts";
 import type { Scheduler } from "./scheduler.ts";
 
@@ -27,6 +28,8 @@ export interface Context {
   reserve: Reserve;
   /** Aborts when the client has gone. */
   signal: AbortSignal;
+  /** Whether the client has closed its side of the connection. It may still be reading. */
+  hasHungUp: () => boolean;
 }
 
 /** The keys under one prefix of a plan. */
@@ -95,7 +98,7 @@ export class DatabaseView {
    */
   async flush(
     plan: DatabasePlan,
-    { keyspace }: Context,
+    { keyspace, hasHungUp, receivedAt }: Context & Progress,
     { ownReplies, onWrite }: { ownReplies: Reply[]; onWrite: () => void },
   ): Promise<void> {
     const prefixes = plan.prefixes.filter((each) => !this.#rangeOf(each).isFlushed);
@@ -112,7 +115,8 @@ export class DatabaseView {
           const others = this.#withoutOwn(keys);
           if (others.length > 0) {
             onWrite();
-            await keyspace.deleteAll(others, (count) => record?.onDeleted(count));
+            const onDeleted = (count: number) => record?.onDeleted(count);
+            await keyspace.deleteAll(others, { onDeleted, receivedAt, hasHungUp });
           }
         }
         this.#rangeOf(prefix).isFlushed = true;

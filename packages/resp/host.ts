@@ -64,6 +64,14 @@ export interface Requester {
   isAbandoned?: (() => boolean) | undefined;
 }
 
+/** The flush to which a page of deletes belongs. */
+export interface Flush extends Pick<Requester, "receivedAt"> {
+  /** Whether the client may have given up. The flush goes on, but should spare newer keys then. */
+  hasHungUp?: (() => boolean) | undefined;
+  /** Call this with the number of keys that each step has deleted. */
+  onDeleted: (count: number) => void;
+}
+
 /** What a store may use to run a change more cheaply. It is free to ignore them. */
 export interface ChangeHints {
   requester?: Requester | undefined;
@@ -111,11 +119,8 @@ export interface Keyspace {
   scan(request: KeyScan, signal?: AbortSignal): Promise<ScanPage>;
   /** Lists all pages of keys. Like `deleteAll` and `count`, it is long work, and may be paced. */
   scanAll(request: FullScan, signal?: AbortSignal): AsyncIterable<string[]>;
-  /**
-   * Deletes a page of keys, and calls `onDeleted` with the number that each step has deleted.
-   * Even after a failure, it settles only once no delete is running.
-   */
-  deleteAll(keys: string[], onDeleted: (count: number) => void): Promise<void>;
+  /** Deletes a page of keys. Even after a failure, it settles only once no delete is running. */
+  deleteAll(keys: string[], flush: Flush): Promise<void>;
   /** Counts the selected keys. */
   count(selection: KeySelection, signal?: AbortSignal): Promise<KeyCount>;
 }

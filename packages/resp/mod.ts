@@ -57,6 +57,7 @@ export type {
   CommandReport,
   CommandStatus,
   FlushRecord,
+  Flush,
   FullScan,
   Host,
   KeyCount,

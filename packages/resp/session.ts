@@ -95,6 +95,7 @@ export class Session {
   #client: ClientState;
   #queue: Queue | undefined;
   #isClosing = false;
+  #hasInputEnded = false;
   #startedCount = 0;
   #runningCount = 0;
 
@@ -104,6 +105,11 @@ export class Session {
     this.#router = host.clusterState && new Router(host.clusterState);
     const scripts = new ScriptClient(host);
     this.#client = createClient({ id: ++lastClientId, host, scripts });
+  }
+
+  /** Notes that the client sends nothing more, which is also how it gives up on a command. */
+  endInput(): void {
+    this.#hasInputEnded = true;
   }
 
   /** Whether the client has given a password that is still valid, or needs none. */
@@ -164,6 +170,7 @@ export class Session {
       reserve,
       receivedAt: receivedAt ?? arrivedAt,
       signal: this.#reads.signal,
+      hasHungUp: () => this.#hasInputEnded || this.#reads.signal.aborted,
     };
 
     try {

@@ -136,7 +136,7 @@ export class ScriptStore {
 
   async flush(onDeleted: (count: number) => void): Promise<void> {
     const buckets = Array.from({ length: BUCKET_COUNT }, (_, index) => SCRIPTS_PREFIX + index);
-    await this.#keyspace.deleteAll(buckets, onDeleted);
+    await this.#keyspace.deleteAll(buckets, { onDeleted });
     this.#cache.clear();
   }
 

@@ -27,6 +27,7 @@ import {
 } from "@dnd/replication";
 import type {
   ChangeHints,
+  Flush,
   FullScan,
   KeyCount,
   Keyspace,
@@ -37,7 +38,7 @@ import type {
   ValueHeader,
 } from "@dnd/resp";
 import { classOf, type RequestClass } from "../limits/admission.ts";
-import { runBulkBatch } from "../services/bulk_batch.ts";
+import { detachedClient, runBulkBatch } from "../services/bulk_batch.ts";
 import { toDndError } from "../services/errors.ts";
 import { execute } from "../services/execute.ts";
 import { scanEntries } from "../services/list.ts";
@@ -162,10 +163,11 @@ export class ReplicatedKeyspace implements Keyspace {
     }
   }
 
-  async deleteAll(keys: string[], onDeleted: (count: number) => void): Promise<void> {
+  async deleteAll(keys: string[], { onDeleted, receivedAt, hasHungUp }: Flush): Promise<void> {
+    const client = detachedClient(() => hasHungUp?.() === true);
     const deletes = keys.map((key): Operation => ({ op: "delete", key }));
     const results = await this.#pages.run(() =>
-      runBulkBatch(this.#context.core, deletes, { w: this.#level, onDeleted }),
+      runBulkBatch(this.#context.core, deletes, { w: this.#level, onDeleted, client, receivedAt }),
     );
     const failure = results.find(({ error }) => error !== undefined)?.error;
     if (failure !== undefined) {

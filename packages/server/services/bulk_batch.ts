@@ -2,6 +2,7 @@ import { type BatchOptions, DndError, PACED_TIMEOUT_MS } from "@dnd/api";
 import { Backoff, sleep, SLICE_ENTRIES } from "@dnd/async";
 import {
   ClientRequest,
+  type ClientRequestOptions,
   type NetworkClient,
   type Operation,
   REJECTIONS,
@@ -12,13 +13,23 @@ import { namespaceOf } from "../core/redaction.ts";
 import { startBulkDelete } from "./audit.ts";
 import { type ClientLimits, type OperationResult, runBatch } from "./batch.ts";
 
-interface Options extends BatchOptions {
-  client?: NetworkClient | undefined;
+/** Who has asked for long work, and when, by `performance.now()`. See replication's overdue_writes.ts. */
+export type Origin = Pick<ClientRequestOptions, "client" | "receivedAt">;
+
+interface Options extends BatchOptions, Origin {
   limits?: ClientLimits;
   /** Called when an operation has its turn. If it throws, that error is the operation's result. */
   check?: (operation: Operation) => void;
   /** For a batch of deletes: called after each slice, with the number of keys that it deleted. */
   onDeleted?: (count: number) => void;
+}
+
+/**
+ * Returns the client of a prefix delete that runs to its end even if the caller disconnects. The
+ * caller may then write the keys again, so the delete stops at the first key that is newer than it.
+ */
+export function detachedClient(hasGivenUp: () => boolean): NetworkClient {
+  return { hasBackpressure: true, hasLeft: () => false, hasGivenUp };
 }
 
 /**
@@ -85,7 +96,7 @@ async function runSlice(
   options: Options,
 ): Promise<OperationResult[]> {
   const w = strictLevel(options.w);
-  const { signal, client, limits, timeoutMs = PACED_TIMEOUT_MS } = options;
+  const { signal, client, receivedAt, limits, timeoutMs = PACED_TIMEOUT_MS } = options;
   const results: OperationResult[] = [];
   const pending = new Map(operations.entries());
   let backoff = new Backoff(timeoutMs);
@@ -94,7 +105,13 @@ async function runSlice(
     return operation;
   };
   const attempt = () => {
-    const request = new ClientRequest<never>({ timeoutMs, signal, client, priority: "unpaced" });
+    const request = new ClientRequest<never>({
+      timeoutMs,
+      signal,
+      client,
+      receivedAt,
+      priority: "unpaced",
+    });
     return runBatch(core, [...pending.values()], parse, { w, request, limits });
   };
   // Earlier slices have been applied, so an overload must not refuse the request as a whole.

@@ -27,7 +27,7 @@ import {
 import { versionTime } from "@dnd/store/replica";
 import type { Core } from "../core/core.ts";
 import { startBulkDelete } from "./audit.ts";
-import { runBulkBatch } from "./bulk_batch.ts";
+import { type Origin, runBulkBatch } from "./bulk_batch.ts";
 import { withTimeoutAdvice } from "./errors.ts";
 import { withClientErrors } from "./execute.ts";
 import {
@@ -287,7 +287,7 @@ export async function* scanAsTask(
 export async function deletePrefix(
   core: Core,
   prefix: string,
-  { caller, ...options }: DeletePrefixOptions & { caller: string },
+  { caller, ...options }: DeletePrefixOptions & Origin & { caller: string },
 ): Promise<number> {
   // A JavaScript caller may pass undefined by mistake, which must not delete every key.
   if (typeof prefix !== "string" || prefix === "") {

@@ -234,7 +234,7 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
       }
       await requireCluster(core, request);
 
-      const { remainingMs: timeoutMs, signal, client } = request;
+      const { remainingMs: timeoutMs, signal, client, receivedAt } = request;
       const results =
         ctx.get("Priority") === PACED_PRIORITY && ops.every(isUnconditionalDelete)
           ? await runDeleteBatch(core, ops, {
@@ -242,6 +242,7 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
               timeoutMs,
               signal,
               client,
+              receivedAt,
               limits,
               check: authorize,
               caller: callerOf(ctx.socket),

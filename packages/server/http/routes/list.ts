@@ -1,6 +1,7 @@
 // `/kv`: operations on all keys that share a prefix.
 import { z } from "zod";
 import { callerOf } from "../../services/audit.ts";
+import { detachedClient } from "../../services/bulk_batch.ts";
 import { toItem, toWireItem } from "../../services/item.ts";
 import { deletePrefix, listPage } from "../../services/list.ts";
 import type { ApiContext } from "../api_context.ts";
@@ -127,10 +128,14 @@ export function deletePrefixRoute({ core }: ApiContext): Route {
     scope: { keysOf: ({ prefix }) => prefix },
     query: deleteQuerySchema,
     responses: { 200: jsonResponse("The keys were deleted", deleteResultSchema) },
-    async handle(ctx, { query }) {
+    async handle(ctx, { query, request }) {
+      const origin = {
+        client: detachedClient(() => request.isAbandoned),
+        receivedAt: request.receivedAt,
+      };
       const options = { w: query.w, timeoutMs: query.timeout, signal: ctx.state.revocation.signal };
       const caller = callerOf(ctx.socket);
-      const deleted = await deletePrefix(core, query.prefix, { ...options, caller });
+      const deleted = await deletePrefix(core, query.prefix, { ...options, ...origin, caller });
       ctx.body = { deleted } satisfies z.output<typeof deleteResultSchema>;
     },
   });
