@@ -20,8 +20,8 @@ export function exitWhenOutputCloses(): void {
 }
 
 /**
- * Only poll(2) reports a closed pipe without a write, and Node.js does not expose it. GNU tail polls
- * its output, and ends by SIGPIPE. With `--pid`, it also ends if this process is killed.
+ * Only poll(2) reports a closed pipe without a write, and Node.js does not expose it. GNU tail
+ * polls its output, and ends by SIGPIPE. With `--pid`, it also ends with this process.
  */
 function pollPipe(): void {
   const args = ["-f", `--pid=${process.pid}`, `-s${CHECK_INTERVAL_MS / 1000}`, "/dev/null"];

@@ -98,7 +98,7 @@ function isMeantAsJson(text: string, file = ""): boolean {
   return /\.json$/i.test(file) || (/^\s*\{\s*"/.test(text) && !hasJsonSyntax(firstLine));
 }
 
-/** A commit hash such as `12e3456` is not taken for a number, which parsers would read as infinite. */
+/** A commit hash such as `12e3456` is no number, because parsers would read it as infinite. */
 function hasJsonSyntax(text: string): boolean {
   try {
     const value: unknown = JSON.parse(text);

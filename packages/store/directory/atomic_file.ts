@@ -1,4 +1,4 @@
-// After a crash, a file that is written this way has its old content or its new one, never a mixture.
+// After a crash, a file written this way has its old content or its new one, never a mixture.
 //
 // The libraries for this job do not flush the directory, so a power failure could undo the write.
 // They also handle the signals of the process, which belong to the application that embeds a store.

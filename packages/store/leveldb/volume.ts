@@ -14,7 +14,7 @@ export async function measureVolume(path: string): Promise<Volume> {
 
 /**
  * Blocks are counted in units of `frsize`, which only recent releases of Node.js report. `bsize` is
- * the preferred size of a transfer. It is usually the same, but not on Docker Desktop's bind mounts.
+ * the preferred size of a transfer. It is usually equal, but not on Docker Desktop's bind mounts.
  */
 export function toVolume(
   stats: Pick<StatsFs, "blocks" | "bavail" | "bsize"> & { frsize?: number },
