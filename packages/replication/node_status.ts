@@ -22,10 +22,7 @@ import type { RequestCoordinator } from "./request_coordinator.ts";
 const ACTIVITY_TIMEOUT_MS = 3_000;
 
 /** A link to a peer, for a caller that must notice silence sooner than heartbeats do. */
-export type PeerContact = Pick<
-  Link,
-  "ping" | "hasUnansweredPing" | "contactedAt" | "expectedPingMs"
->;
+export type PeerContact = Pick<Link, "ping" | "hasUnansweredPing" | "pingedAt" | "expectedPingMs">;
 
 export interface StatusOptions {
   /**

@@ -85,13 +85,22 @@ export class LatencyTracker {
   /** The link's round trip, if it is most of the latency: the peer is distant rather than busy. */
   get transitMs(): number | undefined {
     const { averageMs = Infinity } = this;
-    const lowestMs = Math.min(this.#lowest.currentMs, this.#lowest.previousMs);
+    const lowestMs = this.#lowestMs;
     return lowestMs >= MIN_DISTANCE_MS && lowestMs > averageMs / 2 ? lowestMs : undefined;
   }
 
   /** The estimated time for a call that must first connect. It is added to short timeouts. */
   get connectMs(): number {
     return Math.round(ROUND_TRIPS_TO_CONNECT * Math.min(this.averageMs ?? 0, MAX_DISTANCE_MS));
+  }
+
+  /** Like {@linkcode connectMs}, but judging by the fastest of the recent responses. */
+  get fastestConnectMs(): number {
+    return Math.min(Math.round(ROUND_TRIPS_TO_CONNECT * this.#lowestMs), this.connectMs);
+  }
+
+  get #lowestMs(): number {
+    return Math.min(this.#lowest.currentMs, this.#lowest.previousMs);
   }
 
   /** Records a response. The times are those of the monotonic clock. */

@@ -99,9 +99,7 @@ export class Link {
   /** When gossip reported the peer as down. */
   #downAt: number | undefined;
   #pingedAt = 0;
-  /** When the last response arrived, or the last part of one. */
-  #heardAt = 0;
-  #pingsInFlight = 0;
+  #ping: "answered" | "in-flight" | "failed" = "answered";
 
   constructor(peer: Peer, options: LinkOptions) {
     this.#peer = peer;
@@ -161,19 +159,22 @@ export class Link {
     return !this.#peer.isAlive || this.#breaker.hadOutageSince(time);
   }
 
-  /** Whether nothing has arrived from the peer since the last {@linkcode ping}. */
+  /**
+   * Whether the last {@linkcode ping} has had no response. Those to other calls do not count: if a
+   * peer loses packets, some of its connections work while others wait for a retransmission.
+   */
   get hasUnansweredPing(): boolean {
-    return this.#pingedAt > this.#heardAt;
+    return this.#ping !== "answered";
   }
 
-  /** How long a ping can take if it must first connect, judging by the recent responses. */
+  /** How long a ping can take if it must first connect. Lost packets do not raise it. */
   get expectedPingMs(): number {
-    return this.#latencyWithPings.connectMs;
+    return this.#latencyWithPings.fastestConnectMs;
   }
 
-  /** When the peer was last pinged or heard from, by the monotonic clock. */
-  get contactedAt(): number {
-    return Math.max(this.#pingedAt, this.#heardAt);
+  /** When the peer was last pinged, by the monotonic clock. */
+  get pingedAt(): number {
+    return this.#pingedAt;
   }
 
   /**
@@ -181,17 +182,16 @@ export class Link {
    * {@linkcode health}.
    */
   ping(): void {
-    const isOnItsWay = this.hasUnansweredPing && this.#pingsInFlight > 0;
     this.#pingedAt = performance.now();
-    if (isOnItsWay) {
+    if (this.#ping === "in-flight") {
       return;
     }
 
-    this.#pingsInFlight++;
-    // Ignoring the error is safe: it leaves the ping unanswered.
-    void this.call("Echo", { responseBytes: 0 })
-      .catch(() => undefined)
-      .then(() => this.#pingsInFlight--);
+    this.#ping = "in-flight";
+    this.call("Echo", { responseBytes: 0 }).then(
+      () => (this.#ping = "answered"),
+      (error: unknown) => (this.#ping = isResponseFromPeer(error) ? "answered" : "failed"),
+    );
   }
 
   /** Applies news from gossip. A peer that has come back gets a closed circuit breaker. */
@@ -278,7 +278,6 @@ export class Link {
     const recordProgress = () => {
       showsLatency = false;
       timer.refresh();
-      this.#heardAt = performance.now();
       this.#breaker.reset();
       onProgress?.();
     };
@@ -298,12 +297,12 @@ export class Link {
         };
         transport(peer, request).then(resolve, reject);
       });
-      this.#heardAt = performance.now();
+      const receivedAt = performance.now();
       if (showsLatency) {
-        this.#latency.record(name, startedAt, this.#heardAt);
+        this.#latency.record(name, startedAt, receivedAt);
       }
       if (showsLatency || name === "Echo") {
-        this.#latencyWithPings.record(name, startedAt, this.#heardAt);
+        this.#latencyWithPings.record(name, startedAt, receivedAt);
       }
       if (!controller.signal.aborted) {
         this.#spareControllers.push(controller);
@@ -311,9 +310,6 @@ export class Link {
       return response;
     } catch (cause) {
       error = cause as Error;
-      if (isResponseFromPeer(cause)) {
-        this.#heardAt = performance.now();
-      }
       throw cause;
     } finally {
       clearTimeout(timer);

@@ -74,6 +74,20 @@ describe("Link", () => {
     expect(link.hasUnansweredPing).to.equal(false);
   });
 
+  it("takes no other response for that of a ping, and no stalled one for the usual", async () => {
+    for (const delayMs of [1, 600, 1, 600]) {
+      transport = respondingAfter(delayMs);
+      link.ping();
+      transport = respondingAfter(1);
+      await Promise.all([link.call("Replicate", {}), clock.tickAsync(100)]);
+
+      expect(link.hasUnansweredPing).to.equal(delayMs > 100);
+      await clock.tickAsync(600);
+    }
+
+    expect(link.expectedPingMs).to.be.below(10);
+  });
+
   it("goes from healthy through silent to unreachable, and back after a probe", async () => {
     transport = movingFor(0);
     void Promise.allSettled([link.call("Replicate", {})]);

@@ -9,8 +9,14 @@ export const POLL_INTERVAL_MS = 100;
 /** How long a nearby, idle peer may leave a ping unanswered. It allows for one retransmission. */
 const MAX_SILENCE_MS = 400;
 
+/** A demoted peer is allowed no retransmission, or a lucky streak would end its probation. */
+const RETRANSMISSION_MS = 200;
+
 /** Peers that fall silent together reach their limits at different polls, but all pass this one. */
 const DOUBT_MS = 200;
+
+/** Peers fall silent in turn if this node loses packets, so a silence is remembered this long. */
+const SILENCE_MEMORY_MS = 3_000;
 
 /** How long a peer must keep responding to regain its partitions. Each relapse doubles it. */
 const PROBATION_MS = { first: 3_000, max: 60_000 };
@@ -20,9 +26,9 @@ const RELAPSE_WINDOW_MS = 120_000;
 
 /** What a poll has found out about a live peer. */
 export interface Observation {
-  /** Whether nothing has arrived from the peer since it was pinged in an earlier poll. */
+  /** Whether the peer has yet to answer a ping of an earlier poll. */
   hasUnansweredPing: boolean;
-  /** The additional silence that its recent latency explains, because it is distant or busy. */
+  /** The additional silence that its fastest recent response explains, because it is distant or busy. */
   allowanceMs: number;
 }
 
@@ -35,6 +41,8 @@ export interface Standing {
   excusedMs: number;
   /** The longest silence that is tolerated. */
   limitMs: number;
+  /** The time since a silence has last reached that limit. */
+  lapsedAgoMs: number;
   /** The time since it has last exceeded that limit, or has regained its partitions. */
   stableMs: number;
   /** The length of its latest probation, or 0 if it has had none recently. */
@@ -46,6 +54,7 @@ const UNKNOWN: Standing = {
   silentMs: 0,
   excusedMs: 0,
   limitMs: MAX_SILENCE_MS,
+  lapsedAgoMs: Infinity,
   stableMs: 0,
   probationMs: 0,
 };
@@ -82,9 +91,12 @@ export function judgePeers(
   return standings;
 }
 
-/** Whether most of these peers are beyond their limits now, so that this node may be cut off. */
+/** Whether most of these peers are or have just been silent, so that this node may be at fault. */
 export function areMostSilent(peers: readonly Standing[]): boolean {
-  const silent = peers.filter(({ silentMs, limitMs }) => exceeds(silentMs, limitMs));
+  const silent = peers.filter(
+    ({ silentMs, limitMs, lapsedAgoMs }) =>
+      exceeds(silentMs, limitMs) || lapsedAgoMs < SILENCE_MEMORY_MS,
+  );
   return silent.length > peers.length / 2;
 }
 
@@ -93,10 +105,13 @@ function advance(standing: Standing, { hasUnansweredPing, allowanceMs }: Observa
   const excusedMs = hasUnansweredPing ? standing.excusedMs : 0;
   // Keep the limit of a demoted peer. Its pauses raise its latency, and would excuse the next ones.
   const limitMs = standing.isDemoted ? standing.limitMs : MAX_SILENCE_MS + allowanceMs;
-  const stableMs = exceeds(silentMs, limitMs) ? 0 : standing.stableMs + POLL_INTERVAL_MS;
+  const toleratedMs = standing.isDemoted ? limitMs - RETRANSMISSION_MS : limitMs;
+  const stableMs = exceeds(silentMs, toleratedMs) ? 0 : standing.stableMs + POLL_INTERVAL_MS;
+  const hasLapsed = exceeds(silentMs, limitMs) && !exceeds(standing.silentMs, limitMs);
+  const lapsedAgoMs = hasLapsed ? 0 : standing.lapsedAgoMs + POLL_INTERVAL_MS;
   const isForgiven = standing.stableMs >= RELAPSE_WINDOW_MS;
   const probationMs = isForgiven ? 0 : standing.probationMs;
-  return { isDemoted: standing.isDemoted, silentMs, excusedMs, limitMs, stableMs, probationMs };
+  return { ...standing, silentMs, excusedMs, limitMs, lapsedAgoMs, stableMs, probationMs };
 }
 
 function decide(standing: Standing, { isIsolated }: { isIsolated: boolean }): Standing {

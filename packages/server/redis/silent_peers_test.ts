@@ -53,6 +53,11 @@ describe("judgePeers()", () => {
       "-a@0.4 +a@19.4",
     ],
     [
+      "keeps a peer demoted that loses packets",
+      { a: HANG + `${ok(1)}xx`.repeat(5), b: "" },
+      "-a@0.4 +a@9.4",
+    ],
+    [
       "doubles the probation with each relapse",
       { a: HANG + ok(4) + HANG + ok(7) + HANG, b: "" },
       "-a@0.4 +a@3.4 -a@4.8 +a@10.8 -a@12.2 +a@24.2",
@@ -87,11 +92,14 @@ describe("areMostSilent()", () => {
     [["XXXX", "XXXX"], false],
     [["xxxx", "xxxx"], true],
     [["xxxx", "xx--"], true],
+    [["xxxx.....", "....xxxx."], true],
+    [[HANG + ok(3), ok(3) + HANG], false],
+    [["-----x.", "-----x."], false],
   ];
   for (const [timelines, expected] of cases) {
     it(`is ${expected} after ${JSON.stringify(timelines)}`, () => {
       let standings = new Map<string, Standing>();
-      for (let poll = 0; poll < HANG.length; poll++) {
+      for (let poll = 0; poll < (timelines[0]?.length ?? 0); poll++) {
         const polled = timelines.map(
           (line, index) => [String(index), observe(line[poll])] as const,
         );

@@ -24,7 +24,7 @@ import {
   type Standing,
 } from "./silent_peers.ts";
 
-/** Bounds the cost of pings. With more idle peers, each waits for its turn. */
+/** Bounds the cost of pings. With more peers, each waits for its turn. */
 const MAX_PINGS_PER_POLL = 5;
 
 /**
@@ -131,7 +131,7 @@ export class Topology {
       ]),
     );
     this.#standings = judgePeers(this.#standings, observations);
-    pingIdlePeers(contacts.flatMap(([, link]) => link ?? []));
+    pingInTurn(contacts.flatMap(([, link]) => link ?? []));
     this.#refresh();
   }
 
@@ -256,12 +256,9 @@ function observe({ hasUnansweredPing, expectedPingMs }: PeerContact): Observatio
   return { hasUnansweredPing, allowanceMs: expectedPingMs };
 }
 
-/** Skips the peers that have just answered another call, so that a busy node sends no pings. */
-function pingIdlePeers(links: PeerContact[]): void {
-  const idleSince = performance.now() - POLL_INTERVAL_MS / 2;
+function pingInTurn(links: PeerContact[]): void {
   links
-    .filter(({ contactedAt }) => contactedAt < idleSince)
-    .sort((a, b) => a.contactedAt - b.contactedAt)
+    .sort((a, b) => a.pingedAt - b.pingedAt)
     .slice(0, MAX_PINGS_PER_POLL)
     .forEach((link) => link.ping());
 }
