@@ -82,8 +82,17 @@ export class DndRateLimitStore {
     return toInfo({ value: Math.max(1, value), expiresAt });
   }
 
-  /** Takes back a hit. Does nothing if the window has ended or has no hits. */
+  /**
+   * Takes back a hit. Does nothing if the window has ended or has no hits. A failure is logged, and
+   * leaves the hit counted: express-rate-limit 7 does not catch it, which would end the process.
+   */
   async decrement(key: string): Promise<void> {
+    await this.#takeBack(key).catch((error: unknown) => {
+      console.warn(`The dnd rate limit store could not take back a hit: ${String(error)}`);
+    });
+  }
+
+  async #takeBack(key: string): Promise<void> {
     const current = await this.get(key);
     if (current === undefined || current.totalHits === 0) {
       return;

@@ -1,6 +1,8 @@
 import { once } from "node:events";
 import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
+import { mock } from "node:test";
+import { createClient } from "@dnd/client";
 import { DndRateLimitStore } from "@dnd/client/rate-limit";
 import { eventually, TEST_TIMEOUT_MS } from "@dnd/harness";
 import { createTestCluster, type TestCluster } from "@dnd/server/testing";
@@ -102,6 +104,17 @@ describe("express-rate-limit 8 on Express 5, sharing a limit with version 7 on E
 
     await stores[1]?.resetAll();
     expect(await countAllowed("/b", 2)).to.equal(2);
+  });
+
+  it("does not reject a decrement, which version 7 would leave unhandled", async () => {
+    const client = createClient({ urls: ["http://127.0.0.1:1"] });
+    await client.close();
+    const store = new DndRateLimitStore({ client });
+    const warn = mock.method(console, "warn", () => {});
+
+    await store.decrement("a").finally(() => warn.mock.restore());
+
+    expect(warn.mock.calls[0]?.arguments[0]).to.include("the client is closed");
   });
 
   it("starts a new window when the last one has ended", async () => {
