@@ -121,6 +121,7 @@ export class ClientRequest<T extends RequestTrace = RequestTrace> {
   /** The request of which this one is a part. */
   #whole: ClientRequest | undefined;
   #isDegraded = false;
+  #isContended = false;
 
   constructor(options: ClientRequestOptions<T> = {}) {
     const now = performance.now();
@@ -160,6 +161,15 @@ export class ClientRequest<T extends RequestTrace = RequestTrace> {
   markDegraded(): void {
     this.#isDegraded = true;
     this.#whole?.markDegraded();
+  }
+
+  /** Whether another node coordinates updates of the request's key too, which slows both down. */
+  get isContended(): boolean {
+    return this.#isContended;
+  }
+
+  markContended(): void {
+    this.#isContended = true;
   }
 
   /** Returns the request for a part of this one, whose time in the queues begins now. */

@@ -16,7 +16,6 @@ import { HintDelivery } from "./hints/hint_delivery.ts";
 import { HintStore } from "./hints/hint_store.ts";
 import { MaintenanceLoop, type MaintenanceOptions } from "./maintenance.ts";
 import { PauseDetector, type PauseOptions } from "./pause_detector.ts";
-import type { ReceiptBounds } from "./paxos/receipts.ts";
 import { PeerTable } from "./peers/peer_table.ts";
 import { ReportTable } from "./peers/report_table.ts";
 import type { Placement } from "./placement/placement.ts";
@@ -36,8 +35,8 @@ export interface ComponentOptions extends QuarantineOptions, PauseOptions {
    * Whether members may be far apart. Distant peers are then not reported as slow. Default: false.
    */
   spansRegions?: boolean;
-  /** How many receipts a key keeps. For tests. Default: those of 3 s, from 16 to 512. */
-  receiptBounds?: ReceiptBounds | undefined;
+  /** How many receipts a key keeps. For tests. Default: 1,000. */
+  maxReceipts?: number | undefined;
 }
 
 export interface NodeComponents extends NodeContext {
@@ -60,7 +59,7 @@ export function createComponents(
   events: ReplicationEmitter,
   options: ComponentOptions & WorkContext,
 ): NodeComponents {
-  const { map, pacer, tasks, transport, spansRegions, receiptBounds } = options;
+  const { map, pacer, tasks, transport, spansRegions, maxReceipts } = options;
   const quarantine = new Quarantine({ map, placement }, events, options);
   const hints = new HintStore({ placement, events });
   const rpc = new PeerTable({ placement, transport, events, quarantine, hints, spansRegions });
@@ -84,7 +83,7 @@ export function createComponents(
     hints,
     events,
     quarantine,
-    receiptBounds,
+    maxReceipts,
   };
 
   const updates = new UpdateQueue(context);

@@ -3,7 +3,6 @@ import type { OverdueWrites } from "./overdue_writes.ts";
 import type { ReplicationEmitter } from "./events.ts";
 import type { HintStore } from "./hints/hint_store.ts";
 import type { PauseDetector } from "./pause_detector.ts";
-import type { ReceiptBounds } from "./paxos/receipts.ts";
 import type { PeerTable } from "./peers/peer_table.ts";
 import type { RemoteReplica } from "./peers/remote_replica.ts";
 import type { ReportTable } from "./peers/report_table.ts";
@@ -24,7 +23,7 @@ export interface NodeContext extends ReplicaContext {
   readonly limits: ConcurrencyLimits;
   readonly pauses: PauseDetector;
   readonly overdueWrites: OverdueWrites;
-  readonly receiptBounds?: ReceiptBounds | undefined;
+  readonly maxReceipts?: number | undefined;
 }
 
 /** What a coordinator can ask of a member. Every request is idempotent. */

@@ -93,7 +93,6 @@ export type { ReachOptions } from "./heartbeat/heartbeats.ts";
 export { OUTAGE_CONFIRMATION_MS } from "./link/link.ts";
 export type { Membership } from "./membership.ts";
 export type { NodeStatus, PeerContact } from "./node_status.ts";
-export type { ReceiptBounds } from "./paxos/receipts.ts";
 export type { Peer, PlacementMember } from "./peer.ts";
 export { unreachableMembers } from "./peers/peer_status.ts";
 export type { SealProblem } from "./placement/placement_seal.ts";

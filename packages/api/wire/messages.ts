@@ -8,6 +8,9 @@ import type { RepeatTag } from "../repeats.ts";
 /** The response header, always with the value `true`, of an answer from less than a majority. */
 export const DEGRADED_HEADER = "Dnd-Degraded";
 
+/** The response header, always with the value `true`, of an update that competes across nodes. */
+export const CONTENDED_HEADER = "Dnd-Contended";
+
 /** How `value` is represented: as the JSON value itself, as UTF-8 text, or in base64. */
 export type WireEncoding = "json" | "utf8" | "base64";
 
@@ -68,6 +71,7 @@ export interface WireResult extends Partial<WireItem> {
   outcome?: WriteOutcome;
   retryAfterMs?: number;
   degraded?: true;
+  contended?: true;
 }
 
 /**

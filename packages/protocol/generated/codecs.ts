@@ -9469,6 +9469,16 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             Receipts.prototype.receipts = $util.emptyArray;
             Receipts.prototype.watermark = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             Receipts.prototype.unmarkedWatermark = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            Receipts.prototype.traces = $util.newBuffer([]);
+            Receipts.prototype.traceWatermark = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Receipts.prototype, "_traceWatermark", {
+                get: $util.oneOfGetter($oneOfFields = ["traceWatermark"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
 
             Receipts.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -9484,6 +9494,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(16).uint64(message.watermark);
                 if (message.unmarkedWatermark != null && $Object.hasOwnProperty.call(message, "unmarkedWatermark") && (typeof message.unmarkedWatermark === "object" ? message.unmarkedWatermark.low || message.unmarkedWatermark.high : message.unmarkedWatermark !== 0))
                     writer.uint32(24).uint64(message.unmarkedWatermark);
+                if (message.traces != null && $Object.hasOwnProperty.call(message, "traces") && message.traces.length)
+                    writer.uint32(34).bytes(message.traces);
+                if (message.traceWatermark != null && $Object.hasOwnProperty.call(message, "traceWatermark"))
+                    writer.uint32(40).uint64(message.traceWatermark);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -9543,6 +9557,22 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 delete message.unmarkedWatermark;
                             continue;
                         }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.bytes()).length)
+                                message.traces = value;
+                            else
+                                delete message.traces;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            message.traceWatermark = reader.uint64();
+                            message._traceWatermark = "traceWatermark";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -9600,6 +9630,21 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.unmarkedWatermark = object.unmarkedWatermark;
                         else if (typeof object.unmarkedWatermark === "object")
                             message.unmarkedWatermark = new $util.LongBits(object.unmarkedWatermark.low >>> 0, object.unmarkedWatermark.high >>> 0).toNumber(true);
+                if (object.traces != null)
+                    if (object.traces.length)
+                        if (typeof object.traces === "string")
+                            $util.base64.decode(object.traces, message.traces = $util.newBuffer($util.base64.length(object.traces)), 0);
+                        else if (object.traces.length >= 0)
+                            message.traces = object.traces;
+                if (object.traceWatermark != null)
+                    if ($util.Long)
+                        message.traceWatermark = $util.Long.fromValue(object.traceWatermark, true);
+                    else if (typeof object.traceWatermark === "string")
+                        message.traceWatermark = $parseInt(object.traceWatermark, 10);
+                    else if (typeof object.traceWatermark === "number")
+                        message.traceWatermark = object.traceWatermark;
+                    else if (typeof object.traceWatermark === "object")
+                        message.traceWatermark = new $util.LongBits(object.traceWatermark.low >>> 0, object.traceWatermark.high >>> 0).toNumber(true);
                 return message;
             };
 
@@ -9624,6 +9669,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         object.unmarkedWatermark = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
                     } else
                         object.unmarkedWatermark = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                    if (options.bytes === $String)
+                        object.traces = "";
+                    else {
+                        object.traces = [];
+                        if (options.bytes !== $Array)
+                            object.traces = $util.newBuffer(object.traces);
+                    }
                 }
                 if (message.receipts && message.receipts.length) {
                     object.receipts = $Array(message.receipts.length);
@@ -9644,6 +9696,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         object.unmarkedWatermark = options.longs === $String ? $String(message.unmarkedWatermark) : message.unmarkedWatermark;
                     else
                         object.unmarkedWatermark = options.longs === $String ? $util.Long.prototype.toString.call(message.unmarkedWatermark) : options.longs === $Number ? new $util.LongBits(message.unmarkedWatermark.low >>> 0, message.unmarkedWatermark.high >>> 0).toNumber(true) : message.unmarkedWatermark;
+                if (message.traces != null && $Object.hasOwnProperty.call(message, "traces"))
+                    object.traces = options.bytes === $String ? $util.base64.encode(message.traces, 0, message.traces.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.traces) : message.traces;
+                if (message.traceWatermark != null && $Object.hasOwnProperty.call(message, "traceWatermark"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.traceWatermark = typeof message.traceWatermark === "number" ? $BigInt(message.traceWatermark) : $util.Long.fromBits(message.traceWatermark.low >>> 0, message.traceWatermark.high >>> 0, true).toBigInt();
+                    else if (typeof message.traceWatermark === "number")
+                        object.traceWatermark = options.longs === $String ? $String(message.traceWatermark) : message.traceWatermark;
+                    else
+                        object.traceWatermark = options.longs === $String ? $util.Long.prototype.toString.call(message.traceWatermark) : options.longs === $Number ? new $util.LongBits(message.traceWatermark.low >>> 0, message.traceWatermark.high >>> 0).toNumber(true) : message.traceWatermark;
                 return object;
             };
 

@@ -3111,6 +3111,12 @@ export declare namespace dnd {
 
             /** The same, among the receipts without `is_first`. */
             unmarkedWatermark: number;
+
+            /** The first six and the last four bytes of the idempotency key of each recently dropped receipt. */
+            traces: Uint8Array;
+
+            /** The latest time of any dropped receipt without a trace. Absent if `watermark` is that time. */
+            traceWatermark: (number|null);
         }
 
         namespace Receipts {
@@ -3126,6 +3132,12 @@ export declare namespace dnd {
 
                 /** The same, among the receipts without `is_first`. */
                 unmarkedWatermark?: number;
+
+                /** The first six and the last four bytes of the idempotency key of each recently dropped receipt. */
+                traces?: Uint8Array;
+
+                /** The latest time of any dropped receipt without a trace. Absent if `watermark` is that time. */
+                traceWatermark?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

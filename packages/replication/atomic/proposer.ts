@@ -9,7 +9,7 @@ import { readRepair } from "../coordinator/quorum/read_repair.ts";
 import { countAcks, replicateToQuorum } from "../coordinator/quorum/write.ts";
 import { findCurrentState } from "../paxos/current_state.ts";
 import { adoptedResults, mayPrepare, needsAccept, proposalFor } from "../paxos/proposer.ts";
-import { RECEIPT_BOUNDS, Receipts } from "../paxos/receipts.ts";
+import { Receipts } from "../paxos/receipts.ts";
 import { expiryHorizon } from "../replica/register_expiry.ts";
 import { purgeHorizonOf } from "../replica/replica.ts";
 import { Ballots } from "./ballots.ts";
@@ -20,8 +20,19 @@ import {
   isApplied,
   markProposed,
   needsDecision,
+  reportsWrite,
 } from "./evaluate.ts";
 import { type PollOptions, pollQuorum } from "./poll.ts";
+
+/** A key is contended if two nodes propose changes of it within this time. */
+const CONTENTION_WINDOW_MS = 250;
+
+interface ProposeOptions extends PollOptions {
+  /** Is called after each round that a competitor has outbid. */
+  onRetry?: () => void;
+  /** Is called if another node has just changed the key, whether or not their rounds have met. */
+  onContention?: () => void;
+}
 
 /**
  * Applies commands to a key, in order and atomically. Without commands, it only finishes a proposal
@@ -35,7 +46,7 @@ export async function propose(
   key: string,
   commands: readonly PendingUpdate[],
   signal: AbortSignal,
-  { awaitsOwnVote, onRetry }: PollOptions & { onRetry?: () => void } = {},
+  { awaitsOwnVote, onRetry, onContention }: ProposeOptions = {},
 ): Promise<Decided> {
   const { map, placement } = context;
   const selfId = placement.self.id;
@@ -65,7 +76,13 @@ export async function propose(
       purgeHorizon: purgeHorizonOf(context),
     };
     const current = findCurrentState(votes, times);
-    const { kind, partialWrite } = current;
+    const { kind, partialWrite, attempts } = current;
+    const recentSince = versionTime(ballot) - CONTENTION_WINDOW_MS;
+    if (
+      attempts.some((each) => each.memberId !== selfId && versionTime(each.ballot) > recentSince)
+    ) {
+      onContention?.();
+    }
     const writeBack = async () => partialWrite && readRepair(context, partialWrite, quorum);
 
     // If only some voters have the newest entry, write it back to a majority first. A later quorum
@@ -111,7 +128,7 @@ export async function propose(
     }
 
     // 3. Accept.
-    const next = { entry, receipts: receipts.encode(context.receiptBounds ?? RECEIPT_BOUNDS) };
+    const next = { entry, receipts: receipts.encode(context.maxReceipts) };
     const proposal = proposalFor(round, current, next, hasChanges);
     markProposed(pending, results);
     if (hasChanges) {
@@ -128,7 +145,11 @@ export async function propose(
 
     // 4. Commit.
     const acks = await replicateToQuorum(context, entry, quorum);
-    return { entry, results: earlierResults ?? results, acked: countAcks(key, acks, required) };
+    // The commit has superseded all other attempts, including those that proposed a command which
+    // is now refused or deferred.
+    const finalResults = earlierResults ?? results;
+    commands.forEach((command, at) => (command.wasProposed = reportsWrite(finalResults[at])));
+    return { entry, results: finalResults, acked: countAcks(key, acks, required) };
   }
 
   const message = `Cannot update ${JSON.stringify(key)}: timed out competing with other updates`;

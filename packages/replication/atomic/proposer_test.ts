@@ -18,6 +18,7 @@ import {
   textOf,
   timeLimit,
 } from "../_test_utils.ts";
+import { ClientRequest } from "../client_request.ts";
 import { list } from "../coordinator/ranges/list.ts";
 import { checkOperation, type ExecuteOptions } from "../coordinator/operation.ts";
 import { read } from "../coordinator/read.ts";
@@ -95,6 +96,24 @@ describe("A read-modify-write at quorum", () => {
     const counts = (await Promise.all(clients)).flat().sort((a, b) => a - b);
 
     expect(counts).to.deep.equal(Array.from({ length: 30 }, (_, index) => index + 1));
+  });
+
+  it("reports contention only while several nodes update the key", async () => {
+    const { first, second } = roles;
+    const marks: boolean[] = [];
+    for (const [node, pauseMs] of [
+      [first, 0],
+      [first, 0],
+      [second, 0],
+      [first, 1_000],
+    ] as const) {
+      await sleep(pauseMs);
+      const request = new ClientRequest();
+      await increment(node, { request });
+      marks.push(request.isContended);
+    }
+
+    expect(marks).to.deep.equal([false, false, true, false]);
   });
 
   it("does not starve a proposer that is far from the replicas", async () => {

@@ -5,16 +5,13 @@ import { decode, encodeUnchecked, type Entry } from "@dnd/protocol";
 import { withoutBallot } from "@dnd/store/replica";
 import type { WriteOperation } from "../coordinator/operation.ts";
 import { outdatedError, outOfWindowError } from "../coordinator/tags.ts";
-import {
-  type Copy,
-  isWithinWindow,
-  RECEIPT_BOUNDS,
-  type ReceiptLookup,
-  timeOf,
-} from "../paxos/receipts.ts";
+import { type Copy, isWithinWindow, type ReceiptLookup, timeOf } from "../paxos/receipts.ts";
 
 /** Enough for every counter. Each round of the key carries all its receipts. */
 const MAX_VALUE_BYTES = 64;
+
+/** An older copy may have been sent before, by a proxy that retries, whatever its mark says. */
+const MAX_FIRST_COPY_AGE_MS = 3_000;
 
 /** Matches `errorPrefix`, even if the message of a long key has been shortened. */
 const ERROR_PREFIX_PATTERN = /^Cannot update ".*": /s;
@@ -49,10 +46,8 @@ export function keyedCopyOf(
 
   const { returns } = OPERATIONS[operation.op];
 
-  // Believe the mark of a first copy only while a receipt of it would normally still be listed. An
-  // older one may have been sent before, by a proxy that retries requests.
   const idempotencyKey = Buffer.from(operation.idempotencyKey.replaceAll("-", ""), "hex");
-  const isRecent = request.arrivalTime - timeOf(idempotencyKey) < RECEIPT_BOUNDS.ageMs;
+  const isRecent = request.arrivalTime - timeOf(idempotencyKey) < MAX_FIRST_COPY_AGE_MS;
   return {
     idempotencyKey,
     isFirst: request.attempt === 1 && isRecent,

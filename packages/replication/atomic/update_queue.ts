@@ -213,9 +213,13 @@ export class UpdateQueue {
       }
     }
 
-    const onRetry = () =>
+    const onContention = () =>
+      commands.forEach(({ clientRequest }) => clientRequest?.markContended());
+    const onRetry = () => {
+      onContention();
       commands.forEach(({ clientRequest }) => clientRequest?.trace?.recordConflict?.());
-    return propose(this.#context, key, commands, signal, { onRetry });
+    };
+    return propose(this.#context, key, commands, signal, { onRetry, onContention });
   }
 }
 

@@ -12,29 +12,23 @@
 // it is younger than every receipt that may have been forgotten, which a *watermark* records. A
 // wrong clock thus causes refusals, and never a duplicate.
 //
+// A busy key forgets a receipt sooner than a client gives up on a hung node. A forgotten receipt
+// therefore leaves a *trace*, which is a part of its idempotency key. That is too little to answer
+// a repeat, but its absence shows that no copy was evaluated, so the watermark need not refuse it.
+//
 // A client may mark one copy as its *first*. That copy cannot have left a receipt itself, so only
 // the forgotten receipts of unmarked copies count against it. A busy key, which forgets receipts
 // within milliseconds, then refuses nothing as long as no call has to be repeated.
-import { MAX_TAG_AGE_MS, MAX_TAG_LEAD_MS } from "@dnd/api";
+import { DEFAULT_TIMEOUT_MS, MAX_TAG_AGE_MS, MAX_TAG_LEAD_MS } from "@dnd/api";
 import { decode, encodeUnchecked, type Messages } from "@dnd/protocol";
 
-/**
- * Which receipts a proposal keeps: those of the last `ageMs`, from `minCount` to `maxCount`. Every
- * round carries them all, so only a *burst* may have more, up to `burstCount` and for `ageMs`.
- */
-export interface ReceiptBounds {
-  ageMs: number;
-  minCount: number;
-  maxCount: number;
-  burstCount: number;
-}
+/** How many receipts a round takes over, if they are under two minutes old. It adds its own. */
+export const MAX_RECEIPTS = 1_000;
 
-export const RECEIPT_BOUNDS: ReceiptBounds = {
-  ageMs: 3_000,
-  minCount: 16,
-  maxCount: 512,
-  burstCount: 2_048,
-};
+/** How many traces a key keeps for each receipt, and for how long. */
+const TRACES_PER_RECEIPT = 10;
+const MAX_TRACE_AGE_MS = DEFAULT_TIMEOUT_MS;
+const TRACE_BYTES = 10;
 
 /** A UUIDv7 starts with its time in milliseconds. */
 const TIME_BYTES = 6;
@@ -59,11 +53,13 @@ export class Receipts {
   readonly #ballotTime: number;
   /** The receipts are sorted by their time. */
   readonly #state: Messages["Receipts"];
+  readonly #inheritedCount: number;
 
   /** @param encoded the field `receipts` of the highest accepted proposal, if any */
   constructor(encoded: Uint8Array | undefined, ballotTime: number) {
     this.#ballotTime = ballotTime;
     this.#state = decodeReceipts(encoded, ballotTime);
+    this.#inheritedCount = this.#state.receipts.length;
   }
 
   lookUp({ idempotencyKey, isFirst }: Copy): ReceiptLookup {
@@ -86,7 +82,8 @@ export class Receipts {
         return { kind: "repeat", response: receipt.response };
       }
     }
-    return time > (isFirst ? unmarkedWatermark : watermark)
+    const isRecent = time > (isFirst ? unmarkedWatermark : watermark);
+    return isRecent || this.#hasLeftNoTrace(idempotencyKey)
       ? { kind: "new" }
       : { kind: "forgotten" };
   }
@@ -97,15 +94,19 @@ export class Receipts {
   }
 
   /** Forgets the oldest receipts, and encodes the rest for a proposal. Undefined if it is empty. */
-  encode(bounds: ReceiptBounds): Uint8Array | undefined {
+  encode(maxCount: number = MAX_RECEIPTS): Uint8Array | undefined {
     const state = this.#state;
     const { receipts } = state;
+    // Do not count the receipts of this round. A large one would otherwise outdate the copies that
+    // were sent at the same moment, and have only just missed it.
     const forgottenCount = Math.max(
-      this.#isInBurst(bounds) ? 0 : this.#countBeyond(bounds),
+      this.#inheritedCount - maxCount,
       this.#countBefore(this.#ballotTime - MAX_TAG_AGE_MS),
     );
 
-    for (const { idempotencyKey, isFirst } of receipts.splice(0, forgottenCount)) {
+    const forgotten = receipts.splice(0, Math.max(forgottenCount, 0));
+    this.#addTraces(forgotten, maxCount * TRACES_PER_RECEIPT);
+    for (const { idempotencyKey, isFirst } of forgotten) {
       const time = timeOf(idempotencyKey);
       state.watermark = Math.max(state.watermark, time);
       if (!isFirst) {
@@ -116,26 +117,30 @@ export class Receipts {
     return isEmpty ? undefined : encodeUnchecked("Receipts", state);
   }
 
-  /**
-   * Whether the list has only recently outgrown `maxCount`. A burst can do that in less time than a
-   * client needs to notice that its node is silent. A key that stays this busy does not qualify
-   * again, because it keeps forgetting recent receipts.
-   */
-  #isInBurst({ ageMs, maxCount, burstCount }: ReceiptBounds): boolean {
-    const { receipts, watermark } = this.#state;
-    const firstExcess = receipts[maxCount];
-    if (firstExcess === undefined || receipts.length > burstCount) {
-      return false;
-    }
-    const recentSince = this.#ballotTime - ageMs;
-    return timeOf(firstExcess.idempotencyKey) >= recentSince && watermark < recentSince;
+  /** Whether the traces cover the time of an idempotency key, and do not include it. */
+  #hasLeftNoTrace(idempotencyKey: Uint8Array): boolean {
+    const { traces, watermark, traceWatermark = watermark } = this.#state;
+    const haystack = Buffer.from(traces.buffer, traces.byteOffset, traces.length);
+    return timeOf(idempotencyKey) > traceWatermark && !haystack.includes(traceOf(idempotencyKey));
   }
 
-  /** Counts the oldest receipts, which are too many or too old to keep outside a burst. */
-  #countBeyond({ ageMs, minCount, maxCount }: ReceiptBounds): number {
-    const { length } = this.#state.receipts;
-    const oldCount = this.#countBefore(this.#ballotTime - ageMs);
-    return Math.max(length - maxCount, Math.min(length - minCount, oldCount));
+  /** Appends traces, and drops the oldest. The watermark must not cover these receipts yet. */
+  #addTraces(forgotten: readonly Messages["Receipt"][], maxCount: number): void {
+    const state = this.#state;
+    const added = forgotten.map(({ idempotencyKey }) => traceOf(idempotencyKey));
+    let traces = Buffer.concat([state.traces, ...added]);
+    let traceWatermark = state.traceWatermark ?? state.watermark;
+
+    const keptSince = this.#ballotTime - MAX_TRACE_AGE_MS;
+    while (
+      traces.length > maxCount * TRACE_BYTES ||
+      (traces.length > 0 && timeOf(traces) < keptSince)
+    ) {
+      traceWatermark = Math.max(traceWatermark, timeOf(traces));
+      traces = traces.subarray(TRACE_BYTES);
+    }
+    state.traces = traces;
+    state.traceWatermark = traces.length > 0 ? traceWatermark : undefined;
   }
 
   /** Counts the receipts from before a time, by binary search. */
@@ -173,15 +178,21 @@ export function timeOf(idempotencyKey: Uint8Array): number {
   return time;
 }
 
+/** Keeps the time and the end. If two keys share those, one may be refused, but never repeated. */
+function traceOf(idempotencyKey: Uint8Array): Buffer {
+  const end = idempotencyKey.subarray(TIME_BYTES - TRACE_BYTES);
+  return Buffer.concat([idempotencyKey.subarray(0, TIME_BYTES), end], TRACE_BYTES);
+}
+
 function decodeReceipts(encoded: Uint8Array | undefined, ballotTime: number): Messages["Receipts"] {
   if (encoded === undefined) {
-    return { receipts: [], watermark: 0, unmarkedWatermark: 0 };
+    return { receipts: [], watermark: 0, unmarkedWatermark: 0, traces: Buffer.alloc(0) };
   }
   try {
     return decode("Receipts", encoded);
   } catch {
     // Treat a malformed list as forgotten. An error would block every later update of the key.
     const watermark = Math.ceil(ballotTime + MAX_TAG_LEAD_MS);
-    return { receipts: [], watermark, unmarkedWatermark: watermark };
+    return { receipts: [], watermark, unmarkedWatermark: watermark, traces: Buffer.alloc(0) };
   }
 }

@@ -1,11 +1,10 @@
 import { MAX_TAG_AGE_MS, MAX_TAG_LEAD_MS } from "@dnd/api";
-import { decode } from "@dnd/protocol";
+import { decode, encode } from "@dnd/protocol";
 import { expect } from "chai";
-import { type Copy, RECEIPT_BOUNDS, Receipts } from "./receipts.ts";
+import { type Copy, MAX_RECEIPTS, Receipts } from "./receipts.ts";
 
 const NOW = Date.UTC(2027, 0);
 const RESPONSE = Uint8Array.of(7);
-const ONLY_ONE = { ...RECEIPT_BOUNDS, minCount: 1, maxCount: 1, burstCount: 1 };
 
 function copyAt(time: number, { isFirst = false, serial = 0 } = {}): Copy {
   const idempotencyKey = Buffer.alloc(16);
@@ -14,11 +13,11 @@ function copyAt(time: number, { isFirst = false, serial = 0 } = {}): Copy {
   return { idempotencyKey, isFirst };
 }
 
-/** Returns the encoded receipts of a round that has evaluated these copies. */
-function after(copies: Copy[], bounds = RECEIPT_BOUNDS): Uint8Array | undefined {
+/** Returns the encoded receipts of the round after one that has evaluated these copies. */
+function after(copies: Copy[], maxCount = MAX_RECEIPTS): Uint8Array | undefined {
   const receipts = new Receipts(undefined, NOW);
   copies.forEach((copy) => receipts.add(copy, RESPONSE));
-  return receipts.encode(bounds);
+  return new Receipts(receipts.encode(maxCount), NOW).encode(maxCount);
 }
 
 describe("Receipts", () => {
@@ -43,26 +42,52 @@ describe("Receipts", () => {
     expect(kindOf(encoded, copyAt(NOW + MAX_TAG_LEAD_MS + 1))).to.equal("out-of-window");
   });
 
-  it("forgets the oldest receipt first, and refuses every copy that is no younger", () => {
-    const encoded = after([copyAt(NOW), copyAt(NOW - 10)], ONLY_ONE);
+  const kindsAt = (encoded: Uint8Array | undefined, offsets: number[]) =>
+    offsets.map((offset) => kindOf(encoded, copyAt(NOW + offset)));
 
-    const kinds = [-11, -10, -9, 0].map((offset) => kindOf(encoded, copyAt(NOW + offset)));
-    expect(kinds).to.deep.equal(["forgotten", "forgotten", "new", "repeat"]);
+  it("forgets the oldest receipt first, and then refuses only its own copies", () => {
+    const encoded = after([copyAt(NOW), copyAt(NOW - 10)], 1);
+
+    expect(kindsAt(encoded, [-11, -10, -9, 0])).to.deep.equal([
+      "new",
+      "forgotten",
+      "new",
+      "repeat",
+    ]);
+  });
+
+  it("refuses every copy that is no younger than a dropped trace", () => {
+    const copies = Array.from({ length: 12 }, (_, index) => copyAt(NOW - 2 * index));
+    const expected = ["forgotten", "forgotten", "new"];
+
+    expect(kindsAt(after(copies, 1), [-23, -22, -21])).to.deep.equal(expected);
+    const old = after([copyAt(NOW), copyAt(NOW - 11_000)], 1);
+    expect(kindsAt(old, [-11_001, -11_000, -10_999])).to.deep.equal(expected);
+  });
+
+  it("goes by the watermark after a node that keeps no traces has proposed", () => {
+    const state = decode("Receipts", after([copyAt(NOW), copyAt(NOW - 10)], 1) as Uint8Array);
+    const { receipts, watermark, unmarkedWatermark } = state;
+    const stripped = encode("Receipts", { receipts, watermark, unmarkedWatermark });
+    const next = new Receipts(stripped, NOW);
+    next.add(copyAt(NOW + 1), RESPONSE);
+
+    const encoded = new Receipts(next.encode(1), NOW).encode(1);
+
+    expect(kindsAt(encoded, [-10, -9, 0])).to.deep.equal(["forgotten", "new", "forgotten"]);
   });
 
   it("refuses a first copy only for the forgotten receipt of an unmarked one", () => {
     const first = copyAt(NOW - 20, { isFirst: true });
-    const forgetting = (isFirst: boolean) =>
-      after([copyAt(NOW - 10, { isFirst }), copyAt(NOW)], ONLY_ONE);
+    const forgetting = (isFirst: boolean) => after([copyAt(NOW - 10, { isFirst })], 0);
 
     expect(kindOf(forgetting(true), first)).to.equal("new");
     expect(kindOf(forgetting(false), first)).to.equal("forgotten");
   });
 
   for (const [name, ageMs, count, keptCount] of [
-    ["keeps all receipts of a burst", 0, 2_048, 2_048],
-    ["keeps only the maximum if a burst is too large", 0, 2_049, 512],
-    ["keeps the minimum of older receipts", 10_000, 600, 16],
+    ["keeps no more than the maximum", 0, MAX_RECEIPTS + 1, MAX_RECEIPTS],
+    ["keeps that many for two minutes", MAX_TAG_AGE_MS, MAX_RECEIPTS, MAX_RECEIPTS],
     ["keeps no receipt whose copies are refused for their age", MAX_TAG_AGE_MS + 1, 10, 0],
   ] as const) {
     it(name, () => {
@@ -72,44 +97,21 @@ describe("Receipts", () => {
     });
   }
 
-  /** Returns the number of receipts after each round. The rounds are 100 ms apart. */
-  function countsAfter(roundSizes: number[]): number[] {
-    let encoded: Uint8Array | undefined;
-    return roundSizes.map((size, round) => {
-      const time = NOW + 100 * round;
-      const receipts = new Receipts(encoded, time);
-      for (let serial = 0; serial < size; serial++) {
-        receipts.add(copyAt(time, { serial }), RESPONSE);
-      }
-      encoded = receipts.encode(RECEIPT_BOUNDS);
-      return decode("Receipts", encoded as Uint8Array).receipts.length;
-    });
-  }
+  it("does not let a large round outdate a copy that joins the next", () => {
+    const receipts = new Receipts(undefined, NOW);
+    for (let serial = 0; serial < 2 * MAX_RECEIPTS; serial++) {
+      receipts.add(copyAt(NOW, { serial }), RESPONSE);
+    }
 
-  const steadily = (size: number, seconds: number) => new Array<number>(10 * seconds).fill(size);
-
-  it("keeps every burst that interrupts a light load, for three seconds", () => {
-    const light = steadily(1, 5);
-
-    const counts = countsAfter([...light, 1_000, ...light, 1_000, ...light]);
-
-    expect(counts.filter((count) => count > 1_000)).to.have.length(2 * 31);
+    expect(kindOf(receipts.encode(), copyAt(NOW - 1))).to.equal("new");
   });
-
-  for (const perSecond of [200, 500, 5_000]) {
-    it(`returns to the maximum for good if a key keeps getting ${perSecond} updates a second`, () => {
-      const counts = countsAfter(steadily(perSecond / 10, 12));
-
-      expect(new Set(counts.slice(60))).to.deep.equal(new Set([512]));
-    });
-  }
 
   it("adds nothing to the proposals of a key that has had no idempotency key", () => {
     expect(after([])).to.equal(undefined);
   });
 
   it("treats a malformed list as forgotten, for a limited time", () => {
-    const encoded = new Receipts(Uint8Array.of(0x0a, 0xff), NOW).encode(RECEIPT_BOUNDS);
+    const encoded = new Receipts(Uint8Array.of(0x0a, 0xff), NOW).encode();
     const later = NOW + MAX_TAG_LEAD_MS + 1;
 
     expect(kindOf(encoded, copyAt(NOW))).to.equal("forgotten");

@@ -129,6 +129,14 @@ export const degradedSchema = z.literal(true).optional().describe(DEGRADED_DESCR
 /** The documentation of the header that every response at `prefer-quorum` can have. */
 export const DEGRADED_HEADERS = { [DEGRADED_HEADER]: DEGRADED_DESCRIPTION };
 
+export const contendedSchema = z
+  .literal(true)
+  .optional()
+  .describe(
+    "`true` if another node coordinates atomic updates of the key too. They are faster if all " +
+      "clients send them to the same node",
+  );
+
 const IDEMPOTENCY_KEY_ERROR = "expected a UUID of version 7. Generate a new one for each write";
 const TIMESTAMP_ERROR = "expected whole microseconds since the Unix epoch";
 
@@ -140,7 +148,7 @@ export const idempotencyKeyField = z
     "A new UUIDv7, which makes the write an atomic update that is applied at most once, through " +
       "whichever nodes it is sent. A repeat gets the first response. It results in 409 `outdated` " +
       "if the UUID's time is over 2 minutes behind `Dnd-Time` or 10 s ahead, or if the key has had " +
-      "too many updates since",
+      "1,000 updates since",
   );
 
 /** Also accepts the quotes of draft-ietf-httpapi-idempotency-key-header. */

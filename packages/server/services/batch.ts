@@ -61,6 +61,8 @@ export interface OperationResult {
   error?: DndError;
   /** Whether the answer has settled for less than a majority. */
   isDegraded?: boolean;
+  /** Whether another node coordinates updates of the key too. */
+  isContended?: boolean;
 }
 
 /** The limits of a batch from the network. An embedded caller has none. */
@@ -338,7 +340,10 @@ class Batch {
         ? this.#toReadResult(operation, outcome.value as Entry | undefined)
         : this.#toWriteResult(operation, outcome.value as WriteAck);
     });
-    return request.isDegraded ? results.map((each) => ({ ...each, isDegraded: true })) : results;
+    const { isDegraded, isContended } = request;
+    return isDegraded || isContended
+      ? results.map((each) => ({ ...each, isDegraded, isContended }))
+      : results;
   }
 
   #toReadResult(get: Operation, entry: Entry | undefined): OperationResult {

@@ -1,4 +1,4 @@
-import type { ReceiptBounds, ReplicationFactor } from "@dnd/replication";
+import type { ReplicationFactor } from "@dnd/replication";
 import { abortAfter, SECOND_MS } from "../virtual_time.ts";
 import { SimulatedMembership } from "./membership.ts";
 import { SimulatedNetwork } from "./network.ts";
@@ -26,7 +26,7 @@ export interface ClusterOptions {
   /** The size of every cache. Default: each process draws its own, from tiny to ample. */
   cacheBytes?: number | undefined;
   /** How many receipts a key keeps. Default: as in production. */
-  receiptBounds?: ReceiptBounds | undefined;
+  maxReceipts?: number | undefined;
   /** Default: `keys`. */
   copyMethod?: CopyMethod | undefined;
 }
@@ -80,7 +80,7 @@ export class SimulatedCluster {
       replaceAfterMs: this.#options.replaceAfterMs,
       isEphemeral: this.#options.isEphemeral,
       cacheBytes: this.#options.cacheBytes,
-      receiptBounds: this.#options.receiptBounds,
+      maxReceipts: this.#options.maxReceipts,
       clockOffsetMs,
       zone,
       group,

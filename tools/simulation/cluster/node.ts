@@ -1,11 +1,6 @@
 import { Pacer, TaskList, type WorkContext } from "@dnd/async";
 import { BUCKETS_PER_PARTITION, type EntryHeader, PARTITION_COUNT } from "@dnd/protocol";
-import {
-  type Peer,
-  type ReceiptBounds,
-  type ReplicationFactor,
-  Replicator,
-} from "@dnd/replication";
+import { type Peer, type ReplicationFactor, Replicator } from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
 import { Clock } from "@dnd/store/replica";
 import { randomInt } from "../prng.ts";
@@ -32,7 +27,7 @@ interface NodeOptions {
   isEphemeral: boolean | undefined;
   /** Undefined for a random size at every start. */
   cacheBytes: number | undefined;
-  receiptBounds: ReceiptBounds | undefined;
+  maxReceipts: number | undefined;
   /** Called when this node decides to replace a member. */
   onReplace: (id: string) => void;
   /** Called before this node deletes a record without a tombstone, except for a quarantine. */
@@ -140,8 +135,7 @@ export class SimulatedNode {
 
   /** Starts a new process on the node's disk. */
   async start(): Promise<void> {
-    const { network, replicationFactor, replaceAfterMs, isEphemeral, receiptBounds } =
-      this.#options;
+    const { network, replicationFactor, replaceAfterMs, isEphemeral, maxReceipts } = this.#options;
     const clock = new Clock({ wallClock: () => Date.now() + this.clockOffsetMs });
     const work = { pacer: new Pacer(), tasks: new TaskList() };
     const { witness } = this.disk;
@@ -196,7 +190,7 @@ export class SimulatedNode {
       replacement:
         replaceAfterMs === undefined ? undefined : { afterMs: replaceAfterMs, removeMember },
       isEphemeral,
-      receiptBounds,
+      maxReceipts,
       onInitialize: ({ lost }) => {
         this.lostPartitionCount += lost;
         return Promise.resolve();

@@ -5,7 +5,6 @@
 // a node or limits its load. The caller decides where each copy goes, and how late it is.
 import { DndError, kindOf, MAX_TAG_LEAD_MS, type RepeatTag } from "@dnd/api";
 import type { WriteAck, WriteOperation } from "@dnd/replication";
-import { baseTime } from "@dnd/store/replica";
 import { tolerateFault } from "../cluster/errors.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { chance, pick, randomInt } from "../prng.ts";
@@ -13,6 +12,7 @@ import { MINUTE_MS, requestWithin, SECOND_MS, sleep } from "../virtual_time.ts";
 
 const MAX_COPIES_PER_TAG = 5;
 const MAX_TAGS_PER_CALL = 3;
+const RESEND_CHANCE = 1 / 4;
 
 /** How long a call still waits for its open copies after one has been refused. */
 const WAIT_AFTER_REFUSAL_MS = 2 * SECOND_MS;
@@ -42,8 +42,11 @@ interface ClientOptions {
   hedgeDelayMs?: number;
   /** Whether it tells the nodes which copy is the first. Default: true. */
   countsAttempts?: boolean;
-  /** Whether an unconditional put gets an idempotency key, and no timestamp. Default: false. */
-  hasKeysForPuts?: boolean;
+  /**
+   * Whether it uses `fetch`, which may send a copy twice and report only the second answer. Every
+   * write then gets an idempotency key, and no copy is marked as the first. Default: false.
+   */
+  mayResend?: boolean;
 }
 
 interface WriteOptions {
@@ -113,7 +116,12 @@ export class RepeatingClient {
 
   /** Sends copies with one new tag, until their answers decide the call or its time is up. */
   async #sendCopies(call: Call): Promise<Answer> {
-    const { nextRoute, hedgeDelayMs = 100, countsAttempts = true } = this.#options;
+    const {
+      nextRoute,
+      hedgeDelayMs = 100,
+      countsAttempts = true,
+      mayResend = false,
+    } = this.#options;
     const firstRoute = nextRoute();
     const tag = this.#newTag(call.operation, firstRoute.node);
     if (tag === undefined) {
@@ -141,7 +149,10 @@ export class RepeatingClient {
         const attempt = answers.push({ kind: "open" });
         const route = attempt === 1 ? firstRoute : nextRoute();
         hedgeAt = Date.now() + attempt * hedgeDelayMs;
-        void this.#send(tagged, route, countsAttempts ? attempt : undefined).then((answer) => {
+        const sending = mayResend
+          ? this.#sendThroughFetch(tagged, route)
+          : this.#send(tagged, route, countsAttempts ? attempt : undefined);
+        void sending.then((answer) => {
           answers[attempt - 1] = answer;
           onAnswer();
         });
@@ -151,7 +162,7 @@ export class RepeatingClient {
         onAnswer = resolve;
         setTimeout(resolve, Math.min(maySend ? hedgeAt : Infinity, endsAt) - Date.now());
       });
-      const verdict = verdictOf(answers);
+      const verdict = verdictOf(answers, mayResend);
       if (verdict !== undefined) {
         return verdict;
       }
@@ -159,18 +170,16 @@ export class RepeatingClient {
   }
 
   /** Sends the only copy of a write that a second one could apply again. */
-  async #sendWithoutTag(call: Call, route: Route): Promise<Answer> {
+  #sendWithoutTag(call: Call, route: Route): Promise<Answer> {
     const timeout = sleep(call.endsAt - Date.now()).then((): Answer => ({ kind: "unknown" }));
-    const answer = await Promise.race([this.#send(call, route), timeout]);
+    return Promise.race([this.#send(call, route), timeout]);
+  }
 
-    // Let later timestamps exceed this version, unless the nodes would refuse them for that.
-    if (answer.kind === "final" && !(answer.result instanceof DndError)) {
-      const versionMs = Math.ceil(baseTime(answer.result.entry.version));
-      if (versionMs < Date.now() + (this.#timeOffsetMs ?? 0) + MAX_TAG_LEAD_MS) {
-        this.#lastTimestamp = Math.max(this.#lastTimestamp, versionMs * 1000);
-      }
+  async #sendThroughFetch(call: Call, route: Route): Promise<Answer> {
+    if (chance(RESEND_CHANCE)) {
+      await this.#send(call, route);
     }
-    return answer;
+    return this.#send(call, route);
   }
 
   #send(call: Call, route: Route, attempt?: number): Promise<Answer> {
@@ -189,7 +198,7 @@ export class RepeatingClient {
 
   /** Takes the time from a node if that is up. Returns undefined if there is no time for tags. */
   #newTag(operation: RepeatableWrite, node: SimulatedNode): RepeatTag | undefined {
-    const { clockErrorMs = 0, hasKeysForPuts = false } = this.#options;
+    const { clockErrorMs = 0, mayResend = false } = this.#options;
     if (node.isUp) {
       const time = node.replicator.coordinator.timeForTags;
       this.#timeOffsetMs = time === undefined ? undefined : time - Date.now();
@@ -199,7 +208,7 @@ export class RepeatingClient {
     }
 
     const now = Date.now() + this.#timeOffsetMs + clockErrorMs;
-    if (kindOf(operation) === "update" || (hasKeysForPuts && operation.op === "put")) {
+    if (kindOf(operation) === "update" || mayResend) {
       return { idempotencyKey: idempotencyKeyAt(now) };
     }
     this.#lastTimestamp = Math.max(this.#lastTimestamp + 1, now * 1000 + randomInt(1000));
@@ -219,7 +228,7 @@ export function randomClient(nodes: () => readonly SimulatedNode[]): RepeatingCl
     // The larger errors are at the edges of the window in which the nodes accept a tag.
     clockErrorMs: pick([0, 0, 0, 0, -500, 500, -119 * SECOND_MS, MAX_TAG_LEAD_MS]) + randomInt(50),
     countsAttempts: chance(3 / 4),
-    hasKeysForPuts: chance(1 / 4),
+    mayResend: chance(1 / 4),
   });
 }
 
@@ -231,9 +240,9 @@ export function idempotencyKeyAt(timeMs: number): string {
 }
 
 /** Returns what the answers to the copies with one tag prove, or undefined if nothing yet. */
-function verdictOf(answers: readonly Answer[]): Answer | undefined {
+function verdictOf(answers: readonly Answer[], mayResend: boolean): Answer | undefined {
   const find = (wanted: Answer["kind"]) => answers.find(({ kind }) => kind === wanted);
-  const mayHaveEffect = (find("open") ?? find("unknown")) !== undefined;
+  const mayHaveEffect = mayResend || (find("open") ?? find("unknown")) !== undefined;
   if (mayHaveEffect) {
     // Every other answer describes only its own copy, and may be due to the effect of another.
     return find("final");

@@ -45,23 +45,29 @@ export const REPEAT_MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "watermark",
     caughtBy: "forgotten-receipts",
   },
-  "repeats: a burst loses its oldest receipts": {
+  "repeats: a receipt is forgotten while its copies are still accepted": {
     file: "replication/paxos/receipts.ts",
-    original: "this.#isInBurst(bounds)",
-    replacement: "false",
-    caughtBy: "burst-of-receipts",
+    original: "this.#ballotTime - MAX_TAG_AGE_MS",
+    replacement: "this.#ballotTime - MAX_TAG_AGE_MS / 2",
+    caughtBy: "slow-repeat",
   },
-  "repeats: a burst never ends": {
-    file: "replication/paxos/receipts.ts",
-    original: "timeOf(firstExcess.idempotencyKey) >= recentSince",
-    replacement: "true",
-    caughtBy: "burst-of-receipts",
+  "repeats: an update stays in doubt after its attempt was superseded": {
+    file: "replication/atomic/proposer.ts",
+    original: "command.wasProposed = reportsWrite",
+    replacement: "command.wasProposed ||= reportsWrite",
+    caughtBy: "outbid-run",
   },
-  "repeats: a key that stays busy has one burst after another": {
+  "repeats: a forgotten receipt's trace is ignored": {
     file: "replication/paxos/receipts.ts",
-    original: "&& watermark < recentSince",
+    original: "&& !haystack.includes(traceOf(idempotencyKey))",
     replacement: "",
-    caughtBy: "burst-of-receipts",
+    caughtBy: "traces-of-receipts",
+  },
+  "repeats: a dropped trace raises no watermark": {
+    file: "replication/paxos/receipts.ts",
+    original: "traceWatermark = Math.max(traceWatermark, timeOf(traces));",
+    replacement: "",
+    caughtBy: "traces-of-receipts",
   },
   "repeats: an increment with other bounds passes as a repeat": {
     file: "replication/atomic/recorded_response.ts",

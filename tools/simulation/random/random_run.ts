@@ -1,5 +1,4 @@
 import { createHash } from "node:crypto";
-import type { ReceiptBounds } from "@dnd/replication";
 import { SimulatedCluster } from "../cluster/cluster.ts";
 import { randomGroup } from "../cluster/groups.ts";
 import type { CopyMethod } from "../cluster/snapshots.ts";
@@ -16,12 +15,8 @@ const FAULT_PHASE_MS = MINUTE_MS;
 /** Far shorter than in production, so that members are replaced in the middle of other faults. */
 const REPLACEMENT_DELAYS_MS = [SECOND_MS, 5 * SECOND_MS, 15 * SECOND_MS];
 
-/** From a single receipt for each key to the bounds of production. */
-const RECEIPT_BOUNDS: readonly (ReceiptBounds | undefined)[] = [
-  { ageMs: 0, minCount: 1, maxCount: 1, burstCount: 1 },
-  { ageMs: 200, minCount: 2, maxCount: 4, burstCount: 6 },
-  undefined,
-];
+/** From only the receipts of a key's latest round to the limit of production. */
+const MAX_RECEIPTS: readonly (number | undefined)[] = [0, 3, undefined];
 
 /** A summary of a successful run. Two runs with the same seed have equal summaries. */
 export interface RunSummary {
@@ -63,7 +58,7 @@ export function randomRun(seed: number, copyMethod: CopyMethod = "keys"): Promis
       replicationFactor: 3,
       copyMethod,
       replaceAfterMs: pick(REPLACEMENT_DELAYS_MS),
-      receiptBounds: pickSetting(RECEIPT_BOUNDS),
+      maxReceipts: pickSetting(MAX_RECEIPTS),
     });
     const checker = new Checker(cluster);
     const workload = new Workload(cluster, checker);

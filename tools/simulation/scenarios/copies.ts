@@ -1,6 +1,6 @@
 // Single copies of a write, for the scenarios that decide when and where each one arrives.
 import type { ConsistencyLevel } from "@dnd/api";
-import type { ReceiptBounds, WriteAck } from "@dnd/replication";
+import type { WriteAck } from "@dnd/replication";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { idempotencyKeyAt, type RepeatableWrite } from "../history/repeating_client.ts";
 import { invariant } from "../invariant_violation.ts";
@@ -8,8 +8,6 @@ import { requestWithin, SECOND_MS, sleep } from "../virtual_time.ts";
 import { KEY, rankNodes } from "./fixtures.ts";
 import { Stage, STEP_MS } from "./interleaving.ts";
 import type { Nodes, Scenario } from "./scenario.ts";
-
-export const ONE_RECEIPT: ReceiptBounds = { ageMs: 0, minCount: 1, maxCount: 1, burstCount: 1 };
 
 export const ADD_ONE: RepeatableWrite = { op: "increment", key: KEY };
 export const DELETE: RepeatableWrite = { op: "delete", key: KEY };

@@ -1,4 +1,5 @@
 // Receipts: an update with an idempotency key is applied at most once, wherever its copies arrive.
+import type { DndError } from "@dnd/api";
 import { ChangeType } from "@dnd/protocol";
 import { assertRegistersDisappear, expireRegisters, registersOf } from "../cluster/registers.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
@@ -12,7 +13,6 @@ import {
   assertValue,
   DELETE,
   keyed,
-  ONE_RECEIPT,
   putOf,
   send,
   sendPartly,
@@ -22,6 +22,7 @@ import {
 } from "./copies.ts";
 import { KEY } from "./fixtures.ts";
 import { awaitThat, Gate } from "./long_work.ts";
+import { STEP_MS } from "./interleaving.ts";
 import type { Scenario } from "./scenario.ts";
 
 const CREATE = putOf(7, { ifNoneMatch: "*" });
@@ -107,31 +108,71 @@ export const RECEIPT_SCENARIOS: readonly Scenario[] = [
         await assertValue(first, 5);
       },
     ),
-    receiptBounds: ONE_RECEIPT,
+    maxReceipts: 0,
   },
   {
     ...withCopies(
-      "burst-of-receipts",
-      "answers a repeat after a burst of other updates, unless the key stays that busy",
-      async (_stage, [first, , , other]) => {
-        async function repeatAfterBurst(): Promise<void> {
-          const increment = keyed(first, ADD_ONE);
-          const ack = await send(first, increment, FIRST);
-          await send(first, keyed(first, ADD_ONE), FIRST);
-          await send(first, keyed(first, ADD_ONE), FIRST);
-          assertSameResponse(await send(other, increment), ack);
-        }
+      "outbid-run",
+      "reports a run as not applied that was proposed, outbid and then refused",
+      async (stage, [first, , , other]) => {
+        const release = stage.hold("accept", other, stage.cluster.nodes);
+        const run = [keyed(other, ADD_ONE), keyed(other, ADD_ONE)];
+        const results = other.replicator.coordinator.executeRun(run).then(
+          (all) =>
+            all.map((each) => (each.status === "rejected" ? (each.reason as DndError) : undefined)),
+          (error: DndError) => run.map(() => error),
+        );
+        await sleep(STEP_MS);
+        await send(first, keyed(first, ADD_ONE));
+        await send(first, keyed(first, ADD_ONE));
+        release();
 
-        await repeatAfterBurst();
-        for (let count = 0; count < 12; count++) {
-          await sleep(SECOND_MS / 2);
-          await send(first, keyed(first, ADD_ONE), FIRST);
-        }
-        await assertFails(repeatAfterBurst(), "outdated");
+        const outcomes = (await results).map((error) => error?.outcome);
+        assertEqual("The outcomes", outcomes, ["not-applied", "not-applied"]);
+        await assertValue(first, 2);
       },
     ),
-    receiptBounds: { ageMs: 3 * SECOND_MS, minCount: 1, maxCount: 2, burstCount: 100 },
+    maxReceipts: 0,
   },
+  {
+    ...withCopies(
+      "traces-of-receipts",
+      "applies a late copy that is older than forgotten receipts, but none of theirs again",
+      async (_stage, [first, , , other]) => {
+        const addMore = async (count: number) => {
+          for (let added = 0; added < count; added++) {
+            await sleep(10);
+            await send(first, keyed(first, ADD_ONE));
+          }
+        };
+        const [late, applied] = [keyed(first, ADD_ONE), keyed(first, ADD_ONE)];
+        await send(first, applied);
+        await addMore(4);
+        await send(other, late);
+        await assertFails(send(other, applied), "outdated");
+
+        await addMore(15);
+        await assertFails(send(other, applied), "outdated");
+        await assertValue(first, 21);
+      },
+    ),
+    maxReceipts: 1,
+  },
+  withCopies(
+    "slow-repeat",
+    "answers a repeat that comes more than a minute and many updates later",
+    async (_stage, [first, , , other]) => {
+      const increment = keyed(first, ADD_ONE);
+      const ack = await send(first, increment);
+      for (let count = 0; count < 20; count++) {
+        await sleep(5 * SECOND_MS);
+        await send(first, keyed(first, ADD_ONE), FIRST);
+      }
+
+      assertSameResponse(await send(other, increment), ack);
+      await assertValue(first, 21);
+    },
+  ),
   withCopies(
     "bounded-increments",
     "sells each item once, and does not let a late copy buy one after its caller was refused",

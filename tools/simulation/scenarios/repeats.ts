@@ -7,7 +7,7 @@ import { randomClient, RepeatingClient, type Route } from "../history/repeating_
 import { invariant } from "../invariant_violation.ts";
 import { pick, randomInt } from "../prng.ts";
 import { MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
-import { assertEqual, ONE_RECEIPT, putOf, send, withCopies } from "./copies.ts";
+import { assertEqual, putOf, send, withCopies } from "./copies.ts";
 import { KEY } from "./fixtures.ts";
 import { create, INCREMENT, interleaving, READ, STEP_MS } from "./interleaving.ts";
 import { RECEIPT_SCENARIOS } from "./receipts.ts";
@@ -78,7 +78,7 @@ export const REPEAT_SCENARIOS: readonly Scenario[] = [
         await stage.expect(other, READ, 11);
       },
     ),
-    receiptBounds: ONE_RECEIPT,
+    maxReceipts: 0,
   },
   interleaving(
     "fallback-without-tag",
@@ -100,7 +100,7 @@ export const REPEAT_SCENARIOS: readonly Scenario[] = [
     size: 5,
     replicationFactor: 3,
     clockOffsetsMs: [0, -600, 600, 0, 15 * SECOND_MS],
-    receiptBounds: { ageMs: 0, minCount: 2, maxCount: 2, burstCount: 2 },
+    maxReceipts: 1,
     async run(cluster) {
       const race = new Race();
       const runClient = async () => {

@@ -1,4 +1,4 @@
-import type { ReceiptBounds, ReplicationFactor } from "@dnd/replication";
+import type { ReplicationFactor } from "@dnd/replication";
 import { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import type { CopyMethod } from "../cluster/snapshots.ts";
@@ -40,7 +40,7 @@ export interface Scenario {
   /** 0 makes every read meet the faults of the disk. Default: random, from tiny to ample. */
   cacheBytes?: number;
   /** How many receipts a key keeps. Default: as in production. */
-  receiptBounds?: ReceiptBounds;
+  maxReceipts?: number;
   /** How an empty node gets its data. Default: `keys`. */
   copyMethod?: CopyMethod;
   /** If true, the script starts the nodes itself. By default, the cluster has already formed. */

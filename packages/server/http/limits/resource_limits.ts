@@ -17,6 +17,7 @@
 import {
   type BatchOptions,
   DEFAULT_TIMEOUT_MS,
+  CONTENDED_HEADER,
   DEGRADED_HEADER,
   LEVEL_NAMES,
   kindOf,
@@ -126,6 +127,9 @@ export class ResourceLimits {
           // An error can be a degraded answer too, such as that a key is absent.
           if (request.isDegraded) {
             ctx.res.setHeader(DEGRADED_HEADER, "true");
+          }
+          if (request.isContended) {
+            ctx.res.setHeader(CONTENDED_HEADER, "true");
           }
         }
         if (chunks !== undefined) {

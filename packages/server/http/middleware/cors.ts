@@ -1,4 +1,4 @@
-import { DEGRADED_HEADER, DndError, MAX_VALUE_BYTES_HEADER } from "@dnd/api";
+import { CONTENDED_HEADER, DEGRADED_HEADER, DndError, MAX_VALUE_BYTES_HEADER } from "@dnd/api";
 import type { NodeSettings } from "../../options.ts";
 import type { RequestContext } from "../request_context.ts";
 
@@ -17,6 +17,7 @@ const ALLOWED_HEADERS = [
 ].join(", ");
 
 const EXPOSED_HEADERS = [
+  CONTENDED_HEADER,
   DEGRADED_HEADER,
   "Dnd-Existed",
   "Dnd-Expires",

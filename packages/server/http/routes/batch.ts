@@ -34,6 +34,7 @@ import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
   ackedSchema,
   attemptParam,
+  contendedSchema,
   degradedSchema,
   errorCodeSchema,
   idempotencyKeyField,
@@ -157,6 +158,7 @@ const resultSchema = z.toZod<WireResult>()(
     outcome: outcomeSchema.optional(),
     retryAfterMs: z.number().optional().describe("Like Retry-After, but in milliseconds"),
     degraded: degradedSchema,
+    contended: contendedSchema,
   }),
 );
 
@@ -375,7 +377,13 @@ async function* inTurns(chunks: Iterable<Buffer>): AsyncGenerator<Buffer, void> 
 
 function toWireResult(result: OperationResult, operation?: WireOperation): WireResult {
   const wireResult = describeResult(result, operation);
-  return result.isDegraded === true ? { ...wireResult, degraded: true } : wireResult;
+  if (result.isDegraded === true) {
+    wireResult.degraded = true;
+  }
+  if (result.isContended === true) {
+    wireResult.contended = true;
+  }
+  return wireResult;
 }
 
 function describeResult(result: OperationResult, operation?: WireOperation): WireResult {

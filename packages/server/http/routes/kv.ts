@@ -1,6 +1,7 @@
 // `/kv/{key}`: reads, writes and deletes of a single key. A handler receives validated input, and
 // executes an operation, as the embedded node does.
 import {
+  CONTENDED_HEADER,
   DndError,
   encodeValue,
   type Item,
@@ -20,6 +21,7 @@ import { withoutCopy } from "../limits/request_body.ts";
 import { bodyContentType, defineRoute, keyFromPath, keyRoute, type Route } from "../route.ts";
 import {
   attemptParam,
+  contendedSchema,
   DEGRADED_HEADERS,
   idempotencyKeyHeader,
   preconditionHeader,
@@ -52,6 +54,7 @@ export const WRITE_RESULT_HEADERS = {
   "Dnd-Replicas":
     "`acked=A, required=R, replicas=N`: how many replicas acknowledged the write, how many the " +
     "consistency level requires, and how many the key has",
+  [CONTENDED_HEADER]: contendedSchema.description ?? "",
 };
 
 /**

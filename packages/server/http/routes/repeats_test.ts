@@ -81,7 +81,8 @@ describe("repeated writes over HTTP", () => {
     const increment = (): WireOperation => {
       return { op: "increment", key: "resent", by: 0, idempotencyKey: uuidAt() };
     };
-    await batch(Array.from({ length: 20 }, increment), "?attempt=1");
+    await batch(Array.from({ length: 1_000 }, increment), "?attempt=1");
+    await batch([increment()], "?attempt=1");
 
     expect((await send("POST /increment/resent?attempt=1", headers)).status).to.equal(409);
     expect(await api.node.get("resent")).to.equal(1);
