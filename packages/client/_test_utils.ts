@@ -3,8 +3,13 @@ import { createServer, type RequestListener, type ServerResponse } from "node:ht
 import type { AddressInfo } from "node:net";
 import type { DndError, DndErrorCode } from "@dnd/api";
 import { expect } from "chai";
-import { type Client, createClient } from "./create_client.ts";
-import type { FetchResponse } from "./http/http_client.ts";
+import {
+  type Client,
+  type ClientOptions,
+  createClient,
+  createClientOver,
+} from "./create_client.ts";
+import { createFetchClient, type FetchResponse } from "./http/http_client.ts";
 
 /**
  * An HTTP server that responds as a test tells it to. It stores nothing: by default, every read
@@ -138,4 +143,9 @@ export function rejectionOf(call: Promise<unknown>): Promise<DndError> {
     () => expect.fail("Expected the call to reject"),
     (error: unknown) => error as DndError,
   );
+}
+
+/** Creates a client whose scripted `fetch` stands for `node:http`, which never resends a request. */
+export function createScriptedClient(options: ClientOptions): Client {
+  return createClientOver({ ...createFetchClient(options.fetch), mayResend: false }, options);
 }

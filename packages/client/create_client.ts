@@ -56,7 +56,8 @@ export interface ClientOptions extends TlsOptions {
   /**
    * Sends the requests, for example through a proxy. Default: `node:http` on Node.js, and the
    * global `fetch` elsewhere. It is called once per batch, in the asynchronous context of the first
-   * caller. Set `autoBatch` to false if it needs the context of each call.
+   * caller. Set `autoBatch` to false if it needs the context of each call. Because `fetch` may send
+   * a request twice, puts and deletes are then atomic updates, which cost more.
    */
   fetch?: Fetch;
   /**
@@ -122,11 +123,13 @@ export function createClient(options: ClientOptions): Client {
     );
   }
 
-  const shared = {
-    token: parseToken(options.token),
-    timeoutMs: options.timeoutMs ?? DEFAULT_TIMEOUT_MS,
-    http: createHttpClient(urls, options),
-  };
+  return createClientOver(createHttpClient(urls, options), { ...options, urls });
+}
+
+/** Assembles a client from valid options. */
+export function createClientOver(http: HttpClient, options: ClientOptions): Client {
+  const { urls, consistency, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+  const shared = { token: parseToken(options.token), timeoutMs, http };
   const transport = new Transport({
     ...shared,
     consistency,

@@ -12,6 +12,7 @@ import { InFlightMap, performance, setImmediate } from "@dnd/async";
 import { allowsMinority, isLevelOne } from "./consistency.ts";
 import { Call } from "./failover/call.ts";
 import { isTransient } from "./failover/decide.ts";
+import type { Routing } from "./failover/node_selector.ts";
 import type { KeyCall } from "./key_call.ts";
 import { sendKeyCalls } from "./key_request.ts";
 import { TimeLimit } from "./time_limit.ts";
@@ -80,7 +81,7 @@ interface QueuedCall {
   queue: KeyQueue;
   window: Window;
   weight: number;
-  partition: number | undefined;
+  routing: Routing | undefined;
   /** Whether the call needs a request of its own. */
   isAlone: boolean;
   /** Whether the call is a write that has waited directly behind reads. */
@@ -123,17 +124,18 @@ export class AutoBatcher {
 
   /** Sends a call after the earlier calls on its key. */
   async send<T>(description: KeyCall<T>): Promise<T> {
-    const { key, level, sizeBytes, options, isShareable } = description;
+    const { key, kind, level, sizeBytes, options, isShareable } = description;
     const { nodes, closing } = this.#transport;
     const limit = new TimeLimit(options, closing);
     const queue = this.#queues.get(key) ?? new Set();
+    // Only the coordinator of a write at `w=one` is sure to see it, so such calls stay at home.
+    const staysAtHome = isLevelOne(level) && !(kind === "update" && nodes.isContended(key));
     const queued: QueuedCall = {
       call: new Call(description, limit),
       queue,
       window: this.#windowOf(description, sizeBytes),
       weight: weightOf(sizeBytes),
-      // Only the coordinator of a write at `w=one` is sure to see it, so such calls stay at home.
-      partition: isLevelOne(level) ? undefined : nodes.route(key),
+      routing: staysAtHome ? undefined : nodes.routingOf(key),
       isAlone: !this.#autoBatch || !isShareable || sizeBytes > MAX_CALL_BYTES,
       hasAwaitedReads: false,
       batch: undefined,
@@ -228,8 +230,8 @@ export class AutoBatcher {
   #unblock(window: Window, batches: Batch[]): void {
     const { nodes } = this.#transport;
     for (const [fullUrl, queues] of window.blocked) {
-      for (const [queue, { partition }] of queues) {
-        if (nodes.preferredUrl(partition) === fullUrl && this.#isFull(window, fullUrl)) {
+      for (const [queue, { routing }] of queues) {
+        if (nodes.preferredUrl(routing) === fullUrl && this.#isFull(window, fullUrl)) {
           break;
         }
         queues.delete(queue);
@@ -269,7 +271,7 @@ export class AutoBatcher {
         continue;
       }
 
-      const url = this.#transport.nodes.preferredUrl(queued.partition);
+      const url = this.#transport.nodes.preferredUrl(queued.routing);
       if (this.#isFull(window, url)) {
         const queues = window.blocked.get(url) ?? new Map<KeyQueue, QueuedCall>();
         window.blocked.set(url, queues.set(queue, queued));
@@ -302,7 +304,7 @@ export class AutoBatcher {
 
   #send(batch: Batch): void {
     const { url, members } = batch;
-    const [{ call, window, queue, partition }] = members;
+    const [{ call, window, queue, routing }] = members;
     const isShared = members.length > 1;
     const { r, w } = isShared ? { r: window.level, w: window.level } : call.description.options;
     // A write takes longer than the reads in its batch, so it decides the hedge delay.
@@ -311,7 +313,7 @@ export class AutoBatcher {
       batch.isRefused = isShared && error !== undefined && !isTransient(error);
     };
     const headers = isShared ? BATCH_HEADERS : undefined;
-    const request = { r, w, group, partition, headers, isShared, onBatchResponse };
+    const request = { r, w, group, routing, headers, isShared, onBatchResponse };
 
     // A member's window and weight change if it is sent again alone.
     const charges = members.map(({ window, weight }) => ({ window, weight }));

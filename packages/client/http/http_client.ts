@@ -34,6 +34,11 @@ export function isFromNode({ headers }: HttpResponse): boolean {
 
 /** The HTTP implementation of a runtime. It neither follows redirects nor uses a cache. */
 export interface HttpClient {
+  /**
+   * Whether it may send a request twice, and report only the second result. Chromium and Bun do
+   * that if a reused connection closes before the response.
+   */
+  readonly mayResend: boolean;
   request(url: string, request: HttpRequest): Promise<HttpResponse>;
   /** Closes the connections that it owns. */
   close(): void;
@@ -51,9 +56,18 @@ export interface FetchResponse extends Pick<Response, "status" | "body"> {
 /** Sends requests with `fetch`. */
 export function createFetchClient(fetch: Fetch = globalFetch()): HttpClient {
   return {
+    mayResend: true,
     async request(url, { method, headers, body = null, signal }) {
-      // Following a redirect could leak the token to another server.
-      const init = { method, headers, body, signal, cache: "no-store", redirect: "error" } as const;
+      // Following a redirect could leak the token to another server. Cloudflare Workers refuse the
+      // mode "error".
+      const init = {
+        method,
+        headers,
+        body,
+        signal,
+        cache: "no-store",
+        redirect: "manual",
+      } as const;
       const response = await fetch(url, init);
 
       return {

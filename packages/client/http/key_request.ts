@@ -12,6 +12,7 @@ import type { Call } from "./failover/call.ts";
 import type { Answer } from "./failover/decide.ts";
 import type { Copy } from "./failover/delivery.ts";
 import type { Endpoint } from "./failover/endpoint.ts";
+import type { Routing } from "./failover/node_selector.ts";
 import type { KeyCall } from "./key_call.ts";
 import { keyPath, type Query, withQuery } from "./paths.ts";
 import type { ApiResponse, RequestMessage } from "./request.ts";
@@ -33,7 +34,7 @@ type KeyCopy = Copy<Call<KeyCall>>;
 export interface KeyRequest extends Pick<BatchOptions, "r" | "w"> {
   /** Requests of one group take about the same time. */
   group: string;
-  partition?: number | undefined;
+  routing?: Routing | undefined;
   /** The headers of a batch. */
   headers?: Record<string, string> | undefined;
   /** Whether the calls have separate callers, and the request serves only to save work. */
@@ -52,7 +53,7 @@ export function sendKeyCalls(
   request: KeyRequest,
   onEnd?: () => void,
 ): void {
-  const { group, partition } = request;
+  const { group, routing } = request;
   const route = calls.length === 1 ? calls[0]?.description.route : undefined;
   const send = (copy: KeyCopy) =>
     route === undefined
@@ -60,7 +61,7 @@ export function sendKeyCalls(
       : sendToRoute(transport, copy, route);
   const sendStandIn = (suspect: Endpoint) =>
     transport.sendStandIn({ suspect, group }, standInFor(calls));
-  transport.deliver({ calls, send, group, isCheap: true, sendStandIn, partition }, onEnd);
+  transport.deliver({ calls, send, group, isCheap: true, sendStandIn, routing }, onEnd);
 }
 
 async function sendToRoute(
@@ -120,6 +121,9 @@ async function sendAsBatch(
     const result = results[position] as WireResult;
     const answer = decodeAnswer(call, result, response);
     answer.isDegraded = result.degraded === true;
+    if (result.contended === true) {
+      transport.nodes.recordContention(call.description.key);
+    }
     return answer;
   });
 }

@@ -135,6 +135,8 @@ export function createNodeHttpClient(options: TlsOptions & { inOrder?: boolean }
   }
 
   return {
+    // Other runtimes build these modules on their `fetch`.
+    mayResend: !isNodeJs(),
     request(url, request) {
       const now = Date.now();
       const pauseMs = Math.abs(now - usedAt);

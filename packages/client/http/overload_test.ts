@@ -1,7 +1,7 @@
 import type { WireOperation } from "@dnd/api";
 import { expect } from "chai";
-import { nodeResponse, rejectionOf } from "../_test_utils.ts";
-import { type Client, createClient } from "../create_client.ts";
+import { createScriptedClient, nodeResponse, rejectionOf } from "../_test_utils.ts";
+import type { Client } from "../create_client.ts";
 
 const REJECTED = { status: 429, code: "too-many-requests", detail: "", outcome: "not-applied" };
 const STORED = { status: 200, etag: '"1"' };
@@ -23,7 +23,7 @@ function scriptedClient(
     bodies.push(body as string);
     return Promise.resolve(responses.shift() ?? rejection("60"));
   };
-  return { client: createClient({ urls: ["http://node"], fetch, timeoutMs }), bodies };
+  return { client: createScriptedClient({ urls: ["http://node"], fetch, timeoutMs }), bodies };
 }
 
 describe("a client of an overloaded node", () => {

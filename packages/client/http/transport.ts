@@ -1,7 +1,7 @@
 // Any node can coordinate any request, so a request that one node fails is sent to the next.
 // failover/delivery.ts decides when and where. This file sends each copy, and holds what all the
 // requests of a client share: the nodes, the cluster's time and the hedge delays.
-import { type ConsistencyLevel, type DndError, hasCode } from "@dnd/api";
+import { CONTENDED_HEADER, type ConsistencyLevel, type DndError, hasCode } from "@dnd/api";
 import { sleep } from "@dnd/async";
 import { ClusterClock } from "./cluster_clock.ts";
 import { isDegraded } from "./decode.ts";
@@ -20,6 +20,8 @@ const MAX_CONNECT_SHARE = 0.5;
 
 /** How long a stand-in waits after its hedge delay. */
 const STAND_IN_TIMEOUT_MS = 2_000;
+
+const CONTENDED_HEADER_NAME = CONTENDED_HEADER.toLowerCase();
 
 /** The cheapest request that a node answers. */
 export const LIVENESS: RequestMessage = { method: "GET", path: "/health" };
@@ -97,7 +99,12 @@ export class Transport {
     const delay = this.#delays.get(plan.group) ?? new HedgeDelay(this.#options.minHedgeDelayMs);
     this.#delays.set(plan.group, delay);
     const syncClock = (timeoutMs: number) => this.#syncClock(timeoutMs);
-    new Delivery(plan, { nodes: this.nodes, clock: this.#clock, delay, syncClock }, onEnd);
+    const { mayResend } = this.#options.http;
+    new Delivery(
+      plan,
+      { nodes: this.nodes, clock: this.#clock, delay, mayResend, syncClock },
+      onEnd,
+    );
   }
 
   /** Hedges a small read. If another node answers it first, the client leaves the suspect. */
@@ -167,6 +174,10 @@ export class Transport {
       throw await responseError(url, response);
     }
     this.#clock.addSample(headers.get("dnd-time"), copy.sentAt);
+    const { key } = (copy.calls[0] as Call).description;
+    if (key !== undefined && headers.get(CONTENDED_HEADER_NAME) === "true") {
+      this.nodes.recordContention(key);
+    }
     if (status < 300 || acceptedStatuses?.includes(status) === true) {
       return response;
     }

@@ -1,5 +1,6 @@
 import { expect } from "chai";
 import {
+  createScriptedClient,
   fetchIgnoringSignal,
   nodeResponse,
   rejectionOf,
@@ -18,7 +19,7 @@ describe("Transport", () => {
     first = await ScriptedNode.start();
     second = await ScriptedNode.start();
     urls = [first.url, second.url];
-    client = createClient({ urls, inOrder: true, fetch: fetchIgnoringSignal });
+    client = createScriptedClient({ urls, inOrder: true, fetch: fetchIgnoringSignal });
   });
 
   afterEach(async () => {

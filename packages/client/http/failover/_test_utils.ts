@@ -3,7 +3,8 @@
 import { type DndErrorCode, kindOf, type WireOperation, type WireResult } from "@dnd/api";
 import { setTimerSource, sleep } from "@dnd/async";
 import { type Clock, install } from "@sinonjs/fake-timers";
-import { type Client, type ClientOptions, createClient } from "../../create_client.ts";
+import { createScriptedClient } from "../../_test_utils.ts";
+import type { Client, ClientOptions } from "../../create_client.ts";
 import { versionAt } from "../decode.ts";
 import type { FetchResponse } from "../http_client.ts";
 
@@ -280,5 +281,5 @@ export async function settle<T>(clock: Clock, promise: Promise<T>): Promise<T> {
 /** Creates a client of the nodes `a`, `b` and `c`, in that order. */
 export function connectTo({ fetch }: FakeCluster, options: Partial<ClientOptions> = {}): Client {
   const urls = ["http://a", "http://b", "http://c"];
-  return createClient({ urls, fetch, inOrder: true, ...options });
+  return createScriptedClient({ urls, fetch, inOrder: true, ...options });
 }

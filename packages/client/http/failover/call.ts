@@ -12,10 +12,12 @@ import {
   type Answer,
   decide,
   type Decision,
+  isRefusedTag,
   isTransient,
   moreInformative,
   type Situation,
 } from "./decide.ts";
+import type { Tags } from "./tags.ts";
 
 /** With less than this share of its timeout, a write makes no further attempt to connect. */
 const MIN_CONNECT_SHARE = 0.2;
@@ -42,6 +44,10 @@ export interface Carrier {
   onAbandoned(hasTimedOut: boolean): void;
 }
 
+interface CopyFacts extends Pick<Situation, "isFirst" | "mayFindMajority"> {
+  mayBeResend: boolean;
+}
+
 /** One call, and what its copies have shown so far. */
 export class Call<Description extends CallDescription = CallDescription> {
   readonly description: Description;
@@ -50,6 +56,8 @@ export class Call<Description extends CallDescription = CallDescription> {
   previous: Call | undefined;
   carrier: Carrier | undefined;
   tag: RepeatTag | undefined;
+  /** Replaces the tag if no node has a majority (tags.ts). */
+  spare: Tags["spare"];
   /** The copies that have not been answered. */
   openCount = 0;
   /** The most informative error so far. */
@@ -58,6 +66,8 @@ export class Call<Description extends CallDescription = CallDescription> {
   state: "repeatable" | "awaiting-earlier" | "fallback" | "settled" = "repeatable";
   /** The effect of the copies that have failed. */
   #outcome: WriteOutcome = "not-applied";
+  /** Whether a failed copy may have been the runtime's resend of one that has taken effect. */
+  #mayHaveTwin = false;
   /** The error that has ended the call, if its caller may want to repeat it. */
   #retryableError: DndError | undefined;
   /** Ends the call unless a node with a majority answers it. */
@@ -85,7 +95,9 @@ export class Call<Description extends CallDescription = CallDescription> {
 
   /** Whether any copy is unanswered, or has failed without showing that it had no effect. */
   get isInDoubt(): boolean {
-    return this.openCount > 0 || this.#outcome !== "not-applied";
+    // Nothing can keep the runtime from resending an import, so that is still retried if it fails.
+    const hasTwin = this.#mayHaveTwin && this.description.kind !== "once";
+    return this.openCount > 0 || this.#outcome !== "not-applied" || hasTwin;
   }
 
   get needsTag(): boolean {
@@ -106,11 +118,14 @@ export class Call<Description extends CallDescription = CallDescription> {
   }
 
   /** Acts on the answer to a copy, which the caller has already subtracted from `openCount`. */
-  receive(answer: Answer, copy: Pick<Situation, "isFirst" | "mayFindMajority">): Decision {
+  receive(answer: Answer, copy: CopyFacts): Decision {
     const { error, isDegraded = false } = answer;
     if (this.isWrite && error?.outcome !== "not-applied") {
       this.#outcome = this.#outcome === "partial" ? "partial" : (error?.outcome ?? "unknown");
     }
+    // Any other error, such as an invalid key, would have been the answer to both sendings.
+    const isCircumstantial = error !== undefined && (isTransient(error) || isRefusedTag(error));
+    this.#mayHaveTwin ||= this.isWrite && copy.mayBeResend && isCircumstantial;
 
     const { level, ifOverwritten } = this.description;
     const writeMode = this.tag === undefined ? "untagged" : "tagged";
@@ -120,6 +135,7 @@ export class Call<Description extends CallDescription = CallDescription> {
       isInDoubt: this.isInDoubt,
       isLevelOne: isLevelOne(level),
       mayFindMajority: copy.mayFindMajority,
+      hasSpareTag: this.spare !== undefined,
     });
 
     if (error?.code === "superseded" && !isDegraded) {
@@ -130,7 +146,7 @@ export class Call<Description extends CallDescription = CallDescription> {
       this.#accept(answer);
     } else if (decision === "seek-majority") {
       // A refusal is not kept, because it depends on the other copies. The node is asked again.
-      this.#degradedAnswer ??= error?.code === "superseded" ? undefined : answer;
+      this.#degradedAnswer ??= isCircumstantial ? undefined : answer;
     } else if (decision === "overwritten") {
       this.#settle(this.#resolve, ifOverwritten?.(this.tag?.timestamp ?? 0, isDegraded));
     } else if (decision === "fall-back") {
@@ -151,6 +167,15 @@ export class Call<Description extends CallDescription = CallDescription> {
     return decision;
   }
 
+  /** Gives up a tag that needs a majority, if the call itself does not. */
+  useSpareTag(): void {
+    if (this.spare !== undefined && this.state === "repeatable") {
+      this.tag = this.spare.tag;
+      this.state = this.tag === undefined ? "fallback" : "repeatable";
+      this.spare = undefined;
+    }
+  }
+
   /** Ends the call with its degraded answer, if it has had one. */
   settleForLess(): void {
     if (this.#degradedAnswer !== undefined && !this.isSettled) {
@@ -164,7 +189,7 @@ export class Call<Description extends CallDescription = CallDescription> {
       this.#settle(this.#resolve, answer.value);
     } else {
       // The state of the key, such as a failed precondition, holds whatever became of other copies.
-      this.fail(answer.error, this.tag === undefined ? this.#outcome : "not-applied");
+      this.fail(answer.error, this.tag === undefined ? this.#combinedOutcome : "not-applied");
     }
   }
 
@@ -201,7 +226,8 @@ export class Call<Description extends CallDescription = CallDescription> {
   }
 
   get #combinedOutcome(): WriteOutcome {
-    return this.#outcome === "not-applied" && this.openCount > 0 ? "unknown" : this.#outcome;
+    const isUncertain = this.openCount > 0 || this.#mayHaveTwin;
+    return this.#outcome === "not-applied" && isUncertain ? "unknown" : this.#outcome;
   }
 
   #abandon(): void {

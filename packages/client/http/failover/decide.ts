@@ -33,6 +33,8 @@ export interface Situation {
   isLevelOne: boolean;
   /** Whether another node may have a majority. */
   mayFindMajority: boolean;
+  /** Whether only the call's tag needs a majority, and can be exchanged if there is none. */
+  hasSpareTag: boolean;
 }
 
 export type Decision =
@@ -52,10 +54,11 @@ export type Decision =
   | "overwritten";
 
 export function decide(answer: Answer, situation: Situation): Decision {
-  const { mode, isFirst, isInDoubt, isLevelOne, mayFindMajority } = situation;
+  const { mode, isFirst, isInDoubt, isLevelOne, mayFindMajority, hasSpareTag } = situation;
   const { error, isDegraded = false } = answer;
 
-  if (isDegraded && mayFindMajority && mode !== "untagged") {
+  const lacksMajority = isDegraded || (hasSpareTag && error?.code === "quorum-unavailable");
+  if (lacksMajority && mayFindMajority && mode !== "untagged") {
     return "seek-majority";
   }
 
@@ -65,7 +68,7 @@ export function decide(answer: Answer, situation: Situation): Decision {
     return mode === "tagged" && isFirst && isUnchanged && isInDoubt ? "ask-again" : "settle";
   }
 
-  if (error.code === "outdated" || error.code === "superseded") {
+  if (isRefusedTag(error)) {
     if (mode === "read") {
       // The node has skipped the read, because it has refused a write in the same request.
       return "ask-again";
@@ -98,6 +101,10 @@ export function isTransient(error: DndError): boolean {
   return !isNodeAnswer(error) || error.status === 429 || error.status >= 500;
 }
 
+export function isRefusedTag({ code }: DndError): boolean {
+  return code === "outdated" || code === "superseded";
+}
+
 /** The status of a proxy's own response says nothing about what a node would answer. */
 function isNodeAnswer({ code, status }: DndError): boolean {
   return status > 0 && code !== "invalid-response";
@@ -112,7 +119,7 @@ export function moreInformative(earlier: DndError | undefined, later: DndError):
 function rankOf(error: DndError): number {
   const { code } = error;
   // A refused tag is not the cause of a failure. That is whatever happened to the earlier copy.
-  if (code === "outdated" || code === "superseded") {
+  if (isRefusedTag(error)) {
     return 0;
   }
   if (code === "unreachable") {

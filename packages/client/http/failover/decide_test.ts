@@ -21,7 +21,7 @@ const ANSWERS = {
   "too large": failure("body-too-large", 413),
 } satisfies Record<string, Answer>;
 
-type Fact = "first" | "in doubt" | "one" | "may find majority";
+type Fact = "first" | "in doubt" | "one" | "may find majority" | "spare";
 
 const TABLE: [keyof typeof ANSWERS, Situation["mode"], Fact[], Decision][] = [
   ["success", "tagged", ["first", "in doubt"], "settle"],
@@ -50,6 +50,9 @@ const TABLE: [keyof typeof ANSWERS, Situation["mode"], Fact[], Decision][] = [
   ["unreachable", "untagged", ["in doubt"], "settle"],
   ["overloaded", "untagged", [], "fail-over"],
   ["no quorum", "read", [], "fail-over"],
+  ["no quorum", "tagged", ["may find majority"], "fail-over"],
+  ["no quorum", "tagged", ["may find majority", "spare"], "seek-majority"],
+  ["no quorum", "tagged", ["spare"], "fail-over"],
   ["foreign", "read", [], "fail-over"],
   ["forbidden", "tagged", [], "settle"],
   ["forbidden", "tagged", ["in doubt"], "await-earlier"],
@@ -67,6 +70,7 @@ describe("decide()", () => {
         isInDoubt: facts.includes("in doubt"),
         isLevelOne: facts.includes("one"),
         mayFindMajority: facts.includes("may find majority"),
+        hasSpareTag: facts.includes("spare"),
       };
 
       expect(decide(ANSWERS[answer], situation)).to.equal(decision);

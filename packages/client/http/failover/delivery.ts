@@ -20,7 +20,8 @@ import { type Answer, isTransient } from "./decide.ts";
 import type { Endpoint, Transfer } from "./endpoint.ts";
 import { type HedgeDelay, MIN_DELAY_MS } from "./hedge_delay.ts";
 import { MajoritySearch } from "./majority_search.ts";
-import type { Failure, NodeSelector } from "./node_selector.ts";
+import type { Failure, NodeSelector, Routing } from "./node_selector.ts";
+import { createTags } from "./tags.ts";
 
 const MAX_FAILED_ROTATIONS = 3;
 
@@ -62,8 +63,8 @@ export interface DeliveryPlan<C extends Call> {
   isCheap: boolean;
   /** Hedges a small read that starts at an endpoint, to find out whether that is silent. */
   sendStandIn?: ((endpoint: Endpoint) => void) | undefined;
-  /** Routes the request to a replica of this partition. Default: it goes to the current node. */
-  partition?: number | undefined;
+  /** Default: the request goes to the current node. */
+  routing?: Routing | undefined;
   /** Set for a stand-in: the endpoint that it tests. */
   suspect?: Endpoint | undefined;
 }
@@ -72,6 +73,8 @@ export interface DeliveryContext {
   nodes: NodeSelector;
   clock: ClusterClock;
   delay: HedgeDelay;
+  /** Whether the runtime may send a copy twice. */
+  mayResend: boolean;
   /** Resolves when the clock has a new sample, or the time is up. */
   syncClock(timeoutMs: number): Promise<void>;
 }
@@ -119,6 +122,12 @@ export class Delivery<C extends Call> implements Carrier {
 
   get #isStandIn(): boolean {
     return this.#plan.suspect !== undefined;
+  }
+
+  get #mayFindMajority(): boolean {
+    return this.#search === "not-begun"
+      ? !this.#context.nodes.isInOutage
+      : this.#search !== "failed";
   }
 
   get #firstPending(): C {
@@ -178,9 +187,9 @@ export class Delivery<C extends Call> implements Carrier {
 
   #nextEndpoint(busy: readonly Copy[], failures = this.#failures): Endpoint | undefined {
     const endpoints = busy.map(({ endpoint }) => endpoint);
-    const { partition } = this.#plan;
+    const { routing } = this.#plan;
     const isEligible = typeof this.#search === "object" ? this.#search.isCandidate : undefined;
-    return this.#context.nodes.next({ failures, busy: endpoints, partition, isEligible });
+    return this.#context.nodes.next({ failures, busy: endpoints, routing, isEligible });
   }
 
   #beginSearch(origin: Endpoint): void {
@@ -270,20 +279,22 @@ export class Delivery<C extends Call> implements Carrier {
 
   /** Tags the writes of a copy. Returns its number, unless that is of no use to the nodes. */
   #beginAttempt(calls: readonly C[]): number | undefined {
-    const { clock } = this.#context;
+    const { mayResend } = this.#context;
     // If no earlier copy can take effect, start afresh. New tags are less likely to be refused.
     const isFirst = !calls.some(({ isInDoubt }) => isInDoubt);
     this.#attempt = isFirst ? 1 : this.#attempt + 1;
     for (const call of calls) {
       if (call.needsTag && (isFirst || call.tag === undefined)) {
-        call.tag =
-          call.description.kind === "write"
-            ? clock.createTimestamp(call.description.ttlMs)
-            : clock.createIdempotencyKey();
+        ({ tag: call.tag, spare: call.spare } = createTags(call.description, this.#context));
+      }
+      if (call.spare !== undefined && !this.#mayFindMajority) {
+        call.useSpareTag();
       }
     }
 
-    return !isFirst || calls.some(({ tag }) => tag !== undefined) ? this.#attempt : undefined;
+    // A copy that may be resent must not claim to be the first, because the resend would too.
+    const isMarked = !mayResend && calls.some(({ tag }) => tag !== undefined);
+    return !isFirst || isMarked ? this.#attempt : undefined;
   }
 
   /** Passes each answer to its call, and acts on what they show about the node. */
@@ -296,8 +307,12 @@ export class Delivery<C extends Call> implements Carrier {
     let seeksMajority = false;
     let failure: DndError | undefined;
     let hasWon = false;
-    const mayFindMajority =
-      this.#search === "not-begun" ? !this.#context.nodes.isInOutage : this.#search !== "failed";
+    const mayFindMajority = this.#mayFindMajority;
+    const facts = {
+      isFirst: copy.attempt === 1,
+      mayFindMajority,
+      mayBeResend: this.#context.mayResend,
+    };
     for (const [position, call] of copy.calls.entries()) {
       call.openCount--;
       // Ignore a read that follows an undecided write of its key, which it has to see.
@@ -307,7 +322,7 @@ export class Delivery<C extends Call> implements Carrier {
       }
 
       const answer = answers[position] as Answer;
-      const decision = call.receive(answer, { isFirst: copy.attempt === 1, mayFindMajority });
+      const decision = call.receive(answer, facts);
       const hasFailed = answer.error !== undefined && isTransient(answer.error);
       const isSecondBest = answer.isDegraded === true && mayFindMajority;
       failure = hasFailed ? answer.error : failure;
@@ -368,7 +383,7 @@ export class Delivery<C extends Call> implements Carrier {
     // If several replicas refuse calls, routing around them would add to their load, and could
     // sustain an overload after its cause has gone.
     const isOneOfSeveral =
-      this.#plan.partition !== undefined && (failures.length > 1 || nodes.hasLeftAny);
+      this.#plan.routing !== undefined && (failures.length > 1 || nodes.hasLeftAny);
     const failed = failures.filter(({ error }) => !isOneOfSeveral || error.status === 0);
 
     nodes.recordWin(winner.endpoint, [
@@ -391,6 +406,11 @@ export class Delivery<C extends Call> implements Carrier {
     const overdue = this.#open.at(-1)?.endpoint;
     if (overdue === undefined || this.#state === "ended") {
       return;
+    }
+
+    if (!this.#mayFindMajority && this.#select(mayHedge).some(({ spare }) => spare !== undefined)) {
+      // The open copies wait for a majority, which the spare tags do not need.
+      return this.#repeatAt(this.#nextEndpoint([], []));
     }
 
     const { isCheap, group, sendStandIn } = this.#plan;

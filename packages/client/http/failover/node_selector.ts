@@ -9,6 +9,10 @@
 // the home. Any other call on a key is *routed* to the first URL that is a replica of the key,
 // which splits the batches only by replica group.
 //
+// Nodes that update one key at the same time outbid each other. When a node reports such a
+// *contended* key, each client therefore routes it to the same replica: the one with the highest
+// rendezvous score. Scores come from the nodes' ids, because clients may know different URLs.
+//
 // A single URL may be a load balancer. The next node is then a new connection to the same URL.
 import { BUCKETS_PER_PARTITION, type DndError, hashKey } from "@dnd/api";
 import { performance } from "@dnd/async";
@@ -22,6 +26,10 @@ const MAX_FAILED_CHANNELS = 3;
 
 /** For this long after it has found no node with a majority, a client accepts degraded answers. */
 const OUTAGE_MEMORY_MS = 1_000;
+
+/** How long a key counts as contended after a node has said so, and how many keys can. */
+const CONTENTION_MEMORY_MS = 30_000;
+const MAX_CONTENDED_KEYS = 1_000;
 
 /** The order in which a client tries its nodes. */
 const RANKS = { replica: 0, other: 1, ejected: 2, silent: 3 };
@@ -47,6 +55,12 @@ export function spreadOrder(urls: readonly string[]): string[] {
   return order;
 }
 
+/** What decides the node for a call on a key. */
+export interface Routing {
+  key: string;
+  partition: number;
+}
+
 /** A node that has failed a call. */
 export interface Failure {
   endpoint: Endpoint;
@@ -64,7 +78,7 @@ interface Choice {
   failures?: readonly Failure[];
   /** The nodes that are already working on the call. */
   busy?: readonly Endpoint[];
-  partition?: number | undefined;
+  routing?: Routing | undefined;
   /** Default: every node. */
   isEligible?: ((endpoint: Endpoint) => boolean) | undefined;
 }
@@ -76,6 +90,8 @@ export class NodeSelector {
   readonly #partitions: PartitionMap | undefined;
   readonly #ejections: Ejections;
   readonly #listeners: (() => void)[] = [];
+  /** When a node has last reported each key, by the monotonic clock. The oldest come first. */
+  readonly #contendedAt = new Map<string, number>();
   /** When a search has last found no node with a majority, by the monotonic clock. */
   #outageSeenAt = -Infinity;
 
@@ -116,24 +132,38 @@ export class NodeSelector {
     this.#listeners.push(listener);
   }
 
-  /** Returns the partition by which a call is routed, if this client has several URLs. */
-  route(key: string): number | undefined {
+  /** Returns the routing of a key, if this client has several URLs. */
+  routingOf(key: string): Routing | undefined {
     this.#partitions?.refresh(this.preferredUrl());
-    return this.#partitions && Math.floor(hashKey(key) / BUCKETS_PER_PARTITION);
+    return this.#partitions && { key, partition: Math.floor(hashKey(key) / BUCKETS_PER_PARTITION) };
+  }
+
+  recordContention(key: string): void {
+    this.#contendedAt.delete(key);
+    this.#contendedAt.set(key, performance.now());
+    if (this.#contendedAt.size > MAX_CONTENDED_KEYS) {
+      this.#contendedAt.delete(this.#contendedAt.keys().next().value as string);
+    }
+    this.#partitions?.includeAllNodes(this.preferredUrl());
+  }
+
+  isContended(key: string): boolean {
+    const reportedAt = this.#contendedAt.get(key);
+    return reportedAt !== undefined && performance.now() - reportedAt < CONTENTION_MEMORY_MS;
   }
 
   /** Returns the node to which a new call goes. */
-  preferredUrl(partition?: number): string {
-    return (this.#bestOf(this.#endpoints, partition) as Endpoint).url;
+  preferredUrl(routing?: Routing): string {
+    return (this.#bestOf(this.#endpoints, routing) as Endpoint).url;
   }
 
   /** Returns the best node for a copy, or undefined if none is left in this rotation. */
-  next({ failures = [], busy = [], partition, isEligible }: Choice): Endpoint | undefined {
+  next({ failures = [], busy = [], routing, isEligible }: Choice): Endpoint | undefined {
     const isUntried = (endpoint: Endpoint) =>
       !busy.includes(endpoint) &&
       !failures.some((failure) => failure.endpoint === endpoint) &&
       isEligible?.(endpoint) !== false;
-    const best = this.#bestOf(this.#endpoints.filter(isUntried), partition);
+    const best = this.#bestOf(this.#endpoints.filter(isUntried), routing);
 
     if (this.#endpoints.length === 1 && best === undefined) {
       // If the URL is a single node after all, it must not get more requests for being overloaded.
@@ -173,11 +203,17 @@ export class NodeSelector {
     this.#ejections.keepChecking();
   }
 
-  #bestOf(endpoints: readonly Endpoint[], partition: number | undefined): Endpoint | undefined {
-    let best: { endpoint: Endpoint; rank: number } | undefined;
+  #bestOf(endpoints: readonly Endpoint[], routing: Routing | undefined): Endpoint | undefined {
+    const isContended = routing !== undefined && this.isContended(routing.key);
+    let best: { endpoint: Endpoint; rank: number; score: number } | undefined;
     for (const endpoint of endpoints) {
-      const rank = this.#rankOf(endpoint.url, partition);
-      best = best === undefined || rank < best.rank ? { endpoint, rank } : best;
+      const rank = this.#rankOf(endpoint.url, routing?.partition);
+      const isScored = isContended && rank === RANKS.replica;
+      const score =
+        (isScored ? this.#partitions?.scoreOf(endpoint.url, routing.partition) : 0) ?? 0;
+      if (best === undefined || rank < best.rank || (rank === best.rank && score > best.score)) {
+        best = { endpoint, rank, score };
+      }
     }
     return best?.endpoint;
   }

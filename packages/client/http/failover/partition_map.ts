@@ -3,7 +3,7 @@
 // Each URL reports only its own partitions. The client therefore needs no addresses from the
 // cluster, which it might be unable to reach, and would have to trust with its token. The map is
 // only advice: any node serves any key, so no call waits for a report or fails for a wrong one.
-import { PARTITION_COUNT, type WirePartitions } from "@dnd/api";
+import { hashKey, PARTITION_COUNT, type WirePartitions } from "@dnd/api";
 import { performance, withTimeout } from "@dnd/async";
 import { decodeObject } from "../decode.ts";
 import type { Get } from "../http_client.ts";
@@ -12,6 +12,7 @@ const POLL_INTERVAL_MS = 10_000;
 const POLL_TIMEOUT_MS = 3_000;
 
 interface Report {
+  nodeId: string | null;
   clusterId: WirePartitions["clusterId"];
   inSync: Set<number>;
 }
@@ -24,6 +25,7 @@ export class PartitionMap {
   readonly #reports = new Map<string, Report>();
   #polledAt = -Infinity;
   #currentUrl = "";
+  #needsAllNodes = false;
 
   constructor(urls: readonly string[], get: Get, closing: AbortSignal) {
     this.#urls = urls;
@@ -43,6 +45,20 @@ export class PartitionMap {
     );
   }
 
+  /** Returns a node's rendezvous score for a partition, which is the same for every client. */
+  scoreOf(url: string, partition: number): number {
+    return hashKey(`${partition} ${this.#reports.get(url)?.nodeId}`);
+  }
+
+  /** From now on, also polls the other nodes if the home has every partition. */
+  includeAllNodes(currentUrl: string): void {
+    if (!this.#needsAllNodes) {
+      this.#needsAllNodes = true;
+      this.#polledAt = -Infinity;
+      this.refresh(currentUrl);
+    }
+  }
+
   /** Polls in the background, if that is due. Calls drive this, so an idle client has no timer. */
   refresh(currentUrl: string): void {
     const now = performance.now();
@@ -59,7 +75,7 @@ export class PartitionMap {
 
     // In a cluster of three, the home has every partition, and the other nodes need not be asked.
     const hasEverything = this.#reports.get(currentUrl)?.inSync.size === PARTITION_COUNT;
-    if (hasEverything && currentUrl === this.#urls[0]) {
+    if (hasEverything && currentUrl === this.#urls[0] && !this.#needsAllNodes) {
       otherUrls.forEach((url) => this.#reports.delete(url));
     } else {
       await Promise.all(otherUrls.map((url) => this.#poll(url)));
@@ -81,6 +97,6 @@ export class PartitionMap {
     const { headers } = response;
     const body = await response.bytes();
     const { clusterId, inSync } = decodeObject<WirePartitions>({ headers, body }, "inSync");
-    return { clusterId, inSync: new Set(inSync) };
+    return { nodeId: headers.get("dnd-node"), clusterId, inSync: new Set(inSync) };
   }
 }

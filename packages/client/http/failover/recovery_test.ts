@@ -10,8 +10,8 @@ import {
 import { setTimerSource, sleep } from "@dnd/async";
 import { type Clock, install } from "@sinonjs/fake-timers";
 import { expect } from "chai";
-import { respond } from "../../_test_utils.ts";
-import { type Client, type ClientOptions, createClient } from "../../create_client.ts";
+import { createScriptedClient, respond } from "../../_test_utils.ts";
+import type { Client, ClientOptions } from "../../create_client.ts";
 import type { FetchResponse } from "../http_client.ts";
 
 const FAULT_STARTS_AT = 5_000;
@@ -118,7 +118,7 @@ async function expectRecovery(
   optionsOfCall: () => CallOptions,
 ): Promise<void> {
   const { fetch, requests, written } = createNodes(fault, load);
-  await using client = createClient({ ...options, fetch, inOrder: true });
+  await using client = createScriptedClient({ ...options, fetch, inOrder: true });
   const latenciesMs: Promise<number>[] = [];
 
   for (let count = 0; performance.now() < LOAD_ENDS_AT; count++) {
@@ -164,7 +164,7 @@ for (const [name, options] of Object.entries<ClientOptions>({
 
     it("sheds only the excess writes of a key that is read and written too often", async () => {
       const { fetch, written } = createNodes("a tenfold load", { responseMs: 250 });
-      await using client = createClient({ ...options, fetch, inOrder: true });
+      await using client = createScriptedClient({ ...options, fetch, inOrder: true });
 
       // A write waits for the read before it, so four of every five have time to run.
       for (let count = 0; count < 400; count++) {

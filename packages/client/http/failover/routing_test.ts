@@ -9,7 +9,7 @@ import {
 import { setTimerSource, sleep } from "@dnd/async";
 import { type Clock, install } from "@sinonjs/fake-timers";
 import { expect } from "chai";
-import { rejectionOf, respond } from "../../_test_utils.ts";
+import { createScriptedClient, rejectionOf, respond } from "../../_test_utils.ts";
 import { type Client, type ClientOptions, createClient } from "../../create_client.ts";
 import type { FetchResponse } from "../http_client.ts";
 
@@ -93,7 +93,13 @@ describe("A client with several URLs", () => {
   /** Makes a first call, which must not wait for the reports that it triggers. */
   async function connect(options: Partial<ClientOptions> = {}): Promise<void> {
     const urls = HOSTS.map((host) => `http://${host}`);
-    client = createClient({ urls, fetch, inOrder: true, consistency: "quorum", ...options });
+    client = createScriptedClient({
+      urls,
+      fetch,
+      inOrder: true,
+      consistency: "quorum",
+      ...options,
+    });
     expect(await hostsOf(client.get(B, { timeoutMs: 10 }))).to.equal("a1");
     await clock.tickAsync(100);
     // With its first write, the client learns that these nodes send no time, and so take no tags.
@@ -151,6 +157,41 @@ describe("A client with several URLs", () => {
       'Invalid consistency "all"',
     );
   });
+
+  for (const w of [undefined, "one"] as const) {
+    it(`meets other clients at one replica for a contended key only, at w=${w}`, async () => {
+      const identified =
+        (host: string): Fault =>
+        (path) => {
+          const inSync = PARTITIONS.filter((partition) => host.startsWith(groupOf(partition)));
+          const response = respond(
+            200,
+            path === "/partitions" ? { clusterId: "ours", inSync } : { items: [] },
+          );
+          (response.headers as Headers).set("dnd-node", `id of ${host}`);
+          if (path === `/increment/${B}`) {
+            (response.headers as Headers).set("dnd-contended", "true");
+          }
+          return response;
+        };
+      faults = Object.fromEntries(HOSTS.map((host) => [host, identified(host)]));
+      const meetingPoints = new Set<string>();
+
+      for (const home of ["b1", "b2", "b3"]) {
+        const urls = [home, ...HOSTS].map((host) => `http://${host}`);
+        await using each = createScriptedClient({ urls, fetch, inOrder: true });
+        expect(await hostsOf(each.increment(B, { w }))).to.equal(home);
+        await clock.tickAsync(100);
+
+        meetingPoints.add(await hostsOf(each.increment(B, { w })));
+        expect(await hostsOf(each.increment(MORE_OF_B[0] as string, { w }))).to.equal(home);
+        await clock.tickAsync(31_000);
+        expect(await hostsOf(each.increment(B, { w }))).to.equal(home);
+      }
+
+      expect([...meetingPoints].join()).to.match(/^b\d$/);
+    });
+  }
 
   it("routes without an option, and splits its batches only by group", async () => {
     await connect({ consistency: undefined });
