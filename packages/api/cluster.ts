@@ -145,7 +145,7 @@ export interface Issue {
 
 /** The response to `GET /health/ready`. */
 export interface Readiness {
-  /** Whether the node has caught up since it started, its disk works, and it has the right key. */
+  /** Whether the node can serve its default level, its disk works, and it has the right key. */
   ready: boolean;
   /** True if the node is ready and has no live peers. */
   alone?: boolean;

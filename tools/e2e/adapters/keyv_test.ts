@@ -102,7 +102,7 @@ function testKeyv(version: KeyvVersion): void {
     expect(await pages.delete("a")).to.equal(false);
   });
 
-  it("finds the entries that earlier releases of the adapter have stored", async () => {
+  it("finds entries in their stored format", async () => {
     await fixture.client.put(`keyv/pages${separator}old`, '{"value":"A"}');
 
     expect(await pages.getMany(["old", "absent"])).to.deep.equal(["A", undefined]);

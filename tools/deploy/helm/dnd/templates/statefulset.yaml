@@ -16,7 +16,7 @@ metadata:
 spec:
   serviceName: {{ include "dnd.fullname" . }}-nodes
   replicas: {{ .Values.replicaCount }}
-  # After a full outage, each node needs its peers to catch up. Updates still go one pod at a time.
+  # After a full outage, a node may need its peers to be ready. Updates still go one pod at a time.
   podManagementPolicy: Parallel
   # Leaves the other nodes time to see a restarted node before the next one stops.
   minReadySeconds: 10
