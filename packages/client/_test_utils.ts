@@ -17,7 +17,10 @@ import { createFetchClient, type FetchResponse } from "./http/http_client.ts";
  * `@dnd/server` and `tools/e2e`. It sends no `Dnd-Time`, so a client sends each write once.
  */
 export class ScriptedNode {
-  /** The method and URL of every request so far, such as `GET /kv/a`, except those in the background. */
+  /**
+   * The method and URL of every request so far, such as `GET /kv/a`, except those in the
+   * background.
+   */
   readonly requests: string[] = [];
   /** The paths of the polls and the checks that a client has made. */
   readonly backgroundPaths: string[] = [];
@@ -145,7 +148,9 @@ export function rejectionOf(call: Promise<unknown>): Promise<DndError> {
   );
 }
 
-/** Creates a client whose scripted `fetch` stands for `node:http`, which never resends a request. */
+/**
+ * Creates a client whose scripted `fetch` stands for `node:http`, which never resends a request.
+ */
 export function createScriptedClient(options: ClientOptions): Client {
   return createClientOver({ ...createFetchClient(options.fetch), mayResend: false }, options);
 }

@@ -10,7 +10,9 @@ const { dependencies } = JSON.parse(readFileSync(new URL("package.json", import.
 // The license of this dependency of @dnd/api must accompany every copy of its code.
 const LICENSE_FILE = new URL("LICENSE", import.meta.resolve("crc-32"));
 
-/** Leaves out the other commands, the module that finds package.json, and the server's libraries. */
+/**
+ * Leaves out the other commands, the module that finds package.json, and the server's libraries.
+ */
 function resolveExternal({ path }) {
   if (path.startsWith("./commands/") && path !== "./commands/key_value.js") {
     return { path: `../cli/${path.slice("./".length)}`, external: true };

@@ -38,7 +38,8 @@ export async function importCreateClient(checkout: string): Promise<CreateClient
 }
 
 /**
- * Builds the server and the client of a commit, and returns a checkout that lasts until this process exits.
+ * Builds the server and the client of a commit, and returns a checkout that lasts until this
+ * process exits.
  *
  * @throws {RangeError} if the repository does not have the commit
  */

@@ -58,8 +58,9 @@ export class SessionStorage {
   }
 
   /**
-   * Saves a session. One that was loaded earlier is saved only if it still exists, or a slow request
-   * would undo a logout. That condition needs a majority, so the level `one` goes without it.
+   * Saves a session. One that was loaded earlier is saved only if it still exists, or a slow
+   * request would undo a logout. That condition needs a majority, so the level `one` goes without
+   * it.
    */
   async set(id: string, session: unknown, { ttlMs, wasLoaded }: SaveOptions): Promise<void> {
     const isConditional = wasLoaded && this.#consistency !== "one" && this.#consistency !== 1;

@@ -1,5 +1,5 @@
-// One connection of a watch. It fails over like a call: when the node's pulses stop, a small read is
-// hedged as the stream's stand-in, and the stream ends as soon as the client leaves that node.
+// One connection of a watch. It fails over like a call: when the node's pulses stop, a small read
+// is hedged as the stream's stand-in, and the stream ends as soon as the client leaves that node.
 import { DndError, splitLines, WATCH_HEARTBEAT_INTERVAL_MS } from "@dnd/api";
 import { clearTimeout, setImmediate, setTimeout } from "@dnd/async";
 import type { Endpoint, Transfer } from "./failover/endpoint.ts";

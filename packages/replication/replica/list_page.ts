@@ -21,7 +21,9 @@ export const MAX_SCANNED_BYTES: number = 64 * 1024 * 1024;
 /** Limits the keys that a page examines, because most may belong to unrequested partitions. */
 export const MAX_SCANNED_ENTRIES = 50_000;
 
-/** With a delimiter, a page seeks past a common prefix once it has skipped this many of its keys. */
+/**
+ * With a delimiter, a page seeks past a common prefix once it has skipped this many of its keys.
+ */
 const SKIPPED_KEYS_BEFORE_SEEK = 24;
 
 const EMPTY = new Uint8Array(0);

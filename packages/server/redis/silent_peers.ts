@@ -28,7 +28,10 @@ const RELAPSE_WINDOW_MS = 120_000;
 export interface Observation {
   /** Whether the peer has yet to answer a ping of an earlier poll. */
   hasUnansweredPing: boolean;
-  /** The additional silence that its fastest recent response explains, because it is distant or busy. */
+  /**
+   * The additional silence that its fastest recent response explains, because it is distant or
+   * busy.
+   */
   allowanceMs: number;
 }
 

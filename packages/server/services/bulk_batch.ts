@@ -13,7 +13,7 @@ import { namespaceOf } from "../core/redaction.ts";
 import { startBulkDelete } from "./audit.ts";
 import { type ClientLimits, type OperationResult, runBatch } from "./batch.ts";
 
-/** Who has asked for long work, and when, by `performance.now()`. See replication's overdue_writes.ts. */
+/** The caller of long work, and when it asked, by `performance.now()`. See overdue_writes.ts. */
 export type Origin = Pick<ClientRequestOptions, "client" | "receivedAt">;
 
 interface Options extends BatchOptions, Origin {

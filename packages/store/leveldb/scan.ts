@@ -98,7 +98,9 @@ export async function* scanPages(
   }
 }
 
-/** Returns all rows of the first part of a range, from an iterator that has ended with that part. */
+/**
+ * Returns all rows of the first part of a range, from an iterator that has ended with that part.
+ */
 async function readCheckedPage(
   level: Level,
   range: ScanRange,

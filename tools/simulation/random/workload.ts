@@ -1,6 +1,6 @@
 // The clients of a random run. Each family of keys tests a different guarantee:
 //
-//     plain/*      written and deleted at `one` or without a level: acknowledged writes are not lost
+//     plain/*      written and deleted at `one` or without a level: no acknowledged write is lost
 //     permanent/*  like plain keys, but never deleted: no read or scan reports them as absent
 //     race/*       operations of every kind, in competition, at `quorum` or without a level:
 //                  those that are not degraded are linearizable

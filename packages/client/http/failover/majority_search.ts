@@ -20,7 +20,7 @@ interface SearchOptions {
   /** The time that the request has left. */
   remainingMs: number;
   /** Called when only the nodes with a majority remain candidates. */
-  onNarrowed(): void;
+  onNarrowed: () => void;
 }
 
 /** The search of one request for a node that has a majority. */

@@ -3,7 +3,8 @@
 //
 // A strict quorum would refuse writes when most nodes are gone, which is what Dynamo exists to
 // avoid. Dynamo's sloppy quorum stays writable, but does not tell its client when it has become
-// sloppy. Here, an answer without the mark has the guarantees of a strict quorum, because it is one.
+// sloppy. Here, an answer without the mark has the guarantees of a strict quorum, because it is
+// one.
 //
 // The policy applies to each step of an operation: a lookup, a write, or a page of a list. A step
 // that has degraded is never repeated, and neither is the operation, which would give a write a

@@ -37,7 +37,7 @@ interface CoverRequest<P extends Page> {
   /** Reads the page of this node or of a peer. It may be repeated. */
   readPage(source: PageSource): Promise<P>;
   /** Whether a partition is needed. The pages so far may turn this false. Default: all are. */
-  isNeeded?(partition: number): boolean;
+  isNeeded?: (partition: number) => boolean;
   /** Asks every live member and returns all pages, for a caller that chooses. Default: false. */
   asksAll?: boolean;
 }

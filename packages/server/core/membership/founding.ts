@@ -1,7 +1,7 @@
 // How a node gets its cluster. A node cannot tell an absent cluster from an unreachable one, so
-// silence never founds one. A node without seeds founds a cluster when it starts, unless one invites
-// it. Any other node waits until gossip finds a member, or until an operator runs `dnd init`, as in
-// CockroachDB.
+// silence never founds one. A node without seeds founds a cluster when it starts, unless one
+// invites it. Any other node waits until gossip finds a member, or until an operator runs
+// `dnd init`, as in CockroachDB.
 //
 // Founders and joiners take the same three steps: save the placement, save the cluster id, and only
 // then let gossip use the id. A node that others know of therefore has both on disk. After

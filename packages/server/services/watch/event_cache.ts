@@ -78,7 +78,9 @@ export class EventCache {
     return shared;
   }
 
-  /** Counts memory that one watcher holds, such as a page, until the returned function is called. */
+  /**
+   * Counts memory that one watcher holds, such as a page, until the returned function is called.
+   */
   holdBytes(bytes: number, holder: EventHolder): () => void {
     const cacheKey = `page ${this.#pageCount++}`;
     const held: SharedEvent = { cacheKey, holders: new Set([holder]), bytes: 0 };

@@ -81,7 +81,9 @@ async function* listAndWatch(
   }
 }
 
-/** Whether a listed version is at least as new as an event. An expiry has the version of its put. */
+/**
+ * Whether a listed version is at least as new as an event. An expiry has the version of its put.
+ */
 function isCoveredBy(listedVersion: string, event: WatcherEvent["event"]): boolean {
   const version = "item" in event ? event.item.version : "";
   return event.type === "put" ? version <= listedVersion : version < listedVersion;

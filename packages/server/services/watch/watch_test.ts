@@ -72,7 +72,8 @@ describe("DndNode.watch", () => {
     before(async () => {
       const opens = mock.method(VersionedMap, "open").mock;
       cluster = await createTestCluster();
-      slowMaps = new Set(await Promise.all(opens.calls.slice(1).map(({ result }) => result)));
+      const opened = opens.calls.slice(1).map(({ result }) => Promise.resolve(result));
+      slowMaps = new Set(await Promise.all(opened));
 
       const merge = Reflect.get(VersionedMap.prototype, "merge");
       const mergeLate: typeof merge = async function (this: VersionedMap, ...args) {
