@@ -55,7 +55,12 @@ describe("the value codec", () => {
 
   it("names the encoding as the cause if JSON is not UTF-8", () => {
     const error = { code: "invalid-json", message: /not valid UTF-8/ };
-    for (const bytes of [Uint8Array.of(0xff, 0xfe, 0x31, 0), Uint8Array.of(0x22, 0xfc, 0x22)]) {
+    const utf16 = [
+      Uint8Array.of(0xff, 0xfe, 0x31, 0),
+      Uint8Array.of(0x31, 0),
+      Uint8Array.of(0, 0x31),
+    ];
+    for (const bytes of [...utf16, Uint8Array.of(0x22, 0xfc, 0x22)]) {
       assert.throws(() => encodeValue(bytes, "application/json"), error);
       assert.throws(() => encodePatch(bytes), error);
     }

@@ -2,6 +2,8 @@ import { DndError, type DndErrorCode } from "../errors.ts";
 
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
+const REMEDY = "If its encoding is UTF-16 or Windows-1252, convert it to UTF-8";
+
 /**
  * Decodes text that a user has supplied, such as a file or a request body. The text must be UTF-8.
  * A leading byte order mark, which some editors add, is dropped.
@@ -14,10 +16,14 @@ export function decodeText(
   subject: string,
   { code = "invalid-argument" }: { code?: DndErrorCode } = {},
 ): string {
+  // Without a byte order mark, ASCII in UTF-16 would decode, with a NUL beside each character.
+  if (bytes[0] === 0 || bytes[1] === 0) {
+    throw new DndError(code, `${subject} is not valid UTF-8 text: it has a NUL byte. ${REMEDY}`);
+  }
+
   try {
     return decoder.decode(bytes);
   } catch (cause) {
-    const remedy = "If its encoding is UTF-16 or Windows-1252, convert it to UTF-8";
-    throw new DndError(code, `${subject} is not valid UTF-8. ${remedy}`, { cause });
+    throw new DndError(code, `${subject} is not valid UTF-8. ${REMEDY}`, { cause });
   }
 }

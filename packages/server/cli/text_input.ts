@@ -30,10 +30,15 @@ export function checkEncoding(args: readonly string[]): void {
   }
 }
 
-/** A key may really contain U+FFFD. Only the original bytes, which Linux keeps, can prove that. */
+/**
+ * A key may really contain U+FFFD. Only the original bytes, which Linux keeps, can prove that. They
+ * prove nothing under npx, npm, pnpm or Yarn, which run on Node.js and have replaced them already.
+ */
 function hasLostBytes(text: string, originalFile: string): boolean {
   if (!text.includes("\ufffd")) {
     return false;
   }
-  return !existsSync(originalFile) || !readFileSync(originalFile).includes(`${text}\0`);
+  const hasOriginal =
+    process.env["npm_config_user_agent"] === undefined && existsSync(originalFile);
+  return !hasOriginal || !readFileSync(originalFile).includes(`${text}\0`);
 }

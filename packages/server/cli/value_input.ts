@@ -73,23 +73,29 @@ function hasOwnInput(): boolean {
 export function detectContentType(bytes: Uint8Array, { file }: { file?: string } = {}): string {
   const text = new TextDecoder().decode(bytes);
   const isJson = hasJsonSyntax(text);
-  if (isUtf8(bytes)) {
-    if (!isJson && isMeantAsJson(text, file)) {
-      throw invalidArgument(
-        "The value looks like JSON, but is not valid. Check it for comments, trailing commas or a " +
-          "missing end. To store it as text, pass --type text/plain",
-      );
-    }
-    return isJson ? JSON_TYPE : TEXT_TYPE;
-  }
-
-  if (isJson || UTF16_MARKS.includes(Buffer.from(bytes.subarray(0, 2)).toString("hex"))) {
+  if (isUtf16(bytes, text) || (isJson && !isUtf8(bytes))) {
     throw invalidArgument(
       "The value is text, but not valid UTF-8. If its encoding is UTF-16 or Windows-1252, convert " +
         `it to UTF-8. To store its bytes as they are, pass --type ${BINARY_TYPE}`,
     );
   }
-  return BINARY_TYPE;
+  if (!isUtf8(bytes)) {
+    return BINARY_TYPE;
+  }
+
+  if (!isJson && isMeantAsJson(text, file)) {
+    throw invalidArgument(
+      "The value looks like JSON, but is not valid. Check it for comments, trailing commas or a " +
+        "missing end. To store it as text, pass --type text/plain",
+    );
+  }
+  return isJson ? JSON_TYPE : TEXT_TYPE;
+}
+
+/** Without a byte order mark, only a JSON document is told from binary data with certainty. */
+function isUtf16(bytes: Uint8Array, text: string): boolean {
+  const hasMark = UTF16_MARKS.includes(Buffer.from(bytes.subarray(0, 2)).toString("hex"));
+  return hasMark || (/^\0?[{[]\0/.test(text) && hasJsonSyntax(text.replaceAll("\0", "")));
 }
 
 /** Lines of JSON also start like an object, but their first line is complete. */

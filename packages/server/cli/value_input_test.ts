@@ -33,8 +33,11 @@ describe("The input of dnd put", () => {
   });
 
   it("is refused if it is text in another encoding", async () => {
-    const utf16 = () => Buffer.from('\ufeff{"limit": 3}', "utf16le");
-    for (const bytes of [utf16(), utf16().swap16(), Buffer.from('{"name": "Müller"}', "latin1")]) {
+    const utf16 = ['\ufeff{"limit": 3}', '{"limit": 3}', '["Müller"]'].flatMap((text) => [
+      Buffer.from(text, "utf16le"),
+      Buffer.from(text, "utf16le").swap16(),
+    ]);
+    for (const bytes of [...utf16, Buffer.from('{"name": "Müller"}', "latin1")]) {
       const { exitCode, stderr } = await withFile("put kept", bytes);
 
       expect(exitCode).to.equal(2);
@@ -110,14 +113,21 @@ describe("The input of dnd put", () => {
 
     it("has no key in Windows-1252, but may have one with a replacement character", async () => {
       const [refused] = await Promise.all([
-        shell(`dnd put "$(printf 'M\\374ller')" 1`),
-        shell("dnd put M\ufffd 1"),
+        shell(`unset npm_config_user_agent; dnd put "$(printf 'M\\374ller')" 1`),
+        shell("unset npm_config_user_agent; dnd put M\ufffd 1"),
       ]);
 
       expect(refused).to.include({ exitCode: 2 });
       expect(refused.stderr).to.include("not valid UTF-8");
       const { items } = await api.node.list({ prefix: "M" });
       expect(items.map(({ key }) => key)).to.deep.equal(["M\ufffd"]);
+    });
+
+    it("has no key whose bytes npx has already replaced", async () => {
+      const result = await shell("export npm_config_user_agent=npm/10; dnd put N\ufffd 1");
+
+      expect(result).to.include({ exitCode: 2 });
+      expect(await api.node.get("N\ufffd")).to.equal(undefined);
     });
   });
 });
