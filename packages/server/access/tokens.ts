@@ -12,7 +12,7 @@ const LINE_PATTERN = /^(\S+)[ \t]+([\w.~+/=-]{8,512})(?:[ \t]+(.+))?$/s;
 
 /**
  * A prefix without quotes must not look like a comment, or contain what an editor does not show.
- * U+FFFD stands for bytes of the file that are not UTF-8.
+ * U+FFFD stands for a character that an earlier conversion of the file has lost.
  */
 const PLAIN_PREFIX_PATTERN = /^(?!#)[^\s\p{Cc}\ufffd]+$/u;
 
@@ -50,7 +50,8 @@ export class Tokens {
 
   /** Returns what a token allows, or `undefined` if the token is unknown. */
   grantsOf(token: string): Grants | undefined {
-    return this.#grantsByHash.get(sha256(token));
+    // A Redis client sends a token as it has read it, which may include the end of its line.
+    return this.#grantsByHash.get(sha256(token.trimEnd()));
   }
 }
 

@@ -24,6 +24,14 @@ describe("Tokens", () => {
     }
   });
 
+  it("ignores the line ending that a Redis client sends with a token from a file", () => {
+    const tokens = new Tokens("read readtoken");
+
+    for (const ending of ["\r", "\n", "\r\n"]) {
+      expect(tokens.grantsOf(`readtoken${ending}`)?.read).to.deep.equal([""]);
+    }
+  });
+
   it("grants nothing to an unknown token", () => {
     expect(new Tokens("read readtoken").grantsOf("othertoken")).to.equal(undefined);
   });

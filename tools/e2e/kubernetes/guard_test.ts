@@ -32,6 +32,8 @@ function resize(
     NODES_URL: `http://${address}`,
     STATEFUL_SET: "db",
     DND_CLUSTER: "dnd",
+    // A Secret that was made from a file includes its line ending.
+    DND_TOKEN: "readtoken\n",
     CURRENT_POD_COUNT: "11",
     TARGET_POD_COUNT: String(podCount),
     CURRENT_POD_CHECKSUM: "old",

@@ -46,7 +46,7 @@ async function fetchView(origin) {
 /** `fetch` could not check the certificate of an IP address against another name. */
 async function fetchJson(url) {
   const request = (protocol === "https:" ? https : http).get(url, {
-    headers: { authorization: `Bearer ${DND_TOKEN}` },
+    headers: { authorization: `Bearer ${DND_TOKEN?.trim()}` },
     servername: TLS_SERVER_NAME,
     signal: AbortSignal.timeout(TIMEOUT_MS),
     agent: false,
