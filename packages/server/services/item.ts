@@ -17,6 +17,7 @@ import {
 import type { Entry, EntryHeader } from "@dnd/protocol";
 import type { ListedEntry } from "@dnd/replication";
 import { versionTime } from "@dnd/store/replica";
+import { changesNumber, RawJson } from "./embedded_json.ts";
 
 /** Returns the metadata of an entry, without its value. */
 export function toItem(entry: Entry | EntryHeader | ListedEntry): Item {
@@ -77,18 +78,27 @@ export function toWireItem(
   return Object.assign(wireItem, raw ? bytesToText(value) : toWireValue(value, contentType));
 }
 
-/** Embeds JSON as itself where that is lossless, and any other value as text or base64. */
+/**
+ * Embeds JSON as itself unless the reader's parser would round it, and any other value as text or
+ * base64. Serialize the result with `stringifyWithValue`.
+ */
 export function toWireValue(
   value: Uint8Array,
   contentType: string,
 ): Pick<WireItem, "encoding" | "value"> {
   if (isJsonType(contentType)) {
     const decoded = decodeValue(value, contentType);
-    const isMalformed = decoded instanceof Uint8Array;
-    if (isMalformed || hasInexactNumber(asBuffer(value).toString())) {
+    if (decoded instanceof Uint8Array) {
       return bytesToText(value);
     }
-    return { encoding: "json", value: decoded };
+
+    const text = asBuffer(value).toString();
+    if (!changesNumber(text)) {
+      return { encoding: "json", value: decoded };
+    }
+    return hasInexactNumber(text)
+      ? bytesToText(value)
+      : { encoding: "json", value: new RawJson(text) };
   }
 
   if (isTextType(contentType)) {

@@ -26,6 +26,7 @@ import { isServerFailure } from "../../metrics/traffic_history.ts";
 import { callerOf } from "../../services/audit.ts";
 import { MAX_OPERATIONS, type OperationResult, runBatch } from "../../services/batch.ts";
 import { runDeleteBatch } from "../../services/bulk_batch.ts";
+import { stringifyWithValue } from "../../services/embedded_json.ts";
 import { requireCluster } from "../../services/execute.ts";
 import { asBuffer, decodeBytes, toItem, toWireItem, toWireValue } from "../../services/item.ts";
 import type { ApiContext } from "../api_context.ts";
@@ -49,7 +50,7 @@ import {
   ttlField,
   writeConsistencyParam,
 } from "../schemas.ts";
-import { findInexactValues } from "./inexact_values.ts";
+import { findSourceTexts } from "./source_texts.ts";
 
 const MAX_BODY_BYTES = 16 * 1024 * 1024;
 
@@ -214,7 +215,7 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
       const authorize = access.authorizeOperations(ctx, isReadOnly ? "read" : "write");
 
       const sourceTexts = ops.some(embedsJson)
-        ? findInexactValues(decodeText(bytes, "The request body"))
+        ? findSourceTexts(decodeText(bytes, "The request body"))
         : undefined;
       const parse = (operation: WireOperation, index: number) => {
         authorize(operation);
@@ -316,7 +317,7 @@ function toOperation(core: Core, operation: WireOperation, sourceText?: string):
   }
 }
 
-/** @param sourceText the original JSON of the value, if parsing it has rounded a number */
+/** @param sourceText the original JSON of the value, if parsing it has changed a number */
 function encodePutValue(
   core: Core,
   put: z.output<typeof putSchema>,
@@ -352,7 +353,7 @@ function* serializeResults(
 ): Generator<Buffer, void> {
   yield Buffer.from('{"results":[');
   for (const [index, result] of results.entries()) {
-    const json = JSON.stringify(toWireResult(result, operations[index]));
+    const json = stringifyWithValue(toWireResult(result, operations[index]));
     yield Buffer.from(index === 0 ? json : `,${json}`);
   }
   yield Buffer.from("]}");

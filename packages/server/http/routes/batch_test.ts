@@ -18,6 +18,18 @@ describe("POST /batch", () => {
     expect(result).to.include({ status: 200, acked: 1, required: 1, replicas: 1 });
   });
 
+  it("stores and returns the numbers of embedded JSON as they are written", async () => {
+    await api.request("POST /batch", {
+      body: '{"ops":[{"op":"put","key":"price","value":[1.10,2.0]}]}',
+    });
+
+    const stored = await api.request("GET /kv/price");
+    const read = await api.request("POST /batch", { body: '{"ops":[{"op":"get","key":"price"}]}' });
+
+    expect(stored.body).to.equal("[1.10,2.0]");
+    expect(read.body).to.include('"encoding":"json","value":[1.10,2.0]}');
+  });
+
   describe("on an overloaded node", () => {
     before(() => {
       mock.method(Admission.prototype, "isOverloaded", () => true);

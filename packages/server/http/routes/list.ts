@@ -2,6 +2,7 @@
 import { z } from "zod";
 import { callerOf } from "../../services/audit.ts";
 import { detachedClient } from "../../services/bulk_batch.ts";
+import { RawJson, stringifyWithValue } from "../../services/embedded_json.ts";
 import { toItem, toWireItem } from "../../services/item.ts";
 import { deletePrefix, listPage } from "../../services/list.ts";
 import type { ApiContext } from "../api_context.ts";
@@ -104,14 +105,23 @@ export function listRoute({ core, changes }: ApiContext): Route {
       const items = page.entries.map((entry) =>
         toWireItem(toItem(entry), query.values ? entry.value : undefined, query),
       );
-      ctx.body = {
+      ctx.type = "json";
+      ctx.body = stringifyPage({
         items,
         prefixes: query.delimiter === "" ? undefined : page.prefixes,
         cursor: page.cursor,
         degraded: page.degraded,
-      } satisfies z.output<typeof pageSchema>;
+      });
     },
   });
+}
+
+function stringifyPage(page: z.output<typeof pageSchema>): string {
+  if (!page.items.some(({ value }) => value instanceof RawJson)) {
+    return JSON.stringify(page);
+  }
+  const items = page.items.map(stringifyWithValue).join();
+  return JSON.stringify({ ...page, items: [] }).replace('"items":[]', () => `"items":[${items}]`);
 }
 
 export function deletePrefixRoute({ core }: ApiContext): Route {

@@ -13,6 +13,20 @@ describe("/kv", () => {
       expect(response.status).to.equal(200);
     });
 
+    it("embeds JSON with its numbers as they are stored", async () => {
+      const contentType = "application/json";
+      await api.node.put("json/a", '{\r\n\t"price": 1.10,\r\n\t"ratio": 2.0\r\n}', { contentType });
+      await api.node.put("json/b", "1234e56", { contentType });
+      await api.node.put("json/c", 1);
+
+      const { body, headers } = await api.request("GET /kv?prefix=json/&values=true&limit=2");
+
+      expect(body).to.include('"encoding":"json","value":{"price": 1.10,"ratio": 2.0}}');
+      expect(body).to.include('"encoding":"json","value":1234e56}');
+      expect(JSON.parse(body)).to.have.keys("items", "cursor");
+      expect(headers["content-type"]).to.include(contentType);
+    });
+
     for (const query of ["limit=1001", "limit="]) {
       it(`rejects ${query}`, async () => {
         const response = await api.request(`GET /kv?${query}`);

@@ -4,6 +4,7 @@ import { WATCH_PULSE, writeEtag } from "@dnd/api";
 import { z } from "zod";
 import type { WatchEvent } from "../../services/watch/watch_event.ts";
 import { requireCluster } from "../../services/execute.ts";
+import { stringifyWithValue } from "../../services/embedded_json.ts";
 import { toWireItem } from "../../services/item.ts";
 import { watchFromPresent } from "../../services/watch/initial.ts";
 import type { WatcherOptions } from "../../services/watch/watch.ts";
@@ -111,7 +112,7 @@ async function* eventStream(
 }
 
 function formatEvent(event: WatchEvent, raw = false): string {
-  const data = JSON.stringify(toEventData(event, raw));
+  const data = stringifyWithValue(toEventData(event, raw));
   return `event: ${event.type}\nid: ${event.id}\ndata: ${data}\n\n`;
 }
 

@@ -67,6 +67,16 @@ describe("GET /watch", () => {
     });
   });
 
+  it("embeds JSON on one line, with its numbers as they are stored", async () => {
+    const events = await startWatch("prefix=prices/&values=true");
+
+    await api.node.put("prices/1", "[\n  1.10\n]\n", { contentType: "application/json" });
+    const put = await nextEvent(events);
+    await events.return();
+
+    expect(put.data).to.include('"encoding":"json","value":[1.10]}');
+  });
+
   it("reports an expiry", async () => {
     const events = await startWatch("prefix=sessions/&values=true");
 

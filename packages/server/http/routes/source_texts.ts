@@ -1,19 +1,20 @@
-// A batch embeds its values in one JSON document, and `JSON.parse` rounds numbers that do not fit a
-// double, such as 64-bit ids. To store such a value unchanged, the batch route needs its source
-// text. Node.js 20 does not pass the source text to a reviver, so this module scans for it.
-import { hasInexactNumber, scanJson } from "@dnd/api";
+// A batch embeds its values in one JSON document, and `JSON.parse` rounds 64-bit ids, and turns
+// `2.0` into `2`. To store such a value unchanged, the batch route needs its source text. Node.js
+// 20 does not pass the source text to a reviver, so this module scans for it.
+import { scanJson } from "@dnd/api";
+import { changesNumber } from "../../services/embedded_json.ts";
 
 /** Nesting depths in `{"ops": [{"value": ...}]}`: inside the array, and inside one operation. */
 const ARRAY_DEPTH = 2;
 const OPERATION_DEPTH = 3;
 
 /**
- * Returns the source text of each value that `JSON.parse` would round, by operation index.
+ * Returns the source text of each value in which parsing would change a number, by index.
  *
  * @param body a batch request that has already passed validation
  */
-export function findInexactValues(body: string): Map<number, string> {
-  if (!hasInexactNumber(body)) {
+export function findSourceTexts(body: string): Map<number, string> {
+  if (!changesNumber(body)) {
     return new Map();
   }
 
@@ -41,5 +42,5 @@ export function findInexactValues(body: string): Map<number, string> {
     previousToken = token;
   });
 
-  return new Map([...sourceTexts].filter(([, text]) => hasInexactNumber(text)));
+  return new Map([...sourceTexts].filter(([, text]) => changesNumber(text)));
 }
