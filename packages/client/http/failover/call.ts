@@ -68,6 +68,8 @@ export class Call<Description extends CallDescription = CallDescription> {
   #outcome: WriteOutcome = "not-applied";
   /** Whether a failed copy may have been the runtime's resend of one that has taken effect. */
   #mayHaveTwin = false;
+  /** Whether the spare tag has replaced one whose copies may take effect too. */
+  #hasTwoTags = false;
   /** The error that has ended the call, if its caller may want to repeat it. */
   #retryableError: DndError | undefined;
   /** Ends the call unless a node with a majority answers it. */
@@ -170,6 +172,7 @@ export class Call<Description extends CallDescription = CallDescription> {
   /** Gives up a tag that needs a majority, if the call itself does not. */
   useSpareTag(): void {
     if (this.spare !== undefined && this.state === "repeatable") {
+      this.#hasTwoTags = this.isInDoubt;
       this.tag = this.spare.tag;
       this.state = this.tag === undefined ? "fallback" : "repeatable";
       this.spare = undefined;
@@ -186,7 +189,10 @@ export class Call<Description extends CallDescription = CallDescription> {
   #accept(answer: Answer): void {
     this.#degradedAnswer = undefined;
     if (answer.error === undefined) {
-      this.#settle(this.#resolve, answer.value);
+      // A write with two tags can be applied twice, and so undo what a majority has stored since.
+      const { value } = answer;
+      const result = this.#hasTwoTags ? { ...(value as object), degraded: true } : value;
+      this.#settle(this.#resolve, result);
     } else {
       // The state of the key, such as a failed precondition, holds whatever became of other copies.
       this.fail(answer.error, this.tag === undefined ? this.#combinedOutcome : "not-applied");

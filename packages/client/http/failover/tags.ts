@@ -8,6 +8,7 @@
 //
 // Such a write must still succeed without a majority, so it has a timestamp as a *spare* tag. That
 // dates from before the first copy, and so cannot undo an unconditional write that has followed it.
+// It can undo an update, so a write that was sent with both tags counts as degraded.
 import type { RepeatTag } from "@dnd/api";
 import type { ClusterClock } from "../cluster_clock.ts";
 import { allowsMinority, isLevelOne } from "../consistency.ts";

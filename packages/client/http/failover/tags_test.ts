@@ -107,6 +107,15 @@ describe("A write over fetch", () => {
     expect(cluster.values).to.deep.equal([1]);
   });
 
+  it("is degraded if it was sent with both tags, although the majority has returned", async () => {
+    const regainMajority: Fault = (serve, request) =>
+      (request.ops[0]?.timestamp === undefined ? cutOff : delay(1))(serve, request);
+    cluster.faults = { a: regainMajority, b: regainMajority, c: regainMajority };
+
+    expect(await run(client.put("k", 1))).to.include({ degraded: true });
+    expect(await run(client.put("k", 2))).not.to.have.property("degraded");
+  });
+
   for (const [name, fault] of Object.entries({ crash, hang, cutOff })) {
     it(`is degraded if its home is cut off, and the other nodes ${name}`, async () => {
       cluster.faults = { a: cutOff, b: fault, c: fault };
