@@ -87,9 +87,7 @@ export class DndRateLimitStore {
    * leaves the hit counted: express-rate-limit 7 does not catch it, which would end the process.
    */
   async decrement(key: string): Promise<void> {
-    await this.#takeBack(key).catch((error: unknown) => {
-      console.warn(`The dnd rate limit store could not take back a hit: ${String(error)}`);
-    });
+    await this.#takeBack(key).catch((error: unknown) => warn("take back a hit", error));
   }
 
   async #takeBack(key: string): Promise<void> {
@@ -106,8 +104,17 @@ export class DndRateLimitStore {
     }
   }
 
-  /** Ends a client's window. */
-  async resetKey(key: string): Promise<void> {
+  /**
+   * Ends a client's window. A failure is also logged, and ends no process if it is not caught: the
+   * middleware's `resetKey()` is declared to return nothing, so applications do not await it.
+   */
+  resetKey(key: string): Promise<void> {
+    const reset = this.#reset(key);
+    reset.catch((error: unknown) => warn("reset a key", error));
+    return reset;
+  }
+
+  async #reset(key: string): Promise<void> {
     await this.#client.delete(this.#key(key), { w: this.#consistency });
   }
 
@@ -124,6 +131,10 @@ export class DndRateLimitStore {
     const options = { by, ttlMs: this.#windowMs, w: this.#consistency ?? "one" };
     return this.#client.increment(this.#key(key), options);
   }
+}
+
+function warn(action: string, error: unknown): void {
+  console.warn(`The dnd rate limit store could not ${action}: ${String(error)}`);
 }
 
 function toInfo({ value = 0, expiresAt }: { value?: number; expiresAt?: number }): RateLimitInfo {

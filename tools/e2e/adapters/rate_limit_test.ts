@@ -117,6 +117,20 @@ describe("express-rate-limit 8 on Express 5, sharing a limit with version 7 on E
     expect(warn.mock.calls[0]?.arguments[0]).to.include("the client is closed");
   });
 
+  it("reports a failed reset to a caller that waits, and survives one that does not", async () => {
+    const client = createClient({ urls: ["http://127.0.0.1:1"] });
+    await client.close();
+    const store = new DndRateLimitStore({ client });
+    const warn = mock.method(console, "warn", () => {});
+
+    void store.resetKey("a");
+    const error = await store.resetKey("b").catch((reason: unknown) => reason);
+    warn.mock.restore();
+
+    expect(error).to.include({ code: "closed" });
+    expect(warn.mock.callCount()).to.equal(2);
+  });
+
   it("starts a new window when the last one has ended", async () => {
     const [client] = cluster.nodes;
     const store = new DndRateLimitStore({ client: client ?? expect.fail(), prefix: "short/" });
