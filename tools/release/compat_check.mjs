@@ -1,7 +1,7 @@
 // Checks what the documentation says about package managers, compilers, test runners, bundlers and
 // runtimes, with the settings that it gives. Each tool is installed into a temporary project.
 //
-//     npm run compat-check [-- npm pnpm esbuild next16 next15 deno bun]
+//     npm run compat-check [-- npm pnpm esbuild next16 next15 deno bun workers]
 import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -53,6 +53,23 @@ await first.put("greeting", "hello", { w: "all" });
 const greeting = await second.get("greeting", { r: "all" });
 await second.close();
 await first.close();
+`;
+
+/** Sends concurrent requests to a worker, in Cloudflare's runtime. */
+const WORKER_HOST = `
+import assert from "node:assert/strict";
+import { Miniflare } from "miniflare";
+
+const worker = new Miniflare({
+  modules: true,
+  scriptPath: "dist/worker.js",
+  compatibilityDate: "2024-11-11",
+  bindings: { DND_URL: process.env.DND_URL },
+  cf: false,
+});
+const visit = async () => (await (await worker.dispatchFetch("http://localhost/")).json()).value;
+const counts = await Promise.all([visit(), visit(), visit()]).finally(() => worker.dispose());
+assert.deepEqual(counts.sort(), [1, 2, 3]);
 `;
 
 /** A comment in the documented configuration, and the two lines that it replaces. */
@@ -184,6 +201,15 @@ function checkRuntime(project, [name, ...args]) {
   });
 }
 
+function checkWorkers(project) {
+  report("@dnd/client on Cloudflare Workers", () => {
+    writeProjectFile(project, "worker.js", readDocumentedBlock("integrations.md", "env.DND_URL"));
+    const flags = ["--bundle", "--format=esm", "--outdir=dist"];
+    run("npx", ["esbuild", "worker.js", ...flags], { cwd: project.projectDir });
+    runScript(writeProjectFile(project, "host.mjs", WORKER_HOST), project);
+  });
+}
+
 const TOOLS = {
   npm: { packages: [], check: (project) => checkProjects("npm", project) },
   pnpm: { packages: ["pnpm@10"], check: (project) => checkProjects("pnpm", project) },
@@ -192,6 +218,7 @@ const TOOLS = {
   next15: nextTool(15, { Turbopack: ["--turbopack"], webpack: [] }),
   deno: { packages: ["deno"], check: (project) => checkRuntime(project, ["deno", "run", "-A"]) },
   bun: { packages: ["bun"], check: (project) => checkRuntime(project, ["bun"]) },
+  workers: { packages: ["esbuild", "miniflare@4"], check: checkWorkers },
 };
 
 const toolNames = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(TOOLS);
