@@ -13,18 +13,61 @@ import type { Level } from "./level.ts";
 /** Turns off a snapshot's reference counting, so that its iterator works after it is closed. */
 const WITHOUT_REFERENCE_COUNTING = { ref() {}, unref() {} };
 
+/** An iterator of abstract-level, with the method that classic-level implements. */
+interface IteratorImplementation {
+  readonly count: number;
+  readonly limit: number;
+  _nextv(size: number, options: object): Promise<unknown[]>;
+}
+
+/**
+ * Whether an iterator that is opened now reports a skipped block at its `limit`, as it does at the
+ * end of its range. Another engine may hide LevelDB's iterator behind its own, as a sublevel does.
+ */
+export function failsAtLimit(level: Level): boolean {
+  return isOpenLevelDb(level);
+}
+
+function isOpenLevelDb(level: Level): level is Level & ClassicLevel {
+  return level instanceof ClassicLevel && level.status === "open";
+}
+
 /** Opens an iterator over the current contents of a database, without keeping a snapshot open. */
 export function openIterator(level: Level, options: object): ReturnType<Level["iterator"]> {
   // Use a plain iterator for another engine, or during a reopen, when no snapshot can be taken.
-  if (!(level instanceof ClassicLevel) || level.status !== "open") {
+  if (!isOpenLevelDb(level)) {
     return level.iterator(options);
   }
 
   const snapshot = Object.assign(level.snapshot(), WITHOUT_REFERENCE_COUNTING);
   try {
-    return level.iterator({ snapshot, ...options });
+    const iterator = level.iterator({ snapshot, ...options });
+    checkAtLimit(iterator as unknown as IteratorImplementation);
+    return iterator;
   } finally {
     // Nothing references the snapshot, so this releases it synchronously and cannot fail.
     void snapshot.close();
   }
+}
+
+/**
+ * classic-level checks LevelDB's status only when it is asked for a row that it cannot return, and
+ * abstract-level never asks for one beyond the limit.
+ */
+function checkAtLimit(iterator: IteratorImplementation): void {
+  if (iterator.limit === Infinity) {
+    return;
+  }
+
+  const nextv = iterator._nextv.bind(iterator);
+  iterator._nextv = async (size, options) => {
+    const remaining = iterator.limit - iterator.count;
+    const rows = await nextv(size === remaining ? size + 1 : size, options);
+    // The bytes of the last row may have ended the read before the limit did. Otherwise the
+    // iterator has ended, and this takes no trip to the thread pool.
+    if (rows.length === remaining) {
+      await nextv(1, options);
+    }
+    return rows;
+  };
 }

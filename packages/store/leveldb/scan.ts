@@ -5,13 +5,13 @@
 // reaches its end. A caller that stops early, or acts on each page, would never learn of it. A page
 // is therefore yielded only after its iterator has reported an end, in one of two ways:
 //
-// - `scanPages` reads a page to find where it ends, and then again with an iterator whose range
-//   ends there. A `limit` would not do, because abstract-level applies it without asking LevelDB.
+// - `scanPages` gives its iterator a limit of rows: see `failsAtLimit`. If it cannot, or if bytes
+//   have filled the page first, it reads the page again, with an iterator whose range ends there.
 // - `scanSnapshot` keeps one iterator, and moves it to the end and back after each page. Seeks are
 //   synchronous, so it may block the event loop as `getSync` does.
 //
 // A page ends with the row that reaches its limit of rows or bytes. Nothing is predicted from the
-// sizes of earlier rows, so any row is read twice, or three times if it starts a page.
+// sizes of earlier rows, so a row is read at most twice, or three times if it starts a page.
 import {
   type Row,
   type RowRange,
@@ -21,7 +21,7 @@ import {
   successorOf,
 } from "../database.ts";
 import { type Level, ROW_ENCODING } from "./level.ts";
-import { openIterator } from "./open_iterator.ts";
+import { failsAtLimit, openIterator } from "./open_iterator.ts";
 
 const PAGE_ROWS = 1_000;
 
@@ -29,7 +29,7 @@ const PAGE_ROWS = 1_000;
 const FIRST_PAGE = {
   // Start with a small page, because many scans stop after a few rows.
   unknown: { maxRows: 100, maxBytes: 256 * 1024 },
-  // Try to fit the range on one page, which is then read only once.
+  // Try to fit the range on one page.
   short: { maxRows: 2 * PAGE_ROWS, maxBytes: 512 * 1024 },
   // Use large pages, because on a busy node each page waits for the event loop.
   long: { maxRows: PAGE_ROWS, maxBytes: 1024 * 1024 },
@@ -106,7 +106,12 @@ async function readCheckedPage(
   range: ScanRange,
   limits: PageLimits,
 ): Promise<{ rows: Row[]; range: RowRange }> {
-  let page = await readRange(level, range, limits);
+  const tripRows = limits.maxRows + 1;
+  const limit = failsAtLimit(level) ? tripRows : Infinity;
+  let page = await readRange(level, { ...range, limit }, { ...limits, tripRows });
+  if (page.excess[0] !== undefined && page.rows.length + page.excess.length === limit) {
+    return { rows: page.rows, range: before(boundaryAt(page.excess[0], range), range) };
+  }
 
   // Read again, up to the first excess row. Double the limits, to leave room for concurrent writes.
   while (page.excess[0] !== undefined) {

@@ -1,5 +1,6 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
+import { mock } from "node:test";
 import { BUCKET_COUNT } from "@dnd/protocol";
 import { expect } from "chai";
 import fc from "fast-check";
@@ -9,12 +10,14 @@ import type { Row } from "../database.ts";
 import { createEntry } from "../model/entry.ts";
 import { VersionedMap } from "../versioned_map.ts";
 import type { Level } from "./level.ts";
+import { openIterator } from "./open_iterator.ts";
 import { scanPages, scanSnapshot } from "./scan.ts";
 
 /** Opens a map whose keys have all been deleted, in a table of which most blocks are unreadable. */
-async function openWithUnreadableDeletes(): Promise<VersionedMap> {
-  const directory = createDirectory();
-  const level = openRawLevel(directory);
+async function openWithUnreadableDeletes(
+  directory = createDirectory(),
+  level = openRawLevel(directory),
+): Promise<VersionedMap> {
   const map = await VersionedMap.open(level, { sync: false });
   const entries = await Promise.all(numberedKeys(5000).map((key) => map.set(key, "x".repeat(500))));
   await level.compactRange("", "~");
@@ -48,6 +51,29 @@ describe("A scan", () => {
       expect(first).to.have.nested.property("reason.code", "storage-failed");
     });
   }
+
+  it("fails at a limit of rows, even if their bytes have ended the read", async () => {
+    const directory = createDirectory();
+    const level = openRawLevel(directory);
+    await using _map = await openWithUnreadableDeletes(directory, level);
+    const iterator = openIterator(level, { gte: "e/", limit: 1, highWaterMarkBytes: 1 });
+
+    const [first] = await Promise.allSettled([iterator.nextv(1)]);
+
+    expect(first).to.have.nested.property("reason.code", "LEVEL_CORRUPTION");
+  });
+
+  it("reads a page of small rows only once", async () => {
+    const level = openRawLevel(createDirectory());
+    await using map = await VersionedMap.open(level);
+    await Promise.all(numberedKeys(200).map((key) => map.set(key, "value")));
+    const iterator = mock.method(level, "iterator");
+
+    const page = await scanPages(level, { gte: "e/", lt: "f", extent: 20 }).next();
+
+    expect(page.value).to.have.length(20);
+    expect(iterator.mock.callCount()).to.equal(1);
+  });
 
   it("yields a row that is written just after the last row of the previous page", async () => {
     await using map = await VersionedMap.open();
