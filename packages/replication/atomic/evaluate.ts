@@ -171,7 +171,7 @@ export function evaluateAll(
     }
     return result;
   });
-  return { entry: entry.value ? { ...entry, value: draft.encode(entry.value) } : entry, results };
+  return { entry: entry.value ? { ...entry, value: draft.finish(entry.value) } : entry, results };
 }
 
 /**

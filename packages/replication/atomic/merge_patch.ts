@@ -6,11 +6,23 @@
 // text, since a merge patch never looks inside one. Of duplicate members the last one counts.
 import { checkJsonDepth, decodeUtf8, scanJson } from "@dnd/api";
 
-/** The members of an object, or the source text of any other value. */
+/** The members of an object by the JSON of their names, or the source text of any other value. */
 type Node = Map<string, Node> | string;
 
 /** A placeholder for a patched JSON object that its `JsonDraft` has not serialized yet. */
 const UNENCODED = new Uint8Array();
+
+/** A smaller document is quick to parse, and does not displace `latest`. */
+const MIN_KEPT_BYTES = 4096;
+
+/** A parsed document. Its strings are slices, which keep `sourceBytes` of text in memory. */
+interface Parsed {
+  root: Node | undefined;
+  sourceBytes: number;
+}
+
+/** The large document that was last patched, which the next round of its key need not parse. */
+let latest: (Parsed & { encoded: Uint8Array }) | undefined;
 
 /**
  * The JSON document that the updates of one round patch. It is parsed once, and encoded only when
@@ -18,6 +30,7 @@ const UNENCODED = new Uint8Array();
  */
 export class JsonDraft {
   #root: Node | undefined;
+  #sourceBytes = 0;
   #encoded: Uint8Array | undefined;
   /**
    * The size of the encoded document. Until `isMeasured`, this is an estimate that includes the
@@ -41,7 +54,7 @@ export class JsonDraft {
     maxBytes: number,
   ): Uint8Array | undefined {
     if (value === undefined || (value !== UNENCODED && value !== this.#encoded)) {
-      this.#root = value && parse(value);
+      ({ root: this.#root, sourceBytes: this.#sourceBytes } = takeParsed(value));
       this.#encoded = value;
       this.#size = { bytes: value?.length ?? 0, isMeasured: false };
     }
@@ -56,6 +69,7 @@ export class JsonDraft {
     }
 
     this.#root = merge(this.#root, changes);
+    this.#sourceBytes += patch.length;
     this.#size.bytes += growth;
     this.#encoded = undefined;
     return this.#root instanceof Map ? UNENCODED : this.encode(UNENCODED);
@@ -65,6 +79,27 @@ export class JsonDraft {
   encode(value: Uint8Array): Uint8Array {
     return value === UNENCODED ? (this.#encoded ??= Buffer.from(serialize(this.#root))) : value;
   }
+
+  /** Like `encode`, and passes the document on to a later draft. This one must not patch again. */
+  finish(value: Uint8Array): Uint8Array {
+    const encoded = this.encode(value);
+    const isWorthKeeping =
+      encoded.length >= MIN_KEPT_BYTES && this.#sourceBytes <= 2 * encoded.length;
+    if (encoded === this.#encoded && isWorthKeeping) {
+      latest = { encoded, root: this.#root, sourceBytes: this.#sourceBytes };
+    }
+    return encoded;
+  }
+}
+
+/** Returns a document that the caller may modify. */
+function takeParsed(value: Uint8Array | undefined): Parsed {
+  const kept = latest;
+  if (value !== undefined && kept !== undefined && Buffer.compare(kept.encoded, value) === 0) {
+    latest = undefined;
+    return kept;
+  }
+  return { root: value && parse(value), sourceBytes: value?.length ?? 0 };
 }
 
 /** Returns how many bytes `merge` would add. It visits only what the patch adds or removes. */
@@ -78,7 +113,7 @@ function growthOf(target: Node | undefined, patch: Node): number {
   for (const [name, value] of patch) {
     const addedCount = Number(value !== "null") - Number(target.has(name));
     memberCount += addedCount;
-    bytes += addedCount * sizeOf(`${JSON.stringify(name)}:,`);
+    bytes += addedCount * sizeOf(`${name}:,`);
     bytes += value === "null" ? -sizeOf(target.get(name)) : growthOf(target.get(name), value);
   }
   // Correct for the last member of an object, which lacks the comma that the loop has counted.
@@ -144,7 +179,8 @@ function parse(bytes: Uint8Array): Node {
     } else if (first !== "," && first !== ":") {
       const token = text.slice(start, end);
       if (openObjects.length > 0 && memberName === undefined) {
-        memberName = JSON.parse(token) as string;
+        // Only escapes give a name several spellings.
+        memberName = token.includes("\\") ? JSON.stringify(JSON.parse(token)) : token;
       } else {
         add(token);
       }
@@ -161,7 +197,7 @@ function serialize(node: Node = ""): string {
   // Concatenate instead of calling `join`, which would copy a value once per level of nesting.
   let members = "";
   for (const [name, value] of node) {
-    members += `${members === "" ? "" : ","}${JSON.stringify(name)}:${serialize(value)}`;
+    members += `${members === "" ? "" : ","}${name}:${serialize(value)}`;
   }
   return `{${members}}`;
 }

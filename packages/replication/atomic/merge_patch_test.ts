@@ -1,3 +1,4 @@
+import { mock } from "node:test";
 import { expect } from "chai";
 import fc from "fast-check";
 import { JsonDraft } from "./merge_patch.ts";
@@ -24,7 +25,7 @@ const RFC_EXAMPLES = [
 function applyMergePatch(target: string, patch: string): string {
   const draft = new JsonDraft();
   const value = draft.patch(Buffer.from(target), Buffer.from(patch), Infinity) as Uint8Array;
-  return draft.encode(value).toString();
+  return draft.finish(value).toString();
 }
 
 describe("JsonDraft", () => {
@@ -50,6 +51,35 @@ describe("JsonDraft", () => {
       }
     });
     fc.assert(property, { numRuns: 500 });
+  });
+
+  describe("of a large document", () => {
+    const padding = "x".repeat(5000);
+    const original = JSON.stringify({ padding });
+
+    function countParsesOf(document: string, patches: string[]): number {
+      const parse = mock.method(JSON, "parse");
+      patches.reduce((text, patch) => applyMergePatch(text, patch), document);
+      parse.mock.restore();
+      return parse.mock.calls.filter((call) => call.arguments[0].includes(padding)).length;
+    }
+
+    it("continues from the previous round without parsing", () => {
+      expect(countParsesOf(original, ['{"a":1}', '{"b":2}', '{"a":null}'])).to.equal(1);
+    });
+
+    it("does not keep the text of many earlier patches in memory", () => {
+      const patch = JSON.stringify({ a: "y".repeat(5000) });
+      const document = JSON.stringify({ padding, b: 1 });
+      expect(countParsesOf(document, Array<string>(20).fill(patch))).to.be.above(3);
+    });
+
+    it("has no trace of a round that was abandoned", () => {
+      const first = applyMergePatch(original, '{"a":1}');
+      new JsonDraft().patch(Buffer.from(first), Buffer.from('{"b":2}'), Infinity);
+
+      expect(JSON.parse(applyMergePatch(first, '{"c":3}'))).to.deep.equal({ padding, a: 1, c: 3 });
+    });
   });
 
   it("passes the examples of RFC 7396", () => {
