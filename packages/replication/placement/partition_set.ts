@@ -8,6 +8,9 @@ export const ALL_PARTITIONS: readonly number[] = Array.from(
 
 const BITMAP_BYTES = PARTITION_COUNT / 8;
 
+/** How many bits are set in each byte. */
+const BIT_COUNTS = Array.from({ length: 256 }, (_, byte) => byte.toString(2).split("1").length - 1);
+
 /** An immutable set of partitions. On the wire it is a bitmap, least significant bit first. */
 export class PartitionSet {
   readonly #bitmap = new Uint8Array(BITMAP_BYTES);
@@ -33,7 +36,7 @@ export class PartitionSet {
   }
 
   get size(): number {
-    this.#size ??= this.toArray().length;
+    this.#size ??= this.#bitmap.reduce((sum, byte) => sum + (BIT_COUNTS[byte] ?? 0), 0);
     return this.#size;
   }
 

@@ -56,6 +56,7 @@ export class RoutingTable {
   // Cache these until the next change, because every request needs them.
   #digest: number | undefined;
   #replicasByPartition: (readonly string[])[] = [];
+  readonly #replicaSets = new Map<string, readonly string[]>();
 
   constructor(selfId: string) {
     this.#selfId = selfId;
@@ -95,12 +96,21 @@ export class RoutingTable {
     return (this.#releasedAt[partition] ?? 0) > changeCount;
   }
 
-  /** Returns the ids of the members that accept writes for a partition, in ascending order. */
+  /**
+   * Returns the ids of the members that accept writes for a partition, in ascending order.
+   * Partitions with the same members share one array, so that a caller can handle them together.
+   */
   replicasOf(partition: number): readonly string[] {
-    this.#replicasByPartition[partition] ??= this.memberIds
-      .filter((memberId) => this.partitionsOf(memberId).has(partition))
-      .sort();
+    this.#replicasByPartition[partition] ??= this.#findReplicas(partition);
     return this.#replicasByPartition[partition];
+  }
+
+  #findReplicas(partition: number): readonly string[] {
+    const ids = this.memberIds.filter((id) => this.partitionsOf(id).has(partition)).sort();
+    const name = JSON.stringify(ids);
+    const shared = this.#replicaSets.get(name) ?? ids;
+    this.#replicaSets.set(name, shared);
+    return shared;
   }
 
   /** Returns the partitions for which a member accepts writes. */
@@ -234,6 +244,7 @@ export class RoutingTable {
     this.#recordReleases(this.#registrationOf(memberId), registration);
     this.#digest = undefined;
     this.#replicasByPartition = [];
+    this.#replicaSets.clear();
     this.#tombstones.delete(memberId);
     if (!registration.partitions.isEmpty) {
       this.#registrations.set(memberId, registration);

@@ -2,7 +2,8 @@
 // partition, and one member's *page* answers for all that it is in sync for. The coordinator
 // collects pages until each partition has as many as the consistency level requires:
 //
-// 1. It reads its own page, whose end limits what the peers have to read.
+// 1. It reads its own page, whose end limits what the peers have to read. If it would not, the
+//    second step does not wait for it.
 // 2. It asks just enough peers for the rest, all at once. In a healthy cluster, that is all.
 // 3. For each partition that still lacks pages, it waits as a read of one key would.
 //
@@ -40,6 +41,8 @@ interface CoverRequest<P extends Page> {
   isNeeded?: (partition: number) => boolean;
   /** Asks every live member and returns all pages, for a caller that chooses. Default: false. */
   asksAll?: boolean;
+  /** Whether the peers' pages would be the same after the local one. Default: false. */
+  isConcurrent?: boolean;
 }
 
 export type MemberPage<P> = P & {
@@ -86,17 +89,22 @@ class Cover<P extends Page> {
 
   async run(): Promise<Coverage<P>> {
     const { placement } = this.#context;
-    const { asksAll = false, isNeeded = () => true } = this.#request;
-    await this.#askFirst([placement.self.id]);
-    const peers = asksAll
-      ? placement.livePeers
-      : this.#choosePeers(ALL_PARTITIONS.filter(isNeeded));
-    await this.#askFirst(peers.map(({ id }) => id));
+    const { asksAll = false, isConcurrent = false, isNeeded = () => true } = this.#request;
+    const selfId = placement.self.id;
+    if (!isConcurrent) {
+      await this.#askFirst([selfId]);
+    }
+    const local = isConcurrent ? placement.states.inSync : this.#pages.get(selfId)?.covered;
+    const peers = asksAll ? placement.livePeers : this.#choosePeers(local, isNeeded);
+    const peerIds = peers.map(({ id }) => id);
+    await this.#askFirst(isConcurrent ? [...peerIds, selfId] : peerIds);
 
     // Keep the pages of a partition once it is decided. During rebalancing, each release could
     // otherwise invalidate earlier pages, and the loop might never end.
     const byPartition: MemberPage<P>[][] = [];
     const deciding = new Set<MemberPage<P>>();
+    // Most partitions have the same replicas as an earlier one, whose pages then suffice too.
+    const sufficient = new Map<readonly string[], MemberPage<P>[]>();
     const degradedCases = new Set<string>();
     const caseOf = (partition: number, pages: MemberPage<P>[]) =>
       JSON.stringify([
@@ -108,10 +116,18 @@ class Cover<P extends Page> {
       if (!isNeeded(partition)) {
         continue;
       }
+      const replicaIds = placement.routingTable.replicasOf(partition);
+      const known = asksAll ? undefined : sufficient.get(replicaIds);
+      if (known?.every((page) => this.#counts(page, partition)) === true) {
+        byPartition[partition] = known;
+        continue;
+      }
+
       let pages = this.#pagesOf(partition);
+      const isShort = !this.#suffice(partition, pages);
       // Settle for the same pages again if the same replicas are missing. Asking those again for
       // each of hundreds of partitions would take too long.
-      if (!this.#suffice(partition, pages) && !degradedCases.has(caseOf(partition, pages))) {
+      if (isShort && !degradedCases.has(caseOf(partition, pages))) {
         pages = await this.#awaitPages(partition);
         if (this.#consistency.isDegraded) {
           degradedCases.add(caseOf(partition, pages));
@@ -119,6 +135,9 @@ class Cover<P extends Page> {
       }
       byPartition[partition] = asksAll || this.#needsQuorum ? pages : pages.slice(0, 1);
       byPartition[partition].forEach((page) => deciding.add(page));
+      if (!isShort) {
+        sufficient.set(replicaIds, byPartition[partition]);
+      }
     }
     return { pages: [...deciding], pagesOf: (partition) => byPartition[partition] ?? [] };
   }
@@ -131,21 +150,20 @@ class Cover<P extends Page> {
     return requiredResponses(this.#context.placement, this.#consistency.level, partition);
   }
 
-  /**
-   * Returns the pages that count for a partition. One that was requested before a replica released
-   * the partition does not: see `RoutingTable.wasReleasedSince`.
-   */
   #pagesOf(partition: number): MemberPage<P>[] {
+    const replicaIds = this.#context.placement.routingTable.replicasOf(partition);
+    return [...this.#pages.values()].filter(
+      (page) => replicaIds.includes(page.memberId) && this.#counts(page, partition),
+    );
+  }
+
+  /**
+   * Whether a replica's page counts for a partition. One that was requested before a replica
+   * released the partition does not: see `RoutingTable.wasReleasedSince`.
+   */
+  #counts(page: MemberPage<P>, partition: number): boolean {
     const { routingTable } = this.#context.placement;
-    const replicaIds = routingTable.replicasOf(partition);
-    const pages: MemberPage<P>[] = [];
-    for (const page of this.#pages.values()) {
-      const isCurrent = !routingTable.wasReleasedSince(partition, page.askedAt);
-      if (page.covered.has(partition) && isCurrent && replicaIds.includes(page.memberId)) {
-        pages.push(page);
-      }
-    }
-    return pages;
+    return page.covered.has(partition) && !routingTable.wasReleasedSince(partition, page.askedAt);
   }
 
   /** Whether pages are enough even if all the other replicas are in sync. */
@@ -161,7 +179,7 @@ class Cover<P extends Page> {
    * Chooses few responsive peers that should complete the local page. Healthy peers come before
    * slow ones. Each coordinator starts with the peers that follow it, which spreads the load.
    */
-  #choosePeers(partitions: readonly number[]): Peer[] {
+  #choosePeers(local: PartitionSet | undefined, isNeeded: (partition: number) => boolean): Peer[] {
     const { placement, rpc } = this.#context;
     const { routingTable, self } = placement;
     const rankOf = (peer: Peer) =>
@@ -170,16 +188,22 @@ class Cover<P extends Page> {
       .filter((peer) => rpc.to(peer).isResponsive && peer.isStalled !== true)
       .sort((a, b) => rankOf(a) - rankOf(b) || (a.id < b.id ? -1 : 1));
 
-    const local = this.#pages.get(self.id);
     const chosen: Peer[] = [];
-    for (const partition of partitions) {
+    const seen = { withLocal: new Set<unknown>(), withoutLocal: new Set<unknown>() };
+    for (const partition of ALL_PARTITIONS) {
       const replicaIds = routingTable.replicasOf(partition);
+      const isLocal = local?.has(partition) === true;
+      const alike = isLocal ? seen.withLocal : seen.withoutLocal;
+      if (alike.has(replicaIds) || !isNeeded(partition)) {
+        continue;
+      }
+      alike.add(replicaIds);
+
       const isReplica = ({ id }: Peer) => replicaIds.includes(id);
       const required = this.#needsQuorum
         ? Math.max(this.#requiredFor(partition), majorityOf(replicaIds.length))
         : 1;
-      const expected =
-        Number(local?.covered.has(partition) === true) + chosen.filter(isReplica).length;
+      const expected = Number(isLocal) + chosen.filter(isReplica).length;
       if (expected < required) {
         const others = candidates.filter((peer) => isReplica(peer) && !chosen.includes(peer));
         chosen.push(...others.slice(0, required - expected));

@@ -119,6 +119,8 @@ async function listVersions(
 
   const coverage = await cover(context, consistency, {
     action: "list",
+    // With all partitions and no values, the local page ends where those of the peers do.
+    isConcurrent: share === 1 && !request.includeValues,
     async readPage(source) {
       const range = { ...request, upTo: upTo ?? request.upTo };
       const page =
