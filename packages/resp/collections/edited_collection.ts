@@ -1,7 +1,7 @@
 // An edit must cost as much as its changes, so it cannot copy the collection. It must also leave
 // the previous version readable, because a script or a transaction that fails returns to it. Each
 // version therefore takes over the map of the previous one, which rebuilds it if necessary.
-import type { CollectionType, Members } from "./encoding.ts";
+import { type CollectionType, encode, type Members } from "./encoding.ts";
 import { copyWithRankings, updateRankings } from "./ranking.ts";
 
 /** The new value of each member that changes, with null for one that is deleted. */
@@ -42,8 +42,16 @@ export class EditedCollection<Value = unknown> implements Collection<Value> {
     return (this.#members ??= this.#build());
   }
 
+  encode(): Uint8Array {
+    const previous = this.#previous;
+    const difference = isEdited(previous)
+      ? undefined
+      : { base: previous.members, changes: this.#changes };
+    return encode(this.type, this.#takeMembers(), difference);
+  }
+
   /** Returns the members in a map that no later version will change. */
-  takeMembers(): Map<string, Value> {
+  #takeMembers(): Map<string, Value> {
     const members = this.#members ?? this.#build();
     this.#members = undefined;
     return members;
@@ -57,7 +65,7 @@ export class EditedCollection<Value = unknown> implements Collection<Value> {
       base = base.#previous;
     }
 
-    const members = isEdited(base) ? base.takeMembers() : copyWithRankings(base.members);
+    const members = isEdited(base) ? base.#takeMembers() : copyWithRankings(base.members);
     for (const changes of edits.reverse()) {
       updateRankings(members, changes);
       changes.forEach((value, name) =>

@@ -75,7 +75,24 @@ const ESCAPE = "\xef\xbf\xbd";
  * The collection that was last decoded or encoded. Without this cache, each command of a
  * transaction or a script, and each read of a hot key, would parse the same value again.
  */
-let latest: { type: CollectionType; value: Uint8Array; members: Members<unknown> } | undefined;
+let latest: Encoded | undefined;
+
+interface Encoded {
+  type: CollectionType;
+  value: Uint8Array;
+  members: Members<unknown>;
+  /** Whether `encode` has produced the value. An HTTP client may spell its members differently. */
+  isCanonical: boolean;
+}
+
+/** How a collection differs from an earlier one. A change to null is a removal. */
+export interface Difference<Value> {
+  base: Members<Value>;
+  changes: Members<Value | null>;
+}
+
+/** Each change takes a search of the whole text, so many cost more than encoding every member. */
+const MAX_SPLICED_CHANGES = 8;
 
 /** Returns an argument as it is stored in a collection. */
 export function toStored(bytes: Buffer): string {
@@ -87,12 +104,54 @@ export function fromStored(stored: string): string {
   return stored.includes(ESCAPE) ? toText(unescapeBytes(Buffer.from(stored, "latin1"))) : stored;
 }
 
-export function encode<Value>(type: CollectionType<Value>, members: Members<Value>): Uint8Array {
+/** @param difference saves encoding the other members, if its base was the last to be encoded */
+export function encode<Value>(
+  type: CollectionType<Value>,
+  members: Members<Value>,
+  difference?: Difference<Value>,
+): Uint8Array {
+  const [open, close] = type.brackets;
+  const body = (difference && splice(type, difference)) ?? encodeMembers(type, members);
+  const value = Buffer.from(`${open}${body}${close}`, "latin1");
+  latest = { type, value, members, isCanonical: true };
+  return value;
+}
+
+function encodeMembers<Value>(type: CollectionType<Value>, members: Members<Value>): string {
   const parts: string[] = [];
   members.forEach((value, name) => parts.push(type.encodeMember(name, value)));
-  const [open, close] = type.brackets;
-  latest = { type, value: Buffer.from(`${open}${parts.join(",")}${close}`, "latin1"), members };
-  return latest.value;
+  return parts.join(",");
+}
+
+/** Like `encodeMembers`, by editing the JSON of the base. Returns undefined if it cannot. */
+function splice<Value>(
+  type: CollectionType<Value>,
+  { base, changes }: Difference<Value>,
+): string | undefined {
+  const isWorthwhile = base.size > 0 && changes.size <= MAX_SPLICED_CHANGES;
+  if (latest?.members !== base || !latest.isCanonical || !isWorthwhile) {
+    return undefined;
+  }
+
+  // Put every member between two commas.
+  let text = `,${toText(latest.value.subarray(1, -1))},`;
+  for (const [name, value] of changes) {
+    const next = value === null ? "" : `${type.encodeMember(name, value)},`;
+    const previous = base.get(name);
+    if (previous === undefined) {
+      text += next;
+      continue;
+    }
+
+    const wanted = `,${type.encodeMember(name, previous)},`;
+    const start = text.indexOf(wanted);
+    // Strings that consist of punctuation can make the text of a member appear a second time.
+    if (text.includes(wanted, start + 1)) {
+      return undefined;
+    }
+    text = `${text.slice(0, start)},${next}${text.slice(start + wanted.length)}`;
+  }
+  return text.slice(1, -1);
 }
 
 /** @throws {ReplyError} if an HTTP client has stored a malformed collection */
@@ -100,7 +159,7 @@ export function decode<Value>(type: CollectionType<Value>, value: Uint8Array): M
   if (latest?.type === type && (latest.value === value || !Buffer.compare(latest.value, value))) {
     latest.value = value;
   } else {
-    latest = { type, value, members: asSetup(() => parseMembers(type, value)) };
+    latest = { type, value, members: asSetup(() => parseMembers(type, value)), isCanonical: false };
   }
   return latest.members as Members<Value>;
 }

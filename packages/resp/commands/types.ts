@@ -2,12 +2,7 @@
 import { isUtf8 } from "node:buffer";
 import { BINARY_TYPE, TEXT_TYPE } from "@dnd/api";
 import { type Collection, EditedCollection } from "../collections/edited_collection.ts";
-import {
-  type CollectionType,
-  decode,
-  encode,
-  TYPES_BY_MEDIA_TYPE,
-} from "../collections/encoding.ts";
+import { type CollectionType, decode, TYPES_BY_MEDIA_TYPE } from "../collections/encoding.ts";
 import type { StoredValue, ValueHeader } from "../host.ts";
 import { ReplyError } from "../reply.ts";
 import { AppendedString } from "./appended_string.ts";
@@ -32,10 +27,7 @@ export class Draft implements StoredValue {
 
   get value(): Uint8Array {
     const { content } = this;
-    this.#value ??=
-      content instanceof AppendedString
-        ? content.subarray()
-        : encode(content.type, content.takeMembers());
+    this.#value ??= content instanceof AppendedString ? content.subarray() : content.encode();
     return this.#value;
   }
 
