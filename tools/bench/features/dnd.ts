@@ -1,4 +1,5 @@
-// The interfaces of dnd, at the default level: the client, an embedded node, HTTP and the command line.
+// The interfaces of dnd, at the default level: the client, an embedded node, HTTP and the command
+// line.
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
@@ -7,7 +8,6 @@ import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
 import type { AdminApi, KeyValue, ListOptions } from "@dnd/api";
-import { DND_BIN } from "@dnd/harness";
 import {
   type Case,
   chunksOf,
@@ -184,9 +184,9 @@ export async function runNode(args: readonly string[], input = ""): Promise<stri
   return (await running).stdout.split("\n").slice(0, -1);
 }
 
-export function commandRuns(url: string): Runs {
+export function commandRuns(bin: string, url: string): Runs {
   const dnd = (command: string, args: string[], input?: string) =>
-    runNode([DND_BIN, command, "--url", url, ...args], input);
+    runNode([bin, command, "--url", url, ...args], input);
   return {
     get: ({ prefix }) => dnd("get", [singleKey(prefix)]),
     put: ({ prefix, value }) => dnd("put", [singleKey(prefix), value]),

@@ -2,12 +2,14 @@
 // beside etcd or Redis where they have it. It prints the worst ratio first: profile in that order.
 //
 // Every system has three nodes on this machine, which flush each write. Redis flushes only on its
-// primary before it answers. Keys and sizes differ from run to run, so that no fix can fit one input.
+// primary before it answers. Keys and sizes differ from run to run, so that no fix can fit one
+// input.
 import { spawnSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { parseArgs } from "node:util";
+import { createClient } from "@dnd/client";
 import {
   binOf,
   Cluster,
@@ -43,7 +45,8 @@ const USAGE = `Usage: bench:features [--only <features>] [--via <interfaces>] [o
   --via        client, embedded, http, cli, redis
   --seconds    the time for each feature, size and interface (default: 1)
   --scales     the sizes, as multiples of the usual one (default: 1,10)
-  --checkout   a built checkout whose nodes to time, instead of this one's
+  --checkout   a built checkout whose nodes and commands to time, instead of this one's
+  --quorum     makes the client name the level quorum, for a checkout with another default
   --profile    a directory for a CPU profile of each node`;
 
 /** The sizes of a run are within this share of the usual ones. */
@@ -206,6 +209,7 @@ await runProgram(async () => {
       seconds: { type: "string", default: "1" },
       scales: { type: "string", default: "1,10" },
       checkout: { type: "string" },
+      quorum: { type: "boolean", default: false },
       profile: { type: "string" },
       help: { type: "boolean" },
     },
@@ -233,7 +237,11 @@ await runProgram(async () => {
     execArgv: flags.profile === undefined ? [] : ["--cpu-prof", `--cpu-prof-dir=${flags.profile}`],
   });
   await cluster.start(NODE_COUNT);
-  const [{ client, url, redisUrl }] = cluster.nodes as [Cluster["nodes"][number]];
+  const [{ bin, url, redisUrl }] = cluster.nodes as [Cluster["nodes"][number]];
+  await using client = createClient({
+    urls: [url],
+    consistency: flags.quorum ? "quorum" : undefined,
+  });
   const pids = cluster.nodes.map(({ pid }) => pid);
   const dnd = { pids, store: (entries: Entries) => storeIn(client, entries) };
 
@@ -251,7 +259,7 @@ await runProgram(async () => {
     ? await startEmbedded(embeddedCluster)
     : undefined;
 
-  const commands = { ...dnd, name: "cli", runs: commandRuns(url) };
+  const commands = { ...dnd, name: "cli", runs: commandRuns(bin, url) };
   const pairings: Pairing[] = [
     { via: { ...dnd, name: "client", runs: libraryRuns(client) }, rival: etcd },
     ...(embedded === undefined ? [] : [{ via: embedded, rival: etcd }]),
