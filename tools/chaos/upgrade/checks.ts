@@ -93,6 +93,27 @@ export const CHECKS: Record<string, (stage: Stage) => Promise<void>> = {
     }
   },
 
+  async "every node lists common prefixes, and a reversed range or none at all"({ cluster }) {
+    const range = { prefix: PREFIX, start: `${PREFIX}15`, end: `${PREFIX}17`, reverse: true };
+    const expected = KEYS.filter((key) => key >= range.start && key < range.end).reverse();
+
+    for (const { client } of cluster.nodes) {
+      const folders = await client.list({ prefix: "fixture", delimiter: "/", r: "all" });
+      assert.deepEqual([folders.items, folders.prefixes], [[], [PREFIX]]);
+
+      const [reversed] = await Promise.allSettled([client.list({ ...range, r: "all" })]);
+      if (reversed.status === "fulfilled") {
+        assert.deepEqual(
+          reversed.value.items.map(({ key }) => key),
+          expected,
+        );
+      } else {
+        // An old node refuses the parameters, and a new one the page of an old peer.
+        assert.match(String(reversed.reason), /reverse/);
+      }
+    }
+  },
+
   async "every node imports, counts, lists and flushes a database"({ cluster }) {
     // A database that fits on one page would be listed instead of counted.
     const lines = Array.from({ length: 1100 }, (_, index) =>
