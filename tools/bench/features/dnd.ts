@@ -137,8 +137,12 @@ export function httpRuns(url: string): Runs {
     }
     return response;
   };
-  const send = async <T>(line: string, body?: string, headers = {}) =>
-    JSON.parse((await text(await open(line, body, headers))) || "null") as T;
+  const send = async <T>(line: string, body?: string, headers = {}) => {
+    const response = await open(line, body, headers);
+    const content = await text(response);
+    const isJson = response.headers["content-type"]?.startsWith(JSON_TYPE) === true;
+    return (isJson ? JSON.parse(content) : content) as T;
+  };
   const batch = (operations: object[]) =>
     send<{ results: { status: number }[] }>("POST /batch", JSON.stringify({ ops: operations }));
   const linesOf = async (line: string) => createInterface({ input: await open(line) });

@@ -92,6 +92,10 @@ async function timeAll(
   const hasTime = (timings: Timing[]) =>
     sum(timings.map(({ wallMs }) => wallMs)) < 1000 * seconds && timings.length < MAX_SAMPLES;
 
+  // Warm up, or a slow feature's only sample would include compiling its code and filling caches.
+  for (const via of feature.isDestructive === true ? [] : interfaces) {
+    await timeOnce(via, name, data);
+  }
   while ([...samples.values()].some(hasTime)) {
     for (const [via, timings] of [...samples].filter(([, each]) => hasTime(each))) {
       if (feature.isDestructive === true) {
