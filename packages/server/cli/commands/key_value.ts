@@ -177,8 +177,12 @@ async function get(key: string, flags: KeyFlags): Promise<void> {
   const entry = await client.entry<Uint8Array>(key, { raw: true, r });
   if (entry === undefined) {
     // `entry()` has no result to mark for an absent key, but a batch has.
-    const [absence = {}] = await client.batch([{ op: "get", key }], { r });
-    warnIfDegraded(absence, "read");
+    const [result] = await client.batch([{ op: "get", key }], { r });
+    if (result?.item !== undefined) {
+      // The first answer may have been degraded, so start again. A batch has no raw values.
+      return get(key, flags);
+    }
+    warnIfDegraded(result ?? {}, "read");
     throw keyNotFoundError(key);
   }
   warnIfDegraded(entry, "read");
