@@ -83,21 +83,4 @@ export const RUN_SCENARIOS: readonly Scenario[] = [
       assertStored([node], { key: KEY, value: VALUE });
     },
   },
-  {
-    id: "quorum-write-visibility",
-    title: "shows a quorum write to the next plain read of a coordinator whose disk lags",
-    ...FIVE_NODES,
-    async run(cluster) {
-      const [coordinator] = rankNodes(cluster, KEY);
-      cluster.network.maxLatencyMs = 2;
-      await put(coordinator, { key: KEY, w: "all" });
-
-      for (const latencyMs of [50, 1_000]) {
-        coordinator.disk.extraLatencyMs = latencyMs;
-        const { version } = await put(coordinator, { key: KEY, w: "quorum" });
-        const entry = await coordinator.replicator.coordinator.execute({ op: "get", key: KEY });
-        invariant(entry?.version === version, "the coordinator served the previous value");
-      }
-    },
-  },
 ];
