@@ -135,7 +135,7 @@ export function describeRemedy({ down, ring }: Outage): string {
     return describeLastResort(failed, ring);
   }
   if (ring.partitionsWithoutQuorum > 0) {
-    return `${restart} The latest quorum writes may be on no other member. If a node is lost for good, see /docs/operations.md#when-a-disk-dies.`;
+    return `${restart} The latest writes may be on no other member. If a node is lost for good, see /docs/operations.md#when-a-disk-dies.`;
   }
 
   const ifLost = `If ${failed.length === 1 ? "it" : first.name} is lost for good`;

@@ -128,7 +128,7 @@ export function checkSharedHosts({ ring }: ClusterState): Condition | undefined 
     severity: "warning",
     headline: "some partitions have a majority of their replicas on one host",
     effect:
-      "If that host fails, their quorum requests fail. Losing its disks can lose quorum writes.",
+      "If that host fails, they have no majority. Losing its disks can lose acknowledged writes.",
     remedy: "Spread the replicas over the hosts, as the issues below describe.",
   };
 }
