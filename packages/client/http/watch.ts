@@ -10,6 +10,7 @@ import {
 } from "@dnd/api";
 import { performance } from "@dnd/async";
 import { decodeItem, foreignResponseError } from "./decode.ts";
+import { listPage } from "./list.ts";
 import { withQuery } from "./paths.ts";
 import type { ApiRequest } from "./request.ts";
 import type { ServerSentEvent } from "./sse.ts";
@@ -39,6 +40,8 @@ export async function* watchChanges<T>(
   let reconnectDelayMs = DEFAULT_RECONNECT_DELAY_MS;
   let hasConnected = false;
   let patience = 1;
+  // Whether the last `synced` was withheld because it was degraded. The next one never is.
+  let hasSoughtMajority = false;
 
   while (!isStopped()) {
     const request = watchRequest(options, lastEventId);
@@ -50,6 +53,16 @@ export async function* watchChanges<T>(
     try {
       for await (const event of stream.events(request)) {
         hasConnected = true;
+        const change = decodeChange<T>(event, event.id ?? lastEventId, options);
+        if (change?.type === "synced") {
+          const mayDoBetter: boolean = change.degraded === true && !hasSoughtMajority;
+          hasSoughtMajority = mayDoBetter && (await moveToMajority(transport, options));
+          if (hasSoughtMajority) {
+            // Keep the id from before `synced`, so that the next node resets, and lists again.
+            stream.ending = "failover";
+            break;
+          }
+        }
         lastEventId = event.id ?? lastEventId;
         reconnectDelayMs = event.retryMs ?? reconnectDelayMs;
 
@@ -58,7 +71,6 @@ export async function* watchChanges<T>(
           yield { type: "reset", id: lastEventId, reason: "the connection was interrupted" };
         }
 
-        const change = decodeChange<T>(event, lastEventId, options);
         if (change !== undefined) {
           yield change;
         }
@@ -86,6 +98,21 @@ export async function* watchChanges<T>(
       await transport.sleep(reconnectDelayMs * (1 + Math.random() / 2), signal);
     }
   }
+}
+
+/**
+ * Sends a small list, which like any read goes on to a node with a majority, and moves the client
+ * there. Returns whether it has found one.
+ */
+function moveToMajority(
+  transport: Transport,
+  { key, prefix, signal }: InitialWatchOptions,
+): Promise<boolean> {
+  return listPage(transport, { prefix: key ?? prefix, limit: 1, r: "prefer-quorum", signal }).then(
+    ({ degraded }) => degraded !== true,
+    // Ignoring the error is safe: the watch goes on, and its keys are marked as degraded.
+    () => false,
+  );
 }
 
 function watchRequest(options: InitialWatchOptions, lastEventId: string): ApiRequest {

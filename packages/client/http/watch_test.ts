@@ -24,6 +24,23 @@ function serveEvents(
   });
 }
 
+/** Makes a node answer lists and initial watches, of no keys, with or without a majority. */
+function serveInitial(node: ScriptedNode, mark: { list: boolean; watch: boolean }): void {
+  node.respond((request, response) => {
+    if (request.url?.startsWith("/watch") !== true) {
+      const page = { items: [], prefixes: [], degraded: mark.list || undefined };
+      response.writeHead(200, { "dnd-degraded": String(mark.list) }).end(JSON.stringify(page));
+      return;
+    }
+    response.writeHead(200, { "content-type": "text/event-stream" });
+    if (request.headers["last-event-id"] === "unsynced") {
+      response.write('event: reset\nid: unsynced\ndata: {"reason":"unknown id"}\n\n');
+    }
+    const data = JSON.stringify({ degraded: mark.watch || undefined });
+    response.write(`id: unsynced\n\nevent: synced\nid: ${node.url}\ndata: ${data}\n\n`);
+  });
+}
+
 async function take<T>(changes: AsyncIterable<T>, count: number): Promise<T[]> {
   const taken: T[] = [];
   for await (const change of changes) {
@@ -55,6 +72,33 @@ describe("watchChanges()", () => {
   afterEach(async () => {
     transport.close();
     await Promise.all([first.stop(), second.stop()]);
+  });
+
+  it("takes the initial keys from a node that has a majority", async () => {
+    serveInitial(first, { list: true, watch: true });
+    serveInitial(second, { list: false, watch: false });
+
+    const [reset, synced] = await take(watchChanges(transport, { initial: true }), 2);
+
+    expect(reset).to.include({ type: "reset" });
+    expect(synced).to.deep.equal({ type: "synced", id: second.url });
+  });
+
+  it("settles for degraded initial keys if no node has a majority", async () => {
+    serveInitial(first, { list: true, watch: true });
+    serveInitial(second, { list: true, watch: true });
+
+    const [synced] = await take(watchChanges(transport, { initial: true }), 1);
+
+    expect(synced).to.deep.equal({ type: "synced", id: first.url, degraded: true });
+  });
+
+  it("settles for degraded initial keys if a second attempt does no better", async () => {
+    serveInitial(first, { list: false, watch: true });
+
+    const [, synced] = await take(watchChanges(transport, { initial: true }), 2);
+
+    expect(synced).to.include({ type: "synced", degraded: true });
   });
 
   it("keeps reconnecting while only proxies answer", async () => {

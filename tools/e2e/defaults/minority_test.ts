@@ -158,6 +158,15 @@ describe("While one of three nodes is cut off, @slow", () => {
     expect(result?.item?.value).to.equal("new");
     await using lister = connect();
     expect((await lister.list({ prefix: "late" })).items).to.have.lengthOf(1);
+    await using watcher = connect();
+    let keys: string[] = [];
+    for await (const change of watcher.watch({ prefix: "late", initial: true })) {
+      if (change.type === "synced") {
+        break;
+      }
+      keys = change.type === "put" ? [...keys, change.key] : [];
+    }
+    expect(keys).to.deep.equal(["late"]);
     await using deleter = connect();
     expect(await deleter.delete("late")).not.to.have.property("degraded");
     expect(await a.client.get("late")).to.equal(undefined);
