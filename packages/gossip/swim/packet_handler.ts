@@ -95,7 +95,7 @@ export class PacketHandler {
     if (ack !== undefined && (clusterId !== "" || waitingAddress !== "")) {
       pinger.handleRefusal(ack.sequence, packet);
     }
-    this.#seeds.handleInvitation(packet);
+    this.#seeds.handleInvitation(packet, from);
 
     if (identity.id === undefined && waitingAddress !== "") {
       environment.notify({ type: "node-waiting", address: waitingAddress });

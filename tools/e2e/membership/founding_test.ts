@@ -7,6 +7,7 @@ import {
   GENEROUS_TIMEOUT,
   type NodeProcess,
   runDnd,
+  startCluster,
   waitUntil,
   waitUntilSettled,
 } from "@dnd/harness";
@@ -197,6 +198,23 @@ describe("A founder without seeds that has lost its disk", function () {
     await founder.start();
 
     expect(await founder.client.get("key")).to.equal("value");
+    expect(await clusterIdsOf(founder, b, c)).to.have.length(1);
+  });
+});
+
+describe("A member that is no seed, and has lost its disk and with it its own seeds,", function () {
+  const { define } = useNodeProcesses(this);
+  const [founder, b, c] = [define("founder"), define("b"), define("c")];
+
+  it("returns to its cluster before it answers a request", async () => {
+    await startCluster([founder, b, c]);
+    await b.client.put("key", "value");
+
+    await c.kill();
+    rmSync(c.dataDir, { recursive: true });
+    await c.start();
+
+    expect(await c.client.get("key")).to.equal("value");
     expect(await clusterIdsOf(founder, b, c)).to.have.length(1);
   });
 });

@@ -174,6 +174,30 @@ describe("Nodes without a cluster id", () => {
     expect(clusterIdsOf([wiped])).to.deep.equal([undefined]);
   });
 
+  for (const [state, downtimeMs, limitMs] of [
+    ["alive", 0, 3_200],
+    ["suspect", 4_000, 1_200],
+    ["dead", 60_000, 1_200],
+  ] as const) {
+    it(`replace the ${state} member at their address promptly, if they have no seeds`, () => {
+      for (let seed = 1; seed <= 20; seed++) {
+        const simulation = createSimulation({ seed });
+        const topology = TOPOLOGIES["the first node as the seed of the others"];
+        const [founder, lost] = startCluster(simulation, topology);
+        lost.kill();
+        simulation.run(downtimeMs + 47 * seed);
+
+        const replacement = simulation.add({ clusterId: null, start: false });
+        replacement.on("offer", (offer) => replacement.setClusterId(offer.clusterId, offer.member));
+        simulation.move(replacement, lost.address);
+        replacement.start();
+        simulation.run(limitMs);
+
+        expect(clusterIdsOf([founder, replacement]), `random seed ${seed}`).to.have.length(1);
+      }
+    });
+  }
+
   it("know the member whose offer they have accepted, even if it crashes at that moment", () => {
     const simulation = createSimulation();
     const founder = addServerNode(simulation);

@@ -6,8 +6,11 @@ const RECONNECT_INTERVAL_MS = 1_000;
 /** A node that has settled in a cluster contacts its seeds only in every tenth tick. */
 const TICKS_PER_SEED_CONTACT = 10;
 
-/** While a seed is missing, about this many members contact it per tick, at any cluster size. */
-const MISSING_SEED_CONTACTS = 5;
+/**
+ * About this many members contact a missing seed or a down member per tick, at any cluster size. A
+ * node that returns without its disk waits for little more than one tick to be found.
+ */
+const CONTACTS_PER_TICK = 5;
 
 /**
  * Reconnection: keeps contacting the seeds and the members that are down.
@@ -33,15 +36,13 @@ export class Reconnector {
 
     const isSearching = table.up.length === 0 || this.#seeds.isAnyForeign;
     const awaitsSeed =
-      this.#seeds.isAnyMissing &&
-      environment.random.chance(MISSING_SEED_CONTACTS / table.clusterSize);
+      this.#seeds.isAnyMissing && environment.random.chance(CONTACTS_PER_TICK / table.clusterSize);
     if (isSearching || awaitsSeed || this.#tickCount % TICKS_PER_SEED_CONTACT === 0) {
       this.#seeds.contactAll();
     }
     this.#tickCount++;
 
-    // At this rate the whole cluster contacts each down member about once per tick, at any size.
-    if (environment.random.chance(table.down.length / table.clusterSize)) {
+    if (environment.random.chance((CONTACTS_PER_TICK * table.down.length) / table.clusterSize)) {
       this.#contactRandomDownMember();
     }
   }

@@ -2,11 +2,13 @@
  * Seeds: the addresses through which a node joins a cluster (SWIM section 3.2).
  *
  * A seed with another cluster id refuses the handshake, but states its id. A node that has never
- * had a peer *offers* the other side's cluster to its application in two cases:
+ * had a peer *offers* the other side's cluster to its application in three cases:
  *
  * - The node follows the seed, because it is waiting for an id or was told to join that seed.
  * - The node is itself the seed, and the sender *invites* it. That readmits a seed that has lost
  *   its state.
+ * - The node has neither an id nor seeds, and the sender expects a member at its address. That
+ *   readmits a member that has lost its saved seeds with its state.
  */
 import { type Invitation, MemberState, type Packet } from "@dnd/protocol";
 import type { SwimContext } from "../context.ts";
@@ -112,16 +114,21 @@ export class Seeds {
   }
 
   /** Offers the cluster of a refused packet, if the packet shows that this node belongs there. */
-  handleInvitation(packet: Packet): void {
-    const { identity, table } = this.#context;
+  handleInvitation(packet: Packet, from: string): void {
+    const { identity, table, pinger } = this.#context;
     const { clusterId, invitation, recipient } = packet;
 
     // A node that has lost its saved membership, but not its member id, is still addressed by that
     // id.
     const isKnownToSender = identity.id === undefined && recipient === table.self.update.id;
     const isInvited = invitation !== undefined && this.#acceptsInvitation(invitation);
+    const mayReplaceMember =
+      identity.id === undefined && this.#seeds.size === 0 && recipient !== "";
     if (clusterId !== "" && (isKnownToSender || isInvited)) {
       this.#offer(packet);
+    } else if (clusterId !== "" && mayReplaceMember && packet.ping !== undefined) {
+      // Ask the sender as if it were a seed, because a probe lacks the update that an offer needs.
+      pinger.handshake(from, { join: true, onRefusal: (answer) => this.#offer(answer) });
     }
   }
 

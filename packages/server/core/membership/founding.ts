@@ -22,7 +22,7 @@ const RETRY_INTERVAL_MS = 400;
 const SYNC_POLL_INTERVAL_MS = 200;
 const RESUME_INTERVAL_MS = 1_000;
 
-/** Long enough for an invitation, which members send to a missing seed once a second. */
+/** Long enough to be found by members, which contact a missing peer or seed once a second. */
 const INVITATION_WAIT_MS = 1_200;
 
 interface FoundingComponents {
@@ -79,7 +79,7 @@ export class Founding {
       return this.#change;
     });
 
-    if (this.#mayBeLostSeed) {
+    if (this.#mayBeLostMember) {
       await sleep(INVITATION_WAIT_MS);
       await this.#change;
     }
@@ -177,11 +177,11 @@ export class Founding {
   }
 
   /**
-   * Whether this node could be the founder of a running cluster, and have lost its disk. If it
-   * founded another at once, it would tell its clients that their keys do not exist. Members find a
-   * seed by its address, so a node on a random port cannot be one.
+   * Whether this node could be a member of a running cluster, and have lost its disk. If it
+   * founded another at once, it would tell its clients that their keys do not exist. Members find
+   * it by its address, so a node on a random port cannot be one.
    */
-  get #mayBeLostSeed(): boolean {
+  get #mayBeLostMember(): boolean {
     const { gossip, map } = this.#components;
     const isEmpty = gossip.clusterId === undefined && map.recordCount === 0;
     return isEmpty && this.#isStandalone && this.#context.settings.port !== 0;
