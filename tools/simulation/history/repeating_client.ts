@@ -2,7 +2,8 @@
 // is a *copy*, and the copies of a call carry the same *tag*: an idempotency key or a timestamp.
 //
 // It has the rules on which "exactly once" depends, and none of those by which a real client picks
-// a node or limits its load. The caller decides where each copy goes, and how late it is.
+// a node or limits its load. The caller decides where each copy goes, and how late it is. Where a
+// real client would settle for a degraded result, as with a spare tag, the outcome here is unknown.
 import { DndError, kindOf, MAX_TAG_LEAD_MS, type RepeatTag } from "@dnd/api";
 import type { WriteAck, WriteOperation } from "@dnd/replication";
 import { tolerateFault } from "../cluster/errors.ts";
@@ -129,13 +130,19 @@ export class RepeatingClient {
     }
 
     const tagged = { ...call, operation: { ...call.operation, ...tag } };
+    const marksFirstCopy = countsAttempts && !mayResend;
     const answers: Answer[] = [];
     let { endsAt } = call;
     let hedgeAt = 0;
     let onAnswer = () => {};
 
     while (true) {
-      const isRefused = answers.some(({ kind }) => kind === "refused");
+      // A marked first copy may have been superseded by its own twin, which another copy can show.
+      const isRefused = answers.some(
+        (answer, index) =>
+          answer.kind === "refused" &&
+          !(index === 0 && marksFirstCopy && answer.result.code === "superseded"),
+      );
       const isWaiting = answers.some(({ kind }) => kind === "open");
       const maySend = !isRefused && answers.length < MAX_COPIES_PER_TAG;
       if (isRefused) {
