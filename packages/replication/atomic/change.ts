@@ -21,6 +21,8 @@ export interface UpdateRequest {
   returnsDocument?: boolean;
   /** Whether the change will probably write. Default: predicted from the local copy of the key. */
   likelyEffect?: LikelyEffect | undefined;
+  /** Whether deleting an absent key writes a tombstone too. Default: false. */
+  alwaysLeavesTombstone?: boolean;
   /** Whether the result may be purged an hour after it expires. Default: false. */
   mayLeaveShortTombstone?: boolean;
   /** Set if the update has an idempotency key. */
@@ -44,7 +46,7 @@ interface ChangeEffect {
  * @param state the key's entry, or its tombstone if it is deleted or has expired
  */
 export function runChange(
-  { key, change }: UpdateRequest,
+  { key, change, alwaysLeavesTombstone = false }: UpdateRequest,
   state: Entry | undefined,
   now: number,
   draft: JsonDraft,
@@ -71,7 +73,8 @@ export function runChange(
     // Write a tombstone even if the value has already expired. A failed proposer may have left a
     // proposal that renews its TTL on a minority of the replicas, and a later round would otherwise
     // commit that proposal and bring the value back.
-    const needsTombstone = current !== undefined || state?.expiresAt !== undefined;
+    const needsTombstone =
+      alwaysLeavesTombstone || current !== undefined || state?.expiresAt !== undefined;
     return needsTombstone ? { outcome, next: null } : { outcome };
   } catch (cause) {
     // A change function that throws has no effect. Report `not-applied` even if its error states

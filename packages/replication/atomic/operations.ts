@@ -51,6 +51,9 @@ export function toUpdateRequest(operation: WriteOperation, maxValueBytes: number
     likelyEffect: likelyEffectOf(operation),
     inputBytes: valueBytesOf(operation),
     returnsDocument: op === "patch",
+    // An idempotency key must not change what an unconditional delete does.
+    alwaysLeavesTombstone:
+      op === "delete" && (operation.ifMatch ?? operation.ifNoneMatch) === undefined,
   };
 }
 

@@ -282,8 +282,8 @@ async function executeCopy(
 
   const kindIfUnchanged = attempt === 1 ? "unchanged" : "final";
   if (!(result instanceof DndError)) {
-    const isIdleDelete = operation.op === "delete" && !result.existed;
-    const isUnchanged = isIdleDelete && kindOf(operation) === "update";
+    const isConditional = (operation.ifMatch ?? operation.ifNoneMatch) !== undefined;
+    const isUnchanged = operation.op === "delete" && isConditional && !result.existed;
     return { kind: isUnchanged ? kindIfUnchanged : "final", result };
   }
   if (STATE_ERRORS.includes(result.code)) {

@@ -51,6 +51,14 @@ describe("repeated writes over HTTP", () => {
     });
   }
 
+  it("writes a tombstone for a DELETE of an absent key, as without an idempotency key", async () => {
+    const earlier = await send("DELETE /kv/gone");
+
+    const later = await send("DELETE /kv/gone", keyed());
+
+    expect(String(later.etag) > String(earlier.etag)).to.equal(true);
+  });
+
   it("counts repeats in a metric", async () => {
     const count = async () =>
       Number(/^dnd_repeated_operations_total (\d+)/m.exec((await send("GET /metrics")).text)?.[1]);
