@@ -1,5 +1,5 @@
-// The same features on three etcd members, through their leader. Keys go over gRPC, in pages as large
-// as dnd's. Watches and locks use the JSON gateway.
+// The same features on three etcd members, through their leader. Keys go over gRPC, in pages as
+// large as dnd's. Watches and locks use the JSON gateway.
 import { once } from "node:events";
 import { connect } from "node:http2";
 import type { Cluster } from "@dnd/harness";

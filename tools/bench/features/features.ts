@@ -28,7 +28,7 @@ export interface Feature {
   /** Whether a run removes what it needs. Default: false. */
   isDestructive?: boolean;
   /** The number that a run must return, as proof of its work. Default: any. */
-  expected?(size: number): number;
+  expected?: (size: number) => number;
 }
 
 const onKeys = (usualSize: number, expected = (size: number) => size) =>

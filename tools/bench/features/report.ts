@@ -1,7 +1,9 @@
 /** The medians of one feature at one size, through one interface. */
 export interface Timing {
   wallMs: number;
-  /** The mean CPU time of the servers and of this process. The kernel counts it in steps of 10 ms. */
+  /**
+   * The mean CPU time of the servers and of this process. The kernel counts it in steps of 10 ms.
+   */
   cpuMs: number;
 }
 
