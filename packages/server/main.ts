@@ -10,8 +10,6 @@ process.on("SIGUSR1", () => {});
 process.stderr.on("error", () => {});
 
 // A static import would delay the listeners above.
-const { tuneV8 } = await import("./cli/v8_tuning.ts");
-tuneV8();
 const { IGNORES_HANGUP } = await import("./cli/signals.ts");
 if (IGNORES_HANGUP) {
   process.on("SIGHUP", () => {});
@@ -19,7 +17,14 @@ if (IGNORES_HANGUP) {
 
 const args = process.argv.slice(2);
 const { KEY_COMMANDS } = await import("./cli/key_commands.ts");
-const entryPoint = KEY_COMMANDS.includes(args[0] ?? "") ? "./bundle/run.js" : "./cli/run.js";
+const isKeyCommand = KEY_COMMANDS.includes(args[0] ?? "");
+// Spare short commands the tuning. After a change to its flags, V8 rejects the compiled code that
+// Node.js has for its own modules.
+if (!isKeyCommand) {
+  const { tuneV8 } = await import("./cli/v8_tuning.ts");
+  tuneV8();
+}
+const entryPoint = isKeyCommand ? "./bundle/run.js" : "./cli/run.js";
 const { run } = (await import(entryPoint)) as typeof CommandLine;
 process.exitCode = await run(args);
 
