@@ -138,13 +138,14 @@ function Question(props: {
         <button
           class="primary"
           disabled={action === "save" && !canSave(session)}
-          onClick={() => dispatch({ type: "confirm" })}
+          // The second click of a double click would answer the next question, unread.
+          onClick={({ detail: clickCount }) => clickCount <= 1 && dispatch({ type: "confirm" })}
         >
           {label}
         </button>
         <button onClick={() => dispatch({ type: "cancel" })}>Cancel</button>
       </div>
-      {concern === "modified" && session.latest && <OtherVersion item={session.latest} />}
+      {concern.startsWith("modified") && session.latest && <OtherVersion item={session.latest} />}
     </div>
   );
 }
@@ -158,6 +159,11 @@ function wordQuestion(state: OpenState & { phase: "asking" }): { message: string
       return { message: `Permanently delete ${draft.key}?`, label: "Delete key" };
     case "modified":
       return { message: MODIFIED, label: action === "save" ? "Overwrite" : "Delete anyway" };
+    case "modified-again":
+      return {
+        message: "Another client has modified this key again.",
+        label: action === "save" ? "Overwrite any version" : "Delete any version",
+      };
     case "gone": {
       const ttl = draft.expiry === "keep" && base ? lifetimeOf(base) : draft.expiry;
       const expiry = typeof ttl === "number" ? `a TTL of ${describeDuration(ttl)}` : "no TTL";
@@ -168,8 +174,8 @@ function wordQuestion(state: OpenState & { phase: "asking" }): { message: string
       return {
         message:
           `${WORDS[action].notDone}: without a majority of the replicas, this node cannot check ` +
-          "whether the key has changed. A degraded write skips that check, and replaces any " +
-          "value that the other replicas have.",
+          "whether the key has changed. A degraded write replaces any value that the " +
+          "unreachable replicas have.",
         label: action === "save" ? "Save anyway" : "Delete anyway",
       };
   }

@@ -9,7 +9,7 @@
 //
 // Three rules keep an edit from being lost. Only the user discards a draft that has changes. A
 // write is made from the draft as it is at that moment, never from an earlier one. And a write is
-// conditional on the version that the draft was made from, unless the user has agreed otherwise.
+// conditional on the version that the draft was made from, or on one that a question has shown.
 import type { Preconditions, WriteOutcome } from "@dnd/api";
 import {
   blankDraft,
@@ -22,7 +22,7 @@ import {
   type RawItem,
   rebase,
 } from "./draft.ts";
-import { isResultOf, lifetimeOf, type Write, type WriteReport } from "./write.ts";
+import { isResultOf, lifetimeOf, type Terms, type Write, type WriteReport } from "./write.ts";
 
 export type Action = "save" | "delete";
 
@@ -48,8 +48,11 @@ export interface Session {
   writeCount: number;
 }
 
-/** Why the editor asks before it acts. A delete always asks, as `irreversible`. */
-export type Concern = "irreversible" | "modified" | "gone" | "no-majority";
+/**
+ * Why the editor asks before it acts. A delete always asks, as `irreversible`. A key that is
+ * `modified-again` may change faster than a user can answer, so that question covers any version.
+ */
+export type Concern = "irreversible" | "modified" | "modified-again" | "gone" | "no-majority";
 
 /** What has become of the last write. */
 export type Result =
@@ -58,7 +61,8 @@ export type Result =
 
 export type OpenState =
   | { phase: "editing"; session: Session; result?: Result }
-  | { phase: "asking"; session: Session; action: Action; concern: Concern }
+  /** `terms` are those of the write that a confirmation starts. */
+  | { phase: "asking"; session: Session; action: Action; concern: Concern; terms: Terms }
   | { phase: "writing"; session: Session; attempt: Attempt };
 
 export type EditorState = { phase: "loading"; key: string } | OpenState;
@@ -96,9 +100,11 @@ export function transition(state: EditorState, event: EditorEvent): EditorState 
     case "save":
       return state.phase === "editing" && canSave(session) ? begin(session, "save") : state;
     case "delete":
-      return state.phase === "editing" ? ask(session, "delete", "irreversible") : state;
+      return state.phase === "editing" ? askBeforeDelete(session) : state;
     case "confirm":
-      return state.phase === "asking" ? confirm(state) : state;
+      return state.phase === "asking" && (state.action === "delete" || canSave(session))
+        ? start(session, state.action, state.terms)
+        : state;
     case "cancel":
       return state.phase === "asking" ? follow({ phase: "editing", session }) : state;
     case "discard":
@@ -146,7 +152,10 @@ function observe(state: OpenState, item: RawItem | undefined): OpenState {
   const ownAttempt = findOwnAttempt(state.session, item);
   if (ownAttempt !== undefined) {
     const session = settle(state.session, ownAttempt, item);
-    const result = { action: ownAttempt.action, outcome: "stored" } as const;
+    const result = {
+      action: ownAttempt.action,
+      outcome: item?.degraded ? "degraded" : "stored",
+    } as const;
     return state.phase === "editing"
       ? { phase: "editing", session, result }
       : { ...state, session };
@@ -180,47 +189,37 @@ function reset(session: Session): Session {
   return { ...session, base: session.latest, original, draft: original };
 }
 
-function ask(session: Session, action: Action, concern: Concern): OpenState {
-  return { phase: "asking", session, action, concern };
+function termsFor(item: RawItem | undefined): Terms {
+  const precondition: Preconditions = item ? { ifMatch: item.version } : { ifNoneMatch: "*" };
+  return { precondition, mayDegrade: false };
+}
+
+function askBeforeDelete(session: Session): OpenState {
+  const terms = termsFor(session.base);
+  return { phase: "asking", session, action: "delete", concern: "irreversible", terms };
+}
+
+/** The terms are fixed now, because the user does not agree to overwrite what comes later. */
+function askAboutLatest(session: Session, action: Action): OpenState {
+  const concern = session.latest === undefined ? "gone" : "modified";
+  return { phase: "asking", session, action, concern, terms: termsFor(session.latest) };
 }
 
 /** Starts a write that is conditional on `base`, unless that is already known to fail. */
 function begin(session: Session, action: Action): OpenState {
-  const conflict = findConflict(session);
-  if (conflict === "modified" || (conflict === "gone" && action === "save")) {
-    return ask(session, action, conflict);
-  }
-
-  const { base } = session;
-  return start(session, action, base ? { ifMatch: base.version } : { ifNoneMatch: "*" });
+  return findConflict(session) === undefined
+    ? start(session, action, termsFor(session.base))
+    : askAboutLatest(session, action);
 }
 
-function confirm(state: OpenState & { phase: "asking" }): OpenState {
-  const { session, action, concern } = state;
-  if (action === "save" && !canSave(session)) {
-    return state;
-  }
-
-  // The key may have changed again while the question was open. The user has agreed only to what
-  // the question said, so anything else is asked anew.
-  const conflict = findConflict(session);
-  if (concern === conflict) {
-    return start(session, action, conflict === "gone" ? { ifNoneMatch: "*" } : {});
-  }
-  if (concern === "no-majority" && conflict !== "modified") {
-    return start(session, action, {});
-  }
-  return begin(session, action);
-}
-
-function start(session: Session, action: Action, precondition: Preconditions): OpenState {
+function start(session: Session, action: Action, terms: Terms): OpenState {
   const { draft } = session;
-  const change = action === "delete" ? ({ op: "delete" } as const) : planSave(session);
-  const write = { key: draft.key, precondition, ...change };
+  const change = action === "delete" ? ({ op: "delete" } as const) : planSave(session, terms);
+  const write = { key: draft.key, ...terms, ...change };
   return { phase: "writing", session, attempt: { action, write, draft } };
 }
 
-function planSave({ base, latest, draft, original }: Session) {
+function planSave({ base, latest, draft, original }: Session, { mayDegrade }: Terms) {
   const isValueKept = base !== undefined && hasSameContent(draft, original);
   const content = (isValueKept ? (latest ?? base) : contentOf(draft)) ?? base;
   if (content === undefined) {
@@ -228,7 +227,12 @@ function planSave({ base, latest, draft, original }: Session) {
   }
 
   if (latest !== undefined) {
-    return { op: isValueKept ? "touch" : "put", content, expiry: draft.expiry } as const;
+    // A touch always needs a majority.
+    return {
+      op: isValueKept && !mayDegrade ? "touch" : "put",
+      content,
+      expiry: draft.expiry,
+    } as const;
   }
   // An absent key has no expiry time to keep, so it gets the TTL that it had.
   const formerTtl = base === undefined ? "never" : lifetimeOf(base);
@@ -273,11 +277,19 @@ function resolveConflict(session: Session, attempt: Attempt, item: RawItem | und
       : { phase: "editing", session: settled, result: stored };
   }
 
-  if (session.base === undefined) {
-    const reason = `The key ${attempt.write.key} already exists.`;
+  const { key, precondition } = attempt.write;
+  if (session.base === undefined && session.latest === undefined) {
+    const reason = `The key ${key} already exists.`;
     return { phase: "editing", session, result: { action, outcome: "not-applied", reason } };
   }
-  return ask({ ...session, latest: item }, action, item === undefined ? "gone" : "modified");
+
+  const next = { ...session, latest: item };
+  const wasOverwrite = ![undefined, session.base?.version].includes(precondition.ifMatch);
+  if (item === undefined || !wasOverwrite) {
+    return askAboutLatest(next, action);
+  }
+  const terms = { precondition: { ifMatch: "*" }, mayDegrade: false };
+  return { phase: "asking", session: next, action, concern: "modified-again", terms };
 }
 
 function fail(
@@ -292,15 +304,15 @@ function fail(
     return { phase: "editing", session: { ...session, unconfirmed }, result };
   }
 
-  // A write that depends on the stored key needs a majority. Any other works without one.
+  // Only an atomic update can keep an expiry time, so such a save cannot degrade.
   const keepsExpiry =
     write.op === "put" && write.expiry === "keep" && session.latest?.expiresAt !== undefined;
-  const isConditional = Object.keys(write.precondition).length > 0;
-  if (lacksMajority && isConditional && write.op !== "touch" && !keepsExpiry) {
-    return ask(session, action, "no-majority");
+  if (lacksMajority && !write.mayDegrade && !keepsExpiry) {
+    const terms = { precondition: write.precondition, mayDegrade: true };
+    return { phase: "asking", session, action, concern: "no-majority", terms };
   }
 
-  const remedy = lacksMajority && keepsExpiry ? ". To save without one, choose a new expiry." : "";
+  const remedy = lacksMajority && keepsExpiry ? ". To save without one, enter a new TTL." : "";
   return { phase: "editing", session, result: { action, outcome, reason: reason + remedy } };
 }
 

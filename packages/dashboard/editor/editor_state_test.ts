@@ -22,6 +22,7 @@ function item(text: string, version: string, ttlMs?: number): RawItem {
 
 const OLD = item("old", "1");
 const THEIRS = item("theirs", "2");
+const THIRD = item("third", "4");
 const MINE = item("mine", "3");
 const EXPIRING = item("old", "1", HOUR_MS);
 const FILE = { name: "f", value: new TextEncoder().encode("file"), contentType: "image/png" };
@@ -65,7 +66,7 @@ function describeState(state: EditorState): string {
 
   const { write } = state.attempt;
   const { ifMatch, ifNoneMatch } = write.precondition;
-  const condition = ifMatch ?? (ifNoneMatch === undefined ? "any" : "absent");
+  const condition = `${ifNoneMatch === "*" ? "absent" : ifMatch}${write.mayDegrade ? ", degradable" : ""}`;
   const content =
     write.op === "delete"
       ? ""
@@ -99,10 +100,13 @@ const CASES: [behaviour: string, opened: RawItem | undefined, steps: Step[], exp
 
   ["asks about a known conflict",             OLD, [type("mine"), observe(THEIRS), save],          "[mine]* save? modified"],
   ["asks about a reported conflict",          OLD, [...SAVING, conflict(THEIRS)],                  "[mine]* save? modified"],
-  ["overwrites with the current text",        OLD, [...SAVING, conflict(THEIRS), type("more"), confirm], "[more]* put more keep if any"],
+  ["overwrites with the current text",        OLD, [...SAVING, conflict(THEIRS), type("more"), confirm], "[more]* put more keep if 2"],
+  ["overwrites no version after the question", OLD, [...SAVING, conflict(THEIRS), observe(THIRD), confirm], "[mine]* put mine keep if 2"],
+  ["asks again about a third version",        OLD, [...SAVING, conflict(THEIRS), confirm, conflict(THIRD)], "[mine]* save? modified-again"],
+  ["can then overwrite a busy key",           OLD, [...SAVING, conflict(THEIRS), confirm, conflict(THIRD), confirm], "[mine]* put mine keep if *"],
   ["keeps the draft on Cancel",               OLD, [...SAVING, conflict(THEIRS), cancel],          "[mine]*"],
-  ["keeps their value under a new expiry",    OLD, [edit({ expiry: 5 }), save, conflict(THEIRS), confirm], "[old]* touch theirs 5 if any"],
-  ["asks anew if the key goes meanwhile",     OLD, [...SAVING, conflict(THEIRS), observe(), confirm], "[mine]* save? gone"],
+  ["keeps their value under a new expiry",    OLD, [edit({ expiry: 5 }), save, conflict(THEIRS), confirm], "[old]* touch theirs 5 if 2"],
+  ["asks anew if the key goes meanwhile",     OLD, [...SAVING, conflict(THEIRS), confirm, conflict()], "[mine]* save? gone"],
 
   ["asks before it restores a key",           EXPIRING, [...SAVING, conflict()],                   "[mine]* save? gone"],
   ["restores a key with its TTL",             EXPIRING, [...SAVING, conflict(), confirm],          `[mine]* put mine ${HOUR_MS} if absent`],
@@ -110,14 +114,15 @@ const CASES: [behaviour: string, opened: RawItem | undefined, steps: Step[], exp
 
   ["asks before a delete",                    OLD, [remove],                                       "[old] delete? irreversible"],
   ["keeps a question while the key changes",  OLD, [remove, observe(THEIRS)],                      "[old] delete? irreversible"],
-  ["deletes no unseen version",               OLD, [remove, observe(THEIRS), confirm],             "[old] delete? modified"],
+  ["deletes no unseen version",               OLD, [remove, observe(THEIRS), confirm],             "[old] delete if 1"],
   ["follows the key after Cancel",            OLD, [remove, observe(THEIRS), cancel],              "[theirs]"],
   ["deletes on condition of the base",        OLD, [remove, confirm],                              "[old] delete if 1"],
-  ["deletes despite a conflict",              OLD, [remove, confirm, conflict(THEIRS), confirm],   "[old] delete if any"],
+  ["deletes despite a conflict",              OLD, [remove, confirm, conflict(THEIRS), confirm],   "[old] delete if 2"],
   ["accepts that a key is gone already",      OLD, [remove, confirm, conflict()],                  "[] stored"],
 
   ["reports an unknown outcome",              OLD, [...SAVING, failed("unknown"), observe(item("old", "1"))], "[mine]* unknown"],
   ["recognizes its own write in a read",      OLD, [...SAVING, failed("unknown"), observe(MINE)],  "[mine] stored"],
+  ["says if only a degraded read has it",     OLD, [...SAVING, failed("unknown"), observe({ ...MINE, degraded: true })], "[mine] degraded"],
   ["recognizes it in a conflict",             OLD, [...SAVING, failed("partial"), save, conflict(MINE)], "[mine] stored"],
   ["continues from its own write",            OLD, [...SAVING, failed("unknown"), type("more"), save, conflict(MINE)], "[more]* put more keep if 3"],
   ["takes no other write for its own",        OLD, [...SAVING, failed("unknown"), observe(THEIRS)], "[mine]* unknown"],
@@ -125,7 +130,9 @@ const CASES: [behaviour: string, opened: RawItem | undefined, steps: Step[], exp
   ["recognizes its own delete",               OLD, [remove, confirm, failed("unknown"), observe()], "[] stored"],
 
   ["asks without a majority",                 OLD, [...SAVING, noMajority],                        "[mine]* save? no-majority"],
-  ["then writes without a condition",         OLD, [...SAVING, noMajority, confirm],               "[mine]* put mine keep if any"],
+  ["then lets the write degrade",             OLD, [...SAVING, noMajority, confirm],               "[mine]* put mine keep if 1, degradable"],
+  ["asks before an overwrite degrades",       OLD, [...SAVING, conflict(THEIRS), confirm, noMajority], "[mine]* save? no-majority"],
+  ["sets an expiry without one by a put",     OLD, [edit({ expiry: 5 }), save, noMajority, confirm], "[old]* put old 5 if 1, degradable"],
   ["cannot keep an expiry without one",       EXPIRING, [...SAVING, noMajority],                   "[mine]* not-applied"],
 
   ["creates only an absent key",              undefined, SAVING,                                   "[mine]* put mine never if absent"],

@@ -61,7 +61,7 @@ export function useObservation(
     // A value may be large, so it is read again only if its replicas say something new.
     const diagnostics = await client.explain(key, { signal });
     const isUnchanged = previous !== undefined && isStillValid(previous, diagnostics);
-    const item = isUnchanged ? previous.item : await readItem(client, key, signal);
+    const item = isUnchanged ? previous.item : await readItem(client, key, { signal });
 
     signal.throwIfAborted();
     dispatch({ type: "observed", item, writeCount });

@@ -1,22 +1,30 @@
 // One write of the editor: how it is sent, and how its outcome is learned.
 import { DndError, hasCode, type Preconditions, type WriteOutcome } from "@dnd/api";
-import type { Client, WriteResult } from "@dnd/client";
+import type { Client, ReadOptions, WriteResult } from "@dnd/client";
 import type { Content, Expiry, RawItem } from "./draft.ts";
 
 /** A node starts the TTL and versions the write at slightly different times. */
 const TTL_TOLERANCE_MS = 10_000;
 
+/** What a write requires of its key, and how that is checked. */
+export interface Terms {
+  precondition: Preconditions;
+  /** Whether a read may check the precondition. That needs no majority, but is not atomic. */
+  mayDegrade: boolean;
+}
+
 /** A `touch` sends only the expiry. Its content is the value that it is expected to keep. */
-export type Write = { key: string; precondition: Preconditions } & (
-  { op: "put" | "touch"; content: Content; expiry: Expiry } | { op: "delete" }
-);
+export type Write = Terms & { key: string } & (
+    { op: "put" | "touch"; content: Content; expiry: Expiry } | { op: "delete" }
+  );
 
 type ValueWrite = Extract<Write, { op: "put" | "touch" }>;
+type ValueResult = WriteResult & { expiresAt?: number };
 
 export type WriteReport =
   /** `item` is the key after the write. Its times are estimates until the key is read again. */
   | { type: "stored"; item: RawItem | undefined; isDegraded: boolean }
-  /** The precondition did not hold, and `item` is the key as it was read afterwards. */
+  /** The precondition did not hold, and `item` is the key as it was read then. */
   | { type: "conflict"; item: RawItem | undefined }
   | { type: "failed"; outcome: WriteOutcome; reason: string; lacksMajority: boolean };
 
@@ -37,9 +45,9 @@ export async function sendWrite(client: Client, write: Write): Promise<WriteRepo
 export function readItem(
   client: Client,
   key: string,
-  signal?: AbortSignal,
+  options?: ReadOptions,
 ): Promise<RawItem | undefined> {
-  return client.entry(key, { raw: true, signal }) as Promise<RawItem | undefined>;
+  return client.entry(key, { ...options, raw: true }) as Promise<RawItem | undefined>;
 }
 
 /** Whether a key is as a write would have left it. */
@@ -71,14 +79,33 @@ function hasExpiry(item: RawItem, expiry: Expiry): boolean {
   return expiry === "keep" || expiry === lifetime;
 }
 
+function holds({ ifMatch, ifNoneMatch }: Preconditions, item: RawItem | undefined): boolean {
+  if (ifNoneMatch !== undefined) {
+    return item === undefined;
+  }
+  return item !== undefined && (ifMatch === "*" || ifMatch === item.version);
+}
+
 async function send(client: Client, write: Write): Promise<WriteReport> {
-  const { key, precondition } = write;
+  const { key, precondition, mayDegrade } = write;
+
+  // Read first. A browser may resend a request unnoticed, so any write that meets an outage has an
+  // unknown outcome. If this read meets it instead, the write is certain not to be stored.
+  const current = await readItem(client, key, { r: mayDegrade ? "prefer-quorum" : "quorum" });
+  if (!holds(precondition, current)) {
+    return { type: "conflict", item: current };
+  }
+
+  const condition = mayDegrade ? {} : precondition;
   if (write.op === "delete") {
-    const { degraded } = await client.delete(key, precondition);
+    const { degraded } = await client.delete(key, condition);
     return { type: "stored", item: undefined, isDegraded: degraded === true };
   }
 
-  const result = await sendValue(client, write);
+  const keepsExpiry = write.expiry === "keep" && current?.expiresAt !== undefined;
+  const result = await (keepsExpiry
+    ? replaceValue(client, write)
+    : sendValue(client, write, condition));
   if (result === undefined) {
     return { type: "conflict", item: undefined };
   }
@@ -92,32 +119,26 @@ async function send(client: Client, write: Write): Promise<WriteReport> {
 }
 
 /** Returns undefined if the write builds on a key that no longer exists. */
-async function sendValue(
+function sendValue(
   client: Client,
-  { op, key, precondition, content, expiry }: ValueWrite,
-): Promise<(WriteResult & { expiresAt?: number }) | undefined> {
-  const { value, contentType } = content;
+  { op, key, content: { value, contentType }, expiry }: ValueWrite,
+  condition: Preconditions,
+): Promise<ValueResult | undefined> {
   const ttlMs = typeof expiry === "number" ? expiry : undefined;
-  if (op === "touch") {
-    return client.touch(key, { ...precondition, ttlMs });
-  }
-  if (expiry !== "keep") {
-    return client.put(key, value, { ...precondition, contentType, ttlMs });
-  }
+  return op === "touch"
+    ? client.touch(key, { ...condition, ttlMs })
+    : client.put(key, value, { ...condition, contentType, ttlMs });
+}
 
-  // Use `put` unless there is an expiry time to keep, because `update` always needs a majority.
-  const replaced = await readItem(client, key);
-  if (replaced?.expiresAt === undefined) {
-    return replaced && client.put(key, value, { ...precondition, contentType });
-  }
-
-  // With `update`, the node keeps the expiry time. A TTL computed here would depend on the
-  // browser's clock. It takes no precondition, but it calls this function again if the key changes
-  // before the write, so a check in here is as good as one.
+/** Has the node keep the expiry time. A TTL computed here would depend on the browser's clock. */
+function replaceValue(
+  client: Client,
+  { key, precondition, content: { value, contentType } }: ValueWrite,
+): Promise<ValueResult> {
+  // `update` takes no precondition, but it calls this function again if the key changes before the
+  // write, so a check in here is as good as one.
   const replace = async () => {
-    const current = await readItem(client, key);
-    const { ifMatch = current?.version } = precondition;
-    if (current === undefined || current.version !== ifMatch) {
+    if (!holds(precondition, await readItem(client, key, { r: "quorum" }))) {
       throw new DndError("precondition-failed", "The key has changed");
     }
     return value;

@@ -26,9 +26,17 @@ export function storeToken(token: string | undefined): void {
   }
 }
 
-/** Creates a client for the node that has served the page. It uses the node's default levels. */
+/**
+ * Creates a client for the node that has served the page. It names its level, because a node whose
+ * default is `one` would not mark a stale answer, and one with `quorum` would give none.
+ */
 export function connect(fetch?: Fetch): Client {
-  return createClient({ urls: [API_URL], token: storedToken(), fetch });
+  return createClient({
+    urls: [API_URL],
+    token: storedToken(),
+    consistency: "prefer-quorum",
+    fetch,
+  });
 }
 
 /** @throws {DndError} `unauthorized` if the node needs another token */

@@ -77,15 +77,30 @@ describe("The dashboard's key browser and editor", function () {
 
     await button("Save").click();
     await valueField().fill('{"id": 4}');
-    const overwrite = tab.page.waitForRequest(
-      (request) => request.method() === "PUT" && !("if-match" in request.headers()),
-    );
     await button("Overwrite").click();
 
-    // The write is unconditional, so it needs no majority.
-    await overwrite;
     await text("Saved.").waitFor();
     expect(await storedText()).to.equal('{"id":4}');
+  });
+
+  it("overwrites a version that came after its question only if asked again", async () => {
+    await openExistingKey();
+    await valueField().fill("2");
+    await node.put(key, 3);
+    await button("Save").click();
+    await button("Overwrite").waitFor();
+    await node.put(key, 4);
+
+    await button("Overwrite").click();
+    await text("modified this key again").waitFor();
+    await button("Overwrite any version").dispatchEvent("click", { detail: 2 });
+    await nextPoll();
+    expect(await storedText()).to.equal("4");
+
+    await node.put(key, 5);
+    await button("Overwrite any version").click();
+    await text("Saved.").waitFor();
+    expect(await storedText()).to.equal("2");
   });
 
   it("keeps the expiry time, even if the browser's clock is fast", async () => {
@@ -145,6 +160,7 @@ describe("The dashboard's key browser and editor", function () {
 
   for (const [name, contentType, stored] of [
     ["text with CRLF", "text/plain", "é\r\nb\r\n"],
+    ["text with control characters", "text/plain", "a\0\u2028\ufeff\u0085\u00a0"],
     ["indented JSON", "application/json", '{\n\t"a": [1,  2.50]\n}\n'],
   ] as const) {
     it(`changes no other byte of ${name}`, async () => {
@@ -240,6 +256,16 @@ describe("The dashboard's key browser and editor", function () {
     await tab.page.unroute(/explain/);
     await text("Saved.").waitFor();
     expect(await storedText()).to.equal("2");
+  });
+
+  it("says that nothing was written if the node was unreachable from the start", async () => {
+    await openExistingKey();
+    await tab.page.route(/./, (route) => route.abort());
+
+    await button("Delete").click();
+    await button("Delete key").click();
+
+    await text("Not deleted.").waitFor();
   });
 
   it("says that a save was refused, and keeps the draft", async () => {

@@ -7,7 +7,8 @@ describe("The dashboard of a node whose two peers are dead", function () {
   const tab = useTab(this);
   const { button, link, text, valueField, showsValue } = tab;
   const { define } = useNodeProcesses(this);
-  const survivor = define("a");
+  // The dashboard must not depend on the node's default level.
+  const survivor = define("a", { flags: ["--consistency=quorum"] });
   const peers = [define("b"), define("c")];
 
   before(async () => {
@@ -40,11 +41,22 @@ describe("The dashboard of a node whose two peers are dead", function () {
 
     await button("Save").click();
     await text("Not saved").waitFor();
-    expect(await survivor.client.get("plain")).to.equal("old");
+    expect(await survivor.client.get("plain", { r: "one" })).to.equal("old");
     await button("Save anyway").click();
 
     await text("Saved, but degraded").waitFor();
-    expect(await survivor.client.get("plain")).to.equal("new");
+    expect(await survivor.client.get("plain", { r: "one" })).to.equal("new");
+  });
+
+  it("does not create a key that the node has, even if the write may degrade", async () => {
+    await tab.page.goto(`${survivor.url}/#keys?prefix=expiring&key=`);
+    await valueField().fill("new");
+
+    await button("Save").click();
+    await button("Save anyway").click();
+
+    await text("already exists").waitFor();
+    expect(await survivor.client.get("expiring", { r: "one" })).to.equal("old");
   });
 
   it("explains that it cannot keep an expiry time", async () => {
@@ -54,7 +66,7 @@ describe("The dashboard of a node whose two peers are dead", function () {
 
     await button("Save").click();
 
-    await text(/Not saved.*choose a new expiry/).waitFor();
-    expect(await survivor.client.get("expiring")).to.equal("old");
+    await text(/Not saved.*enter a new TTL/).waitFor();
+    expect(await survivor.client.get("expiring", { r: "one" })).to.equal("old");
   });
 });
