@@ -1,6 +1,14 @@
 // A draft is all that the user has entered for a key. No control writes anything by itself: it
 // changes the draft, and only Save stores that.
-import { isJsonType, isTextType, isWellFormed, type Item, JSON_TYPE, TEXT_TYPE } from "@dnd/api";
+import {
+  isJsonType,
+  isTextType,
+  isWellFormed,
+  type Item,
+  JSON_TYPE,
+  parseDuration,
+  TEXT_TYPE,
+} from "@dnd/api";
 import { type EditableText, fromEditableText, toEditableText } from "./editable_text.ts";
 import { findJsonError } from "./format_json.ts";
 
@@ -23,19 +31,20 @@ export interface Draft {
   body: EditableText;
   /** Replaces the value, instead of the text. */
   file: (Content & { name: string }) | undefined;
-  expiry: Expiry;
+  /** A duration, or `never`. If it is empty, the expiry time stays as it is. */
+  ttl: string;
 }
 
 /** Returns the draft of a key that does not exist. */
 export function blankDraft(key: string): Draft {
   const body = { kind: "text", text: "", layout: { lineEnding: "\n", isCompact: true } } as const;
-  return { key, contentType: "", body, file: undefined, expiry: "never" };
+  return { key, contentType: "", body, file: undefined, ttl: "" };
 }
 
 /** Returns the draft that changes nothing. */
 export function draftOf({ key, value, contentType }: RawItem): Draft {
   const body = toEditableText(value, contentType);
-  return { key, contentType, body, file: undefined, expiry: "keep" };
+  return { key, contentType, body, file: undefined, ttl: "" };
 }
 
 export function hasSameContent(a: Draft, b: Draft): boolean {
@@ -43,7 +52,7 @@ export function hasSameContent(a: Draft, b: Draft): boolean {
 }
 
 export function isSameDraft(a: Draft, b: Draft): boolean {
-  return a.key === b.key && a.expiry === b.expiry && hasSameContent(a, b);
+  return a.key === b.key && expiryOf(a) === expiryOf(b) && hasSameContent(a, b);
 }
 
 /** Carries over to `onto` whatever the user has changed since the draft was `since`. */
@@ -56,8 +65,18 @@ export function rebase(draft: Draft, { since, onto }: { since: Draft; onto: Draf
     contentType,
     body,
     file: draft.file === since.file ? onto.file : draft.file,
-    expiry: draft.expiry === since.expiry ? onto.expiry : draft.expiry,
+    ttl: draft.ttl === since.ttl ? onto.ttl : draft.ttl,
   };
+}
+
+/** Returns undefined if the TTL is malformed. */
+export function expiryOf(draft: Draft): Expiry | undefined {
+  const ttl = draft.ttl.trim();
+  if (ttl === "" || ttl === "never") {
+    return ttl || "keep";
+  }
+  // Require a unit. Otherwise a "30" that was meant as days would remove the key within a minute.
+  return /\d$/.test(ttl) ? undefined : parseDuration(ttl);
 }
 
 /** Returns the media type with which the text is stored. */
@@ -78,10 +97,14 @@ export function contentOf(draft: Draft): Content | undefined {
   return { value: fromEditableText(body.text, layout), contentType };
 }
 
-/** Says why the text cannot be stored as it was entered, if that is so. */
-export function findProblem(draft: Draft): string | undefined {
+/** Says why the changes to `original` cannot be stored as they were entered, if that is so. */
+export function findProblem(draft: Draft, original: Draft): string | undefined {
+  if (expiryOf(draft) === undefined) {
+    return `Invalid TTL "${draft.ttl}": enter a duration such as 90s, 15m, 2h or 7d, or "never".`;
+  }
+
   const text = textOf(draft);
-  if (draft.file !== undefined || text === undefined) {
+  if (draft.file !== undefined || text === undefined || hasSameContent(draft, original)) {
     return undefined;
   }
 

@@ -2,8 +2,8 @@
 import { BINARY_TYPE } from "@dnd/api";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { describeDuration, formatBytes } from "../shared/format.ts";
-import type { Draft, Expiry } from "./draft.ts";
+import { formatBytes } from "../shared/format.ts";
+import type { Draft } from "./draft.ts";
 import type { Dispatch } from "./use_editor.ts";
 
 const MIN_ROWS = 6;
@@ -12,10 +12,7 @@ const MAX_ROWS = 24;
 /** The most that any node can be set to accept. A far larger file would exhaust the memory. */
 const MAX_FILE_BYTES = 16 * 2 ** 20;
 
-const MINUTE_MS = 60_000;
-const HOUR_MS = 60 * MINUTE_MS;
-const DAY_MS = 24 * HOUR_MS;
-const TTL_CHOICES_MS = [5 * MINUTE_MS, HOUR_MS, DAY_MS, 7 * DAY_MS, 30 * DAY_MS];
+const COMMON_TTLS = ["5m", "1h", "1d", "7d", "30d", "never"];
 
 const READ_ONLY_NOTES = {
   binary: "This value is binary.",
@@ -94,28 +91,25 @@ export function FileField({ label, dispatch }: { label: string; dispatch: Dispat
   );
 }
 
-/** @param props.current describes the stored expiry time, for a key that exists */
-export function ExpiryField(props: FieldProps & { current?: string | undefined }): JSX.Element {
-  const { draft, dispatch, current } = props;
-
-  function select(choice: string): void {
-    const expiry: Expiry = choice === "keep" || choice === "never" ? choice : Number(choice);
-    dispatch({ type: "edit", change: { expiry } });
-  }
+/** @param props.placeholder says what a save does if the field is empty */
+export function TtlField(props: FieldProps & { placeholder: string }): JSX.Element {
+  const { draft, dispatch, placeholder } = props;
 
   return (
-    <select
-      aria-label="Expires"
-      value={String(draft.expiry)}
-      onChange={(event) => select(event.currentTarget.value)}
-    >
-      {current !== undefined && <option value="keep">{current}</option>}
-      {(current !== "never" || draft.expiry === "never") && <option value="never">never</option>}
-      {TTL_CHOICES_MS.map((ttlMs) => (
-        <option key={ttlMs} value={ttlMs}>
-          in {describeDuration(ttlMs)}
-        </option>
-      ))}
-    </select>
+    <>
+      <input
+        aria-label="TTL"
+        list="common-ttls"
+        placeholder={placeholder}
+        spellcheck={false}
+        value={draft.ttl}
+        onInput={({ currentTarget: { value: ttl } }) => dispatch({ type: "edit", change: { ttl } })}
+      />
+      <datalist id="common-ttls">
+        {COMMON_TTLS.map((ttl) => (
+          <option key={ttl} value={ttl} />
+        ))}
+      </datalist>
+    </>
   );
 }

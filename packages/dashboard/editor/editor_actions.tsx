@@ -1,7 +1,7 @@
 // The buttons of the editor, its questions, and its account of the last write.
 import type { ComponentChildren, JSX } from "preact";
 import { describeDuration } from "../shared/format.ts";
-import { findProblem, hasSameContent, type RawItem } from "./draft.ts";
+import { findProblem, type RawItem } from "./draft.ts";
 import { toEditableText } from "./editable_text.ts";
 import {
   type Action,
@@ -9,11 +9,11 @@ import {
   findConflict,
   hasChanges,
   type OpenState,
+  planExpiry,
   type Result,
   type Session,
 } from "./editor_state.ts";
 import type { Dispatch } from "./use_editor.ts";
-import { lifetimeOf } from "./write.ts";
 
 const MODIFIED = "Another client has modified this key.";
 
@@ -63,7 +63,9 @@ export function EditorActions(props: EditorActionsProps): JSX.Element {
           <ResultNote result={state.result} session={session} />
         )}
         {state.phase === "editing" && <DraftNote session={session} />}
-        {hasChanges(session) && <p class="warning">{refusal ?? describeProblem(session)}</p>}
+        {hasChanges(session) && (
+          <p class="warning">{refusal ?? findProblem(session.draft, session.original)}</p>
+        )}
       </div>
       {state.phase === "asking" && <Question state={state} dispatch={dispatch} />}
     </>
@@ -115,10 +117,6 @@ function DraftNote({ session }: { session: Session }): JSX.Element | null {
   return <p class="warning">{fact} Saving will ask for confirmation.</p>;
 }
 
-function describeProblem({ base, draft, original }: Session): string | undefined {
-  return base !== undefined && hasSameContent(draft, original) ? undefined : findProblem(draft);
-}
-
 function describeGone(item: RawItem | undefined): string {
   return `This key has ${item?.expiresAt === undefined ? "" : "expired or "}been deleted.`;
 }
@@ -165,7 +163,7 @@ function wordQuestion(state: OpenState & { phase: "asking" }): { message: string
         label: action === "save" ? "Overwrite any version" : "Delete any version",
       };
     case "gone": {
-      const ttl = draft.expiry === "keep" && base ? lifetimeOf(base) : draft.expiry;
+      const ttl = planExpiry(session);
       const expiry = typeof ttl === "number" ? `a TTL of ${describeDuration(ttl)}` : "no TTL";
       const message = `${describeGone(base)} Create it again, with ${expiry}?`;
       return { message, label: "Create again" };

@@ -16,6 +16,8 @@ import {
   contentOf,
   type Draft,
   draftOf,
+  type Expiry,
+  expiryOf,
   findProblem,
   hasSameContent,
   isSameDraft,
@@ -119,11 +121,7 @@ export function hasChanges({ draft, original }: Session): boolean {
 }
 
 export function canSave(session: Session): boolean {
-  const { base, draft, original } = session;
-  if (base !== undefined && hasSameContent(draft, original)) {
-    return hasChanges(session);
-  }
-  return hasChanges(session) && findProblem(draft) === undefined;
+  return hasChanges(session) && findProblem(session.draft, session.original) === undefined;
 }
 
 /** Says what has happened to the key since the draft was made, if anything. */
@@ -219,28 +217,27 @@ function start(session: Session, action: Action, terms: Terms): OpenState {
   return { phase: "writing", session, attempt: { action, write, draft } };
 }
 
-function planSave({ base, latest, draft, original }: Session, { mayDegrade }: Terms) {
+function planSave(session: Session, { mayDegrade }: Terms) {
+  const { base, latest, draft, original } = session;
   const isValueKept = base !== undefined && hasSameContent(draft, original);
   const content = (isValueKept ? (latest ?? base) : contentOf(draft)) ?? base;
-  if (content === undefined) {
-    throw new Error("A draft without a stored value has no content");
+  const expiry = planExpiry(session);
+  if (content === undefined || expiry === undefined) {
+    throw new Error("The draft cannot be saved");
   }
 
-  if (latest !== undefined) {
-    // A touch always needs a majority.
-    return {
-      op: isValueKept && !mayDegrade ? "touch" : "put",
-      content,
-      expiry: draft.expiry,
-    } as const;
+  // A touch needs the key, and a majority.
+  const op = isValueKept && latest !== undefined && !mayDegrade ? "touch" : "put";
+  return { op, content, expiry } as const;
+}
+
+/** Returns the expiry of a save. An absent key has no time to keep, so it gets its former TTL. */
+export function planExpiry({ base, latest, draft }: Session): Expiry | undefined {
+  const expiry = expiryOf(draft);
+  if (expiry !== "keep" || latest !== undefined) {
+    return expiry;
   }
-  // An absent key has no expiry time to keep, so it gets the TTL that it had.
-  const formerTtl = base === undefined ? "never" : lifetimeOf(base);
-  return {
-    op: "put",
-    content,
-    expiry: draft.expiry === "keep" ? formerTtl : draft.expiry,
-  } as const;
+  return base === undefined ? "never" : lifetimeOf(base);
 }
 
 function finish(state: OpenState & { phase: "writing" }, report: WriteReport): OpenState {

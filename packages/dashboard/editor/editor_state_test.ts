@@ -92,9 +92,11 @@ const CASES: [behaviour: string, opened: RawItem | undefined, steps: Step[], exp
   ["keeps the draft of a failed save",        OLD, [...SAVING, failed("not-applied")],             "[mine]* not-applied"],
   ["ignores a read from before a write",      OLD, [...SAVING, stored(MINE), { type: "observed", item: undefined, writeCount: 0 }], "[mine] stored"],
 
-  ["writes nothing for an expiry",            OLD, [type("mine"), edit({ expiry: 5 })],            "[mine]*"],
-  ["saves the text with the expiry",          OLD, [type("mine"), edit({ expiry: 5 }), save],      "[mine]* put mine 5 if 1"],
-  ["saves an expiry without the value",       OLD, [edit({ expiry: 5 }), save],                    "[old]* touch old 5 if 1"],
+  ["writes nothing for an expiry",            OLD, [type("mine"), edit({ ttl: "5ms" })],            "[mine]*"],
+  ["saves the text with the expiry",          OLD, [type("mine"), edit({ ttl: "5ms" }), save],      "[mine]* put mine 5 if 1"],
+  ["saves an expiry without the value",       OLD, [edit({ ttl: "5ms" }), save],                    "[old]* touch old 5 if 1"],
+  ["saves no TTL without a unit",             OLD, [type("mine"), edit({ ttl: "30" }), save],      "[mine]*"],
+  ["saves no malformed TTL",                  OLD, [edit({ ttl: "-1h" }), save],                   "[old]*"],
   ["writes nothing for a file",               OLD, [edit({ file: FILE })],                         "[old]*"],
   ["saves a file",                            OLD, [edit({ file: FILE }), save],                   "[old]* put file keep if 1"],
 
@@ -105,12 +107,12 @@ const CASES: [behaviour: string, opened: RawItem | undefined, steps: Step[], exp
   ["asks again about a third version",        OLD, [...SAVING, conflict(THEIRS), confirm, conflict(THIRD)], "[mine]* save? modified-again"],
   ["can then overwrite a busy key",           OLD, [...SAVING, conflict(THEIRS), confirm, conflict(THIRD), confirm], "[mine]* put mine keep if *"],
   ["keeps the draft on Cancel",               OLD, [...SAVING, conflict(THEIRS), cancel],          "[mine]*"],
-  ["keeps their value under a new expiry",    OLD, [edit({ expiry: 5 }), save, conflict(THEIRS), confirm], "[old]* touch theirs 5 if 2"],
+  ["keeps their value under a new expiry",    OLD, [edit({ ttl: "5ms" }), save, conflict(THEIRS), confirm], "[old]* touch theirs 5 if 2"],
   ["asks anew if the key goes meanwhile",     OLD, [...SAVING, conflict(THEIRS), confirm, conflict()], "[mine]* save? gone"],
 
   ["asks before it restores a key",           EXPIRING, [...SAVING, conflict()],                   "[mine]* save? gone"],
   ["restores a key with its TTL",             EXPIRING, [...SAVING, conflict(), confirm],          `[mine]* put mine ${HOUR_MS} if absent`],
-  ["restores a key with a new expiry",        EXPIRING, [edit({ expiry: "never" }), observe(), save, confirm], "[old]* put old never if absent"],
+  ["restores a key with a new expiry",        EXPIRING, [edit({ ttl: "never" }), observe(), save, confirm], "[old]* put old never if absent"],
 
   ["asks before a delete",                    OLD, [remove],                                       "[old] delete? irreversible"],
   ["keeps a question while the key changes",  OLD, [remove, observe(THEIRS)],                      "[old] delete? irreversible"],
@@ -126,13 +128,13 @@ const CASES: [behaviour: string, opened: RawItem | undefined, steps: Step[], exp
   ["recognizes it in a conflict",             OLD, [...SAVING, failed("partial"), save, conflict(MINE)], "[mine] stored"],
   ["continues from its own write",            OLD, [...SAVING, failed("unknown"), type("more"), save, conflict(MINE)], "[more]* put more keep if 3"],
   ["takes no other write for its own",        OLD, [...SAVING, failed("unknown"), observe(THEIRS)], "[mine]* unknown"],
-  ["takes no other expiry for its own",       OLD, [edit({ expiry: HOUR_MS }), save, failed("unknown"), observe(item("old", "2"))], "[old]* unknown"],
+  ["takes no other expiry for its own",       OLD, [edit({ ttl: "1h" }), save, failed("unknown"), observe(item("old", "2"))], "[old]* unknown"],
   ["recognizes its own delete",               OLD, [remove, confirm, failed("unknown"), observe()], "[] stored"],
 
   ["asks without a majority",                 OLD, [...SAVING, noMajority],                        "[mine]* save? no-majority"],
   ["then lets the write degrade",             OLD, [...SAVING, noMajority, confirm],               "[mine]* put mine keep if 1, degradable"],
   ["asks before an overwrite degrades",       OLD, [...SAVING, conflict(THEIRS), confirm, noMajority], "[mine]* save? no-majority"],
-  ["sets an expiry without one by a put",     OLD, [edit({ expiry: 5 }), save, noMajority, confirm], "[old]* put old 5 if 1, degradable"],
+  ["sets an expiry without one by a put",     OLD, [edit({ ttl: "5ms" }), save, noMajority, confirm], "[old]* put old 5 if 1, degradable"],
   ["cannot keep an expiry without one",       EXPIRING, [...SAVING, noMajority],                   "[mine]* not-applied"],
 
   ["creates only an absent key",              undefined, SAVING,                                   "[mine]* put mine never if absent"],

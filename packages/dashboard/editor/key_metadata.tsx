@@ -1,12 +1,11 @@
 import type { KeyDiagnostics, ReplicaVersion } from "@dnd/client";
 import type { JSX } from "preact";
 import { MemberSwatch } from "../shared/components.tsx";
-import { describeDuration, formatAge, formatBytes, formatDateTime } from "../shared/format.ts";
+import { formatAge, formatBytes, formatDateTime } from "../shared/format.ts";
 import { displayIndexOf } from "../shared/member_colors.ts";
-import { ExpiryField } from "./draft_fields.tsx";
+import { TtlField } from "./draft_fields.tsx";
 import type { Session } from "./editor_state.ts";
 import type { Dispatch } from "./use_editor.ts";
-import { lifetimeOf } from "./write.ts";
 
 export interface KeyMetadataProps {
   session: Session;
@@ -25,16 +24,18 @@ export function KeyMetadata({ session, diagnostics, dispatch }: KeyMetadataProps
 
   return (
     <dl>
-      <dt>Expires</dt>
-      <dd>
-        {dispatch === undefined ? (
-          describeKeptExpiry(session)
-        ) : (
-          <ExpiryField draft={draft} dispatch={dispatch} current={describeKeptExpiry(session)} />
-        )}
-      </dd>
+      {dispatch !== undefined && (
+        <>
+          <dt>New TTL</dt>
+          <dd>
+            <TtlField draft={draft} dispatch={dispatch} placeholder="unchanged" />
+          </dd>
+        </>
+      )}
       {latest !== undefined && (
         <>
+          <dt>Expires</dt>
+          <dd>{latest.expiresAt === undefined ? "never" : formatDateTime(latest.expiresAt)}</dd>
           <dt>Type</dt>
           <dd>
             {latest.contentType}, {formatBytes(latest.size)}
@@ -76,14 +77,4 @@ function ReplicaState(props: {
   }
 
   return <span class="ok">up to date</span>;
-}
-
-/** Says when the key expires if a save keeps its expiry. A key that is gone gets its former TTL. */
-function describeKeptExpiry({ base, latest }: Session): string | undefined {
-  if (latest !== undefined) {
-    return latest.expiresAt === undefined ? "never" : formatDateTime(latest.expiresAt);
-  }
-
-  const ttl = base && lifetimeOf(base);
-  return typeof ttl === "number" ? `in ${describeDuration(ttl)}, as before` : ttl;
 }

@@ -5,7 +5,7 @@ import { useEffect, useRef } from "preact/hooks";
 import { covers } from "../shared/access.ts";
 import { NEW_KEY } from "../shared/route.ts";
 import { typeOfText } from "./draft.ts";
-import { ExpiryField, FileField, ValueField } from "./draft_fields.tsx";
+import { FileField, TtlField, ValueField } from "./draft_fields.tsx";
 import { EditorActions } from "./editor_actions.tsx";
 import { open } from "./editor_state.ts";
 import { useEditor } from "./use_editor.ts";
@@ -69,9 +69,9 @@ export function NewKeyForm({ client, prefix, writable }: NewKeyFormProps): JSX.E
             ))}
           </datalist>
         </dd>
-        <dt>Expires</dt>
+        <dt>TTL</dt>
         <dd>
-          <ExpiryField draft={draft} dispatch={dispatch} />
+          <TtlField draft={draft} dispatch={dispatch} placeholder="none" />
         </dd>
       </dl>
       <EditorActions state={state} dispatch={dispatch} refusal={refusal} />

@@ -147,7 +147,7 @@ describe("The dashboard's key browser and editor", function () {
     await tab.page.getByRole("textbox", { name: "Key", exact: true }).fill(key);
     await valueField().fill("1, 2");
     await tab.page.getByLabel("Type").fill("text/csv");
-    await tab.page.getByLabel("Expires").selectOption("in 1 hour");
+    await tab.page.getByLabel("TTL").fill("90m");
 
     await button("Save").dblclick();
 
@@ -155,7 +155,7 @@ describe("The dashboard's key browser and editor", function () {
     await text("Saved.").waitFor();
     const item = await node.entry(key);
     expect(item).to.include({ value: "1, 2", contentType: "text/csv" });
-    expect(item?.expiresAt).to.be.closeTo((item?.modifiedAt ?? 0) + HOUR_MS, 5000);
+    expect(item?.expiresAt).to.be.closeTo((item?.modifiedAt ?? 0) + 1.5 * HOUR_MS, 5000);
   });
 
   for (const [name, contentType, stored] of [
@@ -190,7 +190,8 @@ describe("The dashboard's key browser and editor", function () {
     await valueField().fill("2");
     const file = { name: "a.bin", mimeType: "application/zip", buffer: Buffer.from("file") };
 
-    await tab.page.getByLabel("Expires").press("ArrowDown");
+    await tab.page.getByLabel("TTL").fill("5m");
+    await tab.page.getByLabel("TTL").press("Enter");
     await tab.page.getByLabel("Replace with file").setInputFiles(file);
     await button("Remove file").click();
     await showsValue("2");
