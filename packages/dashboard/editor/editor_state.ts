@@ -150,13 +150,13 @@ function observe(state: OpenState, item: RawItem | undefined): OpenState {
   const ownAttempt = findOwnAttempt(state.session, item);
   if (ownAttempt !== undefined) {
     const session = settle(state.session, ownAttempt, item);
-    const result = {
-      action: ownAttempt.action,
-      outcome: item?.degraded ? "degraded" : "stored",
-    } as const;
-    return state.phase === "editing"
-      ? { phase: "editing", session, result }
-      : { ...state, session };
+    const { action } = ownAttempt;
+    // Any open question was about an earlier version. Only that of a delete still needs an answer.
+    if (state.phase === "asking" && state.action === "delete" && item !== undefined) {
+      return askBeforeDelete(session);
+    }
+    const outcome = item?.degraded ? "degraded" : "stored";
+    return { phase: "editing", session, result: { action, outcome } };
   }
 
   // The same version replaces `base` too, whose times after a write are only estimates.

@@ -129,6 +129,7 @@ const CASES: [behaviour: string, opened: RawItem | undefined, steps: Step[], exp
   ["continues from its own write",            OLD, [...SAVING, failed("unknown"), type("more"), save, conflict(MINE)], "[more]* put more keep if 3"],
   ["takes no other write for its own",        OLD, [...SAVING, failed("unknown"), observe(THEIRS)], "[mine]* unknown"],
   ["takes no other expiry for its own",       OLD, [edit({ ttl: "1h" }), save, failed("unknown"), observe(item("old", "2"))], "[old]* unknown"],
+  ["deletes its own write that it sees late", OLD, [...SAVING, failed("unknown"), remove, observe(MINE), confirm], "[mine] delete if 3"],
   ["recognizes its own delete",               OLD, [remove, confirm, failed("unknown"), observe()], "[] stored"],
 
   ["asks without a majority",                 OLD, [...SAVING, noMajority],                        "[mine]* save? no-majority"],
