@@ -1,6 +1,6 @@
 import type { Item } from "@dnd/client";
 import type { JSX } from "preact";
-import { type Column, TableHead } from "../shared/components.tsx";
+import { type Column, DegradedNote, TableHead } from "../shared/components.tsx";
 import { formatBytes, describeDuration, formatTime } from "../shared/format.ts";
 import { Panel } from "../shared/panel.tsx";
 import type { Freshness } from "../shared/polling.ts";
@@ -15,15 +15,22 @@ const COLUMNS: Column[] = [
 ];
 
 /** Lists the latest changes to keys anywhere in the cluster, newest first. */
-export function ChangeFeedView({ connection }: { connection: Freshness }): JSX.Element {
+export function ChangeFeedView(props: {
+  connection: Freshness;
+  /** Whether the node is cut off from the majority of some keys, whose changes it may not see. */
+  isDegraded: boolean;
+}): JSX.Element {
+  const { connection, isDegraded } = props;
   const feed = useChangeFeed();
   const { rows, startedAt } = feed;
 
   return (
     <Panel class="changes" title="Recent changes to keys" sources={[feed, connection]}>
-      {rows.length === 0 && startedAt !== undefined && feed.staleAt === undefined && (
-        <p class="muted">No changes since {formatTime(startedAt)}.</p>
-      )}
+      {isDegraded && <DegradedNote subject="list" />}
+      {rows.length === 0 &&
+        startedAt !== undefined &&
+        feed.staleAt === undefined &&
+        !isDegraded && <p class="muted">No changes since {formatTime(startedAt)}.</p>}
       {rows.length > 0 && (
         <table class="feed">
           <TableHead columns={COLUMNS} />

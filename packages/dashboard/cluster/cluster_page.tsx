@@ -62,7 +62,10 @@ export function ClusterPage({ client, cluster, connection }: ClusterPageProps): 
       )}
       {cluster.role === "admin" && <ActivityView client={client} connection={connection} />}
       <EventList events={history.value?.events ?? []} sources={historySources} />
-      <ChangeFeedView connection={connection} />
+      <ChangeFeedView
+        connection={connection}
+        isDegraded={(ring.value?.partitionsWithoutQuorum ?? 0) > 0}
+      />
     </main>
   );
 }
