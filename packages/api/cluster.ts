@@ -17,6 +17,8 @@ export interface ClusterInfo {
   ready: boolean;
   /** The problems that the responding node reports. */
   issues: Issue[];
+  /** The level of the requests to this node that name none. */
+  consistency: "one" | "prefer-quorum" | "quorum";
   /** The caller's role. `write` includes `read`, and `admin` includes both. */
   role: "read" | "write" | "admin";
   members: Member[];

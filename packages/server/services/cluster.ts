@@ -54,6 +54,7 @@ export async function describeCluster(
     keys: map.size,
     ready,
     issues,
+    consistency: settings.consistency,
     role,
     members: gossip.members().map((member) => describeMember(core, member)),
     replacedMembers: core.replicator.membership.replacedMembers,

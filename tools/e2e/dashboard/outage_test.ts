@@ -25,6 +25,14 @@ describe("The dashboard of a node whose two peers are dead", function () {
     await text(/Degraded: .* this list/).waitFor();
     await link("Cluster").click();
     await text(/a has answered \d+ requests without a majority/).waitFor();
+    await text("The default level of a is quorum").waitFor();
+  });
+
+  it("does not claim that no key has changed, which the peers might have done", async () => {
+    await tab.page.goto(survivor.url);
+
+    await text(/Degraded: .* this list/).waitFor();
+    expect(await text("No changes").count()).to.equal(0);
   });
 
   it("marks the absence of a key as degraded", async () => {

@@ -3,6 +3,7 @@
 import type { Member, Ring } from "@dnd/api";
 import { formatCount, formatDateTime, describeDuration, formatNames } from "../../shared/format.ts";
 import { isResponding, reportersOf } from "../cluster_stats.ts";
+import type { ClusterState } from "./condition.ts";
 
 /** Fewer replicas have no majority once one of them fails. */
 const MIN_FAULT_TOLERANT_REPLICAS = 3;
@@ -49,7 +50,7 @@ export function describeSince({ down, now }: Outage): string {
 }
 
 /** Says whether default and quorum requests work now. */
-export function describeRequests(ring: Ring): string {
+export function describeRequests({ cluster, ring }: ClusterState): string {
   const { partitions, partitionsWithoutQuorum, unavailablePartitions } = ring;
   const keysOf = (count: number) => {
     const percent = Math.min(99, Math.max(1, Math.round((100 * count) / partitions)));
@@ -71,11 +72,17 @@ export function describeRequests(ring: Ring): string {
     return `Quorum writes fail for ${keysOf(partitionsWithoutQuorum)}. Other requests may fail too.`;
   }
 
-  const quorum = `Updates and quorum requests fail for ${keysOf(partitionsWithoutQuorum)}.`;
-  if (unavailablePartitions > 0) {
-    return `Reads fail for ${keysOf(unavailablePartitions)}. ${quorum} Writes at the default level, prefer-quorum, get degraded answers.`;
+  const affected = keysOf(partitionsWithoutQuorum);
+  const reads =
+    unavailablePartitions > 0 ? `Reads fail for ${keysOf(unavailablePartitions)}. ` : "";
+  const quorum = `${reads}Updates and quorum requests fail for ${affected}.`;
+  const others = `Other requests at the default level of ${cluster.name}`;
+  if (cluster.consistency === "quorum") {
+    return `${quorum} The default level of ${cluster.name} is quorum.`;
   }
-  return `The default level, prefer-quorum, works, but gives degraded answers for ${keysOf(partitionsWithoutQuorum)}. Updates and quorum requests fail for those.`;
+  return cluster.consistency === "prefer-quorum"
+    ? `${quorum} ${others}, prefer-quorum, work, but get degraded answers for those keys.`
+    : `${quorum} ${others}, one, work, but reads can be stale without saying so.`;
 }
 
 /** Names the members that have recently answered without a majority, one per line. */

@@ -61,7 +61,7 @@ export function summarize(state: ClusterState): Summary {
     facts: {
       Down: condition?.down,
       Effect: condition?.effect,
-      Requests: condition?.requests ?? describeRequests(ring),
+      Requests: condition?.requests ?? describeRequests(state),
       ...degradedFact(ring),
       "Failure tolerance": describeTolerance(ring),
       Next: condition?.next,

@@ -1,4 +1,4 @@
-import type { Member, Ring, RingMember } from "@dnd/client";
+import type { ClusterInfo, Member, Ring, RingMember } from "@dnd/client";
 import { expect } from "chai";
 import type { ClusterState } from "./condition.ts";
 import { summarize } from "./summary.ts";
@@ -25,6 +25,7 @@ const UNAVAILABLE = {
 interface Overrides {
   /** Default: five members. */
   names?: string[];
+  consistency?: ClusterInfo["consistency"];
   members?: Record<string, Partial<Member>>;
   ringMembers?: Record<string, Partial<RingMember>>;
   ring?: Partial<Ring>;
@@ -93,6 +94,7 @@ function clusterState(overrides: Overrides = {}): ClusterState {
       digest: "",
       keys: 1,
       ready: true,
+      consistency: overrides.consistency ?? "prefer-quorum",
       role: "admin",
       replacedMembers: [],
       members,
@@ -270,8 +272,21 @@ describe("summarize()", () => {
 
     expect(severity).to.equal("error");
     expect(title).to.match(/\bd\b.*stopped.*\be\b.*dead/);
-    expect(facts.Requests).to.match(/default.*work.*degraded.*40%/i);
+    expect(facts.Requests).to.match(/40%.*default.*work.*degraded/i);
     expect(facts["What to do"]).not.to.include("forget");
+  });
+
+  it("promises degraded answers only if the node's default level gives them", () => {
+    const ring = { ...DEGRADED, partitionsWithoutQuorum: 2 };
+    const requestsAt = (consistency: ClusterInfo["consistency"]) =>
+      summarize(clusterState({ ring, consistency })).facts.Requests;
+
+    expect(requestsAt("quorum"))
+      .to.match(/fail.*default/)
+      .and.not.to.match(/work|degraded/);
+    expect(requestsAt("one"))
+      .to.match(/work.*stale/)
+      .and.not.to.match(/degraded/);
   });
 
   it("reports unavailable partitions even if every member is alive", () => {

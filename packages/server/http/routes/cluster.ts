@@ -76,6 +76,9 @@ const clusterInfoSchema = z.toZod<ClusterInfo>()(
     keys: z.int().describe("Number of keys on this node, excluding tombstones"),
     ready: z.boolean().describe("Whether this node is ready; see `GET /health/ready`"),
     issues: z.array(issueSchema).describe("Problems that this node reports"),
+    consistency: z
+      .enum(["one", "prefer-quorum", "quorum"])
+      .describe("Level of the requests to this node that name none"),
     role: z.enum(ROLES).describe("Role of the client that made this request"),
     members: z.array(memberSchema),
     replacedMembers: z
