@@ -71,7 +71,7 @@ export function NewKeyForm({ client, prefix, writable }: NewKeyFormProps): JSX.E
         </dd>
         <dt>TTL</dt>
         <dd>
-          <TtlField draft={draft} dispatch={dispatch} placeholder="none" />
+          <TtlField draft={draft} dispatch={dispatch} placeholder="never" />
         </dd>
       </dl>
       <EditorActions state={state} dispatch={dispatch} refusal={refusal} />

@@ -76,13 +76,13 @@ export function describeRequests({ cluster, ring }: ClusterState): string {
   const reads =
     unavailablePartitions > 0 ? `Reads fail for ${keysOf(unavailablePartitions)}. ` : "";
   const quorum = `${reads}Updates and quorum requests fail for ${affected}.`;
-  const others = `Other requests at the default level of ${cluster.name}`;
+  const level = `default level of ${cluster.name}`;
   if (cluster.consistency === "quorum") {
-    return `${quorum} The default level of ${cluster.name} is quorum.`;
+    return `${quorum} The ${level} is quorum.`;
   }
   return cluster.consistency === "prefer-quorum"
-    ? `${quorum} ${others}, prefer-quorum, work, but get degraded answers for those keys.`
-    : `${quorum} ${others}, one, work, but reads can be stale without saying so.`;
+    ? `${quorum} Otherwise the ${level}, prefer-quorum, works, with degraded answers for those keys.`
+    : `${quorum} Otherwise the ${level}, one, works, but a read can be stale without saying so.`;
 }
 
 /** Names the members that have recently answered without a majority, one per line. */
