@@ -27,6 +27,7 @@ export function toListRange(options: RangeOptions): ListRange {
   checkPrefix(prefix);
   checkPrefix(start, "start");
   checkPrefix(end, "end");
+  checkPrefix(delimiter, "delimiter");
 
   if (reverse) {
     // An empty `after` would mean no bound. No key sorts before U+0000 either.

@@ -123,6 +123,11 @@ describe("A list of a range", () => {
     }
   });
 
+  it("refuses half of a surrogate pair as its delimiter", async () => {
+    const listing = node.list({ prefix: PREFIX, delimiter: "\ud83d" });
+    await assert.rejects(listing, { code: "invalid-argument", message: /delimiter/ });
+  });
+
   it("is printed by dnd ls @slow", async () => {
     const range = "--start app/a/ --end app/aa --reverse";
     const connection = `--url http://${node.httpAddress} --token app-token`;
