@@ -91,7 +91,7 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
   /** The cursors by peer id. They outlast a peer's absence, so that polling can resume. */
   readonly #cursors = new Map<string, Cursor>();
   /** The last emitted change of the most recently changed keys. */
-  readonly #lastEmitted = new Map<string, HeldChange>();
+  readonly #lastEmitted = new Map<string, HeldChange & { isRepeatDue?: boolean }>();
   #subscribedAt: number | undefined;
   #leaseExpiresAt = -Infinity;
 
@@ -174,6 +174,14 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
       emitted.filter(({ change }) => change.key.startsWith(prefix)),
       level,
     );
+  }
+
+  /** Emits the last change of a key a second time if another replica reports it. */
+  repeatOnReport(key: string): void {
+    const held = this.#lastEmitted.get(key);
+    if (held !== undefined) {
+      held.isRepeatDue = true;
+    }
   }
 
   /**
@@ -270,6 +278,7 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
   }
 
   async #pollPeer(id: string, onPolled: () => void): Promise<void> {
+    let hasFailed = false;
     let hasTimedOut = false;
 
     while (this.#isSubscribed) {
@@ -287,14 +296,19 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
 
         // Also report a gap if the peer has restarted (a new epoch) after polls timed out. It may
         // have stored writes behind a network partition, and the restart has emptied its buffer.
-        if (response.hasGap || (hasTimedOut && response.epoch !== cursor?.epoch)) {
+        const hasRestartedUnseen = hasTimedOut && response.epoch !== cursor?.epoch;
+        // A first poll starts at the present. If earlier ones have failed, as in a partition that
+        // is older than the subscription, the changes that it skips may be on no other node.
+        const hasSkipped = cursor === undefined && response.sequence > response.changes.length;
+        if (response.hasGap || hasRestartedUnseen || (hasFailed && hasSkipped)) {
           this.emit("gap");
         }
         hasTimedOut = false;
         this.#emitNew(response.changes, id);
       } catch (error) {
-        // Remember only timeouts. A peer that refuses connections is not running, whereas one that
-        // times out may still be storing writes.
+        hasFailed = true;
+        // A peer that refuses connections is not running, whereas one that times out may still be
+        // storing writes.
         hasTimedOut ||= hasCode(error, "timeout");
         await sleep(RETRY_DELAY_MS);
       }
@@ -323,6 +337,10 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
         newChanges.push(change);
       } else if (change.version === previous.change.version) {
         previous.holderIds.add(reporterId);
+        if (previous.isRepeatDue === true) {
+          previous.isRepeatDue = false;
+          newChanges.push(previous.change);
+        }
       }
     }
 

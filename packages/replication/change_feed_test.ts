@@ -120,6 +120,29 @@ describe("ChangeFeed", () => {
     await until("a gap is reported", () => gapCount === 1);
   });
 
+  it("reports a gap if a peer has stored writes before it could first be polled", async () => {
+    cluster.stop(peer);
+    await sleep(10);
+    await watcher.changeFeed.subscribe();
+    await put(peer, "behind a partition");
+    await sleep(1_000);
+    cluster.network.update(peer.id, { isAlive: true });
+
+    await until("a gap is reported", () => gapCount === 1);
+  });
+
+  it("counts a delete as settled once its tombstones may have been purged", async () => {
+    await watcher.changeFeed.subscribe();
+    const deleteOnPeer = (key: string, ageMs: number) =>
+      peer.changeFeed.publish([createEntry({ key }, peer.map.clock.now() - ageMs)]);
+    deleteOnPeer("purged", 2 * 3_600_000);
+    deleteOnPeer("recent", 0);
+    await untilEmitted("recent");
+
+    const unsettled = await watcher.changeFeed.findUnsettled("", "quorum");
+    expect(unsettled.map(({ key }) => key)).to.deep.equal(["recent"]);
+  });
+
   it("emits expirations, except those from before its start", async () => {
     await watcher.changeFeed.subscribe();
     const { version } = createEntry({ key: "old" }, watcher.map.clock.now());

@@ -4,7 +4,8 @@
 // *unsettled*, and a watch that continues a list must replay it.
 import type { ConsistencyLevel } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
-import { type ChangeMessage, partitionOf } from "@dnd/protocol";
+import { type ChangeMessage, ChangeType, partitionOf } from "@dnd/protocol";
+import { versionTime } from "@dnd/store/replica";
 import type { NodeContext } from "./context.ts";
 import { majorityOf, needsQuorum } from "./coordinator/levels.ts";
 import { gatherResponses } from "./peers/gather_responses.ts";
@@ -13,6 +14,9 @@ import { type KeyRecord, toClientEntry } from "./replica/replica.ts";
 
 /** How long the replicas get to confirm a change. Without that, it is merely replayed. */
 const CONFIRMATION_TIMEOUT_MS = 100;
+
+/** Until this age, a replica without a record of a deleted key may be about to store its put. */
+const MAX_WRITE_DELAY_MS = 60_000;
 
 type Context = Pick<NodeContext, "map" | "placement" | "rpc">;
 
@@ -62,9 +66,12 @@ async function findHolders(
   level: ConsistencyLevel,
 ): Promise<void> {
   const { change, holderIds } = held;
-  const { key, version } = change;
+  const { type, key, version } = change;
+  // An old tombstone may have been purged. Its change would otherwise be replayed forever.
+  const mayBePurged =
+    type !== ChangeType.put && map.clock.now() - versionTime(version) > MAX_WRITE_DELAY_MS;
   const check = (memberId: string, record: KeyRecord | undefined) => {
-    if (record !== undefined && toClientEntry(record).version >= version) {
+    if (record === undefined ? mayBePurged : toClientEntry(record).version >= version) {
       holderIds.add(memberId);
     }
   };

@@ -8,7 +8,7 @@
 // An event id is `<epoch>-<position>`. Every start of a node has a new epoch, because each node
 // numbers the changes in the order in which it happens to receive them.
 import { randomBytes } from "node:crypto";
-import { type ConsistencyLevel, DndError, type Item, WATCH_HEARTBEAT_INTERVAL_MS } from "@dnd/api";
+import { DndError, type Item, type ListOptions, WATCH_HEARTBEAT_INTERVAL_MS } from "@dnd/api";
 import { clearInterval, Semaphore, setInterval, sleepInBackground } from "@dnd/async";
 import { type ChangeMessage, ChangeType } from "@dnd/protocol";
 import { type ChangeFeed, ClientRequest, type RequestCoordinator } from "@dnd/replication";
@@ -70,6 +70,11 @@ export class ChangeLog {
   #start = 0;
   /** The position at which the next event will be appended. */
   #end = 0;
+  /**
+   * No new cursor goes back beyond this position, because the value of an earlier event was
+   * unavailable. A watcher that lists again after that reset would otherwise get it forever.
+   */
+  #replayStart = 0;
   #bytes = 0;
   /** Runs while there are watchers. */
   #heartbeatTimer: NodeJS.Timeout | undefined;
@@ -79,7 +84,7 @@ export class ChangeLog {
   constructor(feed: ChangeFeed, coordinator: RequestCoordinator) {
     this.#coordinator = coordinator;
     this.#feed = feed;
-    this.cache = new EventCache(feed);
+    this.cache = new EventCache(feed, () => (this.#replayStart = this.#end));
     feed.on("change", (changes) => this.#append(changes));
     feed.on("gap", () => this.#resetWatchers());
   }
@@ -96,22 +101,28 @@ export class ChangeLog {
    * Returns a cursor from which a watcher sees every change that a later list may lack. That is the
    * end of the log, unless it has a change that has yet to reach the replicas of such a list.
    */
-  async cursor({
-    prefix = "",
-    r,
-  }: { prefix?: string; r?: ConsistencyLevel } = {}): Promise<string> {
+  async cursor({ prefix = "", r }: Pick<ListOptions, "prefix" | "r"> = {}): Promise<string> {
     await this.#feed.subscribe();
     const end = this.#end;
     const unsettled = await this.#feed.findUnsettled(prefix, r ?? this.#coordinator.defaultLevel);
 
     const versions = new Map(unsettled.map(({ key, version }) => [key, version]));
-    for (let position = this.#start; versions.size > 0 && position < end; position++) {
+    const start = Math.max(this.#start, this.#replayStart);
+    let first = end;
+    for (let position = start; versions.size > 0 && position < this.#end; position++) {
       const item = this.#buffer[position % MAX_EVENTS]?.item;
       if (item !== undefined && versions.get(item.key) === item.version) {
-        return this.#formatId(position);
+        versions.delete(item.key);
+        first = Math.min(first, position);
       }
     }
-    return this.#formatId(end);
+
+    // The log cannot replay the others, as after a reset. A replica that has yet to store one of
+    // them will report it, and the feed must not drop that report as a duplicate.
+    for (const key of versions.keys()) {
+      this.#feed.repeatOnReport(key);
+    }
+    return this.#formatId(first);
   }
 
   /**

@@ -45,14 +45,17 @@ export interface SharedEvent {
 /** Shares events between watchers, within a fixed number of bytes. */
 export class EventCache {
   readonly #feed: Pick<ChangeFeed, "fetchEntry">;
+  readonly #onUnavailable: () => void;
   readonly #fetchSlots = new Semaphore(MAX_CONCURRENT_FETCHES);
   /** Oldest first. */
   readonly #events = new Map<string, SharedEvent>();
   #bytes = 0;
   #pageCount = 0;
 
-  constructor(feed: Pick<ChangeFeed, "fetchEntry">) {
+  /** @param onUnavailable is called when the value of an event could not be fetched */
+  constructor(feed: Pick<ChangeFeed, "fetchEntry">, onUnavailable: () => void) {
     this.#feed = feed;
+    this.#onUnavailable = onUnavailable;
   }
 
   /** Returns the shared form of an event, and starts to fetch its value if that is needed. */
@@ -117,6 +120,9 @@ export class EventCache {
       shared.delivery = { type: "reset", id, reason };
       // Do not cache the failure, so that the next watcher of this event fetches the value again.
       this.#remove(shared);
+      if (isWanted) {
+        this.#onUnavailable();
+      }
       return;
     }
 

@@ -3,7 +3,7 @@
 // It is a list and a watch from that list's cursor. The watcher joins the change log before the
 // list starts, and holds only one page and its position in the log. If the log overwrites that
 // position, the watcher gets a `reset`, and everything starts again.
-import { DndError } from "@dnd/api";
+import { type ConsistencyLevel, DndError } from "@dnd/api";
 import { sleep } from "@dnd/async";
 import { ClientRequest } from "@dnd/replication";
 import type { Core } from "../../core/core.ts";
@@ -45,10 +45,11 @@ async function* listAndWatch(
   changes: ChangeLog,
   options: WatcherOptions,
 ): AsyncGenerator<WatcherEvent, void> {
+  const selection = { prefix: options.key ?? options.prefix, r: listLevelOf(core) };
   let resumeId = options.after;
 
   while (!hasEnded(changes, options)) {
-    const after = resumeId ?? (await changes.cursor({ prefix: options.key ?? options.prefix }));
+    const after = resumeId ?? (await changes.cursor(selection));
     const events = watchEvents(changes, { ...options, after });
     try {
       const listedVersions = new Map<string, string>();
@@ -82,8 +83,15 @@ async function* listAndWatch(
 }
 
 /**
- * Whether a listed version is at least as new as an event. An expiry has the version of its put.
+ * Returns the node's level, but never `one`. A single replica may have missed writes, as after its
+ * restart, and since no event reports a repair, the watcher would never get them.
  */
+function listLevelOf({ replicator }: Core): ConsistencyLevel {
+  const { defaultLevel } = replicator.coordinator;
+  return defaultLevel === "one" ? "prefer-quorum" : defaultLevel;
+}
+
+/** Whether a listed version is as new as an event. An expiry has the version of its put. */
 function isCoveredBy(listedVersion: string, event: WatcherEvent["event"]): boolean {
   const version = "item" in event ? event.item.version : "";
   return event.type === "put" ? version <= listedVersion : version < listedVersion;
@@ -147,8 +155,8 @@ async function readPage(
   const { key, prefix, values, signal } = options;
   // A key is the first of all those that start with it.
   const query = key === undefined ? { prefix, limit: MAX_PAGE_SIZE } : { prefix: key, limit: 1 };
-  const read = () =>
-    listPage(core, changes, { ...query, values, cursor, request: new ClientRequest({ signal }) });
+  const page = { ...query, values, cursor, r: listLevelOf(core) };
+  const read = () => listPage(core, changes, { ...page, request: new ClientRequest({ signal }) });
 
   while (!hasEnded(changes, options)) {
     try {

@@ -36,6 +36,7 @@ export async function* watchEvents(
   options: WatcherOptions,
 ): AsyncGenerator<WatcherEvent, void> {
   checkPrefix(options.prefix);
+  checkPrefix(options.key, "key");
   // Embedded watchers may share one options object, but each needs its own identity.
   const holder: EventHolder = { ...options };
   /** For each key, the newer version that was delivered before its own event arrived. */

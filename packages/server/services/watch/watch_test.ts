@@ -1,6 +1,8 @@
+import { EventEmitter } from "node:events";
 import { mock } from "node:test";
-import type { Change } from "@dnd/api";
+import type { Change, Synced } from "@dnd/api";
 import { sleep } from "@dnd/async";
+import type { ChangeFeed } from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
 import { expect } from "chai";
 import { createNode } from "../../node/create_node.ts";
@@ -13,11 +15,12 @@ function numberedKeys(prefix: string, count: number): string[] {
   return Array.from({ length: count }, (_, index) => `${prefix}${index}`);
 }
 
-/** Reads `count` events, and describes each as "<type> <key>" or "reset <reason>". */
-async function takeEvents(watch: AsyncIterable<Change>, count: number): Promise<string[]> {
+/** Reads `count` events, and describes each by its type, and its key or reason. */
+async function takeEvents(watch: AsyncIterable<Change | Synced>, count: number): Promise<string[]> {
   const events: string[] = [];
   for await (const event of watch) {
-    events.push(`${event.type} ${event.type === "reset" ? event.reason : event.key}`);
+    const detail = "key" in event ? event.key : "reason" in event ? event.reason : "";
+    events.push(`${event.type} ${detail}`.trimEnd());
     if (events.length === count) {
       break;
     }
@@ -66,12 +69,17 @@ describe("DndNode.watch", () => {
 
   describe("after a list, while only one replica has stored a write", () => {
     let cluster: TestCluster;
+    let feeds: ChangeFeed[];
     let slowMaps: Set<unknown>;
     let onDisk: Promise<void> | undefined;
 
     before(async () => {
       const opens = mock.method(VersionedMap, "open").mock;
-      cluster = await createTestCluster();
+      const listens = mock.method(EventEmitter.prototype, "on").mock;
+      cluster = await createTestCluster({ consistency: "one" });
+      const gapListens = listens.calls.filter((call) => call.arguments[0] === "gap");
+      feeds = gapListens.map((call) => call.this as ChangeFeed);
+      listens.restore();
       const opened = opens.calls.slice(1).map(({ result }) => Promise.resolve(result));
       slowMaps = new Set(await Promise.all(opened));
 
@@ -87,32 +95,81 @@ describe("DndNode.watch", () => {
       await cluster.close();
     });
 
-    for (const r of ["one", "prefer-quorum"] as const) {
-      it(`has the write in the list or in the watch, at ${r}`, async () => {
-        const [fast, ...slow] = cluster.nodes as [DndNode, ...DndNode[]];
-        for (const [index, node] of slow.entries()) {
-          const prefix = `${r}/${index}/`;
-          const earlier = node.watch({
-            prefix,
-            after: (await node.list({ watch: true })).watchCursor,
-          });
-          let flush = () => {};
-          onDisk = new Promise((resolve) => (flush = resolve));
-          const written = fast.put(`${prefix}racing`, 1);
-          await takeEvents(earlier, 1);
+    /** Starts a write of which `node` has heard on return. The returned function completes it. */
+    async function startWrite(node: DndNode, key: string, value = "") {
+      const [fast] = cluster.nodes as [DndNode];
+      const { watchCursor } = await node.list({ prefix: key, watch: true });
+      let flush = () => {};
+      onDisk = new Promise((resolve) => (flush = resolve));
+      const written = fast.put(key, value, { w: "all" });
+      await takeEvents(node.watch({ key, after: watchCursor, signal }), 1);
 
-          const { items, watchCursor } = await node.list({ prefix, r, watch: true });
-          flush();
-          await written;
-          await fast.put(`${prefix}later`, 1);
-
-          const [first] = await takeEvents(node.watch({ prefix, after: watchCursor, signal }), 1);
-          expect([...items.map(({ key }) => `put ${key}`), first]).to.include(
-            `put ${prefix}racing`,
-          );
-        }
-      });
+      return async () => {
+        flush();
+        await written;
+      };
     }
+
+    for (const r of ["one", "prefer-quorum"] as const) {
+      for (const hasGap of [false, true]) {
+        const situation = hasGap ? `${r}, after a reset` : r;
+        it(`has the write in the list or in the watch, at ${situation}`, async () => {
+          const [fast, ...slow] = cluster.nodes as [DndNode, ...DndNode[]];
+          for (const [index, node] of slow.entries()) {
+            const prefix = `${r}/${hasGap}/${index}/`;
+            const finishWrite = await startWrite(node, `${prefix}racing`);
+            if (hasGap) {
+              feeds.forEach((feed) => feed.emit("gap"));
+            }
+
+            const { items, watchCursor } = await node.list({ prefix, r, watch: true });
+            await finishWrite();
+            await fast.put(`${prefix}later`, 1);
+
+            const watch = node.watch({ prefix, after: watchCursor, signal });
+            const listed = items.map(({ key }) => `put ${key}`);
+            expect([...listed, ...(await takeEvents(watch, 1))]).to.include(`put ${prefix}racing`);
+          }
+        });
+      }
+    }
+
+    it("is reset only once if the replica with the value has become unreachable", async () => {
+      const [, node] = cluster.nodes as [DndNode, DndNode];
+      const key = "unavailable";
+      const finishWrite = await startWrite(node, key, "x".repeat(10_000));
+      const fetchEntry = mock.method(feeds[1] as ChangeFeed, "fetchEntry", () =>
+        Promise.resolve(undefined),
+      );
+      const listAndWatch = async () => {
+        const { watchCursor } = await node.list({ prefix: key, watch: true });
+        return node.watch({ key, values: true, after: watchCursor, signal });
+      };
+
+      const first = await takeEvents(await listAndWatch(), 1);
+      const second = takeEvents(await listAndWatch(), 1);
+      await sleep(50);
+      fetchEntry.mock.restore();
+      await finishWrite();
+
+      expect(first[0]).to.match(/^reset /);
+      expect(await second).to.deep.equal([`put ${key}`]);
+    });
+
+    it("starts with the keys of a majority, although the node reads at one", async () => {
+      const [fast, behind] = cluster.nodes as [DndNode, DndNode];
+      const [behindMap, otherMap] = slowMaps;
+      slowMaps = new Set([behindMap]);
+      let flush = () => {};
+      onDisk = new Promise((resolve) => (flush = resolve));
+      await fast.put("missed", 1, { w: "quorum" });
+
+      const events = await takeEvents(behind.watch({ key: "missed", initial: true, signal }), 1);
+      flush();
+      slowMaps.add(otherMap);
+
+      expect(events).to.deep.equal(["put missed"]);
+    });
   });
 
   describe("with initial", () => {
@@ -151,6 +208,16 @@ describe("DndNode.watch", () => {
         stored.set(key, value);
       }
       expect(copy).to.deep.equal(stored);
+    });
+
+    it("refuses a key that cannot exist before it starts", async () => {
+      await using node = await createNode({ ephemeral: true, http: {} });
+      const query = `key=${"k".repeat(3_000)}&initial=true`;
+
+      const response = await fetch(`http://${node.httpAddress}/watch?${query}`, { signal });
+
+      expect(response.ok).to.equal(false);
+      expect(await response.json()).to.include({ code: "key-too-large" });
     });
 
     it("starts again if its reader is so slow that changes are dropped", async () => {
