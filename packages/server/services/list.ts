@@ -122,13 +122,14 @@ async function fillPage(
   }
   const fillsUntil = performance.now() + request.remainingMs * FILLING_SHARE_OF_TIMEOUT;
   let valueBytes = 0;
+  let { delimiter } = range;
 
   while (true) {
     signal.throwIfAborted();
     checkConnected(request.client);
     const size = { limit: limit - pageSize(page), maxBytes: MAX_RETURNED_BYTES - valueBytes };
     // The client library builds its prefix delete on these pages.
-    const fetch = { ...range, ...size, includeValues: values, r, repairsDeletes: true };
+    const fetch = { ...range, ...size, delimiter, includeValues: values, r, repairsDeletes: true };
     const { entries, nextCursor } = await replicator.coordinator.list(fetch, request);
 
     for (const entry of entries) {
@@ -136,7 +137,7 @@ async function fillPage(
       if (commonPrefix === undefined) {
         page.entries.push(entry);
         valueBytes += entry.value?.length ?? 0;
-      } else {
+      } else if (commonPrefix !== page.prefixes.at(-1)) {
         page.prefixes.push(commonPrefix);
       }
     }
@@ -150,6 +151,9 @@ async function fillPage(
 
     const endsIn = commonPrefixOf(nextCursor, range);
     const isListed = endsIn !== undefined && endsIn === page.prefixes.at(-1);
+    // A fetch ends where the first key of a common prefix proves to be deleted. Have the next one
+    // list every key, or a replica that has missed a prefix delete would cost a fetch for each.
+    delimiter = endsIn !== undefined && !isListed ? undefined : range.delimiter;
     if (endsIn === nextCursor && !isListed) {
       // The fetch has ended at a deleted key that looks like a common prefix. A cursor with that
       // key would skip the keys below it, so go on.

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { mock } from "node:test";
 import type { KeyValue, ListOptions } from "@dnd/api";
 import { createClient } from "@dnd/client";
+import { VersionedMap } from "@dnd/store";
 import { expect } from "chai";
 import fc from "fast-check";
 import { spawnDnd, useTemporaryDirectory } from "../cli/_test_utils.ts";
@@ -139,5 +141,29 @@ describe("A list of a range", () => {
       .split("\n")
       .map((line) => (JSON.parse(line) as { key: string }).key);
     expect(keys).to.deep.equal(model({ start: "app/a/", end: "app/aa", reverse: true }));
+  });
+});
+
+describe("A list with a delimiter", () => {
+  afterEach(() => mock.reset());
+
+  it("does not take a fetch for each key whose delete a replica has missed", async () => {
+    const opens = mock.method(VersionedMap, "open").mock;
+    await using cluster = await createTestCluster();
+    const [stale, writer] = cluster.nodes as [DndNode, DndNode];
+    const staleMap = await (opens.calls[0]?.result as Promise<VersionedMap>);
+    const deleted = Array.from({ length: 60 }, (_, index) => `b/${index}`);
+    await writer.batch(
+      ["a/1", ...deleted, "b/x", "b/y", "c", "d/1"].map((key) => ({ op: "put", key, value: 1 })),
+      { w: "all" },
+    );
+    mock.method(staleMap, "merge", () => Promise.reject(new Error("The disk has failed")));
+    await writer.batch(deleted.map((key) => ({ op: "delete", key })));
+    const scans = mock.method(staleMap.reader, "scanRange").mock;
+
+    const { items, prefixes } = await stale.list({ delimiter: "/", timeoutMs: 30_000 });
+
+    expect([prefixes, items.map(({ key }) => key)]).to.deep.equal([["a/", "b/", "d/"], ["c"]]);
+    expect(scans.callCount()).to.be.within(1, 10);
   });
 });
