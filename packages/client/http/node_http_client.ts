@@ -1,6 +1,7 @@
 // On Node.js, `node:http` takes a fraction of the CPU time of `fetch`, accepts a client certificate
 // and does not block port 6000. Its modules are looked up instead of imported, so that bundlers
-// for browsers never see them.
+// for browsers never see them. That rules out undici, which has to be imported, and whose loading
+// would also slow down every short command.
 import type { Agent, ClientRequest, IncomingMessage } from "node:http";
 import type { AgentOptions } from "node:https";
 import type { Duplex, Readable } from "node:stream";
