@@ -1,3 +1,4 @@
+import { mock } from "node:test";
 import { DndError } from "@dnd/api";
 import { sleep } from "@dnd/async";
 import { expect } from "chai";
@@ -26,7 +27,10 @@ describe("ConcurrencyLimits", () => {
     testEnd = new AbortController();
   });
 
-  afterEach(() => testEnd.abort());
+  afterEach(() => {
+    testEnd.abort();
+    mock.restoreAll();
+  });
 
   /** Submits operations or rounds that never end, and returns how many of them have started. */
   async function countStarted(
@@ -125,12 +129,15 @@ describe("ConcurrencyLimits", () => {
   });
 
   it("is overloaded only once a long queue has also waited, and only for that class", async () => {
+    // With the real clock, a busy machine would let the queue wait while it is being filled.
+    let now = performance.now();
+    mock.method(performance, "now", () => now);
     await countStarted(2_000, read("all"));
     await countStarted(2_000, round());
     await countStarted(200, read("one"));
     expect(limits.isOverloaded(read("all"))).to.equal(false);
 
-    await sleep(200);
+    now += 200;
 
     const classes = [read("all"), update("quorum"), read("one"), read("quorum")];
     expect(classes.map((each) => limits.isOverloaded(each))).to.deep.equal([
