@@ -2,6 +2,7 @@ import process from "node:process";
 import {
   type ConsistencyLevel,
   type Degradable,
+  DndError,
   type Increment,
   type Item,
   JSON_TYPE,
@@ -22,6 +23,8 @@ import { escapeControls, escapeJson, escapeLines, toEscapedJson } from "../escap
 import { formatCount, print, printJson, printNotice, printWarning } from "../output.ts";
 import { detectContentType, readValue } from "../value_input.ts";
 import { formatJsonWithValue, formatValue } from "../values.ts";
+
+const MAX_READ_ATTEMPTS = 3;
 
 /** The largest page that a node returns. */
 const PAGE_SIZE = 1000;
@@ -171,20 +174,31 @@ function warnIfDegraded({ degraded }: Degradable, kind: keyof typeof DEGRADED_WA
   printWarning({ warning: degraded && DEGRADED_WARNINGS[kind] });
 }
 
-async function get(key: string, flags: KeyFlags): Promise<void> {
+/** @throws {DndError} `not-found`; `unavailable` if the nodes keep disagreeing about that */
+async function readEntry(key: string, flags: KeyFlags): Promise<Item<Uint8Array>> {
   const client = createClientFromFlags(flags);
   const r = flags.consistency;
-  const entry = await client.entry<Uint8Array>(key, { raw: true, r });
-  if (entry === undefined) {
-    // `entry()` has no result to mark for an absent key, but a batch has.
-    const [result] = await client.batch([{ op: "get", key }], { r });
-    if (result?.item !== undefined) {
-      // The first answer may have been degraded, so start again. A batch has no raw values.
-      return get(key, flags);
+
+  for (let attempt = 0; attempt < MAX_READ_ATTEMPTS; attempt++) {
+    const entry = await client.entry<Uint8Array>(key, { raw: true, r });
+    if (entry !== undefined) {
+      return entry;
     }
-    warnIfDegraded(result ?? {}, "read");
-    throw keyNotFoundError(key);
+
+    // `entry()` has no result to mark for an absent key, but a batch has. If that finds the key,
+    // the first answer may have been degraded, so start again: a batch has no raw values.
+    const [result] = await client.batch([{ op: "get", key }], { r });
+    if (result?.item === undefined) {
+      warnIfDegraded(result ?? {}, "read");
+      throw keyNotFoundError(key);
+    }
   }
+  const reason = "only some reads find it. Try again, or pass --consistency quorum";
+  throw new DndError("unavailable", `Cannot get ${JSON.stringify(key)}: ${reason}`);
+}
+
+async function get(key: string, flags: KeyFlags): Promise<void> {
+  const entry = await readEntry(key, flags);
   warnIfDegraded(entry, "read");
 
   const { value = new Uint8Array(), contentType } = entry;

@@ -64,6 +64,26 @@ describe("key-value commands", () => {
     expect(result).to.deep.equal({ exitCode: 0, stdout: "new", stderr: "" });
   });
 
+  it("get ends even if its two kinds of read keep disagreeing", async () => {
+    // A load balancer alternates between a node that is cut off and one that has the key.
+    let requestCount = 0;
+    await using node = await startStubServer((request, response) => {
+      if (request.method === "POST" && ++requestCount < 20) {
+        const etag = '"0i51nyfb9bc01q4olrh"';
+        const item = { key: "k", etag, contentType: "text/plain", encoding: "utf8", value: "new" };
+        response.end(JSON.stringify({ results: [{ status: 200, ...item }] }));
+      } else {
+        const headers = { "Dnd-Degraded": "true", "Content-Type": "application/problem+json" };
+        response.writeHead(404, headers).end(JSON.stringify({ code: "not-found", detail: "" }));
+      }
+    });
+
+    const { stderr } = await runDnd("get", "k", "--url", node.address);
+
+    expect(requestCount).to.be.below(5);
+    expect(stderr).to.include("only some reads find it");
+  });
+
   it("writes only if --if-match or --if-absent holds", async () => {
     expect(await dnd("put", "cas", "{}", "--if-absent")).to.include({ exitCode: 0 });
     const version = String((await api.node.entry("cas"))?.version);
