@@ -172,10 +172,10 @@ export class GossipNode extends EventEmitter<GossipEvents> {
   }
 
   /**
-   * Records that the application has stored data. A new node without seeds or data may be a seed
-   * that has lost its disk, so it gets an `offer` from any cluster that has a seed at its address.
-   * After this call, it does so for only 15 more seconds, so that its data is not merged into an
-   * unrelated cluster.
+   * Records that the application has stored data. A new node without seeds or data may be a member
+   * that has lost its disk, so it gets an `offer` from any cluster that knows its address. After
+   * this call, it gets one only as a seed, and for 15 more seconds, so that its data is not merged
+   * into an unrelated cluster.
    */
   async markEstablished(): Promise<void> {
     await this.#engine.call("markEstablished");

@@ -3,6 +3,7 @@ import { randomUUID } from "node:crypto";
 import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   GENEROUS_TIMEOUT,
   type NodeProcess,
@@ -216,5 +217,25 @@ describe("A member that is no seed, and has lost its disk and with it its own se
 
     expect(await c.client.get("key")).to.equal("value");
     expect(await clusterIdsOf(founder, b, c)).to.have.length(1);
+  });
+});
+
+describe("A node without seeds that has data, but has lost its node.json,", function () {
+  const { define } = useNodeProcesses(this);
+  const [a, b, x, y] = [define("a"), define("b"), define("x"), define("y")];
+
+  it("stays out of another cluster that has a member at its address", async () => {
+    await Promise.all([startCluster([a, b]), startCluster([x, y])]);
+    await x.client.put("foreign", 1, { w: "all" });
+    await Promise.all([b.kill(), x.kill(), y.kill()]);
+    rmSync(b.dataDir, { recursive: true });
+    renameSync(y.dataDir, b.dataDir);
+    rmSync(join(b.dataDir, "node.json"));
+
+    await b.start();
+    await sleep(3_000);
+
+    expect(await a.client.get("foreign", { r: "one" })).to.equal(undefined);
+    await rejects(b.client.get("foreign"), NOT_READY);
   });
 });

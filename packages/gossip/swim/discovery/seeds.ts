@@ -7,7 +7,7 @@
  * - The node follows the seed, because it is waiting for an id or was told to join that seed.
  * - The node is itself the seed, and the sender *invites* it. That readmits a seed that has lost
  *   its state.
- * - The node has neither an id nor seeds, and the sender expects a member at its address. That
+ * - The node has no id, seeds or data, and the sender expects a member at its address. That
  *   readmits a member that has lost its saved seeds with its state.
  */
 import { type Invitation, MemberState, type Packet } from "@dnd/protocol";
@@ -122,8 +122,10 @@ export class Seeds {
     // id.
     const isKnownToSender = identity.id === undefined && recipient === table.self.update.id;
     const isInvited = invitation !== undefined && this.#acceptsInvitation(invitation);
-    const mayReplaceMember =
-      identity.id === undefined && this.#seeds.size === 0 && recipient !== "";
+    // An address may be reused, so it is too little evidence to bring data into a cluster.
+    const isBlank =
+      identity.id === undefined && this.#seeds.size === 0 && this.#establishedAtMs === undefined;
+    const mayReplaceMember = isBlank && recipient !== "";
     if (clusterId !== "" && (isKnownToSender || isInvited)) {
       this.#offer(packet);
     } else if (clusterId !== "" && mayReplaceMember && packet.ping !== undefined) {

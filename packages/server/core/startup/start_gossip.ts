@@ -116,6 +116,8 @@ export async function startGossip(
     const self = { clusterId: gossip.clusterId, ephemeral: settings.ephemeral };
     logger.warn({ ...node }, foreignClusterIssue(node, self).message);
   });
+  // Do this first, or the node could accept an offer that is meant for an empty one.
+  markEstablishedOnData(context, { map, gossip });
   const founding = new Founding(context, { gossip, map, replicator, enterCluster });
   membership.connect(gossip, replicator, founding);
   await founding.start();
@@ -124,16 +126,20 @@ export async function startGossip(
   lifecycle.onClose(() => keyCheck.close());
 
   const metadata = new MetadataPublisher(gossip, initialMetadata);
-  reportStoreToGossip(context, { map, gossip, metadata });
+  if (directory !== undefined) {
+    lifecycle.repeat(() => metadata.publishDiskSpace(map), {
+      name: "publish-disk-space",
+      intervalMs: PUBLISH_DISK_SPACE_INTERVAL_MS,
+    });
+  }
   return { gossip, founding, metadata, memberLog, markDecommissioned };
 }
 
-/** Keeps gossip informed about the state of the store. */
-function reportStoreToGossip(
-  { lifecycle, directory, failures }: StartupContext,
-  { map, gossip, metadata }: { map: VersionedMap; gossip: GossipNode; metadata: MetadataPublisher },
+/** Tells gossip once this node has data, so that a cluster that finds it does not absorb it. */
+function markEstablishedOnData(
+  { lifecycle, failures }: StartupContext,
+  { map, gossip }: { map: VersionedMap; gossip: GossipNode },
 ): void {
-  // Once a new node has data, another cluster that has it as a seed must not simply absorb it.
   const markEstablished = () => {
     if (map.size > 0) {
       map.off("change", markEstablished);
@@ -146,11 +152,4 @@ function reportStoreToGossip(
   map.on("change", markEstablished);
   lifecycle.onClose(() => map.off("change", markEstablished));
   markEstablished();
-
-  if (directory !== undefined) {
-    lifecycle.repeat(() => metadata.publishDiskSpace(map), {
-      name: "publish-disk-space",
-      intervalMs: PUBLISH_DISK_SPACE_INTERVAL_MS,
-    });
-  }
 }
