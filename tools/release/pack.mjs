@@ -23,11 +23,13 @@ function withSiblingsAsPeers(original) {
   return manifest;
 }
 
-const [packageArg = "", directoryArg] = process.argv.slice(2);
+const args = process.argv.slice(2);
+const [packageArg = "", directoryArg] = args;
 const name = packageArg.startsWith("@dnd/") ? packageArg : `@dnd/${packageArg}`;
 
-if (!publicPackages.has(name) || directoryArg === undefined) {
+if (!publicPackages.has(name) || args.length !== 2) {
   const names = [...publicPackages.keys()].map((key) => key.replace("@dnd/", ""));
+  console.error(`Expected one package and a directory, but got "${args.join(" ")}"`);
   console.error(`Usage: npm run pack -- <${names.join("|")}> <directory>`);
   process.exit(2);
 }

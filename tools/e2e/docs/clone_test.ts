@@ -1,6 +1,6 @@
 // Following the documentation inside a clone leaves secrets, exports and data there. None of them
 // may reach an image, a commit or a package.
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -158,4 +158,23 @@ describe("A clone", () => {
       expect(output.match(/(?<="path": ")[^"]+/g)).to.deep.equal(["package.json"]);
     });
   }
+});
+
+describe("npm run pack", () => {
+  it("refuses a second package, instead of taking it for the directory", () => {
+    const cwd = temporaryPath();
+    mkdirSync(cwd, { recursive: true });
+    const script = join(ROOT, "tools/release/pack.mjs");
+    const { status, stderr } = spawnSync(process.execPath, [script, "client", "server", "vendor"], {
+      cwd,
+      env: { ...process.env, INIT_CWD: cwd },
+      encoding: "utf8",
+    });
+
+    expect(status).to.equal(2);
+    expect(stderr).to.include(
+      'Expected one package and a directory, but got "client server vendor"',
+    );
+    expect(readdirSync(cwd)).to.deep.equal([]);
+  });
 });
