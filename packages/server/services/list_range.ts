@@ -6,6 +6,9 @@ import { AFTER_ALL_KEYS } from "@dnd/store/replica";
 /** The first characters of a cursor name its direction, and keep it from being empty. */
 const CURSOR_MARKS = { forward: "_", reverse: "r_" };
 
+/** The syntax of a cursor, or of the empty string for none, for the OpenAPI document. */
+export const CURSOR_PATTERN = "^(r?_[A-Za-z0-9_-]*)?$";
+
 /** How much of a malformed cursor an error message quotes. */
 const MAX_QUOTED_LENGTH = 40;
 

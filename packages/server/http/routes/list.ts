@@ -5,6 +5,7 @@ import { detachedClient } from "../../services/bulk_batch.ts";
 import { RawJson, stringifyWithValue } from "../../services/embedded_json.ts";
 import { toItem, toWireItem } from "../../services/item.ts";
 import { deletePrefix, listPage } from "../../services/list.ts";
+import { CURSOR_PATTERN } from "../../services/list_range.ts";
 import type { ApiContext } from "../api_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
@@ -34,6 +35,7 @@ const listQuerySchema = z.strictObject({
     .describe("Maximum number of keys and common prefixes per page. Default: 100"),
   cursor: z
     .string()
+    .meta({ pattern: CURSOR_PATTERN })
     .default("")
     .describe(
       "The `cursor` of the previous page, which must have had the same `prefix` and `reverse`",

@@ -1,6 +1,6 @@
 // `GET /watch`: the change feed as server-sent events. The format is specified at
 // https://html.spec.whatwg.org/multipage/server-sent-events.html.
-import { WATCH_PULSE, writeEtag } from "@dnd/api";
+import { MAX_KEY_BYTES, WATCH_PULSE, writeEtag } from "@dnd/api";
 import { z } from "zod";
 import type { WatchEvent } from "../../services/watch/watch_event.ts";
 import { requireCluster } from "../../services/execute.ts";
@@ -16,7 +16,12 @@ import { WatchPulse } from "./watch_pulse.ts";
 
 const watchQuerySchema = z.strictObject({
   prefix: prefixParam,
-  key: z.string().min(1).optional().describe("Watch only this key"),
+  key: z
+    .string()
+    .min(1)
+    .meta({ maxLength: MAX_KEY_BYTES })
+    .optional()
+    .describe("Watch only this key"),
   values: booleanParam.default(false).describe("Include the value in `put` events. Default: false"),
   raw: rawParam,
   initial: booleanParam
