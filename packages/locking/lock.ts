@@ -30,6 +30,12 @@ const INITIAL_POLL_WINDOW_MS = 20;
 const MAX_POLL_WINDOW_MS = 300;
 
 /**
+ * The limit while the lock changes hands between polls. With the longer one, the lock would often
+ * lie free, and newcomers, whose windows are still short, would starve those that have waited.
+ */
+const MAX_BUSY_POLL_WINDOW_MS = 100;
+
+/**
  * If a write has an unknown outcome when `waitMs` is over, the caller may already hold the lock.
  * This many further attempts are made to find out.
  */
@@ -64,7 +70,7 @@ async function waitForLock(
   record: LockRecord,
   { waitMs, signal }: { waitMs: number; signal: AbortSignal | undefined },
 ): Promise<number> {
-  const { key, closing } = record.target;
+  const { key, closing, onContention } = record.target;
   const waitEndsAt = performance.now() + waitMs;
   let windowMs = INITIAL_POLL_WINDOW_MS;
   let attemptsAfterWait = 0;
@@ -75,12 +81,14 @@ async function waitForLock(
       throw lockClosedError(key);
     }
 
+    const { rivalId } = record;
     let failure: Error | undefined;
     try {
       const sentAt = await tryLock(record, signal);
       if (sentAt !== undefined) {
         return sentAt;
       }
+      onContention?.();
     } catch (error) {
       // Network errors are normally retried. If the very first attempt reaches no dnd node, though,
       // the URL is probably wrong, and retrying would hide that for as long as the caller waits.
@@ -95,7 +103,8 @@ async function waitForLock(
     if (remainingMs > 0) {
       const delayMs = (windowMs * (1 + Math.random())) / 2;
       await sleep(Math.min(delayMs, remainingMs), signal, closing);
-      windowMs = Math.min(2 * windowMs, MAX_POLL_WINDOW_MS);
+      const isBusy = record.rivalId !== rivalId;
+      windowMs = Math.min(2 * windowMs, isBusy ? MAX_BUSY_POLL_WINDOW_MS : MAX_POLL_WINDOW_MS);
     } else if (!record.mayBeOwned || ++attemptsAfterWait > MAX_ATTEMPTS_AFTER_WAIT) {
       const message = `Cannot lock ${JSON.stringify(key)}: another holder has it`;
       throw failure ?? new DndError("lock-held", message);

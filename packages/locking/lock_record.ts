@@ -16,6 +16,8 @@ export interface LockTarget {
   closing: AbortSignal;
   /** The client's request timeout in milliseconds, which applies if it is below 3 s. */
   timeoutMs?: number;
+  /** Is called whenever an attempt finds that another holder has the lock. */
+  onContention?: () => void;
 }
 
 /** `owned` means that this holder has the lock, and `held` that another one does. */
@@ -32,6 +34,7 @@ export class LockRecord {
   readonly #timeoutMs: number;
   readonly #holderId = randomId();
   #version: string | undefined;
+  #rivalId: string | undefined;
   /**
    * Whether a write had an unknown outcome. Never reset, because it may take effect at any time.
    */
@@ -46,6 +49,11 @@ export class LockRecord {
   /** The latest version that is known to carry this holder's id. */
   get version(): string | undefined {
     return this.#version;
+  }
+
+  /** The other holder that the latest read has found, if any. */
+  get rivalId(): string | undefined {
+    return this.#rivalId;
   }
 
   /** Whether any write of this holder has taken effect, or still can. */
@@ -64,6 +72,7 @@ export class LockRecord {
 
     const holderId = item?.value?.lockHolder;
     this.#version = holderId === this.#holderId ? item?.version : undefined;
+    this.#rivalId = holderId === this.#holderId ? undefined : holderId;
     if (item === undefined) {
       return "free";
     }

@@ -100,6 +100,21 @@ describe("acquireLock", () => {
     );
   }
 
+  test("polls more often while the lock changes hands than while one holder keeps it", async () => {
+    const countPolls = async (nextHolder: () => string) => {
+      const waiter = new ModelClient(key);
+      waiter.network = async () => ({ value: { lockHolder: nextHolder() } });
+      await assert.rejects(waiter.lock({ waitMs: 10_000 }), { code: "lock-held" });
+      return waiter.requests.length;
+    };
+
+    const whileKept = await countPolls(() => "leader");
+    const whileBusy = await countPolls(() => crypto.randomUUID());
+
+    expect(whileKept).to.be.within(35, 60);
+    expect(whileBusy).to.be.above(2 * whileKept);
+  });
+
   test("polls with reads only, and acquires soon after a release", async () => {
     const lock = await rival.lock();
     const waiting = client.lock();

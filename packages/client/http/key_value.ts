@@ -45,7 +45,9 @@ export function createKeyValueApi(
     ...createMethods(transport, new AutoBatcher(transport, { autoBatch, isBounded: true })),
     lock: (key, options) => {
       const { closing, defaultTimeoutMs: timeoutMs } = transport;
-      return acquireLock({ key, store: forLocks, closing, timeoutMs }, options);
+      // A waiter mostly reads, so the nodes would report the contention only after it had collided.
+      const onContention = () => transport.nodes.recordContention(key);
+      return acquireLock({ key, store: forLocks, closing, timeoutMs, onContention }, options);
     },
   };
 }

@@ -193,6 +193,32 @@ describe("A client with several URLs", () => {
     });
   }
 
+  it("waits for a held lock at the same replica as other clients", async () => {
+    const holding =
+      (host: string): Fault =>
+      (path) => {
+        const report = { clusterId: "ours", inSync: PARTITIONS };
+        const response = respond(200, path === "/partitions" ? report : { lockHolder: "rival" });
+        (response.headers as Headers).set("dnd-node", `id of ${host}`);
+        (response.headers as Headers).set("etag", '"1"');
+        return response;
+      };
+    faults = Object.fromEntries(HOSTS.map((host) => [host, holding(host)]));
+    const lastHosts = new Set<string | undefined>();
+
+    for (const home of HOSTS) {
+      const urls = [home, ...HOSTS].map((host) => `http://${host}`);
+      await using each = createScriptedClient({ urls, fetch, inOrder: true });
+      const refusal = rejectionOf(each.lock(B, { waitMs: 500 }));
+      await clock.tickAsync(600);
+
+      expect(await refusal).to.include({ code: "lock-held" });
+      lastHosts.add(requests.at(-1)?.host);
+    }
+
+    expect(lastHosts.size).to.equal(1);
+  });
+
   it("routes without an option, and splits its batches only by group", async () => {
     await connect({ consistency: undefined });
     const keys = [...MORE_OF_A.slice(0, 50), ...MORE_OF_B.slice(0, 50)];
