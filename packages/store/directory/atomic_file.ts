@@ -22,8 +22,8 @@ export async function replaceFile(
 /**
  * Durably gives a complete, flushed file its final name, in the same directory.
  *
- * @param options.overwrite if false, an existing file fails the call with `EEXIST`, on any file
- *   system that has hard links
+ * With `overwrite: false`, an existing file fails the call with `EEXIST`, on any file system that
+ * has hard links.
  */
 export async function commitFile(
   temporaryFile: string,

@@ -17,7 +17,6 @@ import {
   moreInformative,
   type Situation,
 } from "./decide.ts";
-import type { Tags } from "./tags.ts";
 
 /** With less than this share of its timeout, a write makes no further attempt to connect. */
 const MIN_CONNECT_SHARE = 0.2;
@@ -57,7 +56,7 @@ export class Call<Description extends CallDescription = CallDescription> {
   carrier: Carrier | undefined;
   tag: RepeatTag | undefined;
   /** Replaces the tag if no node has a majority (tags.ts). */
-  spare: Tags["spare"];
+  spare: { tag: RepeatTag | undefined } | undefined;
   /** The copies that have not been answered. */
   openCount = 0;
   /** The most informative error so far. */

@@ -12,12 +12,12 @@
 import type { RepeatTag } from "@dnd/api";
 import type { ClusterClock } from "../cluster_clock.ts";
 import { allowsMinority, isLevelOne } from "../consistency.ts";
-import type { CallDescription } from "./call.ts";
+import type { Call, CallDescription } from "./call.ts";
 
 /** A tag is undefined if the cluster's time is not known well enough. */
 export interface Tags {
   tag: RepeatTag | undefined;
-  spare: { tag: RepeatTag | undefined } | undefined;
+  spare: Call["spare"];
 }
 
 export function createTags(
