@@ -90,7 +90,7 @@ describe("The cluster page of three nodes", function () {
         );
 
     await tab.page.getByText(LONG_ZONE).waitFor();
-    await tab.page.locator(".slow-operations").getByText(folder).waitFor();
+    await tab.page.locator(".slow-operations").getByText(folder).first().waitFor();
     expect(await pageWidth()).to.equal(360);
     expect(await cellsOutOfView()).to.deep.equal([]);
 

@@ -1,4 +1,4 @@
-import { eventually } from "@dnd/harness";
+import { eventually, waitUntil } from "@dnd/harness";
 import { createNode, type DndNode } from "@dnd/server";
 import { expect } from "chai";
 import type { Route } from "playwright-core";
@@ -228,17 +228,24 @@ describe("The dashboard's key browser and editor", function () {
 
   it("sends one write for a double click, and keeps what is typed during the save", async () => {
     await openExistingKey();
-    const writeCount = await interceptWrites(async (route) => {
-      await valueField().fill("3");
+    // The client repeats a write that is held up, so count idempotency keys and not requests.
+    const writes = new Set<string | undefined>();
+    let hasTyped = false;
+    await interceptWrites(async (route) => {
+      writes.add(route.request().headers()["idempotency-key"]);
+      await waitUntil("the test has typed", () => hasTyped);
       await route.continue();
     });
     await valueField().fill("2");
 
     await button("Save").click({ clickCount: 2 });
+    await valueField().fill("3");
+    hasTyped = true;
 
     await text("Saved.").waitFor();
     await showsValue("3");
-    expect([writeCount(), await storedText()]).to.deep.equal([1, "2"]);
+    expect(writes).to.have.lengthOf(1).and.not.to.include(undefined);
+    expect(await storedText()).to.equal("2");
   });
 
   it("says that a save's outcome is unknown, and later that it was stored", async () => {
