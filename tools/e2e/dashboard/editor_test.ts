@@ -36,7 +36,7 @@ describe("The dashboard's key browser and editor", function () {
   async function interceptWrites(handle: (route: Route) => Promise<void>): Promise<() => number> {
     let count = 0;
     await tab.page.route(/\/(kv\/|batch)/, (route) => {
-      const isWrite = route.request().method() !== "GET";
+      const isWrite = !["GET", "HEAD"].includes(route.request().method());
       count += Number(isWrite);
       return isWrite ? handle(route) : route.continue();
     });
