@@ -21,6 +21,9 @@ const KEEP_ALIVE_TIMEOUT_MS = 75_000;
 const HEADERS_TIMEOUT_MS = 10_000;
 const MAX_HEADER_BYTES = 16 * 1024;
 
+/** During a shutdown, how long a connection that has had no request yet may take to send one. */
+const FIRST_REQUEST_GRACE_MS = 250;
+
 const SHUTTING_DOWN = new DndError("not-ready", "The node is shutting down. Use another node");
 
 const SERVER_OPTIONS: http.ServerOptions = {
@@ -55,6 +58,8 @@ export class HttpServer {
   readonly #pendingResponses = new InFlightMap<Duplex, http.ServerResponse>();
   /** The connections that carry HTTP: with TLS, these wrap the TCP connections. */
   readonly #httpSockets = new Set<Duplex>();
+  /** Those of them whose first request is still expected. */
+  readonly #newSockets = new WeakSet<Duplex>();
   readonly #getNodeId: () => string | undefined;
   #acceptedCount = 0;
   #isReadingPaused = false;
@@ -80,6 +85,7 @@ export class HttpServer {
     });
     this.#server.on(tls === undefined ? "connection" : "secureConnection", (socket: Duplex) => {
       this.#httpSockets.add(socket);
+      this.#newSockets.add(socket);
       socket.on("close", () => {
         this.#httpSockets.delete(socket);
         this.#pendingResponses.delete(socket);
@@ -108,6 +114,7 @@ export class HttpServer {
         return;
       }
 
+      this.#newSockets.delete(socket);
       this.#pendingResponses.set(socket, response);
       response.on("close", () => {
         if (this.#pendingResponses.get(socket) === response) {
@@ -203,7 +210,10 @@ export class HttpServer {
     }
 
     const pending = this.#pendingResponses.get(socket);
-    if (pending === undefined) {
+    if (this.#newSockets.delete(socket)) {
+      // The request is on its way. It may be that of an `EventSource`, which a 503 would stop.
+      setTimeout(() => this.#closeIfShuttingDown(socket), FIRST_REQUEST_GRACE_MS).unref();
+    } else if (pending === undefined) {
       rejectConnection(socket, rawProblemResponse(SHUTTING_DOWN, this.#getNodeId()));
     } else if (!pending.headersSent) {
       pending.setHeader("Connection", "close");

@@ -146,6 +146,21 @@ describe("HttpServer.close", () => {
     await closed;
   });
 
+  it("serves the first request of a connection that was opened just before", async () => {
+    requests.on("request", (response: ServerResponse) => response.end());
+    const [used, fresh] = [open(), open()];
+    used.write(get("/first"));
+    await once(used, "data");
+
+    const closed = server.close();
+    await once(used, "readable");
+    fresh.write(get("/watch"));
+
+    expect(await readAll(fresh)).to.match(/^HTTP\/1.1 200 .*Connection: close/s);
+    await readAll(used);
+    await closed;
+  });
+
   it("responds on the connections that it had not accepted yet", async () => {
     requests.on("request", (response: ServerResponse) => response.end());
     const clients = Array.from({ length: 20 }, open);
