@@ -5,9 +5,18 @@ import { type Client, type ClientOptions, createClient } from "@dnd/client";
 import { sample, waitUntil } from "@dnd/harness";
 
 const CALLS_PER_STEP = 3;
-/** Locks and updates are not fair. A worker that returned at once could starve its rivals. */
-const RIVALS_TURN_MS = 100;
+const MIN_RIVALS_TURN_MS = 100;
+const MAX_RIVALS_TURN_MS = 2_000;
 const LOCK_WAIT_MS = 10_000;
+
+/**
+ * Locks and updates are not fair, so a worker that returned at once could starve its rivals. The
+ * pause grows with the worker's own turn, because on a busy machine theirs take longer too.
+ */
+function yieldToRivals(startedAt: number): Promise<void> {
+  const turnMs = performance.now() - startedAt;
+  return setTimeout(Math.min(MIN_RIVALS_TURN_MS + 2 * turnMs, MAX_RIVALS_TURN_MS));
+}
 
 /** Workers that each await one call at a time. They all stop at the first failure. */
 export class ClientLoad {
@@ -106,8 +115,9 @@ export class ClientLoad {
   }
 
   async #update(client: Client, key: string): Promise<void> {
+    const startedAt = performance.now();
     this.#count(key, (await client.update<number>(key, (count = 0) => count + 1)).value);
-    await setTimeout(RIVALS_TURN_MS);
+    await yieldToRivals(startedAt);
   }
 
   async #incrementUnderLock(client: Client, key: string): Promise<void> {
@@ -116,6 +126,7 @@ export class ClientLoad {
       throw new Error("Two workers hold the lock");
     }
 
+    const startedAt = performance.now();
     this.#isLockHeld = true;
     try {
       await this.#increment(client, `${key}/count`);
@@ -125,7 +136,7 @@ export class ClientLoad {
     }
 
     await lock.release();
-    await setTimeout(RIVALS_TURN_MS);
+    await yieldToRivals(startedAt);
   }
 
   /** Uses a key for one call only, so that a second change can only come from a second copy. */
