@@ -70,12 +70,14 @@ export const HANDOFF_QUORUM_SCENARIOS: readonly Scenario[] = [
     return entry !== undefined;
   }),
   acrossHandoff("update", "Paxos", async (coordinator, request) => {
+    // An increment fails if it finds the text. An update that may change nothing would start with a
+    // quorum read, and so repair the two replicas.
     try {
-      await coordinator.execute({ op: "touch", key: KEY }, { request });
-      return true;
+      await coordinator.execute({ op: "increment", key: KEY, by: 1 }, { request });
+      return false;
     } catch (error) {
-      if (hasCode(error, "not-found")) {
-        return false;
+      if (hasCode(error, "wrong-type")) {
+        return true;
       }
       throw error;
     }
