@@ -94,8 +94,8 @@ export const OVERDUE_WRITE_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "overdue writes: a caller in the process is refused": {
     file: "replication/overdue_writes.ts",
-    original: "request?.client === undefined",
-    replacement: "request === undefined",
+    original: "if (request?.client === undefined) {",
+    replacement: "if (request) request.client ??= {}; if (request === undefined) {",
     caughtBy: "fresh-write-after-pause",
   },
   "overdue writes: the wait behind a connection is ignored": {
