@@ -144,7 +144,10 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
       const push = { update: { entries: [entry] }, repairedAt: restored.map.repairedAt };
       const body = encode("RepairRequest", push);
       await assertFails(node.replicator.handleRpc("Repair", body), "unavailable");
-      await assertNotRead(node, "quorum");
+
+      // Let the restored node answer the read and the list before it hears of the horizon.
+      const resumeSync = cluster.network.hold(({ name }) => name === "SyncRoutingTable");
+      await Promise.all([assertNotRead(node, "quorum"), sleep(SECOND_MS / 2).then(resumeSync)]);
 
       // By now it knows, but cannot ask who would refill it.
       await assertNotRead(restored, "prefer-quorum");
