@@ -42,7 +42,7 @@ export const PREFER_QUORUM_MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/link/circuit_breaker.ts",
     original: "performance.now() - this.unansweredMs",
     replacement: "performance.now()",
-    caughtBy: "default-while-cut-off",
+    caughtBy: "default-while-rpcs-are-lost",
   },
   "prefer-quorum: a degraded write stays on one disk": {
     file: "replication/coordinator/write.ts",

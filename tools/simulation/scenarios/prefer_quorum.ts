@@ -172,6 +172,9 @@ export const PREFER_QUORUM_SCENARIOS: readonly Scenario[] = [
   alone("default-while-cut-off", "on a node that is cut off", ({ network }, [survivor]) => {
     network.isolate([survivor]);
   }),
+  alone("default-while-rpcs-are-lost", "on a node that only gossips", ({ network }, [{ id }]) => {
+    network.shouldDrop = ({ from, to }) => from === id || to === id;
+  }),
   alone(
     "default-after-lone-restart",
     "on a node that has restarted alone",
