@@ -18,7 +18,7 @@ export const STORAGE_MUTANTS: Record<string, Mutant> = {
     file: "replication/replica/digests.ts",
     original: "digests === undefined || digests.partitions",
     replacement: "digests !== undefined && digests.partitions",
-    caughtBy: "fallback-without-digests",
+    caughtBy: "standalone-without-digests",
   },
   "a newcomer leaves without digests": {
     file: "replication/rebalance/withdrawal.ts",
@@ -66,7 +66,7 @@ export const STORAGE_MUTANTS: Record<string, Mutant> = {
     file: "replication/replica/acceptor.ts",
     original: "unreadable.has(message.key)",
     replacement: "false",
-    caughtBy: "unreadable-on-peer-prepares",
+    caughtBy: "unreadable-on-coordinator-prepares",
   },
   "the hint of an unreadable key is dropped": {
     file: "replication/hints/hint_delivery.ts",

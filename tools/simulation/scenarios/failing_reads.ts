@@ -2,6 +2,7 @@
 // empty. Most of these rely on the check that every purge passes (cluster/purge_check.ts).
 import { partitionOf } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
+import { tolerateFault } from "../cluster/errors.ts";
 import { assertBecomesHealthy } from "../cluster/health.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
@@ -54,6 +55,11 @@ export const FAILING_READ_SCENARIOS: readonly Scenario[] = [
       await sleep(3 * SECOND_MS);
 
       await assertQuorumReads(node, entry);
+
+      // A scan may fail, but must not end without the key.
+      const query = { prefix: "", position: 0, count: 10 };
+      const page = await node.replicator.coordinator.scan(query, {}).catch(tolerateFault);
+      invariant(page?.keys.includes(KEY) !== false, "A scan has taken the store for empty");
     },
   },
   {
