@@ -1,6 +1,6 @@
 // Waits that end without an error.
 import { offAbort, onAbort } from "./abort.ts";
-import { clearTimeout, setTimeout } from "./timers.ts";
+import { clearTimeout, setImmediate, setTimeout } from "./timers.ts";
 
 /** Waits for `delayMs`. Resolves early if one of the signals aborts. */
 export function sleep(delayMs: number, ...signals: (AbortSignal | undefined)[]): Promise<void> {
@@ -22,6 +22,12 @@ export function sleep(delayMs: number, ...signals: (AbortSignal | undefined)[]):
 /** Waits for `delayMs`, but lets the process exit if it has nothing else to do. */
 export function sleepInBackground(delayMs: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, delayMs).unref());
+}
+
+/** Waits until the event loop has polled the sockets, and so has read what had arrived by now. */
+export function nextPoll(): Promise<void> {
+  // The first callback may still belong to this turn of the loop, but the second cannot.
+  return new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
 }
 
 /** For callers with a fallback: resolves to undefined if the promise rejects or is too slow. */

@@ -40,6 +40,11 @@ export interface OverdueGuard {
   recordFirstPhase(phase: FirstPhase): void;
   /** Whether the process has been paused since the request may have been sent. */
   hasSatThroughPause(): boolean;
+  /**
+   * Whether a version is newer than a prefix delete whose client still seems to wait. That client
+   * may have hung up before it wrote the version, because sockets are read in any order.
+   */
+  mayMissHangUp(version: string): boolean;
   /** Returns the error that refuses a write, if it must not replace this version of its key. */
   refusalOf(version: string): DndError | undefined;
   /** Receives the version of each write that is not refused. */
@@ -108,6 +113,9 @@ export class OverdueWrites {
     return {
       recordFirstPhase: (phase) => void (write.firstPhase = phase),
       hasSatThroughPause: () => this.#delayOf(write)?.cause === "pause",
+      mayMissHangUp: (version) =>
+        write.client.hasGivenUp?.() === false &&
+        versionTime(lastStamp(version)) > this.#timeAt(write.receivedAt),
       refusalOf: (version) => this.#refusalOf(key, version, this.#delayOf(write)),
       recordVersion: (version) => this.#recordVersion(version, this.#delayOf(write)),
     };
@@ -152,7 +160,7 @@ export class OverdueWrites {
     // Versions do not name their node. Those of this node's own writes do not count if they were
     // delayed at least as long, or a pipeline on one key would be refused after its first command.
     const delayMs = performance.now() - delay.since;
-    const sinceTime = this.#map.clock.now() - delayMs + ROUNDING_MS;
+    const sinceTime = this.#timeAt(delay.since);
     const isNewer = (stamp: string) =>
       versionTime(stamp) > sinceTime &&
       (this.#ownStamps.get(stamp) ?? this.#olderStamps.get(stamp) ?? Infinity) > delay.since;
@@ -166,6 +174,11 @@ export class OverdueWrites {
         `${Math.round(delayMs)} ms, and the key has been written meanwhile. ` +
         "Retry it if you still need it",
     );
+  }
+
+  /** Converts a monotonic time to the latest time that a version from that moment can have. */
+  #timeAt(monotonicMs: number): number {
+    return this.#map.clock.now() - (performance.now() - monotonicMs) + ROUNDING_MS;
   }
 
   #recordVersion(version: string, delay: Delay | undefined): void {

@@ -1,5 +1,5 @@
 import type { DndError } from "@dnd/api";
-import { sleep } from "@dnd/async";
+import { performance, setImmediate, sleep } from "@dnd/async";
 import { decode } from "@dnd/protocol";
 import { expect } from "chai";
 import {
@@ -373,6 +373,20 @@ for (const role of ["first", "outsider"] as const) {
       await pauseAround({ op: "delete", key: KEY });
       await failureOf(send(putOf("older"), "prefer-quorum"));
       expect(await finalText()).to.equal(undefined);
+    });
+
+    it("refuses a step of a prefix delete whose client's hang-up is still unread", async () => {
+      const receivedAt = performance.now();
+      await sleep(50);
+      await sendTo(other, putOf("newer"), "quorum");
+
+      let hasHungUp = false;
+      const hasGivenUp = () => {
+        setImmediate(() => (hasHungUp = true));
+        return hasHungUp;
+      };
+      const options = { client: { ...CLIENT, hasGivenUp }, receivedAt };
+      await expectRefusal(send({ op: "delete", key: KEY }, "quorum", options));
     });
 
     it("creates keys after a pause", async () => {

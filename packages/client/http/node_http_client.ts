@@ -9,8 +9,8 @@ import { DndError, hasCode, invalidArgument } from "@dnd/api";
 import {
   clearTimeout,
   MAX_TIMEOUT_MS,
+  nextPoll,
   performance,
-  setImmediate,
   setTimeout,
   socketLookup,
 } from "@dnd/async";
@@ -130,8 +130,7 @@ export function createNodeHttpClient(options: TlsOptions & { inOrder?: boolean }
       agents.forEach(closeIdleConnections);
     }
 
-    // The event loop is sure to poll the sockets only between two turns.
-    await new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
+    await nextPoll();
     resuming = undefined;
   }
 

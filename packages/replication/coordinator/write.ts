@@ -9,7 +9,7 @@
 // never gets a greater version: another copy may have been applied before that write, which this
 // one would undo.
 import { DndError } from "@dnd/api";
-import { performance } from "@dnd/async";
+import { nextPoll, performance } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import { createEntry, firstStamp, isLive } from "@dnd/store/replica";
 import type { ClientRequest } from "../client_request.ts";
@@ -60,6 +60,9 @@ export async function write(
     stored = await findCurrent(context, key, consistency);
   }
   guard?.recordFirstPhase({ durationMs, isDegraded: consistency.isDegraded });
+  if (stored !== undefined && guard?.mayMissHangUp(stored.version) === true) {
+    await nextPoll();
+  }
 
   const hasAskedQuorum = needsQuorum(level) && !consistency.isDegraded;
   const isFirstQuorumWrite = hasAskedQuorum && stored === undefined;

@@ -15,10 +15,10 @@ import { hasCode } from "@dnd/api";
 import {
   clearInterval,
   clearTimeout,
+  nextPoll,
   offAbort,
   onAbort,
   performance,
-  setImmediate,
   setInterval,
   setTimeout,
 } from "@dnd/async";
@@ -229,8 +229,7 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
       this.#lastLook = "none";
     } else if (this.#lastLook === "none") {
       this.#lastLook = "pending";
-      // The first callback may still belong to this turn of the loop, but the second cannot.
-      setImmediate(() => setImmediate(() => this.#endLastLook()));
+      void nextPoll().then(() => this.#endLastLook());
     }
     return this.#lastLook === "done";
   }
