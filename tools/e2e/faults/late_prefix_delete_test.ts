@@ -32,9 +32,16 @@ describe("A prefix delete whose node stalls", function () {
   const options = { redis: true, flags: ["--log-level=info"], logFile: devNull };
   const nodes = ["a", "b", "c"].map((name) => define(name, options));
   const [victim, survivor] = nodes as [NodeProcess, NodeProcess];
-  const putAll = (keys: string[], value: string) =>
-    survivor.client.batch(keys.map((key) => ({ op: "put", key, value })));
   const hasLogged = (pattern: RegExp) => victim.log.some((line) => pattern.test(line));
+
+  /** Lets the node date the writes. A client's timestamps may lag by more than this test waits. */
+  async function putAll(keys: string[], value: string): Promise<void> {
+    const body = JSON.stringify({ ops: keys.map((key) => ({ op: "put", key, value })) });
+    const headers = { "content-type": "application/json" };
+    const response = await fetch(`${survivor.url}/batch`, { method: "POST", headers, body });
+    const { results } = (await response.json()) as { results: { status: number }[] };
+    expect(results.filter(({ status }) => status >= 300)).to.deep.equal([]);
+  }
 
   before(() => startCluster(nodes));
   beforeEach(async () => {
