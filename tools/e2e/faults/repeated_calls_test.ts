@@ -154,7 +154,11 @@ describe("Three nodes whose clients repeat calls", function () {
       it("while a node hangs behind the clients' only URL", async () => {
         using balancer = await startBalancer(nodes);
         const options = settings.map((each) => ({ ...each, urls: [balancer.url] }));
-        await expectExactlyOnce(hang, options);
+        const hangBehindBalancer: Fault = (load) => {
+          balancer.reportHang(victim);
+          return hang(load);
+        };
+        await expectExactlyOnce(hangBehindBalancer, options);
       });
     });
   }
