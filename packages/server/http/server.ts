@@ -6,7 +6,15 @@ import type { Duplex } from "node:stream";
 import { setImmediate as nextIteration } from "node:timers/promises";
 import type { SecureContextOptions } from "node:tls";
 import { DndError, invalidArgument } from "@dnd/api";
-import { clearTimeout, InFlightMap, performance, setImmediate, setTimeout } from "@dnd/async";
+import {
+  clearTimeout,
+  InFlightMap,
+  nextPoll,
+  performance,
+  setImmediate,
+  setTimeout,
+  sleepInBackground,
+} from "@dnd/async";
 import {
   CLIENT_DRAIN_TIMEOUT_MS,
   DRAIN_TIMEOUT_MS,
@@ -212,7 +220,9 @@ export class HttpServer {
     const pending = this.#pendingResponses.get(socket);
     if (this.#newSockets.delete(socket)) {
       // The request is on its way. It may be that of an `EventSource`, which a 503 would stop.
-      setTimeout(() => this.#closeIfShuttingDown(socket), FIRST_REQUEST_GRACE_MS).unref();
+      void sleepInBackground(FIRST_REQUEST_GRACE_MS)
+        .then(nextPoll)
+        .then(() => this.#closeIfShuttingDown(socket));
     } else if (pending === undefined) {
       rejectConnection(socket, rawProblemResponse(SHUTTING_DOWN, this.#getNodeId()));
     } else if (!pending.headersSent) {

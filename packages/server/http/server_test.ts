@@ -154,7 +154,10 @@ describe("HttpServer.close", () => {
 
     const closed = server.close();
     await once(used, "readable");
+    await setImmediate();
     fresh.write(get("/watch"));
+    // Block the event loop for the whole grace period, as a busy machine may.
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300);
 
     expect(await readAll(fresh)).to.match(/^HTTP\/1.1 200 .*Connection: close/s);
     await readAll(used);
