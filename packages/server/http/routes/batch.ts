@@ -244,7 +244,7 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
               w,
               timeoutMs,
               signal,
-              client,
+              client: client && { ...client, hasGivenUp: () => request.isAbandoned },
               receivedAt,
               limits,
               check: authorize,

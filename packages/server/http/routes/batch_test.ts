@@ -1,6 +1,9 @@
 import { mock } from "node:test";
 import { PACED_PRIORITY, type WireResult } from "@dnd/api";
+import { sleep } from "@dnd/async";
+import { RequestCoordinator } from "@dnd/replication";
 import { expect } from "chai";
+import { eventually } from "../../_test_utils.ts";
 import { Admission } from "../../limits/admission.ts";
 import { useNode } from "../_test_utils.ts";
 
@@ -45,6 +48,34 @@ describe("POST /batch", () => {
       expect(status).to.equal(200);
       expect(JSON.parse(body)).to.have.nested.property("results[0].status", 429);
     });
+  });
+
+  it("keeps a key that is written again after a background delete was aborted", async () => {
+    await api.node.put("rewritten", "old");
+    const caller = new AbortController();
+    let hasEnded = false;
+    const spy = mock.method(
+      RequestCoordinator.prototype,
+      "executeRun",
+      async function (this: RequestCoordinator, ...args: Parameters<typeof this.executeRun>) {
+        spy.mock.restore();
+        caller.abort();
+        await eventually(() => expect(args[1]?.request?.isAbandoned).to.equal(true));
+        await sleep(20);
+        await api.node.put("rewritten", "new");
+        return this.executeRun(...args).finally(() => (hasEnded = true));
+      },
+    );
+
+    await fetch(`http://${api.address}/batch`, {
+      method: "POST",
+      headers: { priority: PACED_PRIORITY, "content-type": "application/json" },
+      body: JSON.stringify({ ops: [{ op: "delete", key: "rewritten" }] }),
+      signal: caller.signal,
+    }).catch(() => undefined);
+    await eventually(() => expect(hasEnded).to.equal(true));
+
+    expect(await api.node.get("rewritten")).to.equal("new");
   });
 
   it("streams a response with many large values", async () => {
