@@ -42,8 +42,13 @@ export interface NetworkClient {
   readonly hasBackpressure: boolean;
   /** Whether nobody waits for the response any more. */
   hasLeft(): boolean;
-  /** Whether it has left work that goes on without it. See overdue_writes.ts. Default: false. */
+  /** Whether it has left a prefix delete that goes on. See overdue_writes.ts. Default: false. */
   hasGivenUp?(): boolean;
+  /**
+   * When that delete began, by `performance.now()`, if it has first waited for earlier requests of
+   * its connection. Default: when it was received.
+   */
+  readonly workStartedAt?: number | undefined;
   /** Whether the node can hold the response to a write, which it must not drop. Default: true. */
   hasRoomForResponse?(): boolean;
 }

@@ -115,7 +115,7 @@ export class OverdueWrites {
       hasSatThroughPause: () => this.#delayOf(write)?.cause === "pause",
       mayMissHangUp: (version) =>
         write.client.hasGivenUp?.() === false &&
-        versionTime(lastStamp(version)) > this.#timeAt(write.receivedAt),
+        versionTime(lastStamp(version)) > this.#timeAt(prefixDeleteStart(write)),
       refusalOf: (version) => this.#refusalOf(key, version, this.#delayOf(write)),
       recordVersion: (version) => this.#recordVersion(version, this.#delayOf(write)),
     };
@@ -126,7 +126,8 @@ export class OverdueWrites {
     const { receivedAt } = write;
     const pausedSince = this.#pauses.pausedSince(receivedAt);
     if (write.client.hasGivenUp?.() === true) {
-      return { since: Math.min(receivedAt, pausedSince ?? Infinity), cause: "given-up" };
+      const since = Math.min(prefixDeleteStart(write), pausedSince ?? Infinity);
+      return { since, cause: "given-up" };
     }
     if (pausedSince !== undefined) {
       return { since: pausedSince, cause: "pause" };
@@ -191,4 +192,12 @@ export class OverdueWrites {
     }
     this.#ownStamps.set(lastStamp(version), delay.since);
   }
+}
+
+/**
+ * A prefix delete must remove what the earlier requests of its connection have written. They have
+ * either ended by the returned time, or have waited so long that their stamps are remembered.
+ */
+function prefixDeleteStart({ client, receivedAt }: GuardedWrite): number {
+  return Math.min(client.workStartedAt ?? receivedAt, receivedAt + CONCURRENT_MS);
 }

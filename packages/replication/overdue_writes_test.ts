@@ -389,6 +389,27 @@ for (const role of ["first", "outsider"] as const) {
       await expectRefusal(send({ op: "delete", key: KEY }, "quorum", options));
     });
 
+    for (const waitMs of [50, 500]) {
+      it(`lets an abandoned prefix delete follow a write of its pipeline after ${waitMs} ms`, async () => {
+        const receivedAt = performance.now();
+        await sleep(waitMs);
+        await send(putOf("pipelined"), "quorum", { receivedAt });
+
+        const client = { ...CLIENT, hasGivenUp: () => true, workStartedAt: performance.now() };
+        await send({ op: "delete", key: KEY }, "quorum", { client, receivedAt });
+        expect(await finalText()).to.equal(undefined);
+      });
+    }
+
+    it("refuses an abandoned prefix delete whose key was written while it waited", async () => {
+      const receivedAt = performance.now();
+      await sleep(500);
+      await sendTo(other, putOf("newer"), "quorum");
+
+      const client = { ...CLIENT, hasGivenUp: () => true, workStartedAt: performance.now() };
+      await expectRefusal(send({ op: "delete", key: KEY }, "quorum", { client, receivedAt }));
+    });
+
     it("creates keys after a pause", async () => {
       await pauseAround();
       await send(putOf("1", "put"), "quorum");

@@ -5,6 +5,7 @@
 //
 // Repeating such a command must not repeat its work. It takes steps only on the keys that were
 // named since the previous one, and the other keys are counted or deleted only once.
+import { performance } from "@dnd/async";
 import { BUCKETS_PER_PARTITION, hashKey } from "@dnd/api";
 import {
   type DatabasePlan,
@@ -101,6 +102,7 @@ export class DatabaseView {
     { keyspace, hasHungUp, receivedAt }: Context & Progress,
     { ownReplies, onWrite }: { ownReplies: Reply[]; onWrite: () => void },
   ): Promise<void> {
+    const startedAt = performance.now();
     const prefixes = plan.prefixes.filter((each) => !this.#rangeOf(each).isFlushed);
     // A repeated flush deletes only what its transaction has written, and gets no further record.
     const record = prefixes.length > 0 ? plan.startRecord?.(prefixes) : undefined;
@@ -116,7 +118,7 @@ export class DatabaseView {
           if (others.length > 0) {
             onWrite();
             const onDeleted = (count: number) => record?.onDeleted(count);
-            await keyspace.deleteAll(others, { onDeleted, receivedAt, hasHungUp });
+            await keyspace.deleteAll(others, { onDeleted, receivedAt, startedAt, hasHungUp });
           }
         }
         this.#rangeOf(prefix).isFlushed = true;

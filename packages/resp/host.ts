@@ -68,6 +68,8 @@ export interface Requester {
 export interface Flush extends Pick<Requester, "receivedAt"> {
   /** Whether the client may have given up. The flush goes on, but should spare newer keys then. */
   hasHungUp?: (() => boolean) | undefined;
+  /** When the earlier commands of its connection had ended, by `performance.now()`. */
+  startedAt?: number | undefined;
   /** Call this with the number of keys that each step has deleted. */
   onDeleted: (count: number) => void;
 }

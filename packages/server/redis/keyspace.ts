@@ -163,8 +163,9 @@ export class ReplicatedKeyspace implements Keyspace {
     }
   }
 
-  async deleteAll(keys: string[], { onDeleted, receivedAt, hasHungUp }: Flush): Promise<void> {
-    const client = detachedClient(() => hasHungUp?.() === true);
+  async deleteAll(keys: string[], flush: Flush): Promise<void> {
+    const { onDeleted, receivedAt, startedAt, hasHungUp } = flush;
+    const client = detachedClient(() => hasHungUp?.() === true, startedAt);
     const deletes = keys.map((key): Operation => ({ op: "delete", key }));
     const results = await this.#pages.run(() =>
       runBulkBatch(this.#context.core, deletes, { w: this.#level, onDeleted, client, receivedAt }),

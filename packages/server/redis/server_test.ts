@@ -53,6 +53,15 @@ describe("The Redis port", function () {
     expect(await client.readAll()).to.deep.equal(["+OK", "+PONG", ":6", "$-1", "6"]);
   });
 
+  it("flushes what a pipeline has written, also after the client has finished sending", async () => {
+    const client = (await start()).connect();
+    const writes = Array.from({ length: 100 }, (_, key) => `SET a${key} 1\r\nINCR b${key}\r\n`);
+
+    client.socket.end(`${writes.join("")}FLUSHDB\r\nDBSIZE\r\n`);
+
+    expect((await client.readAll()).slice(-2)).to.deep.equal(["+OK", ":0"]);
+  });
+
   it("shows its writes to watches", async () => {
     const { node, connect } = await start();
     const { watchCursor } = await node.list({ watch: true, ...GENEROUS_TIMEOUT });

@@ -28,8 +28,8 @@ interface Options extends BatchOptions, Origin {
  * Returns the client of a prefix delete that runs to its end even if the caller disconnects. The
  * caller may then write the keys again, so the delete stops at the first key that is newer than it.
  */
-export function detachedClient(hasGivenUp: () => boolean): NetworkClient {
-  return { hasBackpressure: true, hasLeft: () => false, hasGivenUp };
+export function detachedClient(hasGivenUp: () => boolean, workStartedAt?: number): NetworkClient {
+  return { hasBackpressure: true, hasLeft: () => false, hasGivenUp, workStartedAt };
 }
 
 /**
