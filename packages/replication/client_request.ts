@@ -42,7 +42,7 @@ export interface NetworkClient {
   readonly hasBackpressure: boolean;
   /** Whether nobody waits for the response any more. */
   hasLeft(): boolean;
-  /** Whether it has left a prefix delete that goes on. See overdue_writes.ts. Default: false. */
+  /** Whether it has given up on its prefix delete. See overdue_writes.ts. Default: false. */
   hasGivenUp?(): boolean;
   /**
    * When that delete began, by `performance.now()`, if it has first waited for earlier requests of

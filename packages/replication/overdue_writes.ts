@@ -45,6 +45,8 @@ export interface OverdueGuard {
    * may have hung up before it wrote the version, because sockets are read in any order.
    */
   mayMissHangUp(version: string): boolean;
+  /** Whether it is a step of a prefix delete that ends with its client, who has given up. */
+  isCancelled(): boolean;
   /** Returns the error that refuses a write, if it must not replace this version of its key. */
   refusalOf(version: string): DndError | undefined;
   /** Receives the version of each write that is not refused. */
@@ -116,6 +118,7 @@ export class OverdueWrites {
       mayMissHangUp: (version) =>
         write.client.hasGivenUp?.() === false &&
         versionTime(lastStamp(version)) > this.#timeAt(prefixDeleteStart(write)),
+      isCancelled: () => write.client.hasGivenUp?.() === true && write.client.hasLeft(),
       refusalOf: (version) => this.#refusalOf(key, version, this.#delayOf(write)),
       recordVersion: (version) => this.#recordVersion(version, this.#delayOf(write)),
     };

@@ -69,7 +69,7 @@ export async function write(
   if (isFirstQuorumWrite) {
     await awaitSecondClock(context, signal);
   }
-  if (signal.aborted) {
+  if (signal.aborted || guard?.isCancelled() === true) {
     // Stop, because the client has given up and may have made another write since. If `stored` is
     // that later write, continuing would give this one a greater version, and overwrite it.
     const message = `Cannot write ${JSON.stringify(key)}: timed out reading its current version`;

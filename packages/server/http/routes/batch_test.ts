@@ -1,6 +1,5 @@
 import { mock } from "node:test";
 import { PACED_PRIORITY, type WireResult } from "@dnd/api";
-import { sleep } from "@dnd/async";
 import { RequestCoordinator } from "@dnd/replication";
 import { expect } from "chai";
 import { eventually } from "../../_test_utils.ts";
@@ -52,6 +51,8 @@ describe("POST /batch", () => {
 
   it("keeps a key that is written again after a background delete was aborted", async () => {
     await api.node.put("rewritten", "old");
+    // A client's timestamps lag, so its later write can seem older than the delete.
+    const timestamp = (Date.now() + 4) * 1000;
     const caller = new AbortController();
     let hasEnded = false;
     const spy = mock.method(
@@ -61,8 +62,7 @@ describe("POST /batch", () => {
         spy.mock.restore();
         caller.abort();
         await eventually(() => expect(args[1]?.request?.isAbandoned).to.equal(true));
-        await sleep(20);
-        await api.node.put("rewritten", "new");
+        await postBatch([{ op: "put", key: "rewritten", value: "new", timestamp }]);
         return this.executeRun(...args).finally(() => (hasEnded = true));
       },
     );
