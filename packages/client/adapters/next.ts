@@ -6,7 +6,7 @@
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { setTimeout } from "node:timers/promises";
-import { type BytesAsText, bytesToText, type KeyValue, textToBytes } from "@dnd/api";
+import { type BytesAsText, bytesToText, DndError, type KeyValue, textToBytes } from "@dnd/api";
 import { checkAdapterOptions } from "./adapter_options.ts";
 import { StoreCircuitBreaker } from "./circuit_breaker.ts";
 import { MAX_TTL_MS, TagRevalidations } from "./next_tags.ts";
@@ -63,7 +63,8 @@ type StoredEntry = Omit<NextCacheEntry, "value"> & BytesAsText;
 
 /**
  * Creates a cache handler for Next.js 16 or 15.5. Only `updateTags()` and `expireTags()` reject,
- * because a lost revalidation would leave outdated pages in the cache.
+ * because other servers keep outdated pages until a revalidation is stored. The handler retries it
+ * for as long as the process runs.
  *
  * @example
  * ```ts
@@ -147,6 +148,10 @@ export function nextCache(options: NextCacheOptions): NextCache {
       await client.put(entryKey(key), stored, { ttlMs });
     } catch (error) {
       report(error);
+      // The previous entry would be served as stale until it expires, and never be replaced.
+      if (error instanceof DndError && error.status === 413) {
+        await client.delete(entryKey(key)).catch(report);
+      }
     } finally {
       activeWrites--;
     }

@@ -3,7 +3,12 @@
 //
 // A tag has one key for each kind of revalidation, so that marking its entries as stale cannot
 // bring back entries that had already expired.
-import { type CallOptions, DndError, type KeyValue } from "@dnd/api";
+//
+// A route handler of Next.js responds without waiting for its revalidations, and only logs their
+// failure, so no caller repeats one. Until a revalidation is stored, it is therefore kept in
+// memory, where it applies to this server's reads, and is retried.
+import { setTimeout } from "node:timers/promises";
+import { type CallOptions, DndError, hasCode, type KeyValue } from "@dnd/api";
 import { hashedKey } from "./storage_key.ts";
 
 /** Next.js represents "never expires" as more than a century, so TTLs are capped at a year. */
@@ -14,6 +19,11 @@ export const MAX_TTL_MS: number = 365 * 86_400_000;
  * timeout, however many tags there are.
  */
 const TAGS_PER_REQUEST = 100;
+
+const RETRY_INTERVAL_MS = 250;
+
+/** Bounds the memory that an outage can take. Beyond this, the oldest are not retried. */
+const MAX_UNSTORED_REVALIDATIONS = 100_000;
 
 const KINDS = ["stale", "expired"] as const;
 
@@ -32,24 +42,80 @@ interface Revalidation {
 export class TagRevalidations {
   readonly #client: KeyValue;
   readonly #prefix: string;
+  /** The revalidations of this server that the cluster has not acknowledged, by their keys. */
+  readonly #unstored = new Map<string, Revalidation>();
+  #isRetrying = false;
 
   constructor(client: KeyValue, prefix: string) {
     this.#client = client;
     this.#prefix = prefix;
   }
 
-  /** Marks the entries with these tags as stale, and lets them expire after `graceMs`. */
+  /**
+   * Marks the entries with these tags as stale, and lets them expire after `graceMs`. If that
+   * cannot be stored, it rejects, and keeps trying in the background.
+   */
   async revalidate(tags: readonly string[], graceMs: number): Promise<void> {
     const kind = graceMs > 0 ? "stale" : "expired";
     const revalidatedAt = now();
     const expiresAt = revalidatedAt + Math.min(graceMs, MAX_TTL_MS);
     const revalidation: Revalidation = { revalidatedAt, expiresAt };
 
-    for (const chunk of inChunks(tags)) {
-      const writes = chunk.map((tag) =>
-        this.#client.put(this.#key(kind, tag), revalidation, { ttlMs: MAX_TTL_MS }),
-      );
+    const writes = new Map(tags.map((tag) => [this.#key(kind, tag), revalidation]));
+    for (const key of writes.keys()) {
+      this.#unstored.set(key, revalidation);
+    }
+
+    try {
+      await this.#store(writes);
+    } catch (error) {
+      this.#forgetExcess();
+      if (!this.#isRetrying) {
+        void this.#retryUntilStored();
+      }
+      throw error;
+    }
+  }
+
+  async #store(revalidations: ReadonlyMap<string, Revalidation>): Promise<void> {
+    for (const chunk of inChunks([...revalidations])) {
+      const writes = chunk.map(async ([key, revalidation]) => {
+        // Store the present time. A retry may overwrite another server's later revalidation, and
+        // its original time would then bring back the entries from between the two.
+        const value: Revalidation = { ...revalidation, revalidatedAt: now() };
+        await this.#client.put(key, value, { ttlMs: MAX_TTL_MS });
+
+        if (this.#unstored.get(key) === revalidation) {
+          this.#unstored.delete(key);
+        }
+      });
       await Promise.all(writes);
+    }
+  }
+
+  async #retryUntilStored(): Promise<void> {
+    this.#isRetrying = true;
+    while (this.#unstored.size > 0) {
+      await setTimeout(RETRY_INTERVAL_MS, undefined, { ref: false });
+
+      try {
+        await this.#store(this.#unstored);
+      } catch (error) {
+        // Any other error means that the outage continues, which the caller has been told.
+        if (hasCode(error, "closed")) {
+          this.#unstored.clear();
+        }
+      }
+    }
+    this.#isRetrying = false;
+  }
+
+  #forgetExcess(): void {
+    for (const key of this.#unstored.keys()) {
+      if (this.#unstored.size <= MAX_UNSTORED_REVALIDATIONS) {
+        return;
+      }
+      this.#unstored.delete(key);
     }
   }
 
@@ -75,6 +141,9 @@ export class TagRevalidations {
   async *#read(tags: readonly string[], options: CallOptions): AsyncGenerator<Revalidation, void> {
     for (const chunk of inChunks(tags)) {
       const keys = chunk.flatMap((tag) => KINDS.map((kind) => this.#key(kind, tag)));
+      // Look in memory first. In the other order, one that is stored meanwhile would be in neither.
+      yield* keys.flatMap((key) => this.#unstored.get(key) ?? []);
+
       const reads = keys.map((key) => ({ op: "get", key }) as const);
       const results = await this.#client.batch<Revalidation>(reads, options);
 
@@ -94,7 +163,7 @@ export class TagRevalidations {
   }
 }
 
-function* inChunks(tags: readonly string[]): Generator<string[], void> {
+function* inChunks<Tag>(tags: readonly Tag[]): Generator<Tag[], void> {
   for (let start = 0; start < tags.length; start += TAGS_PER_REQUEST) {
     yield tags.slice(start, start + TAGS_PER_REQUEST);
   }

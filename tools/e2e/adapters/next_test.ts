@@ -1,7 +1,10 @@
+import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
+import { createHash } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
-import { createClient } from "@dnd/client";
+import { createClient, DndError } from "@dnd/client";
 import { type NextCache, type NextCacheEntry, nextCache } from "@dnd/client/next";
+import { waitUntil } from "@dnd/harness";
 import { expect } from "chai";
 import { useNode } from "./_test_utils.ts";
 
@@ -127,6 +130,70 @@ describe("nextCache()", () => {
     await writer.updateTags([...tags, "news"]);
 
     expect(await readPage()).to.equal(undefined);
+  });
+
+  // A route handler responds without waiting for its revalidation, and only logs a failure.
+  describe("with a revalidation that the cluster has not stored", () => {
+    /** Fails the writes of tags, as an outage does, until the result is disposed. */
+    function failRevalidations(): Disposable {
+      const { client } = fixture;
+      const put = client.put.bind(client);
+      client.put = (key, ...rest) =>
+        key.startsWith("next/entry/")
+          ? put(key, ...rest)
+          : Promise.reject(new DndError("timeout", "No node has answered"));
+      return { [Symbol.dispose]: () => void (client.put = put) };
+    }
+
+    it("already misses on the server that has made it", async () => {
+      reader = writer;
+      await writePage("one");
+      using _outage = failRevalidations();
+
+      await assert.rejects(writer.updateTags(["news"]), { code: "timeout" });
+
+      expect(await readPage()).to.equal(undefined);
+    });
+
+    it("stores it after the outage, with all of its tags", async () => {
+      const tags = Array.from({ length: 100 }, (_, index) => `product/${index}`);
+      await writePage("one");
+      {
+        using _outage = failRevalidations();
+        await assert.rejects(writer.expireTags(...tags, "news"), { code: "timeout" });
+      }
+
+      await waitUntil("another server misses", async () => (await readPage()) === undefined);
+    });
+
+    it("does not undo another server's later revalidation when it is stored", async () => {
+      const tagKey = `next/expired/#${createHash("sha256").update("news", "utf16le").digest("hex")}`;
+      const put = fixture.client.put.bind(fixture.client);
+      let later;
+      {
+        using _outage = failRevalidations();
+        await assert.rejects(writer.updateTags(["news"]), { code: "timeout" });
+        await writePage("one", { timestamp: now() });
+        later = await put(tagKey, { revalidatedAt: now(), expiresAt: now() });
+      }
+
+      const isStored = async () => (await fixture.client.entry(tagKey))?.version !== later.version;
+      await waitUntil("the revalidation is stored", isStored);
+
+      expect(await readPage()).to.equal(undefined);
+    });
+  });
+
+  it("drops an entry whose successor is too large to store", async () => {
+    const errors: unknown[] = [];
+    const onError = (error: unknown) => errors.push(error);
+    writer = nextCache({ client: fixture.client, timeoutMs: TIMEOUT_MS, onError });
+    await writePage("one");
+
+    await writePage("x".repeat(2 ** 20 + 1));
+
+    expect(await readPage()).to.equal(undefined);
+    expect(errors).to.have.lengthOf(1);
   });
 
   for (const malformed of [null, { tags: 7 }, { tags: [], encoding: "base64", value: "%" }]) {
