@@ -73,8 +73,16 @@ export default class KeyvDnd extends EventEmitter {
 
   async get<Value>(key: string): Promise<Value | undefined> {
     const storedKey = this.#storageKey(key);
-    const stored = await this.#client.get(storedKey, { r: this.#consistency });
-    return stored === undefined ? undefined : this.#toEntry<Value>(storedKey, stored)[1];
+    try {
+      const stored = await this.#client.get(storedKey, { r: this.#consistency });
+      return stored === undefined ? undefined : this.#toEntry<Value>(storedKey, stored)[1];
+    } catch (error) {
+      // Keyv 5 turns a rejected read into a miss without any event, but forwards those of its store.
+      if ("namespace" in this) {
+        this.emit("error", error);
+      }
+      throw error;
+    }
   }
 
   async set(key: string, value: unknown, ttlMs?: number): Promise<boolean> {

@@ -1,4 +1,5 @@
 import { gunzipSync, gzipSync } from "node:zlib";
+import type { DndError } from "@dnd/client";
 import KeyvDnd from "@dnd/client/keyv";
 import { expect } from "chai";
 import Keyv, { type KeyvOptions } from "keyv";
@@ -130,6 +131,18 @@ function testKeyv(version: KeyvVersion): void {
     await keyv.deleteMany(keys);
 
     expect(peaks).to.deep.equal({ set: 200, get: 200, delete: 200 });
+  });
+
+  it("reports a failed read as an error event", async () => {
+    const keyv = createKeyv("pages", { throwOnErrors: false });
+    const codes: unknown[] = [];
+    keyv.on("error", (error: DndError) => codes.push(error.code));
+    await fixture.client.close();
+
+    expect(await keyv.get("a")).to.equal(undefined);
+    expect(await keyv.getMany(["a"])).to.deep.equal([undefined]);
+
+    expect(codes).to.deep.equal(["closed", "closed"]);
   });
 
   it("accepts a negative TTL", async () => {
