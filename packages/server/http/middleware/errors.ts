@@ -32,9 +32,10 @@ export function respondWithError(
     return;
   }
 
-  if (error.status > 500 && isFromEventSource(ctx.req)) {
+  const isOverloaded = error.code === "too-many-requests";
+  if ((isOverloaded || error.status > 500) && isFromEventSource(ctx.req)) {
     ctx.respond = false;
-    askToReconnect(ctx.res);
+    askToReconnect(ctx.res, { isOverloaded });
     return;
   }
 

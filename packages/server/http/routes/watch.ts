@@ -59,7 +59,8 @@ export function watchRoute(api: ApiContext): Route {
       "list the keys again. The data of `synced` has `degraded: true` if the keys came from less " +
       "than a majority; a `reset` then follows once that is back. " +
       "A client that reads too slowly is disconnected, and can resume after its last event. " +
-      "A node that is not ready ends the stream of an EventSource at once, so that it reconnects.",
+      "A node that is not ready, or has too many watchers, ends the stream of an EventSource at " +
+      "once, so that it reconnects.",
     op: "watch",
     role: "read",
     scope: { keysOf: ({ key, prefix }) => key ?? prefix },

@@ -1,4 +1,5 @@
 import { expect } from "chai";
+import { MAX_WATCHERS } from "../../services/watch/change_log.ts";
 import { useNode } from "../_test_utils.ts";
 
 /** The fields of one server-sent event. */
@@ -150,6 +151,27 @@ describe("GET /watch", () => {
     const response = await api.request("GET /watch?key=");
 
     expect(response).to.include({ status: 400, code: "invalid-argument" });
+  });
+});
+
+describe("GET /watch at the limit of watchers", () => {
+  const api = useNode();
+
+  it("asks an EventSource to reconnect, and refuses other clients", async () => {
+    // An unknown id makes each watcher start with a reset, which shows that it has been counted.
+    const watchers = Array.from({ length: MAX_WATCHERS }, () => api.node.watch({ after: "old" }));
+    await Promise.all(watchers.map((watcher) => watcher.next()));
+    const url = `http://${api.address}/watch`;
+
+    const refusal = await fetch(url);
+    await refusal.body?.cancel();
+    const response = await fetch(url, { headers: { accept: "text/event-stream" } });
+    await Promise.all(watchers.map((watcher) => watcher.return()));
+
+    expect(refusal.status).to.equal(429);
+    expect(response.status).to.equal(200);
+    expect(response.headers.get("content-type")).to.equal("text/event-stream");
+    expect(parseEvent(await response.text())).to.include({ retry: "10000" });
   });
 });
 
