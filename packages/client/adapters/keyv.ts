@@ -77,7 +77,7 @@ export default class KeyvDnd extends EventEmitter {
       const stored = await this.#client.get(storedKey, { r: this.#consistency });
       return stored === undefined ? undefined : this.#toEntry<Value>(storedKey, stored)[1];
     } catch (error) {
-      // Keyv 5 turns a rejected read into a miss without any event, but forwards those of its store.
+      // Keyv 5 turns a rejected read into a miss silently, but forwards its store's error events.
       if ("namespace" in this) {
         this.emit("error", error);
       }
