@@ -21,6 +21,11 @@ import { skip } from "../support/prerequisites.ts";
 /** A write that follows the start of a pause more closely may count as concurrent. */
 const RETRY_DELAY_MS = 250;
 
+const PAUSES = [
+  [1_000, ""],
+  [12_000, " @slow"],
+] as const;
+
 /** Where the HTTP API finds the keys of Redis clients. */
 const DATABASE = "redis/0/";
 
@@ -99,10 +104,8 @@ for (const level of ["quorum", "one"]) {
     const putAll = (keys: string[], value: number, w: "quorum" | "all") =>
       Promise.all(keys.map((key) => survivor.client.put(key, value, { w })));
 
-    for (const [pauseMs, tag] of [
-      [1_000, ""],
-      [12_000, " @slow"],
-    ] as const) {
+    // A write at `one` asks only its own replica, which may not have the newer write yet.
+    for (const [pauseMs, tag] of level === "one" ? [] : PAUSES) {
       it(`refuses only the writes that would undo newer ones, after ${pauseMs} ms${tag}`, async () => {
         const [rewritten, untouched] = [`rewritten-${pauseMs}-`, `untouched-${pauseMs}-`];
         const keysOf = (prefix: string) => WRITE_NAMES.map((name) => DATABASE + prefix + name);
