@@ -33,7 +33,7 @@ const PACKAGE_FILES = [
   "replication/dist/atomic/proposer",
   "replication/dist/budgets",
   "replication/dist/replica/index_walk",
-  "replication/dist/transfer_progress",
+  "replication/dist/status/transfer_progress",
   "resp/dist/collections/large_collections",
   "resp/dist/scripting/engine",
   "resp/dist/scripting/evaluation",

@@ -12,7 +12,7 @@ import { VersionedMap } from "@dnd/store";
 import { install } from "@sinonjs/fake-timers";
 import { MemoryLevel } from "memory-level";
 import { update } from "./atomic/update.ts";
-import { ClientRequest } from "./client_request.ts";
+import { ClientRequest } from "./gate/client_request.ts";
 import { createComponents, type NodeComponents } from "./components.ts";
 import { atLevel, type Consistency } from "./coordinator/levels.ts";
 import {

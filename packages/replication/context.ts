@@ -1,8 +1,8 @@
-import type { ConcurrencyLimits } from "./concurrency_limits.ts";
-import type { OverdueWrites } from "./overdue_writes.ts";
+import type { ConcurrencyLimits } from "./gate/concurrency_limits.ts";
+import type { OverdueWrites } from "./gate/overdue_writes.ts";
 import type { ReplicationEmitter } from "./events.ts";
 import type { HintStore } from "./hints/hint_store.ts";
-import type { PauseDetector } from "./pause_detector.ts";
+import type { PauseDetector } from "./link/pause_detector.ts";
 import type { PeerTable } from "./peers/peer_table.ts";
 import type { RemoteReplica } from "./peers/remote_replica.ts";
 import type { ReportTable } from "./peers/report_table.ts";

@@ -8,7 +8,7 @@ import {
   type RpcName,
   type RpcResponse,
 } from "@dnd/protocol";
-import type { ChangeFeed } from "./change_feed.ts";
+import type { ChangeFeed } from "./changes/change_feed.ts";
 import type { Heartbeats } from "./heartbeat/heartbeats.ts";
 import type { HintDelivery } from "./hints/hint_delivery.ts";
 import { checkMessage } from "./paxos/acceptor.ts";

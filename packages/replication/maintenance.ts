@@ -27,7 +27,7 @@ import { waitForDigests } from "./replica/digests.ts";
 import { OUTDATED_MESSAGE } from "./replica/quarantine.ts";
 import { clearHandedOffDamage } from "./replica/suspect_values.ts";
 import { publicReason } from "./rpc/transport.ts";
-import { TransferProgress } from "./transfer_progress.ts";
+import { TransferProgress } from "./status/transfer_progress.ts";
 
 const CYCLE_INTERVAL_MS = 1_000;
 

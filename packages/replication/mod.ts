@@ -57,14 +57,14 @@
 export type { ChangeFunction, StoredValue } from "@dnd/api";
 export type { ListedEntry } from "@dnd/protocol";
 export type { BackupSync } from "./anti_entropy/backup_sync.ts";
-export type { ChangeFeed } from "./change_feed.ts";
+export type { ChangeFeed } from "./changes/change_feed.ts";
 export {
   ClientRequest,
   type ClientRequestOptions,
   type NetworkClient,
   REJECTIONS,
   type RequestTrace,
-} from "./client_request.ts";
+} from "./gate/client_request.ts";
 export { needsQuorum, strictLevel } from "./coordinator/levels.ts";
 export type { CountRequest } from "./coordinator/ranges/count.ts";
 export { partitionAt, type ScanResult } from "./coordinator/ranges/scan.ts";
@@ -85,10 +85,10 @@ export {
   type ClusterStatus,
   type MemberStatus,
   type ReplicaReport,
-} from "./diagnostics.ts";
+} from "./status/diagnostics.ts";
 export { REJECTION_REASONS, type RejectionReason, type ReplicationEvents } from "./events.ts";
 export type { FoundingHandlers } from "./handlers.ts";
-export type { ClusterHealth } from "./health.ts";
+export type { ClusterHealth } from "./status/health.ts";
 export type { ReachOptions } from "./heartbeat/heartbeats.ts";
 export { OUTAGE_CONFIRMATION_MS } from "./link/link.ts";
 export type { Membership } from "./membership.ts";

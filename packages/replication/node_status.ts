@@ -9,9 +9,9 @@ import {
   inspectKey,
   localIssues,
   type ReplicaReport,
-} from "./diagnostics.ts";
-import { DiskSampler } from "./disk_sampler.ts";
-import { type ClusterHealth, memoizeHealth } from "./health.ts";
+} from "./status/diagnostics.ts";
+import { DiskSampler } from "./status/disk_sampler.ts";
+import { type ClusterHealth, memoizeHealth } from "./status/health.ts";
 import type { ReachOptions } from "./heartbeat/heartbeats.ts";
 import type { Link } from "./link/link.ts";
 import type { Peer } from "./peer.ts";

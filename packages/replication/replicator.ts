@@ -1,7 +1,7 @@
 import { EventEmitter } from "node:events";
 import { Pacer, TaskList } from "@dnd/async";
 import { BackupSync } from "./anti_entropy/backup_sync.ts";
-import type { ChangeFeed } from "./change_feed.ts";
+import type { ChangeFeed } from "./changes/change_feed.ts";
 import {
   type ComponentOptions,
   createComponents,

@@ -1,7 +1,7 @@
 import { decode } from "@dnd/protocol";
 import { expect } from "chai";
 import { LiveCluster, type LiveNode } from "./_test_utils.ts";
-import { ClientRequest } from "./client_request.ts";
+import { ClientRequest } from "./gate/client_request.ts";
 
 describe("RequestCoordinator", () => {
   it("tells the peers that a list or a scan is paced", async () => {

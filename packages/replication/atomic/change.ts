@@ -3,7 +3,7 @@
 import { type Changed, DndError, type LikelyEffect, type StoredValue } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import { checkContent, checkTtl, withoutBallot } from "@dnd/store/replica";
-import type { OverdueGuard } from "../overdue_writes.ts";
+import type { OverdueGuard } from "../gate/overdue_writes.ts";
 import type { JsonDraft } from "./merge_patch.ts";
 import type { KeyedCopy } from "./recorded_response.ts";
 

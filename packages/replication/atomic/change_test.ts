@@ -13,7 +13,7 @@ import {
   textOf,
 } from "../_test_utils.ts";
 import type { ChangeFunction, StoredValue } from "@dnd/api";
-import { ClientRequest } from "../client_request.ts";
+import { ClientRequest } from "../gate/client_request.ts";
 
 const KEY = "counter";
 

@@ -7,7 +7,7 @@ import { awaitQuorum } from "../coordinator/quorum/call.ts";
 import { registerKey } from "../paxos/registers.ts";
 import { restoreKnownValues } from "../replica/known_values.ts";
 import type { VoteResponse } from "../replica/replica.ts";
-import { TINY_VALUE_BYTES } from "../size_classes.ts";
+import { TINY_VALUE_BYTES } from "../rpc/size_classes.ts";
 import { readLocalCopy } from "./local_copy.ts";
 
 export interface PollOptions {

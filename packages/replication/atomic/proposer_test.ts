@@ -18,7 +18,7 @@ import {
   textOf,
   timeLimit,
 } from "../_test_utils.ts";
-import { ClientRequest } from "../client_request.ts";
+import { ClientRequest } from "../gate/client_request.ts";
 import { list } from "../coordinator/ranges/list.ts";
 import { checkOperation, type ExecuteOptions } from "../coordinator/operation.ts";
 import { read } from "../coordinator/read.ts";

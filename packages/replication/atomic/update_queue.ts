@@ -16,9 +16,9 @@ import {
   onAbort,
 } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
-import type { Claim } from "../bulkhead.ts";
-import type { ClientRequest } from "../client_request.ts";
-import type { RoundSize } from "../concurrency_limits.ts";
+import type { Claim } from "../gate/bulkhead.ts";
+import type { ClientRequest } from "../gate/client_request.ts";
+import type { RoundSize } from "../gate/concurrency_limits.ts";
 import type { NodeContext } from "../context.ts";
 import { isBlocked } from "../coordinator/blocked.ts";
 import { atLevel } from "../coordinator/levels.ts";

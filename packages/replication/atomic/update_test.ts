@@ -10,7 +10,7 @@ import {
   textEntry,
   textOf,
 } from "../_test_utils.ts";
-import { ClientRequest, REJECTIONS } from "../client_request.ts";
+import { ClientRequest, REJECTIONS } from "../gate/client_request.ts";
 import { read } from "../coordinator/read.ts";
 
 describe("applyOperation", () => {

@@ -3,7 +3,7 @@
 // costs at most a retry, so it may rely on reports that are outdated.
 import type { ConsistencyLevel, OperationKind } from "@dnd/api";
 import { partitionOf } from "@dnd/protocol";
-import type { Stage } from "../bulkhead.ts";
+import type { Stage } from "../gate/bulkhead.ts";
 import { type NodeContext, replicaOf } from "../context.ts";
 import { isOutOfReach } from "./availability.ts";
 import { majorityOf, needsQuorum } from "./levels.ts";

@@ -18,7 +18,7 @@ import {
 } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import { checkContent, checkKey, checkTtl } from "@dnd/store/replica";
-import type { ClientRequest } from "../client_request.ts";
+import type { ClientRequest } from "../gate/client_request.ts";
 import { checkTag } from "./tags.ts";
 
 /** `ifMatch` and `ifNoneMatch` may list several versions, separated by commas. */

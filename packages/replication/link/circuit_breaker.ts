@@ -10,7 +10,7 @@
 // The progress of a large message counts as a response.
 import { hasCode } from "@dnd/api";
 import { performance, resultWithin, type Semaphore, sleep } from "@dnd/async";
-import { MIN_PAUSE_MS } from "../pause_detector.ts";
+import { MIN_PAUSE_MS } from "./pause_detector.ts";
 import { isRpcError, notDeliveredError } from "../rpc/transport.ts";
 
 export const SILENCE_THRESHOLD_MS = 250;

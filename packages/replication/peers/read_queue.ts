@@ -22,7 +22,7 @@ import { PartitionSet } from "../placement/partition_set.ts";
 import { unreadableError } from "../replica/read.ts";
 import type { KeyRecord, ReadDetail, ReadResponse } from "../replica/replica.ts";
 import { batchPriority } from "../rpc/transport.ts";
-import { MEDIUM_VALUE_BYTES } from "../size_classes.ts";
+import { MEDIUM_VALUE_BYTES } from "../rpc/size_classes.ts";
 
 /** A fetch counts as stalled after this much silence, in addition to the round trip. */
 const STALL_THRESHOLD_MS = 1_000;

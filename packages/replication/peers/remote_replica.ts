@@ -38,7 +38,7 @@ import type {
 } from "../replica/replica.ts";
 import { drainingError } from "../replica/write.ts";
 import { batchPriority } from "../rpc/transport.ts";
-import { SMALL_VALUE_BYTES } from "../size_classes.ts";
+import { SMALL_VALUE_BYTES } from "../rpc/size_classes.ts";
 import { ReadQueue, type ReplicaReadOptions } from "./read_queue.ts";
 import { ENTRY_OVERHEAD_BYTES, entryBytes, type Write, WriteQueue } from "./write_queue.ts";
 

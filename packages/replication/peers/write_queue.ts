@@ -8,7 +8,7 @@
 import { batched, type BatchQueue, InFlightMap, performance, type Priority } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import type { ReplicaResponse } from "../replica/replica.ts";
-import { SMALL_VALUE_BYTES } from "../size_classes.ts";
+import { SMALL_VALUE_BYTES } from "../rpc/size_classes.ts";
 
 /** The approximate memory use of an entry, apart from its key and value. */
 export const ENTRY_OVERHEAD_BYTES = 200;

@@ -5,7 +5,7 @@ import { contentTypeOf } from "@dnd/api";
 import type { Entry, EntryHeader, KeyVersion } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import { hasValue, headerOf } from "@dnd/store/replica";
-import { TINY_VALUE_BYTES } from "../size_classes.ts";
+import { TINY_VALUE_BYTES } from "../rpc/size_classes.ts";
 import { type KeyRecord, omitsValue, valueSizeOf } from "./replica.ts";
 
 /** The limit on the total size of the values in a response, apart from tiny ones. */

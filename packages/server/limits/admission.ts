@@ -3,7 +3,7 @@
 //
 // A request starts only while the current event-loop iteration has not run for too long. An
 // operation on a key then goes to the coordinator, which knows its size, and limits how many run at
-// once (replication/concurrency_limits.ts). Requests for many keys are limited here, by their
+// once (replication/gate/concurrency_limits.ts). Requests for many keys are limited here, by their
 // queue, which bounds the memory of their pages.
 import type { BatchOptions, OperationKind } from "@dnd/api";
 import { performance, Semaphore, setImmediate, withTimeout } from "@dnd/async";

@@ -395,7 +395,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "invisible-registers",
   },
   "consensus: the change feed shows a ballot": {
-    file: "replication/change_feed.ts",
+    file: "replication/changes/change_feed.ts",
     original: "toChange(toClientEntry(entry))",
     replacement: "toChange(entry)",
     caughtBy: "invisible-registers",

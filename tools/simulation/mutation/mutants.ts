@@ -138,7 +138,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "early-expiry",
   },
   "the first requests do not wait for the peers' times": {
-    file: "replication/coordinator/startup_gate.ts",
+    file: "replication/gate/startup_gate.ts",
     original: " && this.#progress.isClockSettled()",
     replacement: "",
     caughtBy: "restart-with-wrong-clock",
@@ -188,7 +188,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "failing-link-one-way",
   },
   "health: a replica that gets no writes counts as a copy": {
-    file: "replication/health.ts",
+    file: "replication/status/health.ts",
     original: "!cutOffIds.includes(id)",
     replacement: "true",
     caughtBy: "failing-link-one-way",
@@ -278,7 +278,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "impossible-quorum",
   },
   "a starting node takes its peers as down": {
-    file: "replication/coordinator/startup_gate.ts",
+    file: "replication/gate/startup_gate.ts",
     original: " || mayGetQuorum",
     replacement: "",
     caughtBy: "quorum-during-restart",

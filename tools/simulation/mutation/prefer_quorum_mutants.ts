@@ -33,7 +33,7 @@ export const PREFER_QUORUM_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "default-after-start",
   },
   "prefer-quorum: a node judges the silence after its own pause": {
-    file: "replication/pause_detector.ts",
+    file: "replication/link/pause_detector.ts",
     original: "this.#resumedAt = now;",
     replacement: "",
     caughtBy: "default-after-pause",

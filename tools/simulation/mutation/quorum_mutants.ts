@@ -57,7 +57,7 @@ export const QUORUM_MUTANTS: Record<string, Mutant> = {
     caughtBy: "listing-with-new-replicas",
   },
   "quorum: the health ignores new replicas": {
-    file: "replication/health.ts",
+    file: "replication/status/health.ts",
     original: "failedCount === 0",
     replacement: "false",
     caughtBy: "slow-growth-to-2",

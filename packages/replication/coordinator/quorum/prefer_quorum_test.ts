@@ -14,10 +14,10 @@ import {
   textOf,
   until,
 } from "../../_test_utils.ts";
-import { ClientRequest } from "../../client_request.ts";
+import { ClientRequest } from "../../gate/client_request.ts";
 import { RequestCoordinator } from "../../request_coordinator.ts";
 import type { Operation } from "../operation.ts";
-import { StartupGate } from "../startup_gate.ts";
+import { StartupGate } from "../../gate/startup_gate.ts";
 
 const KEY = "k";
 const GET = { op: "get", key: KEY } as const;

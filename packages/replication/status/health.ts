@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Health, Ring } from "@dnd/api";
-import { majorityOf } from "./coordinator/levels.ts";
-import type { MemberReplicas } from "./peers/peer_status.ts";
-import { ALL_PARTITIONS } from "./placement/partition_set.ts";
-import type { Placement } from "./placement/placement.ts";
+import { majorityOf } from "../coordinator/levels.ts";
+import type { MemberReplicas } from "../peers/peer_status.ts";
+import { ALL_PARTITIONS } from "../placement/partition_set.ts";
+import type { Placement } from "../placement/placement.ts";
 
 /**
  * The health of a cluster, counting only the replicas that are reachable and in sync. With fewer

@@ -6,11 +6,11 @@ import type { ConsistencyLevel } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { type ChangeMessage, ChangeType, partitionOf } from "@dnd/protocol";
 import { versionTime } from "@dnd/store/replica";
-import type { NodeContext } from "./context.ts";
-import { majorityOf, needsQuorum } from "./coordinator/levels.ts";
-import { gatherResponses } from "./peers/gather_responses.ts";
-import type { Placement } from "./placement/placement.ts";
-import { type KeyRecord, toClientEntry } from "./replica/replica.ts";
+import type { NodeContext } from "../context.ts";
+import { majorityOf, needsQuorum } from "../coordinator/levels.ts";
+import { gatherResponses } from "../peers/gather_responses.ts";
+import type { Placement } from "../placement/placement.ts";
+import { type KeyRecord, toClientEntry } from "../replica/replica.ts";
 
 /** How long the replicas get to confirm a change. Without that, it is merely replayed. */
 const CONFIRMATION_TIMEOUT_MS = 100;

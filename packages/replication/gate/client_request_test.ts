@@ -1,6 +1,6 @@
 import { performance, sleep } from "@dnd/async";
 import { expect } from "chai";
-import { failureOf } from "./_test_utils.ts";
+import { failureOf } from "../_test_utils.ts";
 import { ClientRequest, type ClientRequestOptions, REJECTIONS } from "./client_request.ts";
 
 const http = { hasBackpressure: false, hasLeft: () => false };

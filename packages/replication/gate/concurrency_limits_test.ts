@@ -2,7 +2,7 @@ import { mock } from "node:test";
 import { DndError } from "@dnd/api";
 import { sleep } from "@dnd/async";
 import { expect } from "chai";
-import { failureOf, patiently } from "./_test_utils.ts";
+import { failureOf, patiently } from "../_test_utils.ts";
 import { ClientRequest, REJECTIONS } from "./client_request.ts";
 import { ConcurrencyLimits, type OperationClass, type RoundSize } from "./concurrency_limits.ts";
 

@@ -2,11 +2,11 @@ import { setMaxListeners } from "node:events";
 import { Semaphore, sleep, withTimeout } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
-import { LiveCluster, type LiveNode, patiently, textEntry, textOf } from "./_test_utils.ts";
+import { LiveCluster, type LiveNode, patiently, textEntry, textOf } from "../_test_utils.ts";
 import { BLOCKED_INPUT_BYTES, Bulkhead, BULKHEAD_BYTES } from "./bulkhead.ts";
 import { ClientRequest } from "./client_request.ts";
 import { ConcurrencyLimits } from "./concurrency_limits.ts";
-import type { ExecuteOptions, Operation } from "./coordinator/operation.ts";
+import type { ExecuteOptions, Operation } from "../coordinator/operation.ts";
 
 const KEYS = Array.from({ length: 2_000 }, (_, index) => `user/${index}`);
 

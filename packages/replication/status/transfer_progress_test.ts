@@ -1,7 +1,7 @@
 import { DndError } from "@dnd/api";
 import { sleep } from "@dnd/async";
 import { expect } from "chai";
-import { fill, LiveCluster, type LiveNode, until } from "./_test_utils.ts";
+import { fill, LiveCluster, type LiveNode, until } from "../_test_utils.ts";
 
 async function stallOf({ replicator }: LiveNode): Promise<string | undefined> {
   return (await replicator.status.issues()).find(({ code }) => code === "transfer-stalled")

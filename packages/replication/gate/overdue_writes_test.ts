@@ -11,11 +11,11 @@ import {
   type TestNode,
   textEntry,
   textOf,
-} from "./_test_utils.ts";
+} from "../_test_utils.ts";
 import { ClientRequest, type ClientRequestOptions, type NetworkClient } from "./client_request.ts";
-import type { WriteOperation } from "./coordinator/operation.ts";
-import { StartupGate } from "./coordinator/startup_gate.ts";
-import { RequestCoordinator } from "./request_coordinator.ts";
+import type { WriteOperation } from "../coordinator/operation.ts";
+import { StartupGate } from "./startup_gate.ts";
+import { RequestCoordinator } from "../request_coordinator.ts";
 
 type Level = "prefer-quorum" | "quorum";
 

@@ -5,15 +5,15 @@
 // has therefore stalled only if neither its own transfers advance, nor the work that they wait for.
 import type { Issue, TaskProgress } from "@dnd/api";
 import { clearInterval, performance, setInterval, type Task } from "@dnd/async";
-import type { NodeContext } from "./context.ts";
+import type { NodeContext } from "../context.ts";
 import { localIssues } from "./diagnostics.ts";
-import { RPC_TIMEOUT_MS } from "./link/link.ts";
-import { displayName, type Peer } from "./peer.ts";
-import { fetchStatus, toMemberReplicas } from "./peers/peer_status.ts";
-import { ALL_PARTITIONS } from "./placement/partition_set.ts";
-import { needsTransfer } from "./rebalance/attempt.ts";
-import { RPCS } from "./rpc/catalog.ts";
-import { publicReason } from "./rpc/transport.ts";
+import { RPC_TIMEOUT_MS } from "../link/link.ts";
+import { displayName, type Peer } from "../peer.ts";
+import { fetchStatus, toMemberReplicas } from "../peers/peer_status.ts";
+import { ALL_PARTITIONS } from "../placement/partition_set.ts";
+import { needsTransfer } from "../rebalance/attempt.ts";
+import { RPCS } from "../rpc/catalog.ts";
+import { publicReason } from "../rpc/transport.ts";
 
 const CHECK_INTERVAL_MS = 15_000;
 

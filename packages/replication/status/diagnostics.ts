@@ -2,20 +2,20 @@
 import type { Issue, TaskProgress } from "@dnd/api";
 import { type EntryHeader, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import { checkKey, headerOf, isLive } from "@dnd/store/replica";
-import type { NodeContext } from "./context.ts";
+import type { NodeContext } from "../context.ts";
 import type { DiskSample } from "./disk_sampler.ts";
 import { assessHealth, type ClusterHealth } from "./health.ts";
-import { displayName } from "./peer.ts";
+import { displayName } from "../peer.ts";
 import {
   fetchStatuses,
   STATUS_TIMEOUT_MS,
   type StatusResponse,
   toMemberReplicas,
-} from "./peers/peer_status.ts";
-import { inSyncPartitionsOf } from "./peers/remote_replica.ts";
-import { PartitionSet } from "./placement/partition_set.ts";
-import { toClientEntry, toEntry } from "./replica/replica.ts";
-import { publicReason } from "./rpc/transport.ts";
+} from "../peers/peer_status.ts";
+import { inSyncPartitionsOf } from "../peers/remote_replica.ts";
+import { PartitionSet } from "../placement/partition_set.ts";
+import { toClientEntry, toEntry } from "../replica/replica.ts";
+import { publicReason } from "../rpc/transport.ts";
 
 /** A member's status, as reported by that member. */
 export interface MemberStatus extends DiskSample {

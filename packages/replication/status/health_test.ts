@@ -1,12 +1,12 @@
 import { partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
-import { put, briefly, StaticCluster, type TestNode, textEntry } from "./_test_utils.ts";
+import { put, briefly, StaticCluster, type TestNode, textEntry } from "../_test_utils.ts";
 import { collectClusterStatus, localIssues } from "./diagnostics.ts";
 import { assessHealth, type ClusterHealth, memoizeHealth } from "./health.ts";
-import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
-import { ALL_PARTITIONS, PartitionSet } from "./placement/partition_set.ts";
-import type { Transition } from "./placement/partition_state.ts";
-import { Placement } from "./placement/placement.ts";
+import type { ReplicationFactor } from "../placement/consistent_hashing.ts";
+import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
+import type { Transition } from "../placement/partition_state.ts";
+import { Placement } from "../placement/placement.ts";
 
 const KEYS = Array.from({ length: 1_000 }, (_, index) => `user/${index}`);
 

@@ -5,7 +5,7 @@ import { sleep } from "@dnd/async";
 import { ChangeType, type Entry } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
-import { StaticCluster, type TestNode, textEntry, textOf, until } from "./_test_utils.ts";
+import { StaticCluster, type TestNode, textEntry, textOf, until } from "../_test_utils.ts";
 
 describe("ChangeFeed", () => {
   let cluster: StaticCluster;

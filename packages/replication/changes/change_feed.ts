@@ -17,13 +17,13 @@ import {
   type PollChangesResponse,
 } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import type { NodeContext } from "./context.ts";
-import type { Peer } from "./peer.ts";
-import type { PeerTable } from "./peers/peer_table.ts";
-import { gatherResponses } from "./peers/gather_responses.ts";
-import type { Placement } from "./placement/placement.ts";
-import { type KeyRecord, omitsValue, toClientEntry, toEntry } from "./replica/replica.ts";
-import { TINY_VALUE_BYTES } from "./size_classes.ts";
+import type { NodeContext } from "../context.ts";
+import type { Peer } from "../peer.ts";
+import type { PeerTable } from "../peers/peer_table.ts";
+import { gatherResponses } from "../peers/gather_responses.ts";
+import type { Placement } from "../placement/placement.ts";
+import { type KeyRecord, omitsValue, toClientEntry, toEntry } from "../replica/replica.ts";
+import { TINY_VALUE_BYTES } from "../rpc/size_classes.ts";
 import { findUnsettled, type HeldChange } from "./unsettled_changes.ts";
 
 const BUFFER_SIZE = 10_000;

@@ -24,7 +24,7 @@ import {
   type Share,
 } from "./bulkhead.ts";
 import type { ClientRequest } from "./client_request.ts";
-import { MEDIUM_VALUE_BYTES, SMALL_VALUE_BYTES } from "./size_classes.ts";
+import { MEDIUM_VALUE_BYTES, SMALL_VALUE_BYTES } from "../rpc/size_classes.ts";
 
 /**
  * The share of a small request, and of a read, whose size is unknown until it has loaded its value.

@@ -21,7 +21,7 @@ import { performance } from "@dnd/async";
 import type { VersionedMap } from "@dnd/store";
 import { firstStamp, lastStamp, versionTime } from "@dnd/store/replica";
 import type { ClientRequest, NetworkClient } from "./client_request.ts";
-import { MIN_PAUSE_MS, type PauseDetector } from "./pause_detector.ts";
+import { MIN_PAUSE_MS, type PauseDetector } from "../link/pause_detector.ts";
 
 /**
  * A write within this time after a request is concurrent with it, and no retry. The node therefore
