@@ -142,8 +142,10 @@ function edit(state: OpenState, change: Partial<Draft>): OpenState {
 
 function observe(state: OpenState, item: RawItem | undefined): OpenState {
   const { base, latest } = state.session;
-  const isOlder = item !== undefined && latest !== undefined && item.version < latest.version;
-  if (isOlder || item === latest) {
+  // Distrust a lower version only in a degraded read. It may be an update that has overruled a
+  // degraded write.
+  const isStale = item?.degraded === true && latest !== undefined && item.version < latest.version;
+  if (isStale || item === latest) {
     return state;
   }
 

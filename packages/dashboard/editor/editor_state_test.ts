@@ -79,7 +79,8 @@ const SAVING = [type("mine"), save];
 // prettier-ignore
 const CASES: [behaviour: string, opened: RawItem | undefined, steps: Step[], expected: string][] = [
   ["follows a key without changes",           OLD, [observe(THEIRS)],                              "[theirs]"],
-  ["ignores an older version",                THEIRS, [observe(OLD)],                              "[theirs]"],
+  ["ignores a degraded, lower version",       THEIRS, [observe({ ...OLD, degraded: true })],       "[theirs]"],
+  ["follows a majority to a lower version",   THEIRS, [observe(OLD)],                              "[old]"],
   ["keeps a draft when the key changes",      OLD, [type("mine"), observe(THEIRS)],                "[mine]*"],
   ["discards a draft for the latest version", OLD, [type("mine"), observe(THEIRS), discard],       "[theirs]"],
   ["saves nothing without changes",           OLD, [save],                                         "[old]"],
