@@ -10,6 +10,7 @@ import { BUCKET_COUNT, type EntryHeader, PARTITION_COUNT } from "@dnd/protocol";
 import FakeTimers from "@sinonjs/fake-timers";
 import { ClassicLevel } from "classic-level";
 import type { Level } from "./leveldb/level.ts";
+import { compareVersions } from "./model/version.ts";
 import { VersionedMap } from "./versioned_map.ts";
 
 export const HOUR_MS = 3_600_000;
@@ -74,7 +75,7 @@ async function sendNewerRecords(source: VersionedMap, target: VersionedMap): Pro
   const newerRecords = [];
   for (const { key, version } of await allHeaders(source)) {
     const targetRecord = await target.reader.read(key, "entry");
-    if (targetRecord === undefined || version > targetRecord.version) {
+    if (targetRecord === undefined || compareVersions(version, targetRecord.version) > 0) {
       newerRecords.push(await source.reader.read(key, "entry"));
     }
   }

@@ -50,9 +50,12 @@ export { checkContent, checkEntry, checkKey, checkTtl } from "./model/validation
 export {
   ballotOf,
   baseTime,
+  compareVersions,
   derivedVersion,
   firstStamp,
+  isMarkedDegraded,
   lastStamp,
+  markDegraded,
   nextVersion,
   resetWriterId,
   secondStamp,

@@ -3,6 +3,7 @@
 // store may have no digests, and a session ends at the first row that it cannot read.
 import { BUCKETS_PER_PARTITION, type KeyVersion, partitionOf } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
+import { compareVersions } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import { transferValues } from "../hints/value_transfer.ts";
 import type { Peer } from "../peer.ts";
@@ -111,7 +112,7 @@ async function pushNewer(
   // Read the entries one by one, because one unreadable value would fail a whole batch.
   const newer: KeyVersion[] = [];
   for (const { key, version } of shared) {
-    const isNewer = version > (peerVersions.get(key) ?? "");
+    const isNewer = compareVersions(version, peerVersions.get(key) ?? "") > 0;
     const entry = isNewer ? await map.reader.read(key, "entry").catch(ignoreUnreadable) : undefined;
     // Skip values whose tombstone may have been purged. The corruption may have revealed deleted
     // values in any partition, even one that is not marked as damaged.

@@ -13,7 +13,13 @@ import {
   partitionOf,
   type RpcResponse,
 } from "@dnd/protocol";
-import { diskFullError, hasValue, isCounted, tombstoneOf } from "@dnd/store/replica";
+import {
+  compareVersions,
+  diskFullError,
+  hasValue,
+  isCounted,
+  tombstoneOf,
+} from "@dnd/store/replica";
 import { transferValues, type ValueTransfer } from "../hints/value_transfer.ts";
 import { displayName } from "../peer.ts";
 import { countFitting, headerBytes } from "../replica/message_size.ts";
@@ -88,11 +94,11 @@ async function repairPage(
     const newerHere: EntryHeader[] = [];
     for (const header of headers) {
       const { key, version } = header;
-      const peerVersion = newerOnPeer.get(key) ?? "";
-      if (version >= peerVersion) {
+      const order = compareVersions(version, newerOnPeer.get(key) ?? "");
+      if (order >= 0) {
         newerOnPeer.delete(key);
       }
-      if (version > peerVersion && outcomeOf(partitionOf(key)).isPeerInSync) {
+      if (order > 0 && outcomeOf(partitionOf(key)).isPeerInSync) {
         newerHere.push(header);
       }
     }

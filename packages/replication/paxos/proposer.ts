@@ -35,7 +35,7 @@
 // only a proposal, it commits that state under its own ballot first. Versions include the ballot,
 // so this supersedes whatever earlier attempts have left on a minority.
 import type { Entry, Proposal } from "@dnd/protocol";
-import { assertInvariant, secondStamp, versionTime } from "@dnd/store/replica";
+import { assertInvariant, compareVersions, secondStamp, versionTime } from "@dnd/store/replica";
 import type { CurrentState } from "./current_state.ts";
 import { BALLOT_LIFETIME_MS } from "./registers.ts";
 
@@ -94,7 +94,7 @@ export function proposalFor(
   assertInvariant(!ownAttempts.has(ballot), "a ballot has at most one proposal");
   assertInvariant(secondStamp(entry.version) === ballot, "a proposed entry carries its ballot");
   assertInvariant(
-    entry.version >= (current.entry?.version ?? ""),
+    compareVersions(entry.version, current.entry?.version ?? "") >= 0,
     "a proposal never precedes the state that it builds on",
   );
 

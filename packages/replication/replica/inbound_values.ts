@@ -8,6 +8,7 @@
 import { performance } from "@dnd/async";
 import type { KeyVersion, Messages } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
+import { compareVersions } from "@dnd/store/replica";
 
 /** A claim ends after this long unless it is renewed, because its sender may have failed. */
 export const CLAIM_MS = 6_000;
@@ -45,7 +46,9 @@ export class InboundValues {
 
     // Treat an unreadable key as absent. The attempt to store its value then reports the failure.
     const headers = await this.#map.reader.readAll(keys, "header", () => {});
-    const stored = free.filter(({ version }, index) => version <= (headers[index]?.version ?? ""));
+    const stored = free.filter(
+      ({ version }, index) => compareVersions(version, headers[index]?.version ?? "") <= 0,
+    );
     this.release(stored.map(({ key }) => key));
 
     const positionsOf = (subset: KeyVersion[]) => {

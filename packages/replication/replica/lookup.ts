@@ -4,7 +4,7 @@
 import { contentTypeOf } from "@dnd/api";
 import type { Entry, EntryHeader, KeyVersion } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import { hasValue, headerOf } from "@dnd/store/replica";
+import { compareVersions, hasValue, headerOf } from "@dnd/store/replica";
 import { TINY_VALUE_BYTES } from "../rpc/size_classes.ts";
 import { type KeyRecord, omitsValue, valueSizeOf } from "./replica.ts";
 
@@ -30,7 +30,7 @@ export async function lookUp(
   const wanted: KeyRecord[] = [];
   function compare(header: EntryHeader | undefined, version: string): void {
     if (header !== undefined) {
-      (header.version > version ? wanted : records).push(header);
+      (compareVersions(header.version, version) > 0 ? wanted : records).push(header);
     }
   }
 

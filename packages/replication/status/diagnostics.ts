@@ -1,7 +1,7 @@
 // What operators see of replication: the status of each member, and the replicas of a key.
 import type { Issue, TaskProgress } from "@dnd/api";
 import { type EntryHeader, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
-import { checkKey, headerOf, isLive } from "@dnd/store/replica";
+import { checkKey, headerOf, isLive, supersedes } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import type { DiskSample } from "./disk_sampler.ts";
 import { assessHealth, type ClusterHealth } from "./health.ts";
@@ -50,6 +50,8 @@ export interface ReplicaReport {
   id: string;
   /** An expired value is shown as its tombstone. */
   header?: EntryHeader | undefined;
+  /** Whether `header` wins over the other replicas', which its version alone does not show. */
+  isNewest?: boolean;
   isInSync?: boolean;
   error?: Error;
 }
@@ -145,7 +147,7 @@ export async function inspectKey(context: NodeContext, key: string): Promise<Rep
   const inspect = async (id: string): Promise<ReplicaReport> => {
     if (id === placement.self.id) {
       const { record, isInSync } = await context.localReplica.read(key, "value");
-      return { id, header: record && toClientEntry(headerOf(toEntry(record))), isInSync };
+      return { id, header: record && headerOf(toEntry(record)), isInSync };
     }
 
     const peer = placement.findPeer(id);
@@ -157,7 +159,7 @@ export async function inspectKey(context: NodeContext, key: string): Promise<Rep
       const options = { timeoutMs: STATUS_TIMEOUT_MS };
       const response = await rpc.to(peer).call("Read", { headerKeys: [key] }, options);
       const isInSync = inSyncPartitionsOf(response).has(partition);
-      return { id, header: response.headers.map(toClientEntry)[0], isInSync };
+      return { id, header: response.headers[0], isInSync };
     } catch (error) {
       return { id, error: error as Error };
     }
@@ -167,10 +169,16 @@ export async function inspectKey(context: NodeContext, key: string): Promise<Rep
   const registered = placement.routingTable.replicasOf(partition);
   const reports = await Promise.all([...new Set([...assigned, ...registered])].map(inspect));
 
+  const newest = reports.reduce<EntryHeader | undefined>(
+    (best, { header }) => (header !== undefined && supersedes(header, best) ? header : best),
+    undefined,
+  );
   const now = map.clock.now();
   return reports.map(({ header, ...report }) => ({
     ...report,
-    header: header && { ...header, size: isLive(header, now) ? header.size : undefined },
+    header:
+      header && toClientEntry({ ...header, size: isLive(header, now) ? header.size : undefined }),
+    isNewest: header !== undefined && header.version === newest?.version,
   }));
 }
 

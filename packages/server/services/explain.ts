@@ -20,7 +20,7 @@ export async function explainKey(core: Core, key: string): Promise<KeyDiagnostic
   const nameById = new Map(gossip.members().map(({ id, name }) => [id, name]));
   const partition = partitionOf(key);
   const reports = await replicator.status.inspectKey(key);
-  const winner = newestHeader(reports);
+  const winner = reports.find(({ isNewest }) => isNewest)?.header;
 
   const diagnostics: KeyDiagnostics = {
     key,
@@ -38,16 +38,6 @@ export async function explainKey(core: Core, key: string): Promise<KeyDiagnostic
     diagnostics.etag = writeEtag(winner.version);
   }
   return diagnostics;
-}
-
-function newestHeader(reports: readonly ReplicaReport[]): EntryHeader | undefined {
-  let newest: EntryHeader | undefined;
-  for (const { header } of reports) {
-    if (header !== undefined && (newest === undefined || header.version > newest.version)) {
-      newest = header;
-    }
-  }
-  return newest;
 }
 
 function describeReplica({ id, header, error }: ReplicaReport, name = id): ReplicaVersion {

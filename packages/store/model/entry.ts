@@ -11,7 +11,15 @@ import {
   restartGraceIfLate,
 } from "./tombstone.ts";
 import { checkContent, checkTtl } from "./validation.ts";
-import { ballotOf, firstStamp, nextVersion, versionAt, withoutBallot } from "./version.ts";
+import {
+  ballotOf,
+  compareVersions,
+  firstStamp,
+  isMarkedDegraded,
+  nextVersion,
+  versionAt,
+  withoutBallot,
+} from "./version.ts";
 
 /** An entry that is neither deleted nor expired. */
 export type LiveEntry = Entry & StoredValue;
@@ -101,7 +109,7 @@ export function mergeEntry(
 }
 
 /**
- * Whether an entry replaces another of the same key. The greater version wins. A value also wins
+ * Whether an entry replaces another of the same key. The newer version wins. A value also wins
  * over its own tombstone, because one of the two replicas may have expired it too early.
  */
 export function supersedes(
@@ -111,20 +119,28 @@ export function supersedes(
   if (entry.version === other?.version) {
     return hasValue(entry) && !hasValue(other);
   }
-  return other === undefined || entry.version > other.version;
+  return other === undefined || compareVersions(entry.version, other.version) > 0;
 }
 
 /**
  * Whether storing an entry changes nothing that a client can see. A round of consensus that applies
- * no update may still have to commit the key's state, or its absence, under a new ballot.
+ * no update may still have to commit the key's state, or its absence, under a new ballot. And a repeat
+ * of a degraded write may replace that write with an unmarked copy.
  */
 export function isRestatement(entry: Entry, replaced: EntryHeader | undefined): boolean {
   const hadValue = replaced !== undefined && hasValue(replaced);
-  if (ballotOf(entry.version) === "" || hasValue(entry) !== hadValue) {
+  if (hasValue(entry) !== hadValue) {
     return false;
+  }
+  if (ballotOf(entry.version) === "") {
+    return replaced !== undefined && isUnmarkedCopy(entry.version, replaced.version);
   }
 
   const version = withoutBallot(entry.version);
   const isAbsence = !hadValue && entry.expiresAt === undefined && version === firstStamp(version);
   return isAbsence || version === withoutBallot(replaced?.version ?? "");
+}
+
+function isUnmarkedCopy(version: string, other: string): boolean {
+  return isMarkedDegraded(other) && version === firstStamp(other);
 }

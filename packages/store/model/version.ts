@@ -1,4 +1,4 @@
-// Versions order the writes of a key. They are strings, so `a > b` compares two in any language.
+// Versions order the writes of a key. `compareVersions` has that order.
 //
 // A *stamp* has 19 base-36 digits: 11 for the time, in 1/1024 ms since the Unix epoch, and 8 that
 // identify the writer. An unconditional write has one stamp. A read-modify-write has two: the first
@@ -14,6 +14,17 @@
 // These are the carstamps of Burke, Cheng and Lloyd, "Gryff: Unifying Consensus and Shared
 // Registers", NSDI 2020, section 3. They replace Dynamo's vector clocks: of two concurrent writes
 // the greater version wins, and the other is discarded.
+//
+// So far, versions compare as strings. That lets a write win over every update that has missed it,
+// which is right if the two were concurrent. But a *degraded* write, whose coordinator could not
+// reach a majority, can be hours old when it arrives, and would erase all updates since. Its
+// version is therefore marked, with the lowest ballot, and competes by the last stamp alone.
+//
+// The price is that the order is not transitive. If an update has missed a write, and a degraded
+// write is dated between the two, each of the three supersedes one of the others. Replicas still
+// converge, because a version spreads only from a replica that has it: once one of the three has
+// been replaced everywhere, the other two are ordered. Which remains depends on the order of
+// arrival, so never sort versions, and never assume that a key's version grows as a string.
 import { assertInvariant } from "./invariant.ts";
 
 const TIME_DIGITS = 11;
@@ -22,6 +33,7 @@ const STAMP_LENGTH = TIME_DIGITS + WRITER_DIGITS;
 const TICKS_PER_MS = 1024;
 const WRITER_ID_COUNT = 36 ** WRITER_DIGITS;
 const VERSION_PATTERN = /^(?:[0-9a-z]{19}){1,3}$/;
+const DEGRADED_MARK = "0".repeat(STAMP_LENGTH);
 const MAX_TIME = toSortableDigits(Date.UTC(2200, 0) * TICKS_PER_MS, TIME_DIGITS);
 
 /**
@@ -41,6 +53,30 @@ export function resetWriterId(random: () => number): void {
 }
 
 /**
+ * Compares two versions of one key, as replicas store them. An empty string stands for an absent
+ * key, and precedes every version.
+ *
+ * @returns a positive number if `a` supersedes `b`, a negative one if `b` supersedes `a`, and 0 if
+ *   they are equal
+ */
+export function compareVersions(a: string, b: string): number {
+  if (isMarkedDegraded(a) === isMarkedDegraded(b)) {
+    return compareStrings(a, b);
+  }
+  // Equal last stamps belong to copies of one write, of which the unmarked one wins.
+  return compareStrings(lastStamp(a), lastStamp(b)) || (isMarkedDegraded(a) ? -1 : 1);
+}
+
+/** Marks the version of an unconditional write as degraded. Clients do not see the mark. */
+export function markDegraded(version: string): string {
+  return withBallot(version, DEGRADED_MARK);
+}
+
+export function isMarkedDegraded(version: string): boolean {
+  return version.startsWith(DEGRADED_MARK, STAMP_LENGTH);
+}
+
+/**
  * Returns the version for an unconditional write. It is greater than the replaced version and than
  * every version derived from it, even if the local clock is behind.
  *
@@ -50,7 +86,10 @@ export function resetWriterId(random: () => number): void {
 export function nextVersion(now: number, replaced?: string): string {
   const previousStamp = replaced ? firstStamp(replaced) : undefined;
   const version = stampAfter(previousStamp, now);
-  assertInvariant(version > (replaced ?? ""), "a write supersedes the version that it replaces");
+  assertInvariant(
+    compareVersions(version, replaced ?? "") > 0,
+    "a write supersedes the version that it replaces",
+  );
   return version;
 }
 
@@ -78,13 +117,16 @@ export function versionAt(timestamp: number, checksum: number): string {
  */
 export function derivedVersion(now: number, base: string): string {
   const version = firstStamp(base) + ballotOf(base) + stampAfter(lastStamp(base), now);
-  assertInvariant(version > base, "an update supersedes the version that it has read");
+  assertInvariant(
+    compareVersions(version, base) > 0,
+    "an update supersedes the version that it has read",
+  );
   return version;
 }
 
-/** Returns the ballot in a version, or an empty string if it has none. */
+/** Returns the ballot of the round that has proposed a version, or else an empty string. */
 export function ballotOf(version: string): string {
-  return hasBallot(version) ? version.slice(STAMP_LENGTH, -STAMP_LENGTH) : "";
+  return hasBallot(version) && !isMarkedDegraded(version) ? secondStamp(version) : "";
 }
 
 /** Returns the version of the same state when it is proposed under a ballot, which is a stamp. */
@@ -92,7 +134,7 @@ export function withBallot(version: string, ballot: string): string {
   return firstStamp(version) + ballot + lastStamp(version);
 }
 
-/** Returns a version as clients see it, and as `If-Match` compares it: without its ballot. */
+/** Returns a version as clients see it, and as `If-Match` compares it: without ballot or mark. */
 export function withoutBallot(version: string): string {
   if (!hasBallot(version)) {
     return version;
@@ -102,8 +144,8 @@ export function withoutBallot(version: string): string {
 }
 
 /**
- * Returns the stamp that orders the updates of one value, or an empty string for an unconditional
- * write.
+ * Returns the stamp that orders the updates of one value. An unconditional write has an empty
+ * string or the mark, and so precedes them all.
  */
 export function secondStamp(version: string): string {
   return version.slice(STAMP_LENGTH, 2 * STAMP_LENGTH);
@@ -139,6 +181,10 @@ function stampAfter(previousStamp: string | undefined, now: number): string {
 
   writerId = (writerId + 1) % WRITER_ID_COUNT;
   return toSortableDigits(ticks, TIME_DIGITS) + toSortableDigits(writerId, WRITER_DIGITS);
+}
+
+function compareStrings(a: string, b: string): number {
+  return Number(a > b) - Number(a < b);
 }
 
 function hasBallot(version: string): boolean {

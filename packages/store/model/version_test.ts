@@ -1,5 +1,61 @@
 import { expect } from "chai";
-import { derivedVersion, isVersion, nextVersion, versionTime } from "./version.ts";
+import {
+  ballotOf,
+  compareVersions,
+  derivedVersion,
+  isVersion,
+  markDegraded,
+  nextVersion,
+  versionTime,
+  withBallot,
+  withoutBallot,
+} from "./version.ts";
+
+describe("compareVersions", () => {
+  const base = nextVersion(1_000);
+  const ballot = nextVersion(9_000);
+  const updateAt = (time: number, read = base) => derivedVersion(time, withBallot(read, ballot));
+  const write = nextVersion(5_000);
+  const degraded = markDegraded(write);
+
+  const CASES: [behaviour: string, winner: string, loser: string][] = [
+    ["a degraded write over an absent key", degraded, ""],
+    ["a write over a later update that has missed it", write, updateAt(6_000)],
+    ["a later update over a degraded write that it has missed", updateAt(6_000), degraded],
+    ["a degraded write over an earlier update", degraded, updateAt(4_000)],
+    ["an update over the degraded write that it has read", updateAt(0, degraded), degraded],
+    [
+      "a degraded write over a later round that changed nothing",
+      degraded,
+      withBallot(base, ballot),
+    ],
+    ["a degraded write over an earlier write", degraded, base],
+    ["a later write over a degraded one", nextVersion(6_000), degraded],
+    ["the later of two degraded writes", degraded, markDegraded(base)],
+    ["an unmarked copy over its marked twin", write, degraded],
+    ["a round that restates a degraded write", withBallot(degraded, ballot), degraded],
+  ];
+
+  for (const [behaviour, winner, loser] of CASES) {
+    it(`prefers ${behaviour}`, () => {
+      expect(compareVersions(winner, loser)).to.be.above(0);
+      expect(compareVersions(loser, winner)).to.be.below(0);
+      expect(compareVersions(winner, winner)).to.equal(0);
+    });
+  }
+});
+
+describe("markDegraded", () => {
+  it("returns a valid version, whose mark is neither a ballot nor visible to clients", () => {
+    const version = nextVersion(5_000);
+    const marked = markDegraded(version);
+
+    expect(isVersion(marked)).to.equal(true);
+    expect(ballotOf(marked)).to.equal("");
+    expect(withoutBallot(marked)).to.equal(version);
+    expect(versionTime(marked)).to.equal(5_000);
+  });
+});
 
 describe("derivedVersion", () => {
   const base = nextVersion(5_000);

@@ -7,6 +7,7 @@
 import type { Entry, EntryHeader } from "@dnd/protocol";
 import type { Database } from "../database.ts";
 import { hasValue, tombstoneOf } from "../model/header.ts";
+import { compareVersions } from "../model/version.ts";
 import type { GroupCommit } from "./group_commit.ts";
 import { decodeIndexRow, decodeRows, decodeValueRow, indexRow, valueRow } from "./row_layout.ts";
 import type { Decision } from "./write_group.ts";
@@ -40,7 +41,8 @@ export async function repairKey(key: string, context: KeyRepairContext): Promise
 
     // An index row that is older than the value also counts as lost: LevelDB has dropped the
     // current row and exposed its predecessor.
-    const isIndexRowLost = indexed === undefined || (stored?.version ?? "") > indexed.version;
+    const isIndexRowLost =
+      indexed === undefined || compareVersions(stored?.version ?? "", indexed.version) > 0;
     writer.reportCorruption(key, { isIndexRowLost });
 
     // If a row is missing, mark the whole database as inconsistent. The row may still exist under a
@@ -62,7 +64,10 @@ export async function repairKey(key: string, context: KeyRepairContext): Promise
  * trusted: when LevelDB loses a row, the row that it had overwritten becomes visible again.
  */
 function chooseSurvivor(indexed: EntryHeader | undefined, stored: Entry | undefined): Decision {
-  if (stored !== undefined && (indexed === undefined || stored.version > indexed.version)) {
+  if (
+    stored !== undefined &&
+    (indexed === undefined || compareVersions(stored.version, indexed.version) > 0)
+  ) {
     return { action: "restore", entry: stored };
   }
   if (indexed !== undefined && !hasValue(indexed)) {

@@ -1,6 +1,6 @@
 import { bucketOf, decode, isInternalKey } from "@dnd/protocol";
 import type { Level, WitnessStorage } from "@dnd/store";
-import { verifyChecksum, withoutBallot } from "@dnd/store/replica";
+import { compareVersions, verifyChecksum, withoutBallot } from "@dnd/store/replica";
 import { randomInt } from "../prng.ts";
 import { sleep } from "../virtual_time.ts";
 import { InjectedFault } from "./errors.ts";
@@ -110,7 +110,9 @@ export class SimulatedDisk implements Level {
   /** Whether the index has had a key at this version or a later one, even if it was purged. */
   hasEverStored(key: string, version: string): boolean {
     const name = rowNameOf(key, "index");
-    return this.#log.some((changes) => (versionIn(changes.get(name)) ?? "") >= version);
+    return this.#log.some(
+      (changes) => compareVersions(versionIn(changes.get(name)) ?? "", version) >= 0,
+    );
   }
 
   /** Whether the index has a key at this version or a later one. Default: at any version. */

@@ -1,5 +1,11 @@
 import { type EntryHeader, isInternalKey } from "@dnd/protocol";
-import { assertInvariant, hasValue, isDueForGc, versionTime } from "@dnd/store/replica";
+import {
+  assertInvariant,
+  compareVersions,
+  hasValue,
+  isDueForGc,
+  versionTime,
+} from "@dnd/store/replica";
 import { MINUTE_MS } from "../virtual_time.ts";
 import type { SimulatedNode } from "./node.ts";
 
@@ -21,7 +27,9 @@ export function assertSafeToPurge(
     : !hasValue(header) && isDueForGc(header, now, horizon);
 
   const otherDisks = members.filter((member) => member !== node).map(({ disk }) => disk);
-  const hasOtherCopy = otherDisks.some((disk) => (disk.versionOf(key) ?? "") >= version);
+  const hasOtherCopy = otherDisks.some(
+    (disk) => compareVersions(disk.versionOf(key) ?? "", version) >= 0,
+  );
   const hasCopyRotted = otherDisks.some((disk) => disk.rottedKeys.has(key));
   // A tombstone that has reached this node late has a longer grace than the others' copies had.
   const isPurgedElsewhere =
