@@ -36,7 +36,7 @@ jobs:
           sudo env "PATH=$PATH" FORBID_SKIPS=1 .ci/run --all
           sudo chown -R "$USER" .
       - run: npm run compat-check
-      - name: Check a rolling upgrade, unless a breaking release raises the protocol revision
+      - name: Check that a new protocol revision is announced
         run: |
           latest="$(git describe --tags --abbrev=0 --match 'server@*' || echo HEAD)"
           revision() {
@@ -45,12 +45,11 @@ jobs:
           }
           old="$(revision "$latest")"
           new="$(revision HEAD)"
-          if [ "$old" = "$new" ]; then
-            FORBID_SKIPS=1 npx nx run chaos:upgrade
-          elif ! git log --format=%s "$latest..HEAD" -- packages/server | grep -P '^(feat|fix)(\(.+\))?!: .*(?i:revision)'; then
+          if [ "$old" != "$new" ] && ! git log --format=%s "$latest..HEAD" -- packages/server | grep -P '^(feat|fix)(\(.+\))?!: .*(?i:revision)'; then
             echo "::error::Announce the new revision in packages/server, as 'feat!: raise the protocol revision'"
             exit 1
           fi
+      - run: FORBID_SKIPS=1 npx nx run chaos:upgrade
       - run: FORBID_SKIPS=1 npx nx run e2e:release-rehearsal
   release:
     needs: check

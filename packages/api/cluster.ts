@@ -85,6 +85,7 @@ export function describeMemberState({ state, leaving, stalled, keyMismatch }: Me
  * - `quorum-unavailable`: it reaches too few quorums. Only in `GET /health/ready?quorum=true`.
  * - `peer-key-mismatch`: a member or a seed is running, but with another key or encryption setting.
  * - `incompatible-build`: a member or a seed is running, but with another revision of the protocol.
+ *   That makes the node unready too, unless more members are on its side than on the other.
  * - `foreign-cluster`: a seed, or a node that has this one as a seed, is in another cluster.
  * - `data-loss`: some partitions lost every in-sync replica, so keys may be missing or outdated.
  * - `peer-unreachable`: a member is down, or is alive but RPCs to it fail.

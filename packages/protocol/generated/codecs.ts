@@ -6851,7 +6851,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ListResponse.prototype.entries = $util.emptyArray;
             ListResponse.prototype.nextCursor = null;
             ListResponse.prototype.status = null;
-            ListResponse.prototype.isReversed = null;
 
             let $oneOfFields;
 
@@ -6864,12 +6863,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(ListResponse.prototype, "_status", {
                 get: $util.oneOfGetter($oneOfFields = ["status"]),
-                set: $util.oneOfSetter($oneOfFields)
-            });
-
-            // Virtual OneOf for proto3 optional field
-            $Object.defineProperty(ListResponse.prototype, "_isReversed", {
-                get: $util.oneOfGetter($oneOfFields = ["isReversed"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -6887,8 +6880,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(26).string(message.nextCursor);
                 if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
                     $root.dnd.v1.ReplicaStatus.encode(message.status, writer.uint32(34).fork(), _depth + 1).ldelim();
-                if (message.isReversed != null && $Object.hasOwnProperty.call(message, "isReversed"))
-                    writer.uint32(40).bool(message.isReversed);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -6944,13 +6935,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._status = "status";
                             continue;
                         }
-                    case 5: {
-                            if (wireType !== 0)
-                                break;
-                            message.isReversed = reader.bool();
-                            message._isReversed = "isReversed";
-                            continue;
-                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -6995,8 +6979,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         throw $TypeError(".dnd.v1.ListResponse.status: object expected");
                     message.status = $root.dnd.v1.ReplicaStatus.fromObject(object.status, _depth + 1);
                 }
-                if (object.isReversed != null)
-                    message.isReversed = $Boolean(object.isReversed);
                 return message;
             };
 
@@ -7019,8 +7001,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.nextCursor = message.nextCursor;
                 if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
                     object.status = $root.dnd.v1.ReplicaStatus.toObject(message.status, options, _depth + 1);
-                if (message.isReversed != null && $Object.hasOwnProperty.call(message, "isReversed"))
-                    object.isReversed = message.isReversed;
                 return object;
             };
 

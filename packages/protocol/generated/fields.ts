@@ -37,7 +37,7 @@ export const FIELD_TYPES: Record<string, Record<string, string>> = {
   CloseSnapshotRequest: { id: "string" },
   CloseSnapshotResponse: {  },
   ListRequest: { prefix: "string", after: "string", limit: "uint32", partitions: "bytes", includeValues: "bool", upTo: "string", allowLagging: "bool", priority: "string", maxBytes: "uint32", reverse: "bool", delimiter: "string" },
-  ListResponse: { entries: "ListedEntry[]", nextCursor: "string", status: "ReplicaStatus", isReversed: "bool" },
+  ListResponse: { entries: "ListedEntry[]", nextCursor: "string", status: "ReplicaStatus" },
   ListedEntry: { key: "string", version: "string", contentType: "string", value: "bytes", expiresAt: "uint64", size: "uint32" },
   ScanRequest: { prefix: "string", position: "uint64", count: "uint32", requireCaughtUp: "bool", substring: "string", priority: "string" },
   ScanResponse: { keys: "string[]", end: "uint64", status: "ReplicaStatus" },

@@ -1648,7 +1648,7 @@ export declare namespace dnd {
             /** The keys to read. An empty list is a valid way to check that a node is reachable. */
             keys: string[];
 
-            /** The receiver may ignore this, and a caller should not set it. */
+            /** Unused. */
             requireCaughtUp: boolean;
 
             /** Further keys, of which only the headers are wanted. */
@@ -1684,7 +1684,7 @@ export declare namespace dnd {
                 /** The keys to read. An empty list is a valid way to check that a node is reachable. */
                 keys?: string[];
 
-                /** The receiver may ignore this, and a caller should not set it. */
+                /** Unused. */
                 requireCaughtUp?: boolean;
 
                 /** Further keys, of which only the headers are wanted. */
@@ -2200,7 +2200,7 @@ export declare namespace dnd {
             /** Selects keys up to and including this one, in the order of the list. */
             upTo: (string|null);
 
-            /** Must be true. Without it, a receiver may leave out the partitions for which it is lagging. */
+            /** Unused. */
             allowLagging: (boolean|null);
 
             /** See "Priorities" in SPEC.md. Default: `client`. */
@@ -2209,7 +2209,7 @@ export declare namespace dnd {
             /** The approximate size limit of the page. A single entry may exceed it. Default: 4 MiB. */
             maxBytes: (number|null);
 
-            /** Lists the greatest key first. The caller must check `is_reversed`. */
+            /** Lists the greatest key first. */
             reverse: (boolean|null);
 
             /**
@@ -2245,7 +2245,7 @@ export declare namespace dnd {
                 /** Selects keys up to and including this one, in the order of the list. */
                 upTo?: (string|null);
 
-                /** Must be true. Without it, a receiver may leave out the partitions for which it is lagging. */
+                /** Unused. */
                 allowLagging?: (boolean|null);
 
                 /** See "Priorities" in SPEC.md. Default: `client`. */
@@ -2254,7 +2254,7 @@ export declare namespace dnd {
                 /** The approximate size limit of the page. A single entry may exceed it. Default: 4 MiB. */
                 maxBytes?: (number|null);
 
-                /** Lists the greatest key first. The caller must check `is_reversed`. */
+                /** Lists the greatest key first. */
                 reverse?: (boolean|null);
 
                 /**
@@ -2301,9 +2301,6 @@ export declare namespace dnd {
              * caller must ask other replicas for the rest.
              */
             status: (dnd.v1.ReplicaStatus|null);
-
-            /** Confirms `reverse`. A receiver that does not know that field lists in ascending order. */
-            isReversed: (boolean|null);
         }
 
         namespace ListResponse {
@@ -2322,9 +2319,6 @@ export declare namespace dnd {
                  * caller must ask other replicas for the rest.
                  */
                 status?: (dnd.v1.ReplicaStatus.$Properties|null);
-
-                /** Confirms `reverse`. A receiver that does not know that field lists in ascending order. */
-                isReversed?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2431,7 +2425,7 @@ export declare namespace dnd {
             /** The maximum number of keys, from 1 to 1,000. Only keys that share a position can exceed it. */
             count: number;
 
-            /** See ReadRequest.require_caught_up. */
+            /** Unused. */
             requireCaughtUp: boolean;
 
             /** The receiver may leave out the keys that do not contain this text. */
@@ -2455,7 +2449,7 @@ export declare namespace dnd {
                 /** The maximum number of keys, from 1 to 1,000. Only keys that share a position can exceed it. */
                 count?: number;
 
-                /** See ReadRequest.require_caught_up. */
+                /** Unused. */
                 requireCaughtUp?: boolean;
 
                 /** The receiver may leave out the keys that do not contain this text. */

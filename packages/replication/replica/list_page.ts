@@ -65,7 +65,6 @@ export interface ListResult {
 /** One node's page, and the partitions for which it is complete. */
 export interface PartialList extends ListResult {
   covered: PartitionSet;
-  isReversed: boolean;
 }
 
 /** Returns the comparison by which a list is sorted. */
@@ -106,7 +105,7 @@ export function listLocal(
       const covered = context.placement.states.inSync.intersection(requested);
       const page = covered.isEmpty ? { entries: [] } : await readPage(context, request, covered);
       if (covered.intersection(stillInSync()).size === covered.size) {
-        return { ...page, covered, isReversed: request.reverse === true };
+        return { ...page, covered };
       }
     }
   });

@@ -1,6 +1,7 @@
 // A node is ready when it has become able to serve its default consistency level, its storage
-// works, and it has the key of its cluster. That takes its initial copy, but usually not the repair
-// of the writes that it missed while it was down, which can take minutes for a large store.
+// works, and it has the key and the protocol revision of its cluster. That takes its initial copy,
+// but usually not the repair of the writes that it missed while it was down, which can take minutes
+// for a large store.
 //
 // The failure of other members cannot make it unready, or one failure would take every node out of
 // its load balancer. A member serves requests before it is ready, too: readiness is a signal for
@@ -71,7 +72,8 @@ export async function checkReadiness(
     }
   }
 
-  const ready = !isBehind && !issues.some(({ code }) => UNREADY_CODES.includes(code));
+  const isFaulty = issues.some(({ code }) => UNREADY_CODES.includes(code));
+  const ready = !isBehind && !isFaulty && !hasMinorityRevision(issues, membership);
   const readiness: Readiness = { ready };
   if (ready && isAlone) {
     readiness.alone = true;
@@ -80,6 +82,19 @@ export async function checkReadiness(
     readiness.issues = issues;
   }
   return readiness;
+}
+
+/**
+ * Whether the members with another protocol revision are at least as many as the live ones with
+ * this node's. That stops a rolling upgrade at its first node. The larger side stays ready, or one
+ * member that has missed an upgrade would take all others out of their load balancer.
+ */
+function hasMinorityRevision(issues: readonly Issue[], { peers }: NodeMembership): boolean {
+  const otherIds = issues.flatMap(({ code, member }) =>
+    code === "incompatible-build" ? (member ?? []) : [],
+  );
+  const compatiblePeers = peers.filter(({ id, isAlive }) => isAlive && !otherIds.includes(id));
+  return otherIds.length >= compatiblePeers.length + 1;
 }
 
 /**

@@ -19,7 +19,7 @@ import {
 } from "@dnd/harness";
 import { Redis } from "ioredis";
 
-/** The cluster after one of its nodes has been replaced. It is settled, and under load. */
+/** The cluster after a node has been replaced, alone or with all others. It is settled and loaded. */
 export interface Stage {
   cluster: Cluster;
   replaced: NodeProcess;
@@ -93,7 +93,7 @@ export const CHECKS: Record<string, (stage: Stage) => Promise<void>> = {
     }
   },
 
-  async "every node lists common prefixes, and a reversed range or none at all"({ cluster }) {
+  async "every node lists common prefixes, and a reversed range"({ cluster }) {
     const range = { prefix: PREFIX, start: `${PREFIX}15`, end: `${PREFIX}17`, reverse: true };
     const expected = KEYS.filter((key) => key >= range.start && key < range.end).reverse();
 
@@ -101,16 +101,11 @@ export const CHECKS: Record<string, (stage: Stage) => Promise<void>> = {
       const folders = await client.list({ prefix: "fixture", delimiter: "/", r: "all" });
       assert.deepEqual([folders.items, folders.prefixes], [[], [PREFIX]]);
 
-      const [reversed] = await Promise.allSettled([client.list({ ...range, r: "all" })]);
-      if (reversed.status === "fulfilled") {
-        assert.deepEqual(
-          reversed.value.items.map(({ key }) => key),
-          expected,
-        );
-      } else {
-        // An old node refuses the parameters, and a new one the page of an old peer.
-        assert.match(String(reversed.reason), /reverse/);
-      }
+      const { items } = await client.list({ ...range, r: "all" });
+      assert.deepEqual(
+        items.map(({ key }) => key),
+        expected,
+      );
     }
   },
 

@@ -1,5 +1,7 @@
-// Upgrades an encrypted cluster from the baseline one node at a time, and downgrades it again,
-// under quorum operations that must be linearizable. It takes --mutant <part of a name>.
+// Upgrades an encrypted cluster from the baseline, under quorum operations that must be
+// linearizable. Within a protocol revision, it replaces one node at a time, and downgrades them
+// again. Across revisions, it stops all nodes and then starts them all. It takes
+// --mutant <part of a name>.
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { rmSync, writeFileSync } from "node:fs";
@@ -9,6 +11,7 @@ import {
   binOf,
   Cluster,
   DND_BIN,
+  eventually,
   importCreateClient,
   type NodeProcess,
   reportSkip,
@@ -25,7 +28,7 @@ import { Workload } from "../linearizability/workload.ts";
 import { mutantExecArgv } from "../mutant.ts";
 import { prepareRecoveryCheck, type Recovery } from "../recovery/check.ts";
 import { Load } from "../recovery/load.ts";
-import { prepareBaseline } from "./baseline.ts";
+import { hasSameRevision, prepareBaseline } from "./baseline.ts";
 import { CHECKS, type Stage, writeFixture } from "./checks.ts";
 
 const NODE_COUNT = 3;
@@ -44,32 +47,61 @@ async function awaitWrites(nodes: readonly NodeProcess[], { operations }: Histor
   }
 }
 
-/** Restarts each node with another program, on the same ports and data. */
-async function replaceNodes(
-  bin: string,
-  { history, ...stage }: Omit<Stage, "replaced"> & { history: History },
-): Promise<void> {
-  const { cluster } = stage;
+type Context = Omit<Stage, "replaced"> & { history: History };
+
+async function stop(node: NodeProcess): Promise<void> {
+  node.assertRunning();
+  assert.equal(await node.stop(), 0, `${node.name} did not shut down cleanly`);
+}
+
+async function runChecks(replaced: NodeProcess, { history, ...stage }: Context): Promise<void> {
+  await waitUntilSettled(stage.cluster.nodes);
+  await awaitWrites(stage.cluster.nodes, history);
+
+  for (const [title, check] of Object.entries(CHECKS)) {
+    await check({ ...stage, replaced }).catch((cause: unknown) => {
+      throw new Error(`Failed check: ${title}`, { cause });
+    });
+  }
+}
+
+/** Restarts each node in turn with another program, on the same ports and data. */
+async function replaceInTurn(bin: string, context: Context): Promise<void> {
+  const { cluster, history } = context;
   for (const node of [...cluster.nodes]) {
     const seconds = (performance.now() / 1000).toFixed(1);
     console.log(`${seconds} s: ${bin === DND_BIN ? "upgrading" : "downgrading"} ${node.name}`);
     const others = cluster.nodes.filter((other) => other !== node);
 
-    node.assertRunning();
-    assert.equal(await node.stop(), 0, `${node.name} did not shut down cleanly`);
+    await stop(node);
     await awaitWrites(others, history);
 
     node.bin = bin;
     await node.start(others);
-    await waitUntilSettled(cluster.nodes);
-    await awaitWrites(cluster.nodes, history);
-
-    for (const [title, check] of Object.entries(CHECKS)) {
-      await check({ ...stage, replaced: node }).catch((cause: unknown) => {
-        throw new Error(`Failed check: ${title}`, { cause });
-      });
-    }
+    await runChecks(node, context);
   }
+}
+
+/** Upgrades one node, as an operator who has missed the new revision would, and then all. */
+async function upgradeAtOnce(context: Context): Promise<void> {
+  const { nodes } = context.cluster;
+  const [first, ...others] = nodes as [NodeProcess, ...NodeProcess[]];
+
+  console.log(`upgrading ${first.name} alone, which must not become ready`);
+  await stop(first);
+  first.bin = DND_BIN;
+  await first.start(others);
+  await awaitWrites(others, context.history);
+  await eventually(async () => {
+    const { ready, issues = [] } = await first.client.readiness();
+    assert(!ready && issues.some(({ code }) => code === "incompatible-build"));
+  });
+
+  console.log("stopping all nodes, and starting them upgraded");
+  await Promise.all(nodes.map(stop));
+  nodes.forEach((node) => (node.bin = DND_BIN));
+  await Promise.all(nodes.map((node) => node.start()));
+  await runChecks(first, context);
 }
 
 async function main(): Promise<number> {
@@ -83,6 +115,7 @@ async function main(): Promise<number> {
   const checkout = prepareBaseline();
   const baseline = binOf(checkout);
   const createBaselineClient = await importCreateClient(checkout);
+  const isRolling = await hasSameRevision(checkout);
   prepareChecker();
 
   const logDirectory = createReportDirectory("upgrade");
@@ -110,10 +143,14 @@ async function main(): Promise<number> {
     // The default level of the baseline is `one`, which is not linearizable.
     await using workload = new Workload(cluster, history, { usesDefaultLevel: false });
 
-    await workload.runDuring(() => replaceNodes(DND_BIN, context));
+    await workload.runDuring(() =>
+      isRolling ? replaceInTurn(DND_BIN, context) : upgradeAtOnce(context),
+    );
     // After the downgrade, the check would judge a release that can no longer be changed.
     recovery = await checkRecovery();
-    await workload.runDuring(() => replaceNodes(baseline, context));
+    if (isRolling) {
+      await workload.runDuring(() => replaceInTurn(baseline, context));
+    }
   } finally {
     writeFileSync(historyFile, history.toNdjson());
     // A report may be collected by another user, who could not read this file.

@@ -9,10 +9,9 @@
 //    decide it, because they show neither tombstones nor the ballots that order updates.
 //
 // Unlike a read, a list repairs no value. It may show a write that was never acknowledged.
-import { DndError } from "@dnd/api";
 import { type ListedEntry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../../context.ts";
-import { displayName, type Peer } from "../../peer.ts";
+import type { Peer } from "../../peer.ts";
 import { gatherResponses } from "../../peers/gather_responses.ts";
 import { inSyncPartitionsOf } from "../../peers/remote_replica.ts";
 import { EVERY_PARTITION, PartitionSet } from "../../placement/partition_set.ts";
@@ -115,7 +114,6 @@ async function listVersions(
   const share = context.placement.states.inSync.size / PARTITION_COUNT;
   const localLimit = Math.min(Math.ceil(request.limit * share) + SHARE_MARGIN_KEYS, request.limit);
   let upTo: string | undefined;
-  let outdatedPeer: Peer | undefined;
 
   const coverage = await cover(context, consistency, {
     action: "list",
@@ -127,9 +125,6 @@ async function listVersions(
         source.kind === "local"
           ? await listLocal(context, { ...range, limit: localLimit }, EVERY_PARTITION)
           : await listRemote(context, source.peer, { ...range, includeValues: false });
-      if (source.kind === "remote" && page.isReversed !== (request.reverse === true)) {
-        outdatedPeer = source.peer;
-      }
 
       const { nextCursor } = page;
       if (nextCursor !== undefined && (upTo === undefined || compare(nextCursor, upTo) < 0)) {
@@ -139,10 +134,6 @@ async function listVersions(
     },
   });
 
-  if (outdatedPeer !== undefined) {
-    const reason = `${displayName(outdatedPeer)} does not support it. Upgrade every node first`;
-    throw new DndError("not-ready", `Cannot list in reverse: ${reason}`);
-  }
   return { coverage, upTo };
 }
 
@@ -285,9 +276,8 @@ async function listRemote(
     ...request,
     priority,
     partitions: partitions.toBytes(),
-    allowLagging: true,
   });
 
-  const { entries, nextCursor, isReversed = false } = response;
-  return { entries, nextCursor, isReversed, covered: inSyncPartitionsOf(response) };
+  const { entries, nextCursor } = response;
+  return { entries, nextCursor, covered: inSyncPartitionsOf(response) };
 }

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { createServer as createHttpServer } from "node:http";
+import { createServer as createHttpServer, type Server } from "node:http";
 import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -28,6 +28,7 @@ const MISMATCHES = [
 describe("KeyCheck @slow", function () {
   this.timeout(TEST_TIMEOUT_MS);
   const nodes: DndNode[] = [];
+  const servers: Server[] = [];
   let directory: string;
 
   beforeEach(async () => {
@@ -35,8 +36,20 @@ describe("KeyCheck @slow", function () {
   });
   afterEach(async () => {
     await Promise.all(nodes.splice(0).map((node) => node.close()));
+    servers.splice(0).forEach((server) => server.close());
     await rm(directory, { recursive: true, force: true });
   });
+
+  /** Such a node drops all gossip, and states its revision when it refuses a handshake. */
+  async function listenWithOtherRevision(port = 0): Promise<string> {
+    const server = createHttpServer((_request, response) => {
+      response.writeHead(421, { "Content-Type": RPC_CONTENT_TYPE, "Dnd-Revision": 99 });
+      response.end(encode("RpcError", { code: "wrong-node" }));
+    });
+    servers.push(server);
+    await once(server.listen(port, "127.0.0.1"), "listening");
+    return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  }
 
   async function writeKeys(name: string, keys: string): Promise<string> {
     const keyFile = join(directory, `${name}.keys`);
@@ -83,23 +96,28 @@ describe("KeyCheck @slow", function () {
     ]);
 
   it("reports a seed with another revision, and does not blame its own key", async () => {
-    // Such a node drops this node's gossip, and states its revision when it refuses a handshake.
-    const seed = createHttpServer((_request, response) => {
-      response.writeHead(421, { "Content-Type": RPC_CONTENT_TYPE, "Dnd-Revision": 99 });
-      response.end(encode("RpcError", { code: "wrong-node" }));
-    });
-    await once(seed.listen(0, "127.0.0.1"), "listening");
+    const node = await start("a", undefined, { seeds: [await listenWithOtherRevision()] });
 
-    try {
-      const { port } = seed.address() as AddressInfo;
-      const node = await start("a", undefined, { seeds: [`127.0.0.1:${port}`] });
+    await eventually(async () => {
+      const { issues = [] } = await node.readiness();
+      const codes = issues.map(({ code }) => code);
+      expect(codes).to.have.members(["incompatible-build", "awaiting-cluster"]);
+    });
+  });
+
+  it("is not ready once the members with another revision are the larger side", async () => {
+    const [a, b, c] = await startCluster(undefined);
+
+    for (const [position, node] of [c, b].entries()) {
+      await node.close();
+      await listenWithOtherRevision(parseHostPort(node.gossipAddress).port);
+
       await eventually(async () => {
-        const { issues = [] } = await node.readiness();
-        const codes = issues.map(({ code }) => code);
-        expect(codes).to.have.members(["incompatible-build", "awaiting-cluster"]);
+        const { ready, issues = [] } = await a.readiness();
+        const reports = issues.filter(({ code }) => code === "incompatible-build");
+        expect(reports).to.have.length(position + 1);
+        expect(ready).to.equal(node === c);
       });
-    } finally {
-      seed.close();
     }
   });
 

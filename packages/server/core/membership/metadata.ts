@@ -7,12 +7,7 @@ import type { NodeSettings } from "../../options.ts";
 
 const MACHINE_HASH_LENGTH = 8;
 
-/** A peer of release 0.1.0 refuses idempotency keys while any member announces less. */
-const FEATURE_LEVEL = 2;
-
 export interface NodeMetadata {
-  /** Rises with each release whose features need all members. There is no room for a long name. */
-  v?: number;
   zone?: string;
   group?: string;
   weight?: number;
@@ -36,7 +31,7 @@ export interface NodeMetadata {
 export function fixedMetadata({ zone, group, weight, machine }: NodeSettings): NodeMetadata {
   const hash = machine && createHash("sha256").update(machine).digest("base64url");
   const host = hash?.slice(0, MACHINE_HASH_LENGTH);
-  return { v: FEATURE_LEVEL, zone, group, weight, host };
+  return { zone, group, weight, host };
 }
 
 /** Reads the metadata of a member. It came over the network, so invalid fields are dropped. */
