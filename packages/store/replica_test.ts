@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import { type Entry } from "@dnd/protocol";
 import { expect } from "chai";
 import { indexedKeys } from "./_test_utils.ts";
@@ -24,6 +25,17 @@ describe("VersionedMap as a replica", () => {
 
     const winner = await map.reader.read("user1", "entry");
     expect(winner?.version).to.equal(entries.at(-1)?.version);
+  });
+
+  it("derives the version of a write with a timestamp as SPEC.md says", () => {
+    const content = { key: "é", value: Buffer.from("plumless"), contentType: "text/plain" };
+    const timestamp = now * 1000;
+    const digest = hash("sha256", `${timestamp}  8 2 é text/plainplumless`);
+    const writerId = Number.parseInt(digest.slice(0, 12), 16) % 36 ** 8;
+
+    const { version } = createEntry(content, now, { timestamp });
+
+    expect(Number.parseInt(version.slice(-8), 36)).to.equal(writerId);
   });
 
   it("returns an expired value as it is stored, until it is collected", async () => {

@@ -9883,6 +9883,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             RecordedResponse.prototype.expiresAt = null;
             RecordedResponse.prototype.errorCode = "";
             RecordedResponse.prototype.errorReason = "";
+            RecordedResponse.prototype.operationHash = $util.newBuffer([]);
 
             let $oneOfFields;
 
@@ -9919,6 +9920,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(50).string(message.errorCode);
                 if (message.errorReason != null && $Object.hasOwnProperty.call(message, "errorReason") && message.errorReason !== "")
                     writer.uint32(58).string(message.errorReason);
+                if (message.operationHash != null && $Object.hasOwnProperty.call(message, "operationHash") && message.operationHash.length)
+                    writer.uint32(66).bytes(message.operationHash);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -10011,6 +10014,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 delete message.errorReason;
                             continue;
                         }
+                    case 8: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.bytes()).length)
+                                message.operationHash = value;
+                            else
+                                delete message.operationHash;
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -10067,6 +10079,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (object.errorReason != null)
                     if (typeof object.errorReason !== "string" || object.errorReason.length)
                         message.errorReason = $String(object.errorReason);
+                if (object.operationHash != null)
+                    if (object.operationHash.length)
+                        if (typeof object.operationHash === "string")
+                            $util.base64.decode(object.operationHash, message.operationHash = $util.newBuffer($util.base64.length(object.operationHash)), 0);
+                        else if (object.operationHash.length >= 0)
+                            message.operationHash = object.operationHash;
                 return message;
             };
 
@@ -10084,6 +10102,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.existed = false;
                     object.errorCode = "";
                     object.errorReason = "";
+                    if (options.bytes === $String)
+                        object.operationHash = "";
+                    else {
+                        object.operationHash = [];
+                        if (options.bytes !== $Array)
+                            object.operationHash = $util.newBuffer(object.operationHash);
+                    }
                 }
                 if (message.fingerprint != null && $Object.hasOwnProperty.call(message, "fingerprint"))
                     object.fingerprint = message.fingerprint;
@@ -10104,6 +10129,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.errorCode = message.errorCode;
                 if (message.errorReason != null && $Object.hasOwnProperty.call(message, "errorReason"))
                     object.errorReason = message.errorReason;
+                if (message.operationHash != null && $Object.hasOwnProperty.call(message, "operationHash"))
+                    object.operationHash = options.bytes === $String ? $util.base64.encode(message.operationHash, 0, message.operationHash.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.operationHash) : message.operationHash;
                 return object;
             };
 

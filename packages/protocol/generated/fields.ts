@@ -52,7 +52,7 @@ export const FIELD_TYPES: Record<string, Record<string, string>> = {
   Proposal: { entry: "Entry", attempts: "Attempt[]", hasStoredBase: "bool", receipts: "bytes" },
   Receipts: { receipts: "Receipt[]", watermark: "uint64", unmarkedWatermark: "uint64", traces: "bytes", traceWatermark: "uint64" },
   Receipt: { idempotencyKey: "bytes", isFirst: "bool", response: "bytes" },
-  RecordedResponse: { fingerprint: "uint32", version: "string", existed: "bool", value: "bytes", expiresAt: "uint64", errorCode: "string", errorReason: "string" },
+  RecordedResponse: { fingerprint: "uint32", version: "string", existed: "bool", value: "bytes", expiresAt: "uint64", errorCode: "string", errorReason: "string", operationHash: "bytes" },
   Attempt: { memberId: "string", ballot: "string" },
   Vote: { highestBallot: "string", acceptedBallot: "string", accepted: "Proposal", entry: "Entry", abstention: "string", isDeferred: "bool", isDiskFull: "bool", omitsEntryValue: "bool", omitsAcceptedValue: "bool" },
   GetDigestsRequest: { partitions: "uint32[]", table: "RoutingTable", valuesOnly: "bool" },

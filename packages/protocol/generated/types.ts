@@ -663,8 +663,9 @@ export declare namespace dnd {
          * in as many as 16 packets.
          *
          * A member's group is the first 8 hexadecimal digits of its id, modulo the number of groups. A
-         * member's digest is the CRC-32 of "<id> <generation> <incarnation> <state>", with the numbers in
-         * decimal and SUSPECT counted as ALIVE. It is 0 for an ephemeral member that is LEFT or FORGOTTEN.
+         * member's digest is the first 8 hexadecimal digits of the SHA-256 of
+         * "<id> <generation> <incarnation> <state>", with the numbers in decimal and SUSPECT counted as
+         * ALIVE. It is 0 for an ephemeral member that is LEFT or FORGOTTEN.
          * The digest of a group, or of the whole list, is the sum of its members' digests modulo 2^32.
          */
         class SyncRequest {
@@ -3211,7 +3212,7 @@ export declare namespace dnd {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** A checksum of the operation. A repeat with another one is refused. */
+            /** Ignored. Receipts of protocol revision 3 have this instead of `operation_hash`. */
             fingerprint: number;
 
             /** The version of the result, without its ballot. Empty if the update has failed. */
@@ -3231,6 +3232,9 @@ export declare namespace dnd {
 
             /** If the update has failed: the reason, for people. */
             errorReason: string;
+
+            /** The first 8 bytes of a SHA-256 of the operation. A repeat with another hash is refused. */
+            operationHash: Uint8Array;
         }
 
         namespace RecordedResponse {
@@ -3238,7 +3242,7 @@ export declare namespace dnd {
             /** Properties of a RecordedResponse. */
             interface $Properties {
 
-                /** A checksum of the operation. A repeat with another one is refused. */
+                /** Ignored. Receipts of protocol revision 3 have this instead of `operation_hash`. */
                 fingerprint?: number;
 
                 /** The version of the result, without its ballot. Empty if the update has failed. */
@@ -3258,6 +3262,9 @@ export declare namespace dnd {
 
                 /** If the update has failed: the reason, for people. */
                 errorReason?: string;
+
+                /** The first 8 bytes of a SHA-256 of the operation. A repeat with another hash is refused. */
+                operationHash?: Uint8Array;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -1,5 +1,5 @@
 // What a receipt records of an update's result, so that a repeat gets the same response.
-import { crc32 } from "node:zlib";
+import { createHash } from "node:crypto";
 import { contentTypeOf, DndError, type DndErrorCode, invalidArgument, OPERATIONS } from "@dnd/api";
 import { decode, encodeUnchecked, type Entry } from "@dnd/protocol";
 import { withoutBallot } from "@dnd/store/replica";
@@ -9,6 +9,9 @@ import { type Copy, isWithinWindow, type ReceiptLookup, timeOf } from "../paxos/
 
 /** Enough for every counter. Each round of the key carries all its receipts. */
 const MAX_VALUE_BYTES = 64;
+
+/** Each receipt stores a fingerprint, so it has only the start of a SHA-256. */
+const FINGERPRINT_BYTES = 8;
 
 /** An older copy may have been sent before, by a proxy that retries, whatever its mark says. */
 const MAX_FIRST_COPY_AGE_MS = 3_000;
@@ -20,8 +23,8 @@ const ERROR_PREFIX_PATTERN = /^Cannot update ".*": /s;
 export interface KeyedCopy extends Copy {
   /** Whether a later write of the key in the same request depends on this one's order. */
   isFollowed: boolean;
-  /** A checksum of the operation, which reveals an idempotency key that was used for another. */
-  fingerprint: number;
+  /** A hash of the operation, which reveals an idempotency key that was used for another. */
+  fingerprint: Buffer;
   returnsValue: boolean;
 }
 
@@ -58,7 +61,7 @@ export function keyedCopyOf(
 }
 
 /** Nodes of different releases must agree on this, so a new field counts only where it is used. */
-function fingerprintOf(operation: Exclude<WriteOperation, { op: "modify" }>): number {
+function fingerprintOf(operation: Exclude<WriteOperation, { op: "modify" }>): Buffer {
   const { op, ttlMs, ifMatch, ifNoneMatch } = operation;
   const { by = 1, min, max } = op === "increment" ? operation : {};
   const fields: unknown[] = [op, op === "increment" ? by : undefined, ttlMs, ifMatch, ifNoneMatch];
@@ -69,9 +72,11 @@ function fingerprintOf(operation: Exclude<WriteOperation, { op: "modify" }>): nu
     fields.push(min, max);
   }
 
-  const checksum = crc32(fields.join(" "));
-  const hasValue = (op === "put" || op === "patch") && operation.value.length > 0;
-  return hasValue ? crc32(operation.value, checksum) : checksum;
+  return createHash("sha256")
+    .update(JSON.stringify(fields))
+    .update(op === "put" || op === "patch" ? operation.value : "")
+    .digest()
+    .subarray(0, FINGERPRINT_BYTES);
 }
 
 /**
@@ -84,18 +89,18 @@ export function needsReceipt(copy: KeyedCopy | undefined): boolean {
 }
 
 export function recordResponse(copy: KeyedCopy, { outcome, entry }: Response): Uint8Array {
-  const { fingerprint, returnsValue } = copy;
+  const { fingerprint: operationHash, returnsValue } = copy;
   if (outcome.status === "rejected") {
     const { code = "internal", message } = outcome.reason as Partial<DndError>;
     const errorReason = message?.replace(ERROR_PREFIX_PATTERN, "");
-    return encodeUnchecked("RecordedResponse", { fingerprint, errorCode: code, errorReason });
+    return encodeUnchecked("RecordedResponse", { operationHash, errorCode: code, errorReason });
   }
 
   // An empty value is the placeholder of a document that its batch has no room to return.
   const { value, expiresAt } = entry;
   const size = value?.length ?? 0;
   return encodeUnchecked("RecordedResponse", {
-    fingerprint,
+    operationHash,
     version: withoutBallot(entry.version),
     existed: outcome.value === true,
     value: returnsValue && size > 0 && size <= MAX_VALUE_BYTES ? value : undefined,
@@ -110,8 +115,9 @@ export function recordResponse(copy: KeyedCopy, { outcome, entry }: Response): U
 export function replayResponse(copy: KeyedCopy, recorded: Uint8Array, current: Entry): Response {
   const { key } = current;
   const response = decode("RecordedResponse", recorded);
-  const { fingerprint, errorCode, errorReason, version, existed, expiresAt } = response;
-  if (fingerprint !== copy.fingerprint) {
+  const { operationHash, errorCode, errorReason, version, existed, expiresAt } = response;
+  // A stored receipt may lack the hash. Refusing its repeat would make the client apply it again.
+  if (operationHash.length > 0 && !copy.fingerprint.equals(operationHash)) {
     const problem = "its idempotency key belongs to a different write. Use a new one for each";
     const reason = invalidArgument(errorPrefix(key) + problem);
     return { outcome: { status: "rejected", reason }, entry: current };

@@ -1,5 +1,5 @@
 // How entries are created, and how a conflict between two entries of one key is resolved.
-import { crc32 } from "node:zlib";
+import { createHash } from "node:crypto";
 import type { StoredValue } from "@dnd/api";
 import type { Entry, EntryHeader } from "@dnd/protocol";
 import type { Clock } from "./clock.ts";
@@ -20,6 +20,9 @@ import {
   versionAt,
   withoutBallot,
 } from "./version.ts";
+
+/** More than a stamp has room for, and few enough for a safe integer. */
+const HASH_BYTES = 6;
 
 /** An entry that is neither deleted nor expired. */
 export type LiveEntry = Entry & StoredValue;
@@ -62,7 +65,7 @@ export function createEntry(
   const version =
     timestamp === undefined
       ? nextVersion(requestedAt, replaces?.version)
-      : versionAt(timestamp, checksumOf({ value, contentType, expiresAt }));
+      : versionAt(timestamp, hashOfWrite(timestamp, { key, value, contentType, expiresAt }));
   if (expiresAt === undefined) {
     return { key, version, value, contentType };
   }
@@ -71,10 +74,19 @@ export function createEntry(
   return { key, version, value, contentType, expiresAt, shortTombstone };
 }
 
-function checksumOf({ value, contentType, expiresAt }: Partial<StoredValue>): number {
-  const fields = crc32([expiresAt, contentType, value?.length].join(" "));
-  // Skip an empty value, for which `crc32` may return 0 instead of its second argument.
-  return value === undefined || value.length === 0 ? fields : crc32(value, fields);
+/**
+ * Tells the writes with one timestamp apart. Replicas take equal versions for equal entries, so
+ * this must not be a checksum, whose collisions are systematic. It includes the timestamp and the
+ * key, so that no two values collide wherever they meet.
+ */
+function hashOfWrite(timestamp: number, content: Omit<Entry, "version">): number {
+  const { key, value, contentType, expiresAt } = content;
+  const fields = [timestamp, expiresAt, value?.length, Buffer.byteLength(key), key, contentType];
+  return createHash("sha256")
+    .update(fields.join(" "))
+    .update(value ?? "")
+    .digest()
+    .readUIntBE(0, HASH_BYTES);
 }
 
 /**

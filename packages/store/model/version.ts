@@ -98,13 +98,15 @@ export function nextVersion(now: number, replaced?: string): string {
  * versions, it is the same on every node that creates it.
  *
  * @param timestamp whole microseconds since the Unix epoch
- * @param checksum of the content, so that two different writes do not share a version
+ * @param hash a whole number that identifies the content, so that two different writes do not share a version
  */
-export function versionAt(timestamp: number, checksum: number): string {
+export function versionAt(timestamp: number, hash: number): string {
   // Convert the fraction separately, because the whole product would not be a safe integer.
   const fraction = ((timestamp % 1000) * TICKS_PER_MS) / 1000;
   const ticks = Math.floor(timestamp / 1000) * TICKS_PER_MS + Math.floor(fraction);
-  return toSortableDigits(ticks, TIME_DIGITS) + toSortableDigits(checksum, WRITER_DIGITS);
+  return (
+    toSortableDigits(ticks, TIME_DIGITS) + toSortableDigits(hash % WRITER_ID_COUNT, WRITER_DIGITS)
+  );
 }
 
 /**

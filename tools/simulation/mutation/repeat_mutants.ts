@@ -243,9 +243,21 @@ export const REPEAT_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "repeats: each copy of a write gets a version of its own": {
     file: "store/model/version.ts",
-    original: "toSortableDigits(checksum, WRITER_DIGITS)",
+    original: "toSortableDigits(hash % WRITER_ID_COUNT, WRITER_DIGITS)",
     replacement: "toSortableDigits(++writerId, WRITER_DIGITS)",
     caughtBy: "watched-repeats",
+  },
+  "repeats: the version of a write does not depend on its value": {
+    file: "store/model/entry.ts",
+    original: '.update(value ?? "")',
+    replacement: "",
+    caughtBy: "puts-with-equal-checksums",
+  },
+  "repeats: the fingerprint of an update does not depend on its value": {
+    file: "replication/atomic/recorded_response.ts",
+    original: 'op === "put" || op === "patch" ? operation.value : ""',
+    replacement: '""',
+    caughtBy: "puts-with-equal-checksums",
   },
 
   // The simulated client

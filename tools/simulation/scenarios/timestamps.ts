@@ -8,6 +8,7 @@ import {
   assertSameResponse,
   assertValue,
   DELETE,
+  keyed,
   putOf,
   send,
   sendPartly,
@@ -34,6 +35,24 @@ export const TIMESTAMP_SCENARIOS: readonly Scenario[] = [
       await send(first, DELETE);
       await assertFails(send(other, put), "superseded");
       await assertValue(first, undefined);
+    },
+  ),
+  withCopies(
+    "puts-with-equal-checksums",
+    "takes no put for the repeat of another, although their values have the same CRC-32",
+    async (_stage, [first, , , other]) => {
+      const [value, twin] = [Buffer.from("plumless"), Buffer.from("buckeroo")];
+      const textPut = { op: "put", key: KEY, value } as const;
+      const put = { ...timed(first, textPut), ...textPut };
+      await send(first, put);
+      const [result] = await sendRun(other, [{ ...put, value: twin }], 2);
+      const found = await first.replicator.coordinator.execute({ op: "get", key: KEY });
+      const expected = result === "superseded" ? value : twin;
+      assertEqual("The value", Buffer.from(found?.value ?? []).toString(), expected.toString());
+
+      const keyedPut = { ...keyed(first, textPut), ...textPut };
+      await send(first, keyedPut);
+      await assertFails(send(other, { ...keyedPut, value: twin }), "invalid-argument");
     },
   ),
   withCopies(

@@ -8,7 +8,7 @@
  * | down     | dead, stopped   | still a member, and pinged in case it returns              |
  * | departed | left, forgotten | no longer a member; its record remains as a tombstone      |
  */
-import { crc32 } from "node:zlib";
+import { hash } from "node:crypto";
 import { MemberState, type MemberUpdate } from "@dnd/protocol";
 
 export const MEMBER_ID_PATTERN: RegExp = /^[0-9a-f]{32}$/;
@@ -60,5 +60,9 @@ export function checksumOf(update: MemberUpdate): number {
   // A suspect counts as alive. The suspicion soon ends in a refutation or a death, so it should not
   // trigger a push-pull sync.
   const state = update.state === MemberState.suspect ? MemberState.alive : update.state;
-  return crc32(`${update.id} ${update.generation} ${update.incarnation} ${state}`);
+
+  // A CRC would not do. The same change flips the same bits for every member, so two such changes
+  // would often cancel out in the sum.
+  const text = `${update.id} ${update.generation} ${update.incarnation} ${state}`;
+  return Number.parseInt(hash("sha256", text).slice(0, 8), 16);
 }

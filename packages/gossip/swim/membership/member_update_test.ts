@@ -1,4 +1,4 @@
-import { crc32 } from "node:zlib";
+import { hash } from "node:crypto";
 import { expect } from "chai";
 import { MemberState } from "@dnd/protocol";
 import { memberUpdate } from "../_test_utils.ts";
@@ -22,7 +22,9 @@ describe("checksumOf()", () => {
   it("follows the formula in gossip.proto", () => {
     const update = memberUpdate({ generation: 2, incarnation: 5, state: MemberState.dead });
 
-    expect(checksumOf(update)).to.equal(crc32(`${update.id} 2 5 3`));
+    expect(checksumOf(update)).to.equal(
+      hash("sha256", `${update.id} 2 5 3`, "buffer").readUInt32BE(),
+    );
   });
 
   it("counts a suspect as alive", () => {
