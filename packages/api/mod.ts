@@ -159,6 +159,7 @@ export {
   serializeExport,
 } from "./wire/export_format.ts";
 export {
+  CLIENT_HEADER,
   CONTENDED_HEADER,
   DEGRADED_HEADER,
   readEtag,

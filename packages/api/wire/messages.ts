@@ -8,6 +8,9 @@ import type { RepeatTag } from "../repeats.ts";
 /** The response header, always with the value `true`, of an answer from less than a majority. */
 export const DEGRADED_HEADER = "Dnd-Degraded";
 
+/** Names a client to a proxy, which chooses the node by it. Nodes ignore it. */
+export const CLIENT_HEADER = "Dnd-Client";
+
 /** The response header, always with the value `true`, of an update that competes across nodes. */
 export const CONTENDED_HEADER = "Dnd-Contended";
 

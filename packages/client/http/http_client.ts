@@ -1,3 +1,5 @@
+import { CLIENT_HEADER } from "@dnd/api";
+
 /** A request to one node. */
 export interface HttpRequest {
   method: string;
@@ -7,14 +9,18 @@ export interface HttpRequest {
   signal: AbortSignal;
   /** Fails the request as unsent if it has no connection by then. `fetch` cannot tell. */
   connectTimeoutMs?: number | undefined;
-  /** A proxy keeps the requests of one channel on one node. `fetch` ignores it. Default: 0. */
+  /** A proxy keeps the requests of one channel on one node. Default: 0. */
   channel?: number;
   /** Avoids the open connections. `fetch` avoids only those in use. Default: false. */
   needsNewConnection?: boolean;
 }
 
 /** Sends one GET to a full URL. */
-export type Get = (url: string, signal: AbortSignal) => Promise<HttpResponse>;
+export type Get = (
+  url: string,
+  signal: AbortSignal,
+  via?: Pick<HttpRequest, "channel" | "needsNewConnection">,
+) => Promise<HttpResponse>;
 
 /** A response whose body can be read once, either whole or in chunks. */
 export interface HttpResponse {
@@ -53,16 +59,37 @@ export interface FetchResponse extends Pick<Response, "status" | "body"> {
   arrayBuffer(): Promise<ArrayBuffer>;
 }
 
+/**
+ * Returns a function that adds the header by which a proxy keeps a channel on one node, and spreads
+ * the clients that share a host.
+ *
+ * @param startsByAddress leaves the first channel without it, so that the proxy goes by the address
+ */
+export function createChannelNamer({
+  startsByAddress,
+}: {
+  startsByAddress: boolean;
+}): (request: HttpRequest) => HttpRequest["headers"] {
+  const clientId = Math.random().toString(36).slice(2);
+  return ({ headers, channel = 0 }) =>
+    startsByAddress && channel === 0
+      ? headers
+      : { ...headers, [CLIENT_HEADER]: `${clientId}-${channel}` };
+}
+
 /** Sends requests with `fetch`. */
 export function createFetchClient(fetch: Fetch = globalFetch()): HttpClient {
+  // The header costs a browser a preflight request, so it is sent only to get away from a node.
+  const headersOf = createChannelNamer({ startsByAddress: true });
   return {
     mayResend: true,
-    async request(url, { method, headers, body = null, signal }) {
+    async request(url, request) {
+      const { method, body = null, signal } = request;
       // Following a redirect could leak the token to another server. Cloudflare Workers refuse the
       // mode "error".
       const init = {
         method,
-        headers,
+        headers: headersOf(request),
         body,
         signal,
         cache: "no-store",

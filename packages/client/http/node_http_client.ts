@@ -14,7 +14,12 @@ import {
   setTimeout,
   socketLookup,
 } from "@dnd/async";
-import type { HttpClient, HttpRequest, HttpResponse } from "./http_client.ts";
+import {
+  createChannelNamer,
+  type HttpClient,
+  type HttpRequest,
+  type HttpResponse,
+} from "./http_client.ts";
 
 /** Shorter than the keep-alive timeout of common proxies, which close without a response. */
 const IDLE_TIMEOUT_MS = 4_000;
@@ -24,9 +29,6 @@ const MAX_CONNECT_MS = 5_000;
 
 /** After a pause this long between two requests, the process may have been blocked or suspended. */
 const PAUSE_MS = 100;
-
-/** Lets a proxy keep a client's connections on one node, and spread clients that share a host. */
-const CLIENT_HEADER = "dnd-client";
 
 const DECOMPRESSORS = new Map<string, "createUnzip" | "createBrotliDecompress">([
   ["gzip", "createUnzip"],
@@ -69,14 +71,14 @@ export function createNodeHttpClient(options: TlsOptions & { inOrder?: boolean }
     timeout: IDLE_TIMEOUT_MS,
     lookup: socketLookup,
   };
-  const clientId = Math.random().toString(36).slice(2);
+  const headersOf = createChannelNamer({ startsByAddress: inOrder === true });
 
   /** By the wall clock, which also runs while the machine is suspended. */
   let usedAt = Date.now();
   let resuming: Promise<void> | undefined;
 
   function send(url: string, httpRequest: HttpRequest): Promise<HttpResponse> {
-    const { method, headers, body, signal, channel = 0, needsNewConnection } = httpRequest;
+    const { method, body, signal, needsNewConnection } = httpRequest;
     const startedAt = performance.now();
     const moduleName = url.startsWith("https:") ? "node:https" : "node:http";
     const http = process.getBuiltinModule(moduleName as "node:https");
@@ -88,10 +90,7 @@ export function createNodeHttpClient(options: TlsOptions & { inOrder?: boolean }
 
     return new Promise((resolve, reject) => {
       signal.throwIfAborted();
-      const request = http.request(url, { method, headers, agent });
-      if (inOrder !== true) {
-        request.setHeader(CLIENT_HEADER, `${clientId}-${channel}`);
-      }
+      const request = http.request(url, { method, headers: headersOf(httpRequest), agent });
       // The option `signal` does the same, at the cost of several more listeners.
       const abort = () => {
         if (!request.destroyed) {

@@ -61,8 +61,10 @@ export class Transport {
     this.defaultLevel = consistency;
     this.closing = this.#closer.signal;
 
-    const get: Get = (url, signal) =>
-      http.request(url, { method: "GET", headers: this.#headers(), body: undefined, signal });
+    const get: Get = (url, signal, { channel = 0, needsNewConnection = false } = {}) => {
+      const request = { method: "GET", headers: this.#headers(), body: undefined, signal };
+      return http.request(url, { ...request, channel, needsNewConnection });
+    };
     this.nodes = new NodeSelector(urls, { get, closing: this.closing });
   }
 
@@ -173,6 +175,7 @@ export class Transport {
     if (!isFromNode(response)) {
       throw await responseError(url, response);
     }
+    copy.nodeId = headers.get("dnd-node") ?? undefined;
     this.#clock.addSample(headers.get("dnd-time"), copy.sentAt);
     const { key } = (copy.calls[0] as Call).description;
     if (key !== undefined && headers.get(CONTENDED_HEADER_NAME) === "true") {

@@ -201,6 +201,28 @@ export function describeProxy(program: ProxyProgram): void {
         expect([...used]).to.have.members(["0,0", "1,1", "2,2"]);
       });
 
+      it("leads every new client past a node without a majority", async () => {
+        const cutOff = createServer((_, response) => {
+          response.setHeader("Dnd-Node", "cut-off").setHeader("Dnd-Degraded", "true");
+          response.setHeader("ETag", '"1"').end("stale");
+        });
+        await once(cutOff.listen(0, "127.0.0.1"), "listening");
+        const port = (cutOff.address() as AddressInfo).port;
+        const addresses = [`127.0.0.1:${port}`, ...Array<string>(2).fill(`${node().httpAddress}`)];
+
+        try {
+          await using balancer = new Proxy();
+          await balancer.start(program, documentedConfig(program, addresses));
+          const urls = [`https://${balancer.address}/dnd`];
+          for (let count = 0; count < 100; count++) {
+            await using dnd = createClient({ urls, timeoutMs: DEADLINE_MS, ca: CA });
+            expect(await dnd.get("deleted")).to.equal(undefined);
+          }
+        } finally {
+          cutOff.close();
+        }
+      });
+
       it("repeats a read on the next node, but never a write", async () => {
         const received: string[] = [];
         const crashing = createServer((request, response) => {

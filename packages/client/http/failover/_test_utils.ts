@@ -1,6 +1,12 @@
 // A cluster in virtual time, behind a `fetch`. Its nodes share one store, with receipts and
 // timestamps in their simplest form. A test decides what happens to each request on its way.
-import { type DndErrorCode, kindOf, type WireOperation, type WireResult } from "@dnd/api";
+import {
+  CLIENT_HEADER,
+  type DndErrorCode,
+  kindOf,
+  type WireOperation,
+  type WireResult,
+} from "@dnd/api";
 import { setTimerSource, sleep } from "@dnd/async";
 import { type Clock, install } from "@sinonjs/fake-timers";
 import { createScriptedClient } from "../../_test_utils.ts";
@@ -15,8 +21,10 @@ export interface FakeRequest {
   host: string;
   method: string;
   path: string;
+  /** The header `Dnd-Client`. */
+  client: string | undefined;
   attempt: number | undefined;
-  /** The parameter `r` or `w`. */
+  /** The parameter `r` or `w`, or `quorum` for a health check that asks for one. */
   level: string | null;
   /** Empty for a request that addresses no key, such as a health check. */
   ops: WireOperation[];
@@ -85,6 +93,8 @@ export class FakeCluster {
   readonly applied: { key: string; value: number | undefined }[] = [];
   /** The hosts that send no `Dnd-Time`, because they cannot confirm their clocks. */
   hostsWithoutTime: string[] = [];
+  /** Chooses the host of each request, as a proxy does. Default: that of the URL. */
+  balance: ((request: FakeRequest) => string) | undefined;
   readonly #items = new Map<string, { value: number | undefined; timestamp: number }>();
   readonly #receipts = new Map<string | undefined, WireResult>();
 
@@ -109,6 +119,7 @@ export class FakeCluster {
 
   readonly fetch = async (url: string, init: RequestInit): Promise<FetchResponse> => {
     const request = parseRequest(new URL(url), init);
+    request.host = this.balance?.(request) ?? request.host;
     if (request.path !== "/partitions") {
       this.requests.push(request);
     }
@@ -118,10 +129,10 @@ export class FakeCluster {
 
   #serve(request: FakeRequest, refuse?: Refuse, isCutOff = false): FetchResponse {
     const { host, path, level } = request;
-    if (isCutOff && (path === "/health/ready" || (level === "quorum" && path !== "/batch"))) {
+    if (isCutOff && level === "quorum" && path !== "/batch") {
       return this.#respond(host, NO_QUORUM.status, NO_QUORUM);
     }
-    const degraded = (isCutOff && path !== "/health" && level !== "one") || undefined;
+    const degraded = (isCutOff && !path.startsWith("/health") && level !== "one") || undefined;
 
     // A refusal skips the later operations of its key.
     const refusals = new Map<string, WireResult | undefined>();
@@ -244,8 +255,10 @@ function parseRequest({ host, pathname: path, searchParams }: URL, init: Request
 
   const attempt = numberOf("attempt");
   const sentAt = performance.now();
-  const level = searchParams.get("r") ?? searchParams.get("w");
-  return { host, method, path, attempt, level, ops, sentAt, signal: signal as AbortSignal };
+  const checkLevel = searchParams.has("quorum") ? "quorum" : null;
+  const level = searchParams.get("r") ?? searchParams.get("w") ?? checkLevel;
+  const client = headers[CLIENT_HEADER];
+  return { host, method, path, client, attempt, level, ops, sentAt, signal: signal as AbortSignal };
 }
 
 /** Gives each test of the enclosing suite a virtual clock. */

@@ -49,6 +49,8 @@ export interface Copy<C extends Call = Call> extends Transfer {
   /** Aborts the request. */
   readonly deadline: Deadline;
   isSilent: boolean;
+  /** The node that has responded. */
+  nodeId: string | undefined;
   /** Whether the response as a whole is degraded. A batch says that of each answer instead. */
   isDegraded: boolean;
 }
@@ -89,6 +91,8 @@ export class Delivery<C extends Call> implements Carrier {
   /** The nodes that this rotation is done with. */
   #failures: Failure[] = [];
   #failedRotations = 0;
+  /** The nodes that have responded to a copy. */
+  readonly #nodeIds = new Set<string>();
   #backoff: Backoff | undefined;
   #search: MajoritySearch | "not-begun" | "failed" = "not-begun";
   #state: "active" | "paused" | "ended" = "active";
@@ -124,9 +128,9 @@ export class Delivery<C extends Call> implements Carrier {
     return this.#plan.suspect !== undefined;
   }
 
-  get #mayFindMajority(): boolean {
+  #mayFindMajority({ description }: Call): boolean {
     return this.#search === "not-begun"
-      ? !this.#context.nodes.isInOutage
+      ? !this.#context.nodes.outages.covers(description)
       : this.#search !== "failed";
   }
 
@@ -188,12 +192,12 @@ export class Delivery<C extends Call> implements Carrier {
   #nextEndpoint(busy: readonly Copy[], failures = this.#failures): Endpoint | undefined {
     const endpoints = busy.map(({ endpoint }) => endpoint);
     const { routing } = this.#plan;
-    const isEligible = typeof this.#search === "object" ? this.#search.isCandidate : undefined;
-    return this.#context.nodes.next({ failures, busy: endpoints, routing, isEligible });
+    const search = typeof this.#search === "object" ? this.#search : undefined;
+    return this.#context.nodes.next({ failures, busy: endpoints, routing, search });
   }
 
   #beginSearch(origin: Endpoint): void {
-    const search = new MajoritySearch(origin, this.#context.nodes);
+    const search = new MajoritySearch(origin, this.#context.nodes, this.#nodeIds);
     this.#search = search;
     this.#continueSearch();
 
@@ -202,6 +206,7 @@ export class Delivery<C extends Call> implements Carrier {
       search.limit({
         sentAt: latest?.sentAt ?? performance.now(),
         remainingMs: this.#firstPending.limit.remainingMs,
+        pending: () => this.#open.map(({ endpoint }) => endpoint),
         onNarrowed: () => this.#advance(),
       });
     }
@@ -228,8 +233,10 @@ export class Delivery<C extends Call> implements Carrier {
     search.stop();
     this.#search = "failed";
     this.#failures = [];
-    this.#plan.calls.forEach((call) => call.settleForLess());
-    this.#context.nodes.recordOutage();
+    const pending = this.#plan.calls.filter(({ isSettled }) => !isSettled);
+    const descriptions = pending.map(({ description }) => description);
+    this.#context.nodes.outages.record(descriptions, this.#nodeIds.size);
+    pending.forEach((call) => call.settleForLess());
     this.#context.nodes.recordWin(search.origin, [
       ...this.#open.map(({ endpoint }) => ({ endpoint, isSilent: true })),
       ...unreachable.map(({ endpoint }) => ({ endpoint, isSilent: false })),
@@ -247,6 +254,7 @@ export class Delivery<C extends Call> implements Carrier {
       uploadBytes: 0,
       hasResponse: false,
       isSilent: false,
+      nodeId: undefined,
       isDegraded: false,
       onSilence: () => this.#moveAway(copy),
     };
@@ -287,7 +295,7 @@ export class Delivery<C extends Call> implements Carrier {
       if (call.needsTag && (isFirst || call.tag === undefined)) {
         ({ tag: call.tag, spare: call.spare } = createTags(call.description, this.#context));
       }
-      if (call.spare !== undefined && !this.#mayFindMajority) {
+      if (call.spare !== undefined && !this.#mayFindMajority(call)) {
         call.useSpareTag();
       }
     }
@@ -302,17 +310,17 @@ export class Delivery<C extends Call> implements Carrier {
     const earlier = this.#open.slice(0, this.#open.indexOf(copy));
     const wasLatestHedge = earlier.length > 0 && this.#open.at(-1) === copy;
     this.#open = this.#open.filter((each) => each !== copy);
+    this.#context.nodes.recordResponder(copy.endpoint, copy.nodeId);
+    if (copy.nodeId !== undefined) {
+      this.#nodeIds.add(copy.nodeId);
+    }
 
     const undecidedKeys = new Set<string | undefined>();
     let seeksMajority = false;
     let failure: DndError | undefined;
     let hasWon = false;
-    const mayFindMajority = this.#mayFindMajority;
-    const facts = {
-      isFirst: copy.attempt === 1,
-      mayFindMajority,
-      mayBeResend: this.#context.mayResend,
-    };
+    const isFirst = copy.attempt === 1;
+    const mayBeResend = this.#context.mayResend;
     for (const [position, call] of copy.calls.entries()) {
       call.openCount--;
       // Ignore a read that follows an undecided write of its key, which it has to see.
@@ -322,7 +330,8 @@ export class Delivery<C extends Call> implements Carrier {
       }
 
       const answer = answers[position] as Answer;
-      const decision = call.receive(answer, facts);
+      const mayFindMajority = this.#mayFindMajority(call);
+      const decision = call.receive(answer, { isFirst, mayFindMajority, mayBeResend });
       const hasFailed = answer.error !== undefined && isTransient(answer.error);
       const isSecondBest = answer.isDegraded === true && mayFindMajority;
       failure = hasFailed ? answer.error : failure;
@@ -408,7 +417,8 @@ export class Delivery<C extends Call> implements Carrier {
       return;
     }
 
-    if (!this.#mayFindMajority && this.#select(mayHedge).some(({ spare }) => spare !== undefined)) {
+    const needsSpare = (call: C) => call.spare !== undefined && !this.#mayFindMajority(call);
+    if (this.#select(mayHedge).some(needsSpare)) {
       // The open copies wait for a majority, which the spare tags do not need.
       return this.#repeatAt(this.#nextEndpoint([], []));
     }

@@ -2,9 +2,9 @@
 // it, and checks in the background decide when they may return.
 import { performance, setTimeout, withTimeout } from "@dnd/async";
 import { type Get, isFromNode } from "../http_client.ts";
+import type { Endpoint } from "./endpoint.ts";
 
-/** Without `quorum`, a node that is cut off from its peers would count as ready. */
-const READINESS_PATH = "/health/ready?quorum=true";
+const READINESS_PATH = "/health/ready";
 
 /** How many checks in a row a node must pass. It doubles with a failure soon after a return. */
 const MIN_PASSED_CHECKS = 2;
@@ -98,7 +98,8 @@ export class Ejections {
         ejection.isChecking = false;
         return;
       }
-      const health = await this.check(url);
+      // Without `quorum`, a node that is cut off from its peers would count as ready.
+      const health = await this.#check(`${url}${READINESS_PATH}?quorum=true`);
       ejection.isSilent = health === "silent";
       passedCount = health === "ready" ? passedCount + 1 : 0;
     }
@@ -110,10 +111,15 @@ export class Ejections {
     }
   }
 
-  /** Asks a node whether it is ready and has a majority. Concurrent callers share one request. */
-  check(url: string): Promise<Health> {
+  async isServing(endpoint: Endpoint): Promise<boolean> {
+    return (await this.#check(endpoint.url + READINESS_PATH, endpoint)) === "ready";
+  }
+
+  /** Sends a health check. Concurrent callers share one request. */
+  #check(url: string, via?: Endpoint): Promise<Health> {
+    const name = `${url} ${via?.channel}`;
     const ask = async (signal: AbortSignal): Promise<Health> => {
-      const response = await this.#get(url + READINESS_PATH, signal);
+      const response = await this.#get(url, signal, via);
       await response.bytes();
       if (!isFromNode(response)) {
         return "silent";
@@ -123,11 +129,11 @@ export class Ejections {
     // The reason does not matter here. Calls to the node report it, if no other node serves them.
     const limits = { timeoutMs: CHECK_TIMEOUT_MS, signal: this.#closing };
     const check =
-      this.#checksInFlight.get(url) ??
+      this.#checksInFlight.get(name) ??
       withTimeout(ask, limits)
         .catch((): Health => "silent")
-        .finally(() => this.#checksInFlight.delete(url));
-    this.#checksInFlight.set(url, check);
+        .finally(() => this.#checksInFlight.delete(name));
+    this.#checksInFlight.set(name, check);
     return check;
   }
 }

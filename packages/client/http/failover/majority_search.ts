@@ -2,8 +2,12 @@
 // its clients. After such an answer, a request therefore goes on to the other nodes, in search of a
 // *whole* answer. This file decides which of them are still worth asking, or waiting for.
 //
-// At first, that is any node. After a second, it is only those that have reported a majority in a
-// health check, so that a slow majority still wins, and a silent node delays the call only once.
+// At first, that is any node. After a second, it is only those that have passed a health check, so
+// that a slow majority still wins, and a silent node delays the call only once. The check does not
+// ask for a majority, because a node that lacks one for most keys can have one for this request.
+//
+// The nodes behind a single URL cannot be checked in advance. There, the channels that have a copy
+// are checked, and the search goes on for as long as any of them passes.
 import { clearTimeout, performance, setImmediate, setTimeout } from "@dnd/async";
 import type { Endpoint } from "./endpoint.ts";
 import type { NodeSelector } from "./node_selector.ts";
@@ -19,7 +23,9 @@ interface SearchOptions {
   sentAt: number;
   /** The time that the request has left. */
   remainingMs: number;
-  /** Called when only the nodes with a majority remain candidates. */
+  /** Returns the endpoints that have an unanswered copy. */
+  pending: () => readonly Endpoint[];
+  /** Called when only the nodes that have passed a check remain candidates. */
   onNarrowed: () => void;
 }
 
@@ -27,36 +33,64 @@ interface SearchOptions {
 export class MajoritySearch {
   /** The node whose degraded answer has started the search. */
   readonly origin: Endpoint;
+  /** The nodes that have responded to the request. */
+  readonly nodeIds: ReadonlySet<string>;
   readonly #nodes: NodeSelector;
-  readonly #urlsWithMajority = new Set<string>();
+  readonly #servingUrls = new Set<string>();
   #isNarrowed = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(origin: Endpoint, nodes: NodeSelector) {
+  constructor(origin: Endpoint, nodes: NodeSelector, nodeIds: ReadonlySet<string>) {
     this.origin = origin;
+    this.nodeIds = nodeIds;
     this.#nodes = nodes;
   }
 
   /** Starts the health checks, and the time in which they must pass. */
-  limit({ sentAt, remainingMs, onNarrowed }: SearchOptions): void {
-    this.#nodes.checkOthers(this.origin, (url) => this.#urlsWithMajority.add(url));
-
+  limit(options: SearchOptions): void {
+    const { sentAt, remainingMs, onNarrowed } = options;
     const narrow = () => {
       this.#isNarrowed = true;
       onNarrowed();
     };
+    if (this.#nodes.hasOneUrl) {
+      return this.#checkChannels(options, Math.min(PATIENCE_MS, remainingMs / 2), narrow);
+    }
+
+    for (const endpoint of this.#nodes.othersThan(this.origin)) {
+      void this.#nodes.isServing(endpoint).then((is) => is && this.#servingUrls.add(endpoint.url));
+    }
     const patienceMs = Math.max(sentAt + PATIENCE_MS - performance.now(), MIN_CHECK_MS);
-    // Wait for one more poll of the sockets. If this process was blocked, the responses are there.
-    this.#timer = setTimeout(() => setImmediate(narrow), Math.min(patienceMs, remainingMs / 2));
+    this.#after(Math.min(patienceMs, remainingMs / 2), narrow);
   }
 
-  readonly isCandidate = (endpoint: Endpoint): boolean => {
+  isCandidate(endpoint: Endpoint): boolean {
     const { url } = endpoint;
     const mayAnswer = !this.#isNarrowed && !this.#nodes.isLostInOutage(url);
-    return endpoint !== this.origin && (mayAnswer || this.#urlsWithMajority.has(url));
-  };
+    return endpoint !== this.origin && (mayAnswer || this.#servingUrls.has(url));
+  }
+
+  /** Checks the pending channels halfway through each wait, until none of them has passed. */
+  #checkChannels(options: SearchOptions, waitMs: number, onSilence: () => void): void {
+    this.#after(waitMs / 2, () => {
+      let hasPassed = false;
+      for (const endpoint of options.pending()) {
+        void this.#nodes.isServing(endpoint).then((isServing) => (hasPassed ||= isServing));
+      }
+      this.#after(waitMs / 2, () =>
+        hasPassed ? this.#checkChannels(options, PATIENCE_MS, onSilence) : onSilence(),
+      );
+    });
+  }
+
+  #after(delayMs: number, action: () => void): void {
+    // Wait for one more poll of the sockets. If this process was blocked, the responses are there.
+    const timer = setTimeout(() => setImmediate(() => this.#timer === timer && action()), delayMs);
+    this.#timer = timer;
+  }
 
   stop(): void {
     clearTimeout(this.#timer);
+    this.#timer = undefined;
   }
 }

@@ -1,5 +1,6 @@
 // What a real client does with degraded answers, in virtual time.
 import type { Degradable } from "@dnd/api";
+import { sleep } from "@dnd/async";
 import { expect } from "chai";
 import { rejectionOf } from "../../_test_utils.ts";
 import type { Client, ClientOptions } from "../../create_client.ts";
@@ -111,11 +112,9 @@ describe("MajoritySearch", () => {
     cluster.hostsWithoutTime = ["a", "b", "c"];
 
     expect(await run(client.put("k", 1))).to.have.property("degraded", true);
-    await time.clock.tickAsync(1_100);
-    expect(await run(client.put("k", 2))).to.have.property("degraded", true);
     await time.clock.tickAsync(100);
-    expect(await run(client.put("k", 3))).not.to.have.property("degraded");
-    expect(cluster.values).to.deep.equal([1, 2, 3]);
+    expect(await run(client.put("k", 2))).not.to.have.property("degraded");
+    expect(cluster.values).to.deep.equal([1, 2]);
   });
 
   it("waits for a majority that is slow or overloaded", async () => {
@@ -157,6 +156,121 @@ describe("MajoritySearch", () => {
     }
 
     expect(cluster.calls.filter(({ host }) => host === "b")).to.have.length(3);
+  });
+
+  /** Like a node on one side of a split, which has a majority only for some keys. */
+  function withMajorityFor(keys: string[], latencyMs = 1): Fault {
+    return async (serve, { ops, path }) => {
+      await sleep(path.startsWith("/health") ? 1 : latencyMs);
+      return serve(undefined, { isCutOff: !ops.some(({ key }) => keys.includes(key)) });
+    };
+  }
+
+  const FAILED_SEARCHES: Record<string, () => Promise<unknown>> = {
+    "a list": () => client.list(),
+    "another key": () => client.get("lost"),
+    "the cluster's time": async () => {
+      await time.clock.tickAsync(400_000);
+      cluster.hostsWithoutTime = ["a", "b", "c"];
+      await client.put("own", 1);
+    },
+  };
+  for (const [name, search] of Object.entries(FAILED_SEARCHES)) {
+    it(`still finds the majority of a key after a failed search for ${name}`, async () => {
+      cluster.faults = { a: withMajorityFor(["own"]), b: cutOff, c: withMajorityFor(["k"]) };
+
+      await run(search());
+
+      expect(await timedGet()).to.include({ degraded: undefined });
+    });
+  }
+
+  it("searches for the other keys of a batch, if one of them is known to have no majority", async () => {
+    cluster.faults = { a: cutOff, b: cutOff, c: withMajorityFor(["k"]) };
+    await run(client.get("lost"));
+
+    const results = await run(client.batch(["lost", "k"].map((key) => ({ op: "get", key }))));
+
+    expect(results.map(({ degraded }) => degraded)).to.deep.equal([true, undefined]);
+  });
+
+  it("waits for a slow node that has a majority for few keys", async () => {
+    cluster.faults = { a: cutOff, b: crash, c: withMajorityFor(["k"], 3_000) };
+
+    expect(await timedGet()).to.include({ degraded: undefined });
+  });
+
+  it("searches for no key if it has reached only one node", async () => {
+    cluster.faults = { a: cutOff, b: crash, c: crash };
+    await run(client.get("first"));
+    cluster.requests = [];
+
+    await run(client.get("k"));
+
+    expect(cluster.hosts).to.equal("a");
+  });
+
+  describe("behind a proxy", () => {
+    /** Sends the client's channels to these hosts in turn, and all further ones to the last. */
+    async function connectThrough(hosts: string): Promise<void> {
+      await client.close();
+      cluster = new FakeCluster();
+      cluster.write("k", 7);
+      const channels: (string | undefined)[] = [];
+      cluster.balance = (request) => {
+        if (!channels.includes(request.client)) {
+          channels.push(request.client);
+        }
+        return hosts.charAt(Math.min(channels.indexOf(request.client), hosts.length - 1));
+      };
+      client = connectTo(cluster, { urls: ["http://proxy"] });
+    }
+
+    it("gets past a node that the proxy chooses many times in a row", async () => {
+      await connectThrough("aaaaaaaaaab");
+      cluster.faults = { a: cutOff };
+
+      expect(await timedGet()).to.include({ degraded: undefined });
+    });
+
+    it("waits for a slow majority", async () => {
+      await connectThrough("ab");
+      cluster.faults = { a: cutOff, b: withMajorityFor(["k"], 3_000) };
+
+      expect(await timedGet()).to.include({ degraded: undefined });
+    });
+
+    it("waits only a second for silent nodes", async () => {
+      await connectThrough("ab");
+      cluster.faults = { a: cutOff, b: hang };
+
+      expect((await timedGet()).elapsedMs).to.be.within(1_000, 1_050);
+    });
+
+    it("returns to the nodes that it has found, however rarely the proxy chooses them", async () => {
+      await connectThrough("aaaaaba");
+      cluster.faults = { a: withMajorityFor(["own"]), b: withMajorityFor(["k"]) };
+      await run(client.list());
+
+      for (let count = 0; count < 3; count++) {
+        expect(await timedGet()).to.include({ degraded: undefined });
+        expect(await run(client.put("own", 1))).not.to.have.property("degraded");
+      }
+    });
+
+    it("adds two requests a second for a lone node, after the first search", async () => {
+      await connectThrough("a");
+      cluster.faults = { a: cutOff };
+      await timedGet();
+      cluster.requests = [];
+
+      for (let count = 0; count < 100; count++) {
+        await run(client.get(`key/${count}`));
+        await time.clock.tickAsync(25);
+      }
+
+      expect(cluster.calls).to.have.length(104);
+    });
   });
 
   it("returns the degraded answer within a short timeout", async () => {

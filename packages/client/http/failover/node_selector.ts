@@ -13,19 +13,27 @@
 // *contended* key, each client therefore routes it to the same replica: the one with the highest
 // rendezvous score. Scores come from the nodes' ids, because clients may know different URLs.
 //
-// A single URL may be a load balancer. The next node is then a new connection to the same URL.
-import { BUCKETS_PER_PARTITION, type DndError, hashKey } from "@dnd/api";
+// A single URL may be a load balancer. The next node is then a new *channel* to the same URL, which
+// the balancer may well send to the same node again.
+import type { DndError } from "@dnd/api";
 import { performance } from "@dnd/async";
 import type { Get } from "../http_client.ts";
 import { Ejections, IDLE_MS } from "./ejections.ts";
 import { Endpoint } from "./endpoint.ts";
+import { Outages, partitionOf } from "./outages.ts";
 import { PartitionMap } from "./partition_map.ts";
 
 /** How many failures end a rotation through a single URL. */
 const MAX_FAILED_CHANNELS = 3;
 
-/** For this long after it has found no node with a majority, a client accepts degraded answers. */
-const OUTAGE_MEMORY_MS = 1_000;
+/**
+ * How many channels that lead to no further node end a search for a majority. The first search of an
+ * outage has to find the nodes. Later ones know them, and only look out for one that has returned.
+ */
+const MAX_FRUITLESS_CHANNELS = { first: 12, later: 2 };
+
+/** Failed searches that are less far apart belong to one outage. */
+const OUTAGE_GAP_MS = 10_000;
 
 /** How long a key counts as contended after a node has said so, and how many keys can. */
 const CONTENTION_MEMORY_MS = 30_000;
@@ -79,12 +87,13 @@ interface Choice {
   /** The nodes that are already working on the call. */
   busy?: readonly Endpoint[];
   routing?: Routing | undefined;
-  /** Default: every node. */
-  isEligible?: ((endpoint: Endpoint) => boolean) | undefined;
+  /** Set during a search for a majority. */
+  search?: { isCandidate(endpoint: Endpoint): boolean; nodeIds: ReadonlySet<string> } | undefined;
 }
 
 /** Fails over from a client's nodes, and returns to them once they have recovered. */
 export class NodeSelector {
+  readonly outages: Outages = new Outages();
   /** The home, followed by the other nodes in the order of failover. */
   readonly #endpoints: Endpoint[];
   readonly #partitions: PartitionMap | undefined;
@@ -92,8 +101,8 @@ export class NodeSelector {
   readonly #listeners: (() => void)[] = [];
   /** When a node has last reported each key, by the monotonic clock. The oldest come first. */
   readonly #contendedAt = new Map<string, number>();
-  /** When a search has last found no node with a majority, by the monotonic clock. */
-  #outageSeenAt = -Infinity;
+  /** Behind a single URL, the channel on which each node has last responded. */
+  readonly #channels = new Map<string, Endpoint>();
 
   constructor(urls: readonly string[], { get, closing }: { get: Get; closing: AbortSignal }) {
     this.#endpoints = [...new Set(urls)].map((url) => new Endpoint(url));
@@ -101,26 +110,23 @@ export class NodeSelector {
     this.#ejections = new Ejections(get, closing, () => this.#notify());
   }
 
-  /** Whether a search has just found no node with a majority, so that another would be in vain. */
-  get isInOutage(): boolean {
-    return performance.now() - this.#outageSeenAt < OUTAGE_MEMORY_MS;
-  }
-
-  recordOutage(): void {
-    this.#outageSeenAt = performance.now();
+  get hasOneUrl(): boolean {
+    return this.#endpoints.length === 1;
   }
 
   /** Whether a node is silent during an outage. Its checks notice when it answers again. */
   isLostInOutage(url: string): boolean {
-    const isChecked = performance.now() - this.#outageSeenAt < IDLE_MS;
-    return isChecked && this.#ejections.of(url)?.isSilent === true;
+    return this.outages.ageMs < IDLE_MS && this.#ejections.of(url)?.isSilent === true;
   }
 
-  /** Checks the health of all nodes but one, and reports those that have a majority. */
-  checkOthers(except: Endpoint, onMajority: (url: string) => void): void {
-    for (const { url } of this.#endpoints.filter(({ url }) => url !== except.url)) {
-      void this.#ejections.check(url).then((health) => health === "ready" && onMajority(url));
-    }
+  /** Returns the nodes at the other URLs. */
+  othersThan({ url }: Endpoint): Endpoint[] {
+    return this.#endpoints.filter((endpoint) => endpoint.url !== url);
+  }
+
+  /** Whether a node is ready, with or without a majority. */
+  isServing(endpoint: Endpoint): Promise<boolean> {
+    return this.#ejections.isServing(endpoint);
   }
 
   get hasLeftAny(): boolean {
@@ -135,7 +141,7 @@ export class NodeSelector {
   /** Returns the routing of a key, if this client has several URLs. */
   routingOf(key: string): Routing | undefined {
     this.#partitions?.refresh(this.preferredUrl());
-    return this.#partitions && { key, partition: Math.floor(hashKey(key) / BUCKETS_PER_PARTITION) };
+    return this.#partitions && { key, partition: partitionOf(key) };
   }
 
   recordContention(key: string): void {
@@ -158,19 +164,15 @@ export class NodeSelector {
   }
 
   /** Returns the best node for a copy, or undefined if none is left in this rotation. */
-  next({ failures = [], busy = [], routing, isEligible }: Choice): Endpoint | undefined {
+  next({ failures = [], busy = [], routing, search }: Choice): Endpoint | undefined {
     const isUntried = (endpoint: Endpoint) =>
       !busy.includes(endpoint) &&
       !failures.some((failure) => failure.endpoint === endpoint) &&
-      isEligible?.(endpoint) !== false;
+      search?.isCandidate(endpoint) !== false;
     const best = this.#bestOf(this.#endpoints.filter(isUntried), routing);
 
-    if (this.#endpoints.length === 1 && best === undefined) {
-      // If the URL is a single node after all, it must not get more requests for being overloaded.
-      const isOverloaded = failures.some(({ error }) => error.status === 429);
-      return isOverloaded || failures.length >= MAX_FAILED_CHANNELS
-        ? undefined
-        : [(this.#endpoints[0] as Endpoint).createSibling()].find(isUntried);
+    if (this.hasOneUrl && best === undefined) {
+      return this.#otherChannels(failures, search?.nodeIds).find(isUntried);
     }
 
     // If a node finds no quorum, the silent ones are the cause. A copy for them would only turn a
@@ -178,6 +180,38 @@ export class NodeSelector {
     const lacksQuorum = failures.some(({ error }) => error.code === "quorum-unavailable");
     const isSilent = best !== undefined && this.#rankOf(best.url) === RANKS.silent;
     return lacksQuorum && isSilent ? undefined : best;
+  }
+
+  /** Returns the ways through a single URL that are worth trying, the most promising first. */
+  #otherChannels(failures: readonly Failure[], searchedIds?: ReadonlySet<string>): Endpoint[] {
+    // If the URL is a single node after all, it must not get more requests for being overloaded.
+    if (failures.some(({ error }) => error.status === 429)) {
+      return [];
+    }
+    const fresh = (this.#endpoints[0] as Endpoint).createSibling();
+    if (searchedIds === undefined) {
+      return failures.length < MAX_FAILED_CHANNELS ? [fresh] : [];
+    }
+
+    const known = [...this.#channels].filter(([id]) => !searchedIds.has(id));
+    const channels = known.map(([, channel]) => channel);
+    const limit = MAX_FRUITLESS_CHANNELS[this.outages.ageMs < OUTAGE_GAP_MS ? "later" : "first"];
+    return failures.length - searchedIds.size < limit ? [...channels, fresh] : channels;
+  }
+
+  /** Records which node an endpoint leads to, or that none has responded there. */
+  recordResponder(endpoint: Endpoint, nodeId: string | undefined): void {
+    if (!this.hasOneUrl) {
+      return;
+    }
+    for (const [id, channel] of this.#channels) {
+      if (channel === endpoint && id !== nodeId) {
+        this.#channels.delete(id);
+      }
+    }
+    if (nodeId !== undefined) {
+      this.#channels.set(nodeId, endpoint);
+    }
   }
 
   /** Records that a node has served a call, and leaves those that were asked in vain before it. */
@@ -195,6 +229,7 @@ export class NodeSelector {
 
     // Move the pending calls only now, or they could go to another of the losers.
     for (const { endpoint } of others.filter(({ isSilent }) => isSilent)) {
+      this.recordResponder(endpoint, undefined);
       [...endpoint.transfers].forEach((transfer) => transfer.onSilence());
     }
     if (others.length > 0) {

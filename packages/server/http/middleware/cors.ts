@@ -1,4 +1,10 @@
-import { CONTENDED_HEADER, DEGRADED_HEADER, DndError, MAX_VALUE_BYTES_HEADER } from "@dnd/api";
+import {
+  CLIENT_HEADER,
+  CONTENDED_HEADER,
+  DEGRADED_HEADER,
+  DndError,
+  MAX_VALUE_BYTES_HEADER,
+} from "@dnd/api";
 import type { NodeSettings } from "../../options.ts";
 import type { RequestContext } from "../request_context.ts";
 
@@ -7,6 +13,7 @@ const ALLOWED_METHODS = "GET, HEAD, PUT, POST, PATCH, DELETE";
 const ALLOWED_HEADERS = [
   "Authorization",
   "Content-Type",
+  CLIENT_HEADER,
   MAX_VALUE_BYTES_HEADER,
   "Idempotency-Key",
   "If-Match",
