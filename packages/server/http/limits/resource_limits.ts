@@ -126,7 +126,8 @@ export class ResourceLimits {
         } finally {
           // An error can be a degraded answer too, such as that a key is absent.
           if (request.isDegraded) {
-            ctx.res.setHeader(DEGRADED_HEADER, "true");
+            // A cache would keep the mark after the outage, because a 304 removes no header.
+            ctx.res.setHeader(DEGRADED_HEADER, "true").setHeader("Cache-Control", "no-store");
           }
           if (request.isContended) {
             ctx.res.setHeader(CONTENDED_HEADER, "true");
