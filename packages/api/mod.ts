@@ -48,6 +48,7 @@ export type {
   TaskProgress,
 } from "./cluster.ts";
 export { describeMemberState, ISSUE_CODES } from "./cluster.ts";
+export { createDegradedReporter, type DegradedAnswer, type DegradedOptions } from "./degraded.ts";
 export type { ClusterEvent, History, TrafficSample } from "./history.ts";
 export type { BusyKey, SlowOperation, Top } from "./top.ts";
 export { BUCKETS_PER_PARTITION, hashKey, PARTITION_COUNT, SLOT_COUNT, slotOf } from "./key_hash.ts";

@@ -152,5 +152,8 @@ export function rejectionOf(call: Promise<unknown>): Promise<DndError> {
  * Creates a client whose scripted `fetch` stands for `node:http`, which never resends a request.
  */
 export function createScriptedClient(options: ClientOptions): Client {
-  return createClientOver({ ...createFetchClient(options.fetch), mayResend: false }, options);
+  return createClientOver(
+    { ...createFetchClient(options.fetch), mayResend: false },
+    { onDegraded: () => {}, ...options },
+  );
 }

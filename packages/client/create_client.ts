@@ -3,7 +3,9 @@ import {
   checkArgument,
   checkOptions,
   type ConsistencyLevel,
+  createDegradedReporter,
   DEFAULT_TIMEOUT_MS,
+  type DegradedOptions,
   guardMethods,
   invalidArgument,
   type KeyValue,
@@ -32,7 +34,7 @@ const ADMIN_HEDGE_DELAY_MS = 1_000;
 const CLIENT_LEVELS = ["one", "prefer-quorum", "quorum"] as const;
 
 /** Options for {@linkcode createClient}. */
-export interface ClientOptions extends TlsOptions {
+export interface ClientOptions extends TlsOptions, DegradedOptions {
   /**
    * Base URLs of nodes in one cluster, such as `http://10.0.0.7:6080`. List them all: clients
    * spread over the URLs, and fail over between them.
@@ -74,6 +76,7 @@ const OPTION_TYPES: OptionTypes<ClientOptions> = {
   token: "a string",
   timeoutMs: "a number",
   consistency: "a string",
+  onDegraded: "a function",
   autoBatch: "a boolean",
   fetch: "a function",
   ca: "anything",
@@ -133,6 +136,7 @@ export function createClientOver(http: HttpClient, options: ClientOptions): Clie
   const transport = new Transport({
     ...shared,
     consistency,
+    reportDegraded: createDegradedReporter(options),
     urls: options.inOrder ? urls : spreadOrder(urls),
   });
   // What an administrative call reports or does depends on its node, so that is not left to chance.

@@ -36,6 +36,7 @@ export type {
   ClusterInfo,
   ConsistencyLevel,
   DeletePrefixOptions,
+  DegradedAnswer,
   DeleteResult,
   DndErrorCode,
   DndErrorOptions,

@@ -1,6 +1,12 @@
 // Turns the options that a user gives into complete, validated settings.
 import process from "node:process";
-import { checkArgument, checkOptions, type DndError, invalidArgument } from "@dnd/api";
+import {
+  checkArgument,
+  checkOptions,
+  type DegradedOptions,
+  type DndError,
+  invalidArgument,
+} from "@dnd/api";
 import type { z } from "zod";
 import { type OptionName, optionsSchema } from "./options_schema.ts";
 
@@ -44,12 +50,12 @@ export type Logger = Record<
  * peer port, and by default opens no HTTP port and caches only 32 MiB. `dnd start --help` describes
  * each flag.
  */
-export interface NodeOptions extends OptionsInput {
+export interface NodeOptions extends OptionsInput, DegradedOptions {
   /** Serves the HTTP API. `port` defaults to 0, which picks a free port, and `webPort` to "off". */
   http?: { port?: number; webPort?: number | "off"; address?: string };
   /** The memory for cached records, from 1 MiB. It overrides `cacheSize`. Default: 32 MiB. */
   cacheBytes?: number;
-  /** Receives the node's log messages. By default, nothing is logged. */
+  /** Receives the node's log messages. By default, only degraded answers are logged. */
   logger?: Logger;
   /**
    * Returns how many lines the logger has dropped, for `dnd_log_lines_dropped_total`. Default: 0.
@@ -69,11 +75,16 @@ export interface NodeOptions extends OptionsInput {
  */
 export function resolveNodeOptions(nodeOptions: NodeOptions): NodeSettings {
   checkArgument("options of createNode()", nodeOptions, "an object");
-  const { http, logger, droppedLogLines, now, cacheBytes, ...options } = nodeOptions;
+  const { http, logger, droppedLogLines, now, cacheBytes, onDegraded, ...options } = nodeOptions;
   checkOptions(
     "createNode()",
-    { droppedLogLines, now, cacheBytes },
-    { droppedLogLines: "a function", now: "a function", cacheBytes: "a number" },
+    { droppedLogLines, now, cacheBytes, onDegraded },
+    {
+      droppedLogLines: "a function",
+      now: "a function",
+      cacheBytes: "a number",
+      onDegraded: "a function",
+    },
   );
   checkOptions("http", http, { port: "anything", webPort: "anything", address: "anything" });
   if (logger !== undefined && typeof logger?.info !== "function") {

@@ -143,7 +143,12 @@ export class NodeProcess {
     if (ready.redisCluster !== undefined) {
       this.redisClusterPort = parseHostPort(ready.redisCluster).port;
     }
-    this.#client = createClient({ urls: [this.url], token, timeoutMs: DEADLINE_MS });
+    this.#client = createClient({
+      urls: [this.url],
+      token,
+      timeoutMs: DEADLINE_MS,
+      onDegraded: () => {},
+    });
   }
 
   /** Shuts the node down gracefully, and returns its exit code. */

@@ -14,7 +14,7 @@ import { Call } from "./failover/call.ts";
 import { isTransient } from "./failover/decide.ts";
 import type { Routing } from "./failover/node_selector.ts";
 import type { KeyCall } from "./key_call.ts";
-import { sendKeyCalls } from "./key_request.ts";
+import { reportIfDegraded, sendKeyCalls } from "./key_request.ts";
 import { TimeLimit } from "./time_limit.ts";
 import type { Transport } from "./transport.ts";
 
@@ -161,6 +161,7 @@ export class AutoBatcher {
       return await this.#awaitResult<T>(queued);
     } finally {
       limit.deadline.release();
+      reportIfDegraded(this.#transport, queued.call);
       // If the caller of a write has given up, its batch may still run it.
       const { call, batch } = queued;
       if (call.isWrite && limit.isOver && batch?.ended !== undefined) {

@@ -17,7 +17,7 @@ import {
 import { Semaphore } from "@dnd/async";
 import { Call } from "./failover/call.ts";
 import { type KeyCall, operationCall } from "./key_call.ts";
-import { sendKeyCalls } from "./key_request.ts";
+import { reportIfDegraded, sendKeyCalls } from "./key_request.ts";
 import type { BulkOptions } from "./request.ts";
 import { TimeLimit } from "./time_limit.ts";
 import type { Transport } from "./transport.ts";
@@ -98,6 +98,7 @@ export async function sendBatch(
   const results = await Promise.all(outcomes.values()).finally(() => limit.deadline.release());
 
   signal?.throwIfAborted();
+  calls.forEach((call) => reportIfDegraded(transport, call));
   if (!isAnswered && results.length > 0) {
     throw (results as DndError[]).reduce((worst, error) =>
       severityOf(error) > severityOf(worst) ? error : worst,

@@ -2,6 +2,7 @@
 import {
   type BatchOptions,
   DEADLINE_GRACE_MS,
+  type DegradedAnswer,
   DndError,
   type WireOperation,
   type WireResult,
@@ -62,6 +63,15 @@ export function sendKeyCalls(
   const sendStandIn = (suspect: Endpoint) =>
     transport.sendStandIn({ suspect, group }, standInFor(calls));
   transport.deliver({ calls, send, group, isCheap: true, sendStandIn, routing }, onEnd);
+}
+
+/** Tells the application if the answer that has ended a call is degraded. */
+export function reportIfDegraded(transport: Transport, call: Call<KeyCall>): void {
+  if (call.isDegraded) {
+    // Only reads and unconditional writes degrade.
+    const { op, key } = call.description;
+    transport.reportDegraded({ op: op as DegradedAnswer["op"], key });
+  }
 }
 
 async function sendToRoute(

@@ -4,6 +4,8 @@ import {
   type EntriesOptions,
   hasCode,
   type KeyValue,
+  type ListOptions,
+  type Page,
   type PatchOptions,
   type PutOptions,
   type ReadOptions,
@@ -66,6 +68,13 @@ function createMethods(transport: Transport, batcher: AutoBatcher): Omit<KeyValu
     return complete;
   }
 
+  function reportPage<T>(page: Page<T>): Page<T> {
+    if (page.degraded === true) {
+      transport.reportDegraded({ op: "list" });
+    }
+    return page;
+  }
+
   const api: Omit<KeyValueApi, "lock"> = {
     async get<T>(key: string, options?: ReadOptions) {
       return (await api.entry<T>(key, options))?.value;
@@ -115,11 +124,13 @@ function createMethods(transport: Transport, batcher: AutoBatcher): Omit<KeyValu
 
     deletePrefix: (prefix, options) => deletePrefix(transport, prefix, options),
 
-    list: (options = {}) => listPage(transport, options),
+    async list<T>(options: ListOptions = {}) {
+      return reportPage(await listPage<T>(transport, options));
+    },
 
     async *entries<T>(options: EntriesOptions = {}) {
       for await (const page of listAllPages<T>(transport, options)) {
-        yield* page.degraded
+        yield* reportPage(page).degraded
           ? page.items.map((item) => ({ ...item, degraded: true as const }))
           : page.items;
       }

@@ -1,7 +1,13 @@
 // Any node can coordinate any request, so a request that one node fails is sent to the next.
 // failover/delivery.ts decides when and where. This file sends each copy, and holds what all the
 // requests of a client share: the nodes, the cluster's time and the hedge delays.
-import { CONTENDED_HEADER, type ConsistencyLevel, type DndError, hasCode } from "@dnd/api";
+import {
+  CONTENDED_HEADER,
+  type ConsistencyLevel,
+  type DegradedAnswer,
+  type DndError,
+  hasCode,
+} from "@dnd/api";
 import { sleep } from "@dnd/async";
 import { ClusterClock } from "./cluster_clock.ts";
 import { isDegraded } from "./decode.ts";
@@ -35,6 +41,8 @@ export interface TransportOptions {
   http: HttpClient;
   /** The level of a call that does not set its own. Default: that of the node. */
   consistency?: ConsistencyLevel | undefined;
+  /** Default: nothing is reported. */
+  reportDegraded?: (answer: DegradedAnswer) => void;
   /** Default: 100 ms. */
   minHedgeDelayMs?: number;
 }
@@ -47,6 +55,8 @@ export class Transport {
   /** Aborts when the transport closes. */
   readonly closing: AbortSignal;
   readonly nodes: NodeSelector;
+  /** Tells the application of a degraded answer that it is about to get. */
+  readonly reportDegraded: (answer: DegradedAnswer) => void;
   readonly #options: TransportOptions;
   readonly #closer = new AbortController();
   readonly #clock = new ClusterClock();
@@ -59,6 +69,7 @@ export class Transport {
     this.urls = urls;
     this.defaultTimeoutMs = options.timeoutMs;
     this.defaultLevel = consistency;
+    this.reportDegraded = options.reportDegraded ?? (() => {});
     this.closing = this.#closer.signal;
 
     const get: Get = (url, signal, { channel = 0, needsNewConnection = false } = {}) => {

@@ -71,6 +71,9 @@ export async function* watchChanges<T>(
           yield { type: "reset", id: lastEventId, reason: "the connection was interrupted" };
         }
 
+        if (change?.type === "synced" && change.degraded === true) {
+          transport.reportDegraded({ op: "watch" });
+        }
         if (change !== undefined) {
           yield change;
         }

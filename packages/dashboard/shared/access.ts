@@ -35,6 +35,8 @@ export function connect(fetch?: Fetch): Client {
     urls: [API_URL],
     token: storedToken(),
     consistency: "prefer-quorum",
+    // The pages show the marks of their results.
+    onDegraded: () => {},
     fetch,
   });
 }

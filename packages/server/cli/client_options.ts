@@ -2,15 +2,24 @@
 import {
   type ConsistencyLevel,
   DEFAULT_TIMEOUT_MS,
+  type DegradedAnswer,
   invalidArgument,
   parseDuration,
 } from "@dnd/api";
 import { type Client, type ClientOptions, createClient } from "@dnd/client";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { bracketIpv6, loopbackAddress } from "../addresses.ts";
+import { printWarning } from "./output.ts";
 import { readTextFile } from "./text_input.ts";
 
 const DEFAULT_URLS = [`http://${bracketIpv6(loopbackAddress())}:6080`];
+
+const DEGRADED_WARNINGS = {
+  read: "The answer is degraded: no majority of the replicas was reachable, so it may be stale",
+  write:
+    "The write is degraded: no majority of the replicas was reachable, so other nodes may not " +
+    "show it yet",
+};
 
 /** The parsed values of the options that {@linkcode addClientCommand} declares. */
 export interface ClientFlags {
@@ -80,6 +89,19 @@ export function toClientOptions(flags: ClientFlags): ClientOptions {
     ca: readOptionalFile(flags.tlsCa),
     cert: readOptionalFile(flags.tlsCert),
     key: readOptionalFile(flags.tlsKey),
+    onDegraded: createDegradedWarner(),
+  };
+}
+
+/** Warns once for a command, however many pages it lists, but each time that a watch starts over. */
+function createDegradedWarner(): (answer: DegradedAnswer) => void {
+  let hasWarned = false;
+  return ({ op }) => {
+    if (!hasWarned || op === "watch") {
+      hasWarned = true;
+      const isWrite = op === "put" || op === "delete";
+      printWarning({ warning: DEGRADED_WARNINGS[isWrite ? "write" : "read"] });
+    }
   };
 }
 

@@ -1,3 +1,4 @@
+import { createDegradedReporter } from "@dnd/api";
 import { clearTimeout, setTimeout } from "@dnd/async";
 import { parseHostPort } from "@dnd/gossip";
 import { Credentials } from "../access/credentials.ts";
@@ -73,7 +74,7 @@ export async function createNode(options: NodeOptions = {}): Promise<DndNode> {
       credentials,
       withRedactedKeys(options.logger ?? SILENT_LOGGER),
     );
-    return await serve(core, new Metrics(core, options.droppedLogLines), { http, redis });
+    return await serve(core, new Metrics(core, options.droppedLogLines), { http, redis }, options);
   } catch (error) {
     await Promise.all([http.close(), redis.close()]);
     await core?.close();
@@ -86,12 +87,15 @@ async function serve(
   core: Core,
   metrics: Metrics,
   { http, redis }: { http: HttpApi; redis: RedisApi },
+  { onDegraded, logger }: NodeOptions,
 ): Promise<DndNode> {
   const changes = new ChangeLog(core.replicator.changeFeed, core.replicator.coordinator);
   const admission = new Admission(core.replicator.coordinator);
   const limits = new ResourceLimits(metrics.limits, admission);
   const shutdown = new Shutdown({ core, changes, http, redis });
-  const node = new DndNode({ core, changes, metrics, http, redis, shutdown });
+  const warn = logger && ((message: string) => logger.warn({}, message));
+  const reportDegraded = createDegradedReporter({ onDegraded }, warn);
+  const node = new DndNode({ core, changes, metrics, http, redis, shutdown, reportDegraded });
 
   http.serve({
     core,

@@ -2,7 +2,8 @@ import { rejects } from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { WireResult } from "@dnd/api";
+import type { DegradedAnswer, KeyValue, WireResult } from "@dnd/api";
+import { createClient } from "@dnd/client";
 import { expect } from "chai";
 import { eventually, GENEROUS_TIMEOUT, TEST_TIMEOUT_MS } from "../_test_utils.ts";
 import { runDnd } from "../cli/_test_utils.ts";
@@ -41,7 +42,9 @@ function useSurvivor(options: NodeOptions = {}): { node: DndNode } {
 
 describe("A node without a majority", function () {
   this.timeout(TEST_TIMEOUT_MS);
-  const fixture = useSurvivor();
+  const reported: DegradedAnswer[] = [];
+  const onDegraded = (answer: DegradedAnswer) => reported.push(answer);
+  const fixture = useSurvivor({ onDegraded });
 
   function send(method: string, path: string, body?: unknown): Promise<Response> {
     const headers = { Origin: ORIGIN, "Content-Type": "application/json" };
@@ -88,6 +91,53 @@ describe("A node without a majority", function () {
       expect(response.headers.get("Access-Control-Expose-Headers")).to.include("Dnd-Degraded");
     });
   }
+
+  it("lets no cache keep a degraded answer, also after a revalidation", async () => {
+    const url = `http://${fixture.node.httpAddress}/kv/k`;
+    const whole = await fetch(`${url}?r=one`);
+    const headers = { "If-None-Match": whole.headers.get("ETag") ?? "" };
+    const responses = [whole, await fetch(url), await fetch(url, { headers })];
+
+    expect(
+      responses.map(({ status, headers }) => `${status} ${headers.get("Cache-Control")}`),
+    ).to.deep.equal(["200 no-cache", "200 no-store", "304 no-store"]);
+  });
+
+  async function assertReportsEachAnswer(dnd: KeyValue): Promise<void> {
+    reported.length = 0;
+    await dnd.put("r", 1);
+    await dnd.get("r");
+    await dnd.entry("absent");
+    await Promise.all([dnd.get("r"), dnd.get("absent")]);
+    await dnd.batch([
+      { op: "get", key: "absent" },
+      { op: "delete", key: "r" },
+    ]);
+    await dnd.list();
+    for await (const { key } of dnd.entries({ prefix: "absent" })) {
+      expect.fail(`Listed ${key}`);
+    }
+    for await (const { type } of dnd.watch({ prefix: "absent", initial: true })) {
+      if (type === "synced") {
+        break;
+      }
+    }
+    await dnd.get("k", { r: "one" });
+    await rejects(dnd.get("k", { r: "quorum" }), NO_QUORUM);
+
+    expect(reported.map((answer) => Object.values(answer).join(" "))).to.have.members([
+      ...["put r", "get r", "get absent", "get r", "get absent", "get absent", "delete r"],
+      ...["list", "list", "watch"],
+    ]);
+  }
+
+  it("calls onDegraded once for each answer to an embedded caller", () =>
+    assertReportsEachAnswer(fixture.node));
+
+  it("makes a client call onDegraded once for each answer", async () => {
+    await using client = createClient({ urls: [`http://${fixture.node.httpAddress}`], onDegraded });
+    await assertReportsEachAnswer(client);
+  });
 
   it("marks each degraded result of a batch", async () => {
     const ops = [

@@ -65,6 +65,7 @@ interface NodeComponents {
   http: HttpApi;
   redis: RedisApi;
   shutdown: Shutdown;
+  reportDegraded: (answer: client.DegradedAnswer) => void;
 }
 
 /**
@@ -100,6 +101,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   readonly #http: HttpApi;
   readonly #shutdown: Shutdown;
   readonly #gate: CallGate;
+  readonly #reportDegraded: NodeComponents["reportDegraded"];
   /**
    * Runs reloads one at a time. Otherwise a slow reload could finish last, and restore the
    * credentials that a later one has revoked.
@@ -125,7 +127,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     guardMethods(this.prototype);
   }
 
-  constructor({ core, changes, metrics, http, redis, shutdown }: NodeComponents) {
+  constructor({ core, changes, metrics, http, redis, shutdown, reportDegraded }: NodeComponents) {
     this.#core = core;
     this.#changes = changes;
     this.#metrics = metrics;
@@ -133,6 +135,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     this.#http = http;
     this.#shutdown = shutdown;
     this.#gate = shutdown.gate;
+    this.#reportDegraded = reportDegraded;
 
     this.id = core.id;
     this.gossipAddress = core.gossip.address;
@@ -249,6 +252,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
       listPage(this.#core, this.#changes, { ...options, request }),
     );
     const { entries, ...page } = await this.#calls.record(listing, { signal, trace });
+    this.#reportIf(page.degraded, "list");
 
     const items = entries.map((entry) => toListedItem<T>(entry, options));
     return { ...page, items };
@@ -260,6 +264,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     this.#gate.closing.throwIfAborted();
     const pages = scanEntries(this.#core, options.prefix ?? "", options);
     for await (const { entries, ...mark } of this.#calls.recordStream(pages, options)) {
+      this.#reportIf(mark.degraded, "list");
       yield* entries.map((entry) => Object.assign(toListedItem<T>(entry, options), mark));
     }
   }
@@ -277,6 +282,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
       countFailures: (all) => all.filter(({ status }) => isServerFailure(status)).length,
     });
     results.forEach(({ error }) => error && this.#core.failures.recordIfRefusal(error));
+    operations.forEach(({ op, key }, index) => this.#reportIf(results[index]?.isDegraded, op, key));
     return results.map(toBatchResult<T>);
   }
 
@@ -429,8 +435,18 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     }
 
     const request = new ClientRequest({ timeoutMs, signal, trace });
-    const result = execute(this.#core, operation, { r, w, request });
-    return { result: await this.#calls.record(result, { signal, trace }), request };
+    const execution = execute(this.#core, operation, { r, w, request });
+    const result = await this.#calls.record(execution, { signal, trace });
+    this.#reportIf(request.isDegraded, operation.op, operation.key);
+    return { result, request };
+  }
+
+  /** Tells the application of an answer, if that is degraded. An update never is. */
+  #reportIf(isDegraded: boolean | undefined, op: string, key?: string): void {
+    if (isDegraded === true) {
+      const answer = key === undefined ? { op } : { op, key };
+      this.#reportDegraded(answer as client.DegradedAnswer);
+    }
   }
 
   async #runBatch(
@@ -461,6 +477,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     }
 
     for await (const { event } of watchFromPresent(this.#core, this.#changes, options)) {
+      this.#reportIf(event.type === "synced" && event.degraded, "watch");
       if (event.type !== "heartbeat") {
         yield toChange<T>(event, options);
       }

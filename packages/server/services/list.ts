@@ -220,7 +220,8 @@ export async function* scanEntries(
     const page = replicator.coordinator.list({ ...query, after }, request);
     const { entries, nextCursor } = await withClientErrors(request, page);
 
-    if (entries.length > 0) {
+    // Even an empty chunk has to show that it is degraded, because it may lack keys.
+    if (entries.length > 0 || request.isDegraded) {
       yield request.isDegraded ? { entries, degraded: true } : { entries };
     }
     if (nextCursor === undefined) {

@@ -63,6 +63,8 @@ export class Call<Description extends CallDescription = CallDescription> {
   error: DndError | undefined;
   /** After `awaiting-earlier` and `fallback`, the call is not repeated. */
   state: "repeatable" | "awaiting-earlier" | "fallback" | "settled" = "repeatable";
+  /** Whether the answer that has ended the call is degraded. That may be an absent key's error. */
+  isDegraded = false;
   /** The effect of the copies that have failed. */
   #outcome: WriteOutcome = "not-applied";
   /** Whether a failed copy may have been the runtime's resend of one that has taken effect. */
@@ -149,6 +151,7 @@ export class Call<Description extends CallDescription = CallDescription> {
       // A refusal is not kept, because it depends on the other copies. The node is asked again.
       this.#degradedAnswer ??= isCircumstantial ? undefined : answer;
     } else if (decision === "overwritten") {
+      this.isDegraded = isDegraded;
       this.#settle(this.#resolve, ifOverwritten?.(this.tag?.timestamp ?? 0, isDegraded));
     } else if (decision === "fall-back") {
       this.state = "fallback";
@@ -190,9 +193,11 @@ export class Call<Description extends CallDescription = CallDescription> {
     if (answer.error === undefined) {
       // A write with two tags can be applied twice, and so undo what a majority has stored since.
       const { value } = answer;
+      this.isDegraded = answer.isDegraded === true || this.#hasTwoTags;
       const result = this.#hasTwoTags ? { ...(value as object), degraded: true } : value;
       this.#settle(this.#resolve, result);
     } else {
+      this.isDegraded = answer.isDegraded === true && !isTransient(answer.error);
       // The state of the key, such as a failed precondition, holds whatever became of other copies.
       this.fail(answer.error, this.tag === undefined ? this.#combinedOutcome : "not-applied");
     }

@@ -90,6 +90,19 @@ describe("MajoritySearch", () => {
     });
   }
 
+  it("reports only the degraded answers that the caller gets", async () => {
+    const reported: unknown[] = [];
+    await client.close();
+    await connect({ onDegraded: (answer) => reported.push(answer) });
+
+    cluster.faults = { a: cutOff };
+    await run(client.get("k"));
+    cluster.faults = { a: cutOff, b: cutOff, c: cutOff };
+    await run(client.get("absent"));
+
+    expect(reported).to.deep.equal([{ op: "get", key: "absent" }]);
+  });
+
   it("does not believe a degraded 404", async () => {
     const notFound = () => refusal("not-found", 404);
     cluster.faults = { a: (serve) => serve(notFound, { isCutOff: true }) };

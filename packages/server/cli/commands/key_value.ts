@@ -1,8 +1,6 @@
 import process from "node:process";
 import {
   type ConsistencyLevel,
-  type Degradable,
-  DndError,
   type Increment,
   type Item,
   JSON_TYPE,
@@ -20,21 +18,12 @@ import {
 import { exitWhenOutputCloses } from "../closed_output.ts";
 import { ExitCode } from "../exit_code.ts";
 import { escapeControls, escapeJson, escapeLines, toEscapedJson } from "../escape.ts";
-import { formatCount, print, printJson, printNotice, printWarning } from "../output.ts";
+import { formatCount, print, printJson, printNotice } from "../output.ts";
 import { detectContentType, readValue } from "../value_input.ts";
 import { formatJsonWithValue, formatValue } from "../values.ts";
 
-const MAX_READ_ATTEMPTS = 3;
-
 /** The largest page that a node returns. */
 const PAGE_SIZE = 1000;
-
-const DEGRADED_WARNINGS = {
-  read: "The answer is degraded: no majority of the replicas was reachable, so it may be stale",
-  write:
-    "The write is degraded: no majority of the replicas was reachable, so other nodes may not " +
-    "show it yet",
-};
 
 interface KeyFlags extends ClientFlags {
   consistency?: ConsistencyLevel;
@@ -170,36 +159,12 @@ function toWriteOptions({ ttl, consistency, ifMatch, ifAbsent }: WriteFlags): To
   return { ttlMs: ttl, w: consistency, ifMatch, ifNoneMatch: ifAbsent === true ? "*" : undefined };
 }
 
-function warnIfDegraded({ degraded }: Degradable, kind: keyof typeof DEGRADED_WARNINGS): void {
-  printWarning({ warning: degraded && DEGRADED_WARNINGS[kind] });
-}
-
-/** @throws {DndError} `not-found`; `unavailable` if the nodes keep disagreeing about that */
-async function readEntry(key: string, flags: KeyFlags): Promise<Item<Uint8Array>> {
-  const client = createClientFromFlags(flags);
-  const r = flags.consistency;
-
-  for (let attempt = 0; attempt < MAX_READ_ATTEMPTS; attempt++) {
-    const entry = await client.entry<Uint8Array>(key, { raw: true, r });
-    if (entry !== undefined) {
-      return entry;
-    }
-
-    // `entry()` has no result to mark for an absent key, but a batch has. If that finds the key,
-    // the first answer may have been degraded, so start again: a batch has no raw values.
-    const [result] = await client.batch([{ op: "get", key }], { r });
-    if (result?.item === undefined) {
-      warnIfDegraded(result ?? {}, "read");
-      throw keyNotFoundError(key);
-    }
-  }
-  const reason = "only some reads find it. Try again, or pass --consistency quorum";
-  throw new DndError("unavailable", `Cannot get ${JSON.stringify(key)}: ${reason}`);
-}
-
 async function get(key: string, flags: KeyFlags): Promise<void> {
-  const entry = await readEntry(key, flags);
-  warnIfDegraded(entry, "read");
+  const options = { raw: true, r: flags.consistency };
+  const entry = await createClientFromFlags(flags).entry<Uint8Array>(key, options);
+  if (entry === undefined) {
+    throw keyNotFoundError(key);
+  }
 
   const { value = new Uint8Array(), contentType } = entry;
   if (flags.json) {
@@ -222,7 +187,6 @@ async function put(key: string, value: string | undefined, flags: PutFlags): Pro
     contentType: flags.type ?? detectContentType(bytes, flags),
     ...toWriteOptions(flags),
   });
-  warnIfDegraded(result, "write");
 
   if (flags.json) {
     await printJson(result);
@@ -276,7 +240,6 @@ async function patch(key: string, text: string | undefined, flags: PutFlags): Pr
 
 async function deleteKey(key: string, flags: WriteFlags): Promise<void> {
   const result = await createClientFromFlags(flags).delete(key, toWriteOptions(flags));
-  warnIfDegraded(result, "write");
 
   if (flags.json) {
     await printJson(result);
@@ -313,13 +276,8 @@ async function list(prefix: string | undefined, flags: ListFlags): Promise<void>
   const client = createClientFromFlags(flags);
   const options = { prefix, start, end, reverse, r, values, raw: values, limit: PAGE_SIZE };
   let cursor: string | undefined;
-  let hasWarned = false;
   do {
     const page = await client.list<Uint8Array>({ ...options, cursor });
-    if (!hasWarned) {
-      warnIfDegraded(page, "read");
-      hasWarned = page.degraded === true;
-    }
     for (const item of page.items) {
       await print(isTable ? formatTableItem(item) : `${formatItem(item, flags)}\n`);
     }
@@ -351,10 +309,6 @@ async function watch(prefix: string | undefined, flags: WatchFlags): Promise<voi
 
   const options = { prefix, initial: flags.initial, values: true, raw: true };
   for await (const change of client.watch<Uint8Array>(options)) {
-    if (change.type === "synced") {
-      warnIfDegraded(change, "read");
-    }
-
     if (flags.json && change.type === "put") {
       await print(`${formatJsonWithValue(change, change.contentType)}\n`);
     } else if (flags.json) {

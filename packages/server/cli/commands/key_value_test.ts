@@ -3,13 +3,7 @@ import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect } from "chai";
 import { useNode } from "../../http/_test_utils.ts";
-import {
-  type CommandResult,
-  runDnd,
-  spawnDnd,
-  spawnShell,
-  startStubServer,
-} from "../_test_utils.ts";
+import { type CommandResult, runDnd, spawnDnd, spawnShell } from "../_test_utils.ts";
 
 const JSON_TEXT = { contentType: "application/json" };
 
@@ -40,48 +34,6 @@ describe("key-value commands", () => {
 
     expect(result).to.include({ exitCode: 1, stdout: "" });
     expect(result.stderr).to.include('"missing"');
-  });
-
-  it("get does not call a key absent once a majority has returned it", async () => {
-    let isDegraded = true;
-    await using node = await startStubServer((request, response) => {
-      const etag = '"0i51nyfb9bc01q4olrh"';
-      // The majority returns between the command's two reads, of which the second is a batch.
-      isDegraded &&= request.method !== "POST";
-      if (isDegraded) {
-        const headers = { "Dnd-Degraded": "true", "Content-Type": "application/problem+json" };
-        response.writeHead(404, headers).end(JSON.stringify({ code: "not-found", detail: "" }));
-      } else if (request.method === "POST") {
-        const item = { key: "k", etag, contentType: "text/plain", encoding: "utf8", value: "new" };
-        response.end(JSON.stringify({ results: [{ status: 200, ...item }] }));
-      } else {
-        response.writeHead(200, { etag, "Content-Type": "text/plain" }).end("new");
-      }
-    });
-
-    const result = await runDnd("get", "k", "--url", node.address);
-
-    expect(result).to.deep.equal({ exitCode: 0, stdout: "new", stderr: "" });
-  });
-
-  it("get ends even if its two kinds of read keep disagreeing", async () => {
-    // A load balancer alternates between a node that is cut off and one that has the key.
-    let requestCount = 0;
-    await using node = await startStubServer((request, response) => {
-      if (request.method === "POST" && ++requestCount < 20) {
-        const etag = '"0i51nyfb9bc01q4olrh"';
-        const item = { key: "k", etag, contentType: "text/plain", encoding: "utf8", value: "new" };
-        response.end(JSON.stringify({ results: [{ status: 200, ...item }] }));
-      } else {
-        const headers = { "Dnd-Degraded": "true", "Content-Type": "application/problem+json" };
-        response.writeHead(404, headers).end(JSON.stringify({ code: "not-found", detail: "" }));
-      }
-    });
-
-    const { stderr } = await runDnd("get", "k", "--url", node.address);
-
-    expect(requestCount).to.be.below(5);
-    expect(stderr).to.include("only some reads find it");
   });
 
   it("writes only if --if-match or --if-absent holds", async () => {
