@@ -1,5 +1,7 @@
 // The import rules of the workspace, which `npm run lint` checks. Type-only imports count too.
 
+import { PROTOCOL_FILES } from "./protocol_files.mjs";
+
 /** The workspace packages that each package may import. No package imports a tool. */
 const ALLOWED_IMPORTS = {
   api: [],
@@ -143,12 +145,14 @@ const rules = [
     to: { path: "^node_modules/@dnd/client/" },
   },
   {
-    name: "quorums-stand-alone",
-    comment:
-      "Quorums and Paxos must not depend on the level `one`. Move shared code to coordinator/.",
-    from: { path: "^packages/replication/(coordinator/quorum|paxos)/", pathNot: DEVELOPMENT_CODE },
-    // `reachable` also forbids a detour, such as through coordinator/read.ts.
-    to: { path: "^packages/replication/coordinator/one/", reachable: true },
+    name: "the-protocol-knows-no-policy",
+    comment: "Add what it needs to `Replicas` or to its ticket. See coordinator/replicas.ts.",
+    from: { path: PROTOCOL_FILES.map((file) => `^${file.replace(".", "[.]")}$`) },
+    // `reachable` also forbids a detour through another file.
+    to: {
+      path: "^packages/replication/(context[.]ts|(coordinator/policy|gate|link|peers)/)",
+      reachable: true,
+    },
   },
   {
     name: "leveldb-is-private",

@@ -1,6 +1,7 @@
 // The lint rules of the whole workspace. Rules for TypeScript use type information.
 import stylistic from "@stylistic/eslint-plugin";
 import tseslint from "typescript-eslint";
+import { PROTOCOL_FILES } from "./protocol_files.mjs";
 
 const PRINT_WIDTH = 100;
 
@@ -61,6 +62,20 @@ export default tseslint.config(
       "no-restricted-globals": [
         "error",
         ...TIMER_GLOBALS.map((name) => ({ name, message: "Import it from @dnd/async." })),
+      ],
+    },
+  },
+  {
+    files: PROTOCOL_FILES,
+    rules: {
+      // Each step of the protocol fits on a screen.
+      "max-lines-per-function": ["error", { max: 45 }],
+      "no-restricted-syntax": [
+        "error",
+        {
+          selector: "Identifier[name=/level|consistency|queue|pause|context/i]",
+          message: "That is policy. Put it behind `Replicas` or the ticket.",
+        },
       ],
     },
   },

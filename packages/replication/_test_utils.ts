@@ -7,16 +7,21 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { EventEmitter } from "node:events";
 import { type ConsistencyLevel, DndError, type StoredValue } from "@dnd/api";
 import { Pacer, setTimerSource, sleep, TaskList, type WorkContext } from "@dnd/async";
-import { type Entry, partitionOf, type RpcName } from "@dnd/protocol";
+import { type Entry, type EntryHeader, partitionOf, type RpcName } from "@dnd/protocol";
 import { VersionedMap } from "@dnd/store";
 import { install } from "@sinonjs/fake-timers";
 import { MemoryLevel } from "memory-level";
 import { update } from "./atomic/update.ts";
 import { ClientRequest } from "./gate/client_request.ts";
 import { createComponents, type NodeComponents } from "./components.ts";
-import { atLevel, type Consistency } from "./coordinator/levels.ts";
+import { replicasAt } from "./coordinator/policy/choose.ts";
+import { liveEntryOf, liveHeaderOf, read as readKeys } from "./coordinator/read.ts";
+import type { Found } from "./coordinator/replicas.ts";
+import { Gate } from "./gate/gate.ts";
+import { StartupGate } from "./gate/startup_gate.ts";
+import type { ExecuteOptions } from "./request_coordinator.ts";
+import type { Consistency } from "./coordinator/policy/levels.ts";
 import {
-  type ExecuteOptions,
   soleResult,
   type WriteAck,
   type WriteOperation,
@@ -140,10 +145,18 @@ export class TestNetwork {
 export interface TestNode extends NodeComponents {
   readonly id: string;
   readonly level: MemoryLevel;
+  /** Only issues tickets. */
+  readonly gate: Gate;
 }
 
 interface MapOptions {
   readonly testCacheBytes?: number;
+}
+
+/** Returns a gate whose startup ends by itself. The caller closes it. */
+export function gateOf(node: NodeComponents, consistency?: ConsistencyLevel): Gate {
+  const progress = { hasCaughtUp: () => true, isClockSettled: () => true };
+  return new Gate(node, new StartupGate(node.placement, progress), { consistency });
 }
 
 /** For tests of what a node reads from its disk. */
@@ -198,7 +211,9 @@ export class StaticCluster {
     });
     const events: ReplicationEmitter = new EventEmitter();
     const transport = network.transportOf(id);
-    const node = { id, level, ...createComponents(placement, events, { ...work, map, transport }) };
+    const components = createComponents(placement, events, { ...work, map, transport });
+    const node = { id, level, ...components, gate: gateOf(components) };
+    node.gate.startup.close();
 
     const localStatus = async () => ({
       inSyncPartitions: placement.states.inSync.toBytes(),
@@ -486,8 +501,8 @@ export function briefly(): TimeLimit {
 }
 
 /** The consistency of one operation, for the functions below the coordinator. */
-export function at(level: ConsistencyLevel, { signal }: TimeLimit = patiently()): Consistency {
-  return atLevel(level, signal);
+export function at(level: ConsistencyLevel, { signal }: { signal: AbortSignal } = patiently()): Consistency {
+  return { level, signal };
 }
 
 /** Resolves to the error of a request that must fail. */
@@ -523,8 +538,10 @@ export async function put(
   content: StoredValue & { key: string },
   { ttlMs, w = "one", signal, request = new ClientRequest() }: TestOptions & { ttlMs?: number },
 ): Promise<WriteAck> {
-  const run = [{ op: "put" as const, ttlMs, ...content }];
-  return soleResult(await write(node, content.key, run, atLevel(w, signal), request));
+  const run = [{ op: "put", ttlMs, ...content }] as const;
+  const replicas = replicasAt(node, { level: w, signal });
+  const [written] = write(replicas, [run], node.gate.issueTicket(request, signal));
+  return soleResult((await written)?.results ?? []);
 }
 
 /** Coordinates one update. */
@@ -533,5 +550,29 @@ export async function applyOperation(
   operation: WriteOperation,
   options: TestOptions,
 ): Promise<WriteAck> {
-  return soleResult(await update(node, operation.key, [operation], options)) as WriteAck;
+  const { request = new ClientRequest(), signal } = options;
+  const ticket = node.gate.issueTicket(request, signal);
+  const answer = await update(node, [operation], ticket, options);
+  request.recordAnswer(answer);
+  return soleResult(answer.results) as WriteAck;
+}
+
+/** Coordinates one read. */
+export async function read(
+  node: TestNode,
+  key: string,
+  consistency: Consistency,
+): Promise<Entry | undefined> {
+  const [found] = readKeys(replicasAt(node, consistency), [key], "value");
+  return liveEntryOf(await (found as Promise<Found>), node.map.clock);
+}
+
+export async function readHeader(
+  node: TestNode,
+  key: string,
+  consistency: Consistency,
+  detail: "header" | "type",
+): Promise<EntryHeader | undefined> {
+  const [found] = readKeys(replicasAt(node, consistency), [key], detail);
+  return liveHeaderOf(await (found as Promise<Found>), node.map.clock);
 }

@@ -12,7 +12,8 @@ import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import { MemoryLevel } from "memory-level";
 import { LiveCluster, type LiveNode } from "./_test_utils.ts";
-import type { ExecuteOptions, Operation } from "./coordinator/operation.ts";
+import type { Operation } from "./coordinator/operation.ts";
+import type { ExecuteOptions } from "./request_coordinator.ts";
 
 /**
  * `reads` are calls of the database, each of which is a trip to the thread pool on a small store.
@@ -40,29 +41,29 @@ const OPERATIONS = {
 // prettier-ignore
 const BUDGETS: [keyof typeof OPERATIONS, "one" | "default" | "quorum", KeyState, Cost][] = [
   //                                      RPCs  commits  reads  rows  promises
-  ["get",       "one",     "cached",      [0,    0,       0,     0,    21]],
-  ["get",       "default", "cached",      [1,    0,       0,     0,    56]],
-  ["get",       "quorum",  "cached",      [1,    0,       0,     0,    56]],
-  ["get",       "default", "absent",      [1,    0,       0,     0,    58]],
-  ["put",       "one",     "cached",      [2,    3,       0,     0,    224]],
-  ["put",       "default", "cached",      [3,    3,       0,     0,    261]],
-  ["put",       "quorum",  "cached",      [3,    3,       0,     0,    261]],
-  ["put",       "default", "absent",      [3,    3,       0,     0,    255]],
-  ["delete",    "default", "cached",      [3,    3,       0,     0,    261]],
-  ["touch",     "default", "cached",      [6,    9,       0,     0,    683]],
-  ["touch",     "default", "absent",      [1,    0,       0,     0,    93]],
-  ["increment", "default", "cached",      [6,    9,       0,     0,    679]],
-  ["increment", "default", "absent",      [6,    9,       0,     0,    679]],
-  ["patch",     "default", "cached",      [6,    9,       0,     0,    679]],
-  ["modify",    "default", "cached",      [6,    9,       0,     0,    683]],
-  ["create",    "default", "absent",      [6,    9,       0,     0,    683]],
-  ["create",    "default", "cached",      [1,    0,       0,     0,    91]],
-  ["get",       "one",     "on disk",     [0,    0,       1,     1,    41]],
-  ["get",       "default", "on disk",     [1,    0,       2,     2,    91]],
-  ["get",       "default", "not on disk", [1,    0,       3,     3,    107]],
-  ["put",       "default", "on disk",     [3,    3,       3,     3,    299]],
-  ["touch",     "default", "on disk",     [6,    9,       9,     12,   855]],
-  ["increment", "default", "not on disk", [6,    9,       10,    12,   861]],
+  ["get",       "one",     "cached",      [0,    0,       0,     0,    30]],
+  ["get",       "default", "cached",      [1,    0,       0,     0,    67]],
+  ["get",       "quorum",  "cached",      [1,    0,       0,     0,    67]],
+  ["get",       "default", "absent",      [1,    0,       0,     0,    69]],
+  ["put",       "one",     "cached",      [2,    3,       0,     0,    237]],
+  ["put",       "default", "cached",      [3,    3,       0,     0,    272]],
+  ["put",       "quorum",  "cached",      [3,    3,       0,     0,    272]],
+  ["put",       "default", "absent",      [3,    3,       0,     0,    264]],
+  ["delete",    "default", "cached",      [3,    3,       0,     0,    272]],
+  ["touch",     "default", "cached",      [6,    9,       0,     0,    696]],
+  ["touch",     "default", "absent",      [1,    0,       0,     0,    104]],
+  ["increment", "default", "cached",      [6,    9,       0,     0,    692]],
+  ["increment", "default", "absent",      [6,    9,       0,     0,    692]],
+  ["patch",     "default", "cached",      [6,    9,       0,     0,    692]],
+  ["modify",    "default", "cached",      [6,    9,       0,     0,    696]],
+  ["create",    "default", "absent",      [6,    9,       0,     0,    696]],
+  ["create",    "default", "cached",      [1,    0,       0,     0,    102]],
+  ["get",       "one",     "on disk",     [0,    0,       1,     1,    50]],
+  ["get",       "default", "on disk",     [1,    0,       2,     2,    102]],
+  ["get",       "default", "not on disk", [1,    0,       3,     3,    118]],
+  ["put",       "default", "on disk",     [3,    3,       3,     3,    310]],
+  ["touch",     "default", "on disk",     [6,    9,       9,     12,   865]],
+  ["increment", "default", "not on disk", [6,    9,       10,    12,   874]],
 ];
 
 /** Background work can only add to a count, so the lowest of several is the operation's own. */

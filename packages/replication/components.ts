@@ -2,12 +2,9 @@
 import type { WorkContext } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import { UpdateQueue } from "./atomic/update_queue.ts";
 import { ChangeFeed } from "./changes/change_feed.ts";
-import { ConcurrencyLimits } from "./gate/concurrency_limits.ts";
 import type { NodeContext } from "./context.ts";
-import { OverdueWrites } from "./gate/overdue_writes.ts";
-import { wasCutOff } from "./coordinator/blocked.ts";
+import { Gate, type GateOptions } from "./gate/gate.ts";
 import { StartupGate } from "./gate/startup_gate.ts";
 import type { ReplicationEmitter } from "./events.ts";
 import { ClockSync } from "./heartbeat/clock_sync.ts";
@@ -42,7 +39,6 @@ export interface ComponentOptions extends QuarantineOptions, PauseOptions {
 export interface NodeComponents extends NodeContext {
   readonly changeFeed: ChangeFeed;
   readonly snapshots: SnapshotSource;
-  readonly updates: UpdateQueue;
   readonly hintDelivery: HintDelivery;
   readonly heartbeats: Heartbeats;
 }
@@ -50,7 +46,7 @@ export interface NodeComponents extends NodeContext {
 export interface RunningComponents extends NodeComponents {
   readonly clockSync: ClockSync;
   readonly maintenance: MaintenanceLoop;
-  readonly startupGate: StartupGate;
+  readonly gate: Gate;
 }
 
 /** Creates the components that serve requests and RPCs. It starts no background work. */
@@ -73,10 +69,6 @@ export function createComponents(
     ...replica,
     localReplica: new LocalReplica(replica),
     inbound: new InboundValues(map),
-    limits: new ConcurrencyLimits(),
-    overdueWrites: new OverdueWrites(map, pauses, (key, since) =>
-      wasCutOff({ placement, rpc }, key, since),
-    ),
     pauses,
     rpc,
     reports,
@@ -86,17 +78,16 @@ export function createComponents(
     maxReceipts,
   };
 
-  const updates = new UpdateQueue(context);
   const hintDelivery = new HintDelivery(context, reports);
   const heartbeats = new Heartbeats(context, reports, hintDelivery);
   const snapshots = new SnapshotSource(context);
-  return { ...context, changeFeed, snapshots, updates, hintDelivery, heartbeats };
+  return { ...context, changeFeed, snapshots, hintDelivery, heartbeats };
 }
 
 /** Adds the components that work in the background, and starts them. */
 export function startComponents(
   context: NodeComponents,
-  options: MaintenanceOptions,
+  options: MaintenanceOptions & GateOptions,
 ): RunningComponents {
   const { map, placement, heartbeats } = context;
   context.pauses.start();
@@ -117,5 +108,5 @@ export function startComponents(
     hasCaughtUp: () => maintenance.hasCaughtUp,
     isClockSettled: () => clockSync.isSettled,
   });
-  return { ...context, clockSync, maintenance, startupGate };
+  return { ...context, clockSync, maintenance, gate: new Gate(context, startupGate, options) };
 }

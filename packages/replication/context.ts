@@ -1,5 +1,3 @@
-import type { ConcurrencyLimits } from "./gate/concurrency_limits.ts";
-import type { OverdueWrites } from "./gate/overdue_writes.ts";
 import type { ReplicationEmitter } from "./events.ts";
 import type { HintStore } from "./hints/hint_store.ts";
 import type { PauseDetector } from "./link/pause_detector.ts";
@@ -20,9 +18,7 @@ export interface NodeContext extends ReplicaContext {
   readonly reports: ReportTable;
   readonly hints: HintStore;
   readonly events: ReplicationEmitter;
-  readonly limits: ConcurrencyLimits;
   readonly pauses: PauseDetector;
-  readonly overdueWrites: OverdueWrites;
   readonly maxReceipts?: number | undefined;
 }
 

@@ -10,9 +10,9 @@ import {
   put,
   StaticCluster,
   WITHOUT_CACHE,
+  read,
 } from "./_test_utils.ts";
 import { list } from "./coordinator/ranges/list.ts";
-import { read } from "./coordinator/read.ts";
 import { RemoteReplica } from "./peers/remote_replica.ts";
 import { readBatch } from "./replica/read.ts";
 

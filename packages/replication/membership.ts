@@ -131,7 +131,7 @@ export class Membership {
   /** Restarts the wait for peers. Call it once gossip runs, or a slow start would use it up. */
   discoveryStarted(): void {
     this.#context.pauses.recordStart();
-    this.#context.startupGate.restart();
+    this.#context.gate.startup.restart();
     this.#context.maintenance.restartDiscovery();
   }
 

@@ -59,22 +59,30 @@ export type { ListedEntry } from "@dnd/protocol";
 export type { BackupSync } from "./anti_entropy/backup_sync.ts";
 export type { ChangeFeed } from "./changes/change_feed.ts";
 export {
+  Admission,
+  classOf,
+  LARGE_REQUEST_BYTES,
+  type QueueName,
+  type RequestClass,
+} from "./gate/admission.ts";
+export {
   ClientRequest,
   type ClientRequestOptions,
   type NetworkClient,
   REJECTIONS,
   type RequestTrace,
 } from "./gate/client_request.ts";
-export { needsQuorum, strictLevel } from "./coordinator/levels.ts";
+export { needsQuorum, strictLevel } from "./coordinator/policy/levels.ts";
 export type { CountRequest } from "./coordinator/ranges/count.ts";
 export { partitionAt, type ScanResult } from "./coordinator/ranges/scan.ts";
 export {
   checkOperation,
   checkValueSize,
   continuesRun,
-  type ExecuteOptions,
   type Operation,
   type ResultOf,
+  type Run,
+  type RunResult,
   soleResult,
   valueBytesOf,
   type WriteAck,
@@ -114,7 +122,7 @@ export {
 export type { QuarantineOptions } from "./replica/quarantine.ts";
 export type { ScanRequest } from "./replica/scan_page.ts";
 export { Replicator, type ReplicatorOptions } from "./replicator.ts";
-export { RequestCoordinator, type RequestedOperation } from "./request_coordinator.ts";
+export { type ExecuteOptions, RequestCoordinator } from "./request_coordinator.ts";
 export type { PeerIdentity } from "./rpc/http.ts";
 export { RpcClient } from "./rpc/rpc_client.ts";
 export type { ConnectionLimits } from "./rpc/connection_table.ts";

@@ -9,6 +9,8 @@ import {
   startComponents,
 } from "./components.ts";
 import type { ReplicationEmitter } from "./events.ts";
+import type { Admission } from "./gate/admission.ts";
+import type { GateOptions } from "./gate/gate.ts";
 import { createRpcHandler, type FoundingHandlers } from "./handlers.ts";
 import type { MaintenanceOptions } from "./maintenance.ts";
 import { Membership } from "./membership.ts";
@@ -16,11 +18,11 @@ import { NodeStatus, type StatusOptions } from "./node_status.ts";
 import { Placement } from "./placement/placement.ts";
 import { type SealOptions, PlacementSeal } from "./placement/placement_seal.ts";
 import type { Quarantine } from "./replica/quarantine.ts";
-import { type CoordinatorOptions, RequestCoordinator } from "./request_coordinator.ts";
+import { RequestCoordinator } from "./request_coordinator.ts";
 import type { RpcHandler } from "./rpc/transport.ts";
 
 export interface ReplicatorOptions
-  extends ComponentOptions, CoordinatorOptions, SealOptions, MaintenanceOptions, StatusOptions {
+  extends ComponentOptions, GateOptions, SealOptions, MaintenanceOptions, StatusOptions {
   /** Pass the same one to the store, so that all long work takes turns. Default: a new one. */
   pacer?: Pacer;
   /** Pass the same list to the store, so that the status shows its tasks. Default: a new one. */
@@ -43,6 +45,8 @@ export class Replicator {
   readonly status: NodeStatus;
   /** The changes that clients make anywhere in the cluster. */
   readonly changeFeed: ChangeFeed;
+  /** Where a server queues or sheds the requests of its network clients. */
+  readonly admission: Admission;
   /** Events for metrics and logs. */
   readonly events: ReplicationEmitter = new EventEmitter();
   /** Executes a peer's encoded request, and resolves to the encoded response. */
@@ -63,7 +67,8 @@ export class Replicator {
     const context = createComponents(placement, this.events, { ...options, pacer, tasks });
     const components = startComponents(context, options);
     this.#components = components;
-    this.coordinator = new RequestCoordinator(context, components.startupGate, options);
+    this.coordinator = new RequestCoordinator(context, components.gate);
+    this.admission = components.gate.admission;
     this.membership = new Membership(components, { ...options, isNewcomer });
     this.status = new NodeStatus(components, this.coordinator, options);
     this.changeFeed = context.changeFeed;
@@ -105,8 +110,8 @@ export class Replicator {
 
   /** Stops the background work. Later requests fail as `closed`. */
   async close(): Promise<void> {
-    const { startupGate, clockSync, heartbeats, rpc, maintenance, hintDelivery } = this.#components;
-    startupGate.close();
+    const { gate, clockSync, heartbeats, rpc, maintenance, hintDelivery } = this.#components;
+    gate.startup.close();
     this.#components.pauses.stop();
     for (const component of [clockSync, heartbeats, this.changeFeed, rpc]) {
       component.close();

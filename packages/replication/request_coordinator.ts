@@ -1,86 +1,57 @@
-// Where a client's request enters replication. It is validated, let through the concurrency limits,
-// the startup gate and the quarantine, and then passed to the read, write or update path, all
-// within the deadline of its `ClientRequest`.
+// Where a client's request enters replication. It is validated and divided into sets of keys, and
+// each set passes the gate (gate/gate.ts), gets the policy of its level (coordinator/policy/), and
+// takes the read, write or update path.
 import {
   checkLevel,
   type ConsistencyLevel,
-  DEADLINE_GRACE_MS,
-  DEFAULT_TIMEOUT_MS,
   type DegradedRequests,
-  DndError,
   hasCode,
   invalidArgument,
-  kindOf,
-  type OperationWith,
 } from "@dnd/api";
-import {
-  EwmaRate,
-  MAX_QUEUED_ITEMS,
-  performance,
-  setImmediate,
-  SharedDeadlines,
-  sleep,
-} from "@dnd/async";
+import { EwmaRate, performance } from "@dnd/async";
 import { type EntryHeader, partitionOf } from "@dnd/protocol";
-import { update } from "./atomic/update.ts";
-import type { UpdateQueue } from "./atomic/update_queue.ts";
-import { ClientRequest } from "./gate/client_request.ts";
-import type { OperationClass } from "./gate/concurrency_limits.ts";
+import { update, type UpdateOptions } from "./atomic/update.ts";
 import type { NodeContext } from "./context.ts";
-import { isBlocked } from "./coordinator/blocked.ts";
-import { paceWrites } from "./coordinator/bulk_writes.ts";
-import { atLevel, type Consistency, needsQuorum } from "./coordinator/levels.ts";
-import { isCached } from "./coordinator/one/read.ts";
+import type { WriteRun } from "./coordinator/new_entries.ts";
 import {
   checkOperation,
   continuesRun,
-  type ExecuteOptions,
   type Operation,
   type ResultOf,
+  type Run,
+  type RunResult,
   soleResult,
-  valueBytesOf,
   type WriteOperation,
 } from "./coordinator/operation.ts";
+import { replicasAt } from "./coordinator/policy/choose.ts";
+import type { Consistency } from "./coordinator/policy/levels.ts";
 import { count, type CountRequest } from "./coordinator/ranges/count.ts";
 import { list } from "./coordinator/ranges/list.ts";
 import { scan, type ScanResult } from "./coordinator/ranges/scan.ts";
-import { read, readHeader } from "./coordinator/read.ts";
-import type { StartupGate } from "./gate/startup_gate.ts";
-import { timeForTags } from "./coordinator/tags.ts";
+import { liveEntryOf, liveHeaderOf, read } from "./coordinator/read.ts";
+import type { Found } from "./coordinator/replicas.ts";
 import { write } from "./coordinator/write.ts";
+import { paceWrites } from "./gate/bulk_writes.ts";
+import { ClientRequest } from "./gate/client_request.ts";
+import type { Gate, KeySet, SetWork } from "./gate/gate.ts";
+import { divideIntoSets } from "./gate/key_sets.ts";
 import type { KeyCount } from "./replica/count_page.ts";
 import { estimateCount } from "./replica/index_walk.ts";
 import type { ListRequest, ListResult } from "./replica/list_page.ts";
 import type { ScanRequest } from "./replica/scan_page.ts";
 
-const DRAIN_POLL_INTERVAL_MS = 10;
-const READS_PER_YIELD = 128;
-
-type CoordinatorContext = NodeContext & { readonly updates: UpdateQueue };
+/** Options of {@linkcode RequestCoordinator.execute}. */
+export interface ExecuteOptions extends UpdateOptions {
+  /** How many replicas must respond to a read. Default: the node's level. */
+  r?: ConsistencyLevel;
+  /** The deadline and the priority. Default: those of a new request, with a timeout of 10 s. */
+  request?: ClientRequest | undefined;
+}
 
 type ReadOptions = Pick<ExecuteOptions, "r" | "request">;
 
-/** What a front end knows of an operation, whose level may be the node's default. */
-export type RequestedOperation = Omit<OperationClass, "level"> & {
-  level: ConsistencyLevel | undefined;
-};
-
-export interface CoordinatorOptions {
-  /** The level of a read, a list or a write that names none. Default: `prefer-quorum`. */
-  consistency?: ConsistencyLevel | undefined;
-}
-
-/** The work of one request. It runs again if a starting node could not serve it yet. */
-type Work<T> = (consistency: Consistency) => Promise<T>;
-
-interface CoordinateOptions {
-  /** Default: the node's level. */
-  level?: ConsistencyLevel | undefined;
-  /** Absent for a request for many keys, and for an update, whose round takes the share. */
-  operationClass?: OperationClass & { key: string };
-  /** The partition that the request writes to. Absent for a read. */
-  writesTo?: number;
-}
+/** What every result says of itself. */
+type Answer = Omit<RunResult<unknown>, "results">;
 
 /**
  * Coordinates clients' requests, for any key. Besides the errors listed with each method, a request
@@ -95,27 +66,17 @@ export class RequestCoordinator {
   readonly operationCounts = { replica: 0, "non-replica": 0 };
   /** The level of requests that name none. */
   readonly defaultLevel: ConsistencyLevel;
-  readonly #context: CoordinatorContext;
-  readonly #startupGate: StartupGate;
+  readonly #context: NodeContext;
+  readonly #gate: Gate;
   readonly #readRate = new EwmaRate();
   readonly #writeRate = new EwmaRate();
-  readonly #deadlines = new SharedDeadlines({
-    timeoutMs: DEFAULT_TIMEOUT_MS,
-    graceMs: DEADLINE_GRACE_MS,
-  });
-  #requestsInFlight = 0;
   #degradedCount = 0;
   #lastDegradedAt = 0;
-  #readCount = 0;
 
-  constructor(
-    context: CoordinatorContext,
-    startupGate: StartupGate,
-    options: CoordinatorOptions = {},
-  ) {
-    this.defaultLevel = options.consistency ?? "prefer-quorum";
+  constructor(context: NodeContext, gate: Gate) {
+    this.defaultLevel = gate.defaultLevel;
     this.#context = context;
-    this.#startupGate = startupGate;
+    this.#gate = gate;
   }
 
   /**
@@ -132,61 +93,41 @@ export class RequestCoordinator {
   }
 
   /**
-   * Executes a *run* in order: operations of one kind on one key, whose timestamps, if any, ascend.
-   * Reads share a read, unconditional writes share both phases, and updates share a round.
+   * Executes a {@linkcode Run}.
    *
    * @returns the result or the error of each operation
    * @throws {DndError} as {@linkcode execute}, if the run fails as a whole
    */
   async executeRun<T extends Operation>(
     run: readonly T[],
-    { r, w, maxValueBytes, isFollowed, request = new ClientRequest() }: ExecuteOptions = {},
+    options?: ExecuteOptions,
   ): Promise<PromiseSettledResult<ResultOf<T>>[]> {
-    const [first] = run;
-    if (first === undefined) {
-      return [];
-    }
+    const [ended] = this.executeAll(run.length === 0 ? [] : [run as Run<T>], options);
+    return (await ended)?.results ?? [];
+  }
 
-    const { key } = first;
-    const kind = kindOf(first);
+  /**
+   * Executes runs on different keys, concurrently and not atomically. That costs less than a call
+   * for each. Each promise settles on its own, and fails as {@linkcode executeRun} does.
+   *
+   * @throws {DndError} at once, if any operation is invalid
+   */
+  executeAll<T extends Operation>(
+    runs: readonly Run<T>[],
+    options: ExecuteOptions = {},
+  ): Promise<RunResult<ResultOf<T>>>[] {
+    const { r = this.defaultLevel, w = this.defaultLevel, request = new ClientRequest() } = options;
     checkLevel(r);
     checkLevel(w);
-    const level = (kind === "read" ? r : w) ?? this.defaultLevel;
-    const operationClass = { key, kind, level, bytes: 0 };
-    for (const [position, operation] of run.entries()) {
-      checkOperation(operation, maxValueBytes);
-      if (position > 0 && !continuesRun(run[position - 1] as T, operation)) {
-        throw invalidArgument("Cannot execute a run whose keys, kinds or timestamps do not fit");
-      }
-      (kind === "read" ? this.#readRate : this.#writeRate).record();
-      operationClass.bytes += valueBytesOf(operation);
-    }
+    runs.forEach((run) => checkRun(run, options.maxValueBytes));
 
-    this.#countOperations(key, run.length, request);
     const context = this.#begin(request);
-    if (kind === "read") {
-      const work = (consistency: Consistency) => read(context, key, consistency);
-      const entry = await this.#coordinate(request, work, { level, operationClass });
-      return run.map(() => ({ status: "fulfilled", value: entry as ResultOf<T> }));
+    const results = new Map<Run, Promise<RunResult<unknown>>>();
+    for (const set of divideIntoSets(runs, { r, w }, context.placement.routingTable)) {
+      const ended = this.#runEach(request, set, pathOf(context, set, options));
+      set.runs.forEach((run, at) => results.set(run, ended[at] as Promise<RunResult<unknown>>));
     }
-
-    type UnconditionalWrite = WriteOperation & { op: OperationWith<{ kind: "write" }> };
-    const writes = run as readonly WriteOperation[];
-    const writesTo = partitionOf(key);
-    const results = await (kind === "write"
-      ? this.#coordinate(
-          request,
-          (consistency) =>
-            write(context, key, writes as UnconditionalWrite[], consistency, request),
-          { level, operationClass, writesTo },
-        )
-      : this.#coordinate(
-          request,
-          ({ signal }) =>
-            update(context, key, writes, { w, maxValueBytes, request, isFollowed, signal }),
-          { writesTo },
-        ));
-    return results as PromiseSettledResult<ResultOf<T>>[];
+    return runs.map((run) => results.get(run) as Promise<RunResult<ResultOf<T>>>);
   }
 
   /**
@@ -202,15 +143,14 @@ export class RequestCoordinator {
     const { r: level = this.defaultLevel, includeType, request = new ClientRequest() } = options;
     checkLevel(level);
     checkOperation({ op: "get", key });
-    this.#readRate.record();
-    this.#countOperations(key, 1, request);
+
     const context = this.#begin(request);
     const detail = includeType === true ? "type" : "header";
-    const work = (consistency: Consistency) => readHeader(context, key, consistency, detail);
-    return this.#coordinate(request, work, {
-      level,
-      operationClass: { key, kind: "read", level, bytes: 0 },
-    });
+    const set: KeySet = { kind: "read", level, bytes: 0, runs: [[{ op: "get", key }]] };
+    const [found] = this.#runEach(request, set, (_runs, _ticket, consistency) =>
+      read(replicasAt(context, consistency), [key], detail),
+    );
+    return liveHeaderOf(await (found as Promise<Found>), context.map.clock);
   }
 
   /**
@@ -228,9 +168,9 @@ export class RequestCoordinator {
     this.#readRate.record();
     const context = this.#begin(request);
     const page = { ...query, priority: context.priority };
-    return this.#coordinate(request, (consistency) => scan(context, page, consistency), {
-      level: r,
-    });
+    const work = (consistency: Consistency) => scan(context, page, consistency);
+    const { keys, next } = await this.#runRange(request, r, work);
+    return next === undefined ? { keys } : { keys, next };
   }
 
   /**
@@ -249,9 +189,9 @@ export class RequestCoordinator {
     checkLevel(query.r);
     this.#readRate.record();
     const context = this.#begin(request);
-    return this.#coordinate(request, (consistency) => list(context, query, consistency), {
-      level: query.r,
-    });
+    const work = (consistency: Consistency) => list(context, query, consistency);
+    const { entries, nextCursor } = await this.#runRange(request, query.r, work);
+    return { entries, nextCursor };
   }
 
   /**
@@ -263,7 +203,7 @@ export class RequestCoordinator {
   count(query: CountRequest): Promise<KeyCount> {
     const newRequest = () => new ClientRequest({ priority: "paced", signal: query.signal });
     return count(this.#begin(newRequest()), query, (survey) =>
-      this.#coordinate(newRequest(), survey, { level: query.r }),
+      this.#runRange(newRequest(), query.r, survey),
     );
   }
 
@@ -288,22 +228,17 @@ export class RequestCoordinator {
    * @throws {DndError} `not-ready` if it has not joined a cluster by then, or by the deadline
    */
   awaitStart(request: ClientRequest = new ClientRequest()): Promise<void> {
-    return this.#coordinate(request, () => Promise.resolve());
+    return this.#gate.run(request, () => Promise.resolve());
   }
 
   /** From now on, fails the requests that would wait for this node to start. Others still run. */
   stopAwaitingStart(reason: Error): void {
-    this.#startupGate.stopWaiting(reason);
+    this.#gate.startup.stopWaiting(reason);
   }
 
   /** Refuses all further requests as `closed`, and waits for those in progress. */
-  async drain(timeoutMs: number): Promise<void> {
-    this.#startupGate.close();
-
-    const deadline = performance.now() + timeoutMs;
-    while (this.#requestsInFlight > 0 && performance.now() < deadline) {
-      await sleep(DRAIN_POLL_INTERVAL_MS);
-    }
+  drain(timeoutMs: number): Promise<void> {
+    return this.#gate.drain(timeoutMs);
   }
 
   /**
@@ -311,17 +246,10 @@ export class RequestCoordinator {
    * Unix epoch. Undefined while this node's clock is in doubt.
    */
   get timeForTags(): number | undefined {
-    return timeForTags(this.#context);
-  }
-
-  /** How many operations are waiting for others to end, not counting those on the same key. */
-  get queuedCount(): number {
-    return this.#context.limits.queuedCount;
-  }
-
-  /** Whether such operations arrive faster than they end. A server should refuse new ones then. */
-  isOverloaded({ kind, level = this.defaultLevel, bytes }: RequestedOperation): boolean {
-    return this.#context.limits.isOverloaded({ kind, level, bytes });
+    const { map, placement } = this.#context;
+    const { clock } = map;
+    const isReliable = placement.hasJoined && !clock.isInDoubt && !clock.isAlone;
+    return isReliable ? Math.floor(clock.now()) : undefined;
   }
 
   /** The requests that this node has coordinated, averaged over the last few seconds. */
@@ -335,18 +263,8 @@ export class RequestCoordinator {
     return this.#degradedCount === 0 ? undefined : { count: this.#degradedCount, latestAgeMs };
   }
 
-  #countOperations(key: string, count: number, { priority, attempt = 1 }: ClientRequest): void {
-    if (attempt > 1) {
-      this.#context.events.emit("repeat", count);
-    }
-    if (priority === "client") {
-      const isReplica = this.#context.placement.states.isInSync(partitionOf(key));
-      this.operationCounts[isReplica ? "replica" : "non-replica"] += count;
-    }
-  }
-
   /** Returns the context for a request's priority, and reports a client's to the pacer as load. */
-  #begin({ priority }: ClientRequest): CoordinatorContext {
+  #begin({ priority }: ClientRequest): NodeContext {
     this.#context.pauses.recordProgress();
     if (priority !== "client") {
       return { ...this.#context, priority };
@@ -355,78 +273,94 @@ export class RequestCoordinator {
     return this.#context;
   }
 
-  /** Runs work for a request. The result settles by the deadline, although the work may go on. */
-  #coordinate<T>(
-    request: ClientRequest,
-    work: Work<T>,
-    options: CoordinateOptions = {},
-  ): Promise<T> {
-    const run = (signal: AbortSignal) => this.#run(request, work, signal, options);
-    return request.withinDeadline(run, this.#deadlines);
+  #runEach<T extends Answer>(request: ClientRequest, set: KeySet, work: SetWork<T>): Promise<T>[] {
+    set.runs.forEach((run) => this.#countOperations(request, set.kind, run));
+    const access = set.kind === "read" ? "read" : "write";
+    return this.#gate
+      .runEach(request, set, work)
+      .map((answer) => this.#report(request, access, answer));
   }
 
-  /** Takes work through the limits, the startup gate and the quarantine. */
-  async #run<T>(
+  #runRange<T extends Answer>(
     request: ClientRequest,
-    work: Work<T>,
-    signal: AbortSignal,
-    { level = this.defaultLevel, operationClass, writesTo }: CoordinateOptions,
+    level: ConsistencyLevel = this.defaultLevel,
+    work: (consistency: Consistency) => Promise<T>,
   ): Promise<T> {
-    const { limits, quarantine } = this.#context;
-    const isReadOnly = writesTo === undefined;
-    let consistency: Consistency | undefined;
-    const attempt = () => work((consistency = atLevel(level, signal)));
-    const guarded = () => quarantine.guard(attempt, { isReadOnly });
-    const start = () => this.#startupGate.run(guarded, { signal, writesTo });
+    const answer = this.#gate.run(request, (signal) => work({ level, signal }));
+    return this.#report(request, "read", answer);
+  }
 
-    // Limit the requests here, because the limits and the startup gate would queue any number.
-    if (this.#requestsInFlight >= MAX_QUEUED_ITEMS) {
-      const message = `Overloaded: ${MAX_QUEUED_ITEMS} requests are in progress. Retry later`;
-      throw new DndError("too-many-requests", message);
+  #countOperations({ priority, attempt = 1 }: ClientRequest, kind: KeySet["kind"], run: Run): void {
+    const { placement, events } = this.#context;
+    (kind === "read" ? this.#readRate : this.#writeRate).record(run.length);
+    if (attempt > 1) {
+      events.emit("repeat", run.length);
     }
-
-    this.#requestsInFlight++;
-    try {
-      // Yield periodically. Cached reads need no I/O, so a loop of them would starve the event
-      // loop.
-      if (isReadOnly && ++this.#readCount % READS_PER_YIELD === 0) {
-        await new Promise((resolve) => setImmediate(resolve));
-      }
-
-      const result = await (operationClass === undefined
-        ? start()
-        : limits.run(operationClass, start, {
-            request,
-            signal,
-            isBlocked: (stage) => isBlocked(this.#context, operationClass, stage),
-            isCached: () =>
-              isReadOnly && !needsQuorum(level) && isCached(this.#context, operationClass.key),
-          }));
-      this.#reportIfDegraded(request, consistency, isReadOnly);
-      return result;
-    } catch (cause) {
-      if (hasCode(cause, "quorum-unavailable")) {
-        this.#context.events.emit("quorumFailure", isReadOnly ? "read" : "write");
-      } else if (hasCode(cause, "superseded")) {
-        // This refusal is an answer too, which a majority might not have given.
-        this.#reportIfDegraded(request, consistency, isReadOnly);
-      }
-      throw cause;
-    } finally {
-      this.#requestsInFlight--;
+    if (priority === "client") {
+      const isReplica = placement.states.isInSync(partitionOf(run[0].key));
+      this.operationCounts[isReplica ? "replica" : "non-replica"] += run.length;
     }
   }
 
-  #reportIfDegraded(
+  /** Passes on what an answer says of itself, to its request and to the metrics. */
+  #report<T extends Answer>(
     request: ClientRequest,
-    consistency: Consistency | undefined,
-    isReadOnly: boolean,
-  ): void {
-    if (consistency?.isDegraded === true) {
-      request.markDegraded();
-      this.#degradedCount++;
-      this.#lastDegradedAt = performance.now();
-      this.#context.events.emit("degraded", isReadOnly ? "read" : "write");
+    access: "read" | "write",
+    pending: Promise<T>,
+  ): Promise<T> {
+    const { events } = this.#context;
+    const onAnswer = (answer: T) => {
+      const { isDegraded, repeatCount = 0 } = answer;
+      request.recordAnswer(answer);
+      if (repeatCount > 0) {
+        events.emit("repeat", repeatCount);
+      }
+      if (isDegraded) {
+        this.#degradedCount++;
+        this.#lastDegradedAt = performance.now();
+        events.emit("degraded", access);
+      }
+      return answer;
+    };
+    return pending.then(onAnswer, (error: unknown) => {
+      if (hasCode(error, "quorum-unavailable")) {
+        events.emit("quorumFailure", access);
+      }
+      throw error;
+    });
+  }
+}
+
+/** Returns the read, the write or the update path. */
+function pathOf(
+  context: NodeContext,
+  { kind }: KeySet,
+  options: UpdateOptions,
+): SetWork<RunResult<unknown>> {
+  switch (kind) {
+    case "read":
+      return (runs, { clock }, consistency) => {
+        const keys = runs.map(([{ key }]) => key);
+        return read(replicasAt(context, consistency), keys, "value").map(async (pending, at) => {
+          const found = await pending;
+          const result = { status: "fulfilled", value: liveEntryOf(found, clock) } as const;
+          return { results: (runs[at] as Run).map(() => result), isDegraded: found.isDegraded };
+        });
+      };
+    case "write":
+      return (runs, ticket, consistency) =>
+        write(replicasAt(context, consistency), runs as WriteRun[], ticket);
+    case "update":
+      return (runs, ticket) =>
+        runs.map((run) => update(context, run as Run<WriteOperation>, ticket, options));
+  }
+}
+
+function checkRun(run: Run, maxValueBytes: number | undefined): void {
+  for (const [position, operation] of run.entries()) {
+    checkOperation(operation, maxValueBytes);
+    if (position > 0 && !continuesRun(run[position - 1] as Operation, operation)) {
+      throw invalidArgument("Cannot execute a run whose keys, kinds or timestamps do not fit");
     }
   }
 }

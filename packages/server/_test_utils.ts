@@ -1,5 +1,5 @@
 import { setTimeout } from "node:timers/promises";
-import type { RequestCoordinator } from "@dnd/replication";
+import type { Admission } from "@dnd/replication";
 
 /** Bounds every wait and request. It only ends a failing test, so it can be very generous. */
 export const DEADLINE_MS = 90_000;
@@ -45,8 +45,8 @@ export function generateKeys(count: number): string[] {
   return Array.from({ length: count }, (_, index) => `key${index}`).sort();
 }
 
-/** A coordinator without a backlog, for tests of admission control alone. */
-export const IDLE_COORDINATOR: Pick<RequestCoordinator, "isOverloaded" | "queuedCount"> = {
+/** Concurrency limits without a backlog, for tests of admission control alone. */
+export const IDLE_LIMITS: ConstructorParameters<typeof Admission>[0] = {
   isOverloaded: () => false,
   queuedCount: 0,
 };

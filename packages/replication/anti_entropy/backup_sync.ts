@@ -7,8 +7,8 @@
 import { type ConsistencyLevel, DndError } from "@dnd/api";
 import { performance, sleep } from "@dnd/async";
 import type { NodeContext } from "../context.ts";
-import { needsQuorum, requiredResponses } from "../coordinator/levels.ts";
-import { countReplicas, isQuorum } from "../coordinator/quorum/tally.ts";
+import { needsQuorum, requiredResponses } from "../coordinator/policy/levels.ts";
+import { countReplicas, isQuorum } from "../coordinator/policy/tally.ts";
 import { displayName, type Peer } from "../peer.ts";
 import type { ReplicaResponse } from "../replica/replica.ts";
 import { publicReason } from "../rpc/transport.ts";

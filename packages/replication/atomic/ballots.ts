@@ -28,6 +28,10 @@ export class Ballots {
     this.#onRetry = onRetry;
   }
 
+  get wasOutbid(): boolean {
+    return this.#conflicts > 0;
+  }
+
   next(): string {
     this.#startedAt = performance.now();
     this.#prepareMs = 0;

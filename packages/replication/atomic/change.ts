@@ -1,9 +1,8 @@
 // Every update is a change function, from the current value of a key to the next, as in CASPaxos.
 // A function cannot be sent to another node, so it always runs on the coordinator.
 import { type Changed, DndError, type LikelyEffect, type StoredValue } from "@dnd/api";
-import type { Entry } from "@dnd/protocol";
+import type { Entry, KeyVersion } from "@dnd/protocol";
 import { checkContent, checkTtl, withoutBallot } from "@dnd/store/replica";
-import type { OverdueGuard } from "../gate/overdue_writes.ts";
 import type { JsonDraft } from "./merge_patch.ts";
 import type { KeyedCopy } from "./recorded_response.ts";
 
@@ -19,7 +18,7 @@ export interface UpdateRequest {
   inputBytes?: number | undefined;
   /** Whether the result includes a copy of the value. Default: false. */
   returnsDocument?: boolean;
-  /** Whether the change will probably write. Default: predicted from the local copy of the key. */
+  /** Whether the change will probably write. Default: predicted from the local replica. */
   likelyEffect?: LikelyEffect | undefined;
   /** Whether deleting an absent key writes a tombstone too. Default: false. */
   alwaysLeavesTombstone?: boolean;
@@ -27,8 +26,16 @@ export interface UpdateRequest {
   mayLeaveShortTombstone?: boolean;
   /** Set if the update has an idempotency key. */
   copy?: KeyedCopy | undefined;
-  /** Set if the update comes from a network client, which may have given up on it and gone on. */
-  guard?: OverdueGuard | undefined;
+  /** Default: the update is never too late. */
+  guard?: UpdateGuard | undefined;
+}
+
+/** Keeps an update whose client may have given up on it from undoing that client's later writes. */
+export interface UpdateGuard {
+  /** Returns the error that refuses the update, if it must not replace this state of its key. */
+  refusalOf(current: KeyVersion): DndError | undefined;
+  /** Receives the version of each update that is applied. */
+  recordVersion(version: string): void;
 }
 
 /** What one call of a change has returned or thrown. */

@@ -28,8 +28,6 @@ export interface PendingUpdate {
   readonly request: UpdateRequest;
   /** Aborts when the update no longer waits for this batch. */
   readonly signal: AbortSignal;
-  /** Whether the update's result was sent to a replica, and so may take effect despite an error. */
-  wasProposed: boolean;
 }
 
 /** What a command has returned, and the state of the key directly after it. */
@@ -58,6 +56,8 @@ export interface Evaluated {
 export interface Decided extends Evaluated {
   /** How many replicas have acknowledged the new state, or 0 if nothing was written. */
   acked: number;
+  /** Whether another node is changing the key too. */
+  isContended: boolean;
 }
 
 interface EvaluateOptions {
@@ -98,7 +98,7 @@ export function evaluateAll(
 
     // An overdue update is harmless if it changes nothing. A patch cannot be tried to find that
     // out, because it edits the draft.
-    const refusal = request.guard?.refusalOf(entry.version);
+    const refusal = request.guard?.refusalOf(entry);
     if (refusal !== undefined && request.returnsDocument === true) {
       return refuse(refusal);
     }
@@ -200,15 +200,6 @@ export function needsDecision({ status }: Evaluated["results"][number]): boolean
 export function reportsWrite(result: Evaluated["results"][number] | undefined): boolean {
   const isRepeatedWrite = result?.status === "repeated" && result.outcome.status === "fulfilled";
   return isApplied(result) || isRepeatedWrite;
-}
-
-export function markProposed(
-  commands: readonly PendingUpdate[],
-  results: Evaluated["results"],
-): void {
-  for (const [position, command] of commands.entries()) {
-    command.wasProposed ||= reportsWrite(results[position]);
-  }
 }
 
 /**

@@ -1,157 +1,201 @@
 // The proposer's I/O: rounds of Prepare, Accept and Commit. paxos/proposer.ts has the rules, and
 // the argument for them.
 import { DndError, hasCode } from "@dnd/api";
-import { partitionOf, type PaxosMessage } from "@dnd/protocol";
-import { diskFullError, versionTime } from "@dnd/store/replica";
-import type { NodeContext } from "../context.ts";
-import { atLevel, requiredResponses } from "../coordinator/levels.ts";
-import { readRepair } from "../coordinator/quorum/read_repair.ts";
-import { countAcks, replicateToQuorum } from "../coordinator/quorum/write.ts";
-import { findCurrentState } from "../paxos/current_state.ts";
-import { adoptedResults, mayPrepare, needsAccept, proposalFor } from "../paxos/proposer.ts";
+import { type Clock, diskFullError, versionTime } from "@dnd/store/replica";
+import type { Acks, StrictReplicas } from "../coordinator/replicas.ts";
+import { type CurrentState, findCurrentState, type Times } from "../paxos/current_state.ts";
+import {
+  adoptedResults,
+  mayPrepare,
+  needsAccept,
+  proposalFor,
+  type Round,
+} from "../paxos/proposer.ts";
 import { Receipts } from "../paxos/receipts.ts";
-import { expiryHorizon } from "../replica/register_expiry.ts";
-import { purgeHorizonOf } from "../replica/replica.ts";
 import { Ballots } from "./ballots.ts";
 import {
-  type PendingUpdate,
   type Decided,
   evaluateAll,
   isApplied,
-  markProposed,
   needsDecision,
+  type PendingUpdate,
   reportsWrite,
 } from "./evaluate.ts";
-import { type PollOptions, pollQuorum } from "./poll.ts";
 
 /** A key is contended if two nodes propose changes of it within this time. */
 const CONTENTION_WINDOW_MS = 250;
 
-interface ProposeOptions extends PollOptions {
+type Results = Decided["results"];
+
+/** What a proposer knows of its own node. */
+export interface ProposerNode {
+  readonly selfId: string;
+  readonly clock: Clock;
+  /** How many receipts a key keeps. Default: 1,000. */
+  readonly maxReceipts?: number | undefined;
+  times(): Times;
+}
+
+interface ProposerOptions {
+  /** Ends the attempts. */
+  signal: AbortSignal;
   /** Is called after each round that a competitor has outbid. */
   onRetry?: () => void;
-  /** Is called if another node has just changed the key, whether or not their rounds have met. */
-  onContention?: () => void;
 }
 
 /**
  * Applies commands to a key, in order and atomically. Without commands, it only finishes a proposal
- * that was left unfinished. Calls with commands must not overlap for one key on one node.
- *
- * @throws {DndError} `quorum-unavailable`, `storage-full` or `timeout`. A command may then still
- *   take effect if, and only if, it is marked `wasProposed`.
+ * that was left unfinished. Proposers with commands must not overlap for one key on one node.
  */
-export async function propose(
-  context: NodeContext,
-  key: string,
-  commands: readonly PendingUpdate[],
-  signal: AbortSignal,
-  { awaitsOwnVote, onRetry, onContention }: ProposeOptions = {},
-): Promise<Decided> {
-  const { map, placement } = context;
-  const selfId = placement.self.id;
-  const required = requiredResponses(placement, "quorum", partitionOf(key));
-  const quorum = atLevel("quorum", signal);
-  const poll = (message: PaxosMessage) =>
-    pollQuorum(context, message, { required, signal, awaitsOwnVote });
+export class Proposer {
+  readonly #node: ProposerNode;
+  readonly #replicas: StrictReplicas;
+  readonly #key: string;
+  readonly #commands: readonly PendingUpdate[];
+  readonly #signal: AbortSignal;
+  readonly #ballots: Ballots;
+  readonly #ownAttempts = new Map<string, Results>();
+  /** The results of each Accept that has been sent, and that no decision has superseded. */
+  #proposed: Results[] = [];
 
-  const ballots = new Ballots(map.clock, signal, onRetry);
-  const ownAttempts = new Map<string, Decided["results"]>();
+  constructor(
+    node: ProposerNode,
+    replicas: StrictReplicas,
+    key: string,
+    commands: readonly PendingUpdate[],
+    { signal, onRetry }: ProposerOptions,
+  ) {
+    this.#node = node;
+    this.#replicas = replicas;
+    this.#key = key;
+    this.#commands = commands;
+    this.#signal = signal;
+    this.#ballots = new Ballots(node.clock, signal, onRetry);
+  }
 
-  while (!signal.aborted) {
-    const ballot = ballots.next();
-    const round = { selfId, ballot, ownAttempts };
-    if (!mayPrepare(round)) {
-      break;
+  /** Whether a command may take effect although its caller gets an error now. */
+  mayTakeEffect(command: PendingUpdate): boolean {
+    const position = this.#commands.indexOf(command);
+    return this.#proposed.some((results) => reportsWrite(results[position]));
+  }
+
+  /** @throws {DndError} `quorum-unavailable`, `storage-full` or `timeout` */
+  async decide(): Promise<Decided> {
+    while (!this.#signal.aborted) {
+      const { selfId } = this.#node;
+      const round = { selfId, ballot: this.#ballots.next(), ownAttempts: this.#ownAttempts };
+      if (!mayPrepare(round)) {
+        break;
+      }
+      const decided = await this.#run(round);
+      if (decided !== "outbid") {
+        return decided;
+      }
     }
+
+    const reason = "timed out competing with other updates";
+    throw new DndError("timeout", `Cannot update ${JSON.stringify(this.#key)}: ${reason}`);
+  }
+
+  /** One round of Paxos. */
+  async #run(round: Round<Results>): Promise<Decided | "outbid"> {
+    const [replicas, key, { ballot }] = [this.#replicas, this.#key, round];
 
     // 1. Prepare.
-    const votes = await poll({ key, ballot });
-    if (await ballots.backOffIfOutbid(votes)) {
-      continue;
+    const votes = await replicas.poll({ key, ballot });
+    if (await this.#ballots.backOffIfOutbid(votes)) {
+      return "outbid";
     }
-    const times = {
-      confirmedTime: map.clock.confirmed(),
-      expiryHorizon: expiryHorizon(map),
-      purgeHorizon: purgeHorizonOf(context),
-    };
-    const current = findCurrentState(votes, times);
-    const { kind, partialWrite, attempts } = current;
-    const recentSince = versionTime(ballot) - CONTENTION_WINDOW_MS;
-    if (
-      attempts.some((each) => each.memberId !== selfId && versionTime(each.ballot) > recentSince)
-    ) {
-      onContention?.();
-    }
-    const writeBack = async () => partialWrite && readRepair(context, partialWrite, quorum);
-
-    // If only some voters have the newest entry, write it back to a majority first. A later quorum
-    // could otherwise miss the entry that this round has built on or reported. A committed entry
-    // needs no write-back before a new proposal, because a majority has accepted its proposal.
-    const writeBackError =
-      kind === "written" ? await writeBack().catch((error: Error) => error) : undefined;
+    const current = findCurrentState(votes, this.#node.times());
+    const fullDisks = await this.#writeBackBase(current);
 
     // 2. Evaluate. Do not await anything between here and the Accept. A command could time out
-    // during that wait and be reported as `not-applied`, although its result is about to be
-    // proposed.
-    const earlierResults = adoptedResults(round, current);
-    const pending = earlierResults === undefined ? commands : [];
-    const receipts = new Receipts(current.receipts, versionTime(ballot));
-    const { entry, results } = evaluateAll(key, current.entry, pending, ballot, map.clock, {
-      receipts,
-    });
-    const hasChanges = results.some(isApplied);
-
-    // A failed write-back ends the round, unless the disks are full and the result is a delete.
-    // Clients must still be able to delete values in order to free space.
-    const isDelete = hasChanges && entry.value === undefined;
-    if (writeBackError !== undefined && !(isDelete && hasCode(writeBackError, "storage-full"))) {
-      throw writeBackError;
-    }
-
-    if (!needsAccept(round, current, results.some(needsDecision))) {
-      if (kind === "committed") {
-        await writeBack();
+    // meanwhile and be reported as `not-applied`, although its result is about to be proposed.
+    const { entry, results, proposal } = this.#evaluate(round, current, fullDisks);
+    const isContended = this.#ballots.wasOutbid || hasRecentRival(round, current);
+    if (proposal === undefined) {
+      if (current.kind === "committed" && current.partialWrite !== undefined) {
+        await replicas.writeBack(current.partialWrite);
       }
-      return { entry, results, acked: 0 };
+      return { entry, results, acked: 0, isContended };
     }
-
-    // If too many disks are full for a quorum, fail before the Accept. The replicas with space
-    // would store the proposal, and a round could finish it long after the client has seen the
-    // error.
-    const spareCount = placement.routingTable.replicasOf(partitionOf(key)).length - required;
-    if (
-      entry.value !== undefined &&
-      votes.filter(({ isDiskFull }) => isDiskFull).length > spareCount
-    ) {
+    // Fail before the Accept if too many disks are full. The others would store the proposal, and a
+    // round could finish it long after the client has seen the error.
+    if (entry.value !== undefined && !replicas.hasSpace(key, votes)) {
       throw diskFullError();
     }
 
     // 3. Accept.
-    const next = { entry, receipts: receipts.encode(context.maxReceipts) };
-    const proposal = proposalFor(round, current, next, hasChanges);
-    markProposed(pending, results);
-    if (hasChanges) {
-      ownAttempts.set(ballot, results);
-    }
-    if (await ballots.backOffIfOutbid(await poll({ key, ballot, proposal }))) {
+    this.#recordAttempt(round, current, results);
+    if (await this.#ballots.backOffIfOutbid(await replicas.poll({ key, ballot, proposal }))) {
       // Do not retry a delete whose write-back has failed. The next Prepare could miss the value,
       // and propose an older state, which would not supersede the proposal that was just sent.
-      if (writeBackError !== undefined) {
-        throw writeBackError;
+      if (fullDisks !== undefined) {
+        throw fullDisks;
       }
-      continue;
+      return "outbid";
     }
 
-    // 4. Commit.
-    const acks = await replicateToQuorum(context, entry, quorum);
-    // The commit has superseded all other attempts, including those that proposed a command which
-    // is now refused or deferred.
-    const finalResults = earlierResults ?? results;
-    commands.forEach((command, at) => (command.wasProposed = reportsWrite(finalResults[at])));
-    return { entry, results: finalResults, acked: countAcks(key, acks, required) };
+    // 4. Commit. This supersedes all other attempts, even those with a command that is now refused.
+    this.#proposed = [results];
+    const { acked } = await (replicas.store([entry])[0] as Promise<Acks>);
+    return { entry, results, acked, isContended };
   }
 
-  const message = `Cannot update ${JSON.stringify(key)}: timed out competing with other updates`;
-  throw new DndError("timeout", message);
+  /**
+   * If only some voters have the newest entry, writes it back to a majority. A later quorum could
+   * otherwise miss the entry that this round builds on or reports. A committed entry needs no
+   * write-back before a new proposal, because a majority has accepted its proposal.
+   *
+   * @returns the error of disks that are too full for the entry
+   */
+  async #writeBackBase({ kind, partialWrite }: CurrentState): Promise<DndError | undefined> {
+    try {
+      if (kind === "written" && partialWrite !== undefined) {
+        await this.#replicas.writeBack(partialWrite);
+      }
+      return undefined;
+    } catch (error) {
+      if (!hasCode(error, "storage-full")) {
+        throw error;
+      }
+      return error as DndError;
+    }
+  }
+
+  /** Returns the next state, the commands' results, and the proposal if they need one. */
+  #evaluate(round: Round<Results>, current: CurrentState, fullDisks: DndError | undefined) {
+    const { clock, maxReceipts } = this.#node;
+    const { ballot } = round;
+    const earlierResults = adoptedResults(round, current);
+    const pending = earlierResults === undefined ? this.#commands : [];
+    const receipts = new Receipts(current.receipts, versionTime(ballot));
+    const { entry, results } = evaluateAll(this.#key, current.entry, pending, ballot, clock, {
+      receipts,
+    });
+
+    // Go on without the write-back only for a delete, with which clients free space.
+    const hasChanges = results.some(isApplied);
+    if (fullDisks !== undefined && !(hasChanges && entry.value === undefined)) {
+      throw fullDisks;
+    }
+
+    const proposal = needsAccept(round, current, results.some(needsDecision))
+      ? proposalFor(round, current, { entry, receipts: receipts.encode(maxReceipts) }, hasChanges)
+      : undefined;
+    return { entry, results: earlierResults ?? results, proposal };
+  }
+
+  #recordAttempt(round: Round<Results>, current: CurrentState, results: Results): void {
+    this.#proposed.push(results);
+    if (adoptedResults(round, current) === undefined && results.some(isApplied)) {
+      this.#ownAttempts.set(round.ballot, results);
+    }
+  }
+}
+
+/** Whether another node has just changed the key, even if its round has not met this one. */
+function hasRecentRival({ selfId, ballot }: Round, { attempts }: CurrentState): boolean {
+  const since = versionTime(ballot) - CONTENTION_WINDOW_MS;
+  return attempts.some((each) => each.memberId !== selfId && versionTime(each.ballot) > since);
 }

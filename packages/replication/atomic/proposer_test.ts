@@ -17,14 +17,17 @@ import {
   textEntry,
   textOf,
   timeLimit,
+  read,
 } from "../_test_utils.ts";
 import { ClientRequest } from "../gate/client_request.ts";
 import { list } from "../coordinator/ranges/list.ts";
-import { checkOperation, type ExecuteOptions } from "../coordinator/operation.ts";
-import { read } from "../coordinator/read.ts";
+import { checkOperation } from "../coordinator/operation.ts";
+import { Strict } from "../coordinator/policy/strict.ts";
+import type { ExecuteOptions } from "../request_coordinator.ts";
 import { BALLOT_LIFETIME_MS, proposalIn, proposalKey } from "../paxos/registers.ts";
 import { voteOnAll } from "../replica/acceptor.ts";
-import { propose } from "./proposer.ts";
+import { Proposer } from "./proposer.ts";
+import { proposerNodeOf } from "./proposer_node.ts";
 import { RegisterSweeper } from "./register_sweeper.ts";
 
 function isAccept({ name, body }: RecordedRpc): boolean {
@@ -171,7 +174,15 @@ describe("A read-modify-write at quorum", () => {
     await Promise.all([first, second].map((node) => voteOnAll(node, [{ key: "k", ballot }])));
 
     const startedAt = performance.now();
-    const error = await failureOf(propose(first, "k", [], new Deadline({ timeoutMs: 100 }).signal));
+    const quorum = at("quorum", new Deadline({ timeoutMs: 100 }));
+    const proposer = new Proposer(
+      proposerNodeOf(first),
+      new Strict(first, quorum),
+      "k",
+      [],
+      quorum,
+    );
+    const error = await failureOf(proposer.decide());
 
     expect(error).to.include({ code: "timeout" });
     expect(performance.now() - startedAt).to.be.below(200);

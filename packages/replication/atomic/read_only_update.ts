@@ -4,8 +4,8 @@
 //
 // A batch therefore gets one chance to be a quorum read, before its first Prepare. It is then
 // linearizable as any such read is, because the record that it reports is on a majority. Most
-// updates do change their key and must not pay for that read, so the local copy has to predict it.
-// A coordinator without a copy relies on the caller's prediction.
+// updates do change their key and must not pay for that read, so the local replica has to predict it.
+// A coordinator that is no replica relies on the caller's prediction.
 //
 // A read does not see proposals. It leaves an interrupted update pending, which a round would have
 // finished. That is allowed, but a client could learn that a value is gone, and then see a pending
@@ -13,11 +13,11 @@
 // expired, or if the local replica has such a proposal.
 import type { Entry } from "@dnd/protocol";
 import { type Clock, isLive, nextVersion, secondStamp } from "@dnd/store/replica";
-import type { NodeContext } from "../context.ts";
-import { readStored } from "../coordinator/read.ts";
+import { read } from "../coordinator/read.ts";
+import type { StrictReplicas } from "../coordinator/replicas.ts";
 import { isCovered, proposalIn, proposalKey } from "../paxos/registers.ts";
+import { toEntry } from "../replica/replica.ts";
 import { type Decided, evaluateAll, isApplied, type PendingUpdate } from "./evaluate.ts";
-import { readLocalCopy } from "./local_copy.ts";
 
 /**
  * Decides commands without a write, or resolves to undefined if they need a round.
@@ -25,16 +25,18 @@ import { readLocalCopy } from "./local_copy.ts";
  * @throws {DndError} as a quorum read. No command has then taken effect.
  */
 export async function tryReadOnly(
-  context: NodeContext,
+  replicas: StrictReplicas,
   key: string,
   commands: readonly PendingUpdate[],
-  signal: AbortSignal,
+  clock: Clock,
 ): Promise<Decided | undefined> {
-  const { clock } = context.map;
-  const readQuorum = () => readStored(context, key, signal);
-  const local = await readLocalCopy(context, key);
+  const readQuorum = async () => {
+    const record = (await read(replicas, [key], "value")[0])?.record;
+    return record && toEntry(record);
+  };
+  const local = await replicas.peek(key);
   if (local === undefined && commands.every(({ request }) => request.likelyEffect === "read")) {
-    // Without a local copy, this node cannot check for a pending proposal, so it answers only if
+    // Without a local replica, this node cannot check for a pending proposal, so it answers only if
     // the value is live. Check that after the evaluation, during which the value may expire.
     const stored = await readQuorum();
     const unchanged = evaluateIfUnchanged(key, stored, commands, clock);
@@ -44,7 +46,7 @@ export async function tryReadOnly(
     return undefined;
   }
   const predicted = evaluateIfUnchanged(key, local.record, commands, clock);
-  if (predicted === undefined || (await mayHaveOpenProposal(context, key, local.record))) {
+  if (predicted === undefined || (await mayHaveOpenProposal(replicas, key, local.record))) {
     return undefined;
   }
 
@@ -66,7 +68,7 @@ function evaluateIfUnchanged(
   const { entry, results } = evaluateAll(key, record, commands, ballot, clock, {
     stopsAtChange: true,
   });
-  return results.some(isApplied) ? undefined : { entry, results, acked: 0 };
+  return results.some(isApplied) ? undefined : { entry, results, acked: 0, isContended: false };
 }
 
 /** Whether a record is a value that may have expired by now, or the tombstone of one. */
@@ -76,11 +78,11 @@ function hasExpired(record: Entry | undefined, clock: Clock): boolean {
 
 /** Whether the local replica has an uncommitted proposal, or cannot be checked for one. */
 async function mayHaveOpenProposal(
-  context: NodeContext,
+  replicas: StrictReplicas,
   key: string,
   committed: Entry | undefined,
 ): Promise<boolean> {
-  const register = await readLocalCopy(context, proposalKey(key));
+  const register = await replicas.peek(proposalKey(key));
   if (register === undefined) {
     return true;
   }

@@ -1,61 +1,84 @@
 // An *atomic update* is a write that depends on the current value: a conditional write, `touch`,
 // `increment`, `patch` or `modify`. Each is a change function (change.ts), waits in the queue of
-// its key (update_queue.ts), and is decided by Paxos (proposer.ts). It needs a majority of the
+// its key (gate/update_queue.ts), and is decided by Paxos (proposer.ts). It needs a majority of the
 // replicas at every consistency level, and never degrades. One that changes nothing may need no
 // round (read_only_update.ts).
 import { type ConsistencyLevel, DndError, hasCode } from "@dnd/api";
 import { offAbort, onAbort } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../context.ts";
-import { awaitSecondClock } from "../coordinator/absent_key.ts";
-import { atLevel, needsQuorum, requiredResponses, strictLevel } from "../coordinator/levels.ts";
-import type { ExecuteOptions, WriteAck, WriteOperation } from "../coordinator/operation.ts";
-import { countAcks, replicateToQuorum } from "../coordinator/quorum/write.ts";
-import { findCurrent } from "../coordinator/read.ts";
+import type { Run, RunResult, WriteAck, WriteOperation } from "../coordinator/operation.ts";
+import { needsQuorum, requiredResponses, strictLevel } from "../coordinator/policy/levels.ts";
+import { awaitSecondClock } from "../coordinator/policy/lookup.ts";
+import { Strict } from "../coordinator/policy/strict.ts";
+import type { Acks } from "../coordinator/replicas.ts";
 import { toClientEntry } from "../replica/replica.ts";
-import { reportsWrite } from "./evaluate.ts";
+import type { UpdateGuard, UpdateRequest } from "./change.ts";
+import { type CommandResult, type Decided, reportsWrite } from "./evaluate.ts";
 import { toUpdateRequest } from "./operations.ts";
 import { keyedCopyOf } from "./recorded_response.ts";
-import type { UpdateQueue } from "./update_queue.ts";
 
-type UpdateContext = NodeContext & { updates: UpdateQueue };
-type UpdateOptions = ExecuteOptions & { signal: AbortSignal };
+/** The result of one update, and the commit that it was part of. */
+export interface CommittedResult extends CommandResult, Pick<Decided, "acked" | "isContended"> {
+  committed: Entry;
+}
+
+/** What an update needs of the gate's ticket (gate/ticket.ts). */
+export interface UpdateTicket extends UpdateGuard {
+  readonly signal: AbortSignal;
+  /** Which sending of the request this is, from 1, if the client counts them. */
+  readonly attempt: number | undefined;
+  /** When the request was received, in milliseconds since the Unix epoch. */
+  readonly arrivalTime: number;
+  /** @throws {DndError} with the outcome `unknown` if the update may still take effect */
+  submit(update: UpdateRequest, signal: AbortSignal): Promise<CommittedResult>;
+}
+
+export interface UpdateOptions {
+  /** How many replicas must store a write. Default: the node's level. An update needs a majority. */
+  w?: ConsistencyLevel;
+  /** The largest value to put, or to produce by a patch. Default: the store's limit of 16 MiB. */
+  maxValueBytes?: number;
+  /** Whether the request has further writes of the key after this run. Default: false. */
+  isFollowed?: boolean;
+}
+
 type Result = PromiseSettledResult<unknown>;
 type Apply = (operation: WriteOperation, position: number, signal: AbortSignal) => Promise<Result>;
 
 /** Applies a run of updates of one key, in order and each at most once. They share rounds. */
 export async function update(
-  context: UpdateContext,
-  key: string,
-  run: readonly WriteOperation[],
+  context: NodeContext,
+  run: Run<WriteOperation>,
+  ticket: UpdateTicket,
   options: UpdateOptions,
-): Promise<Result[]> {
-  const { map, placement, updates, events, overdueWrites } = context;
-  const { w, maxValueBytes = Infinity, request: clientRequest } = options;
+): Promise<RunResult<unknown>> {
+  const { placement, events } = context;
+  const { w, maxValueBytes = Infinity } = options;
+  const { attempt, arrivalTime } = ticket;
+  const [{ key }] = run;
   const isLevelOne = w !== undefined && !needsQuorum(w);
   const level = isLevelOne ? "quorum" : strictLevel(w);
-  const hasKeys = run.some((operation) => operation.op !== "modify" && operation.idempotencyKey);
-  const arrivalTime = hasKeys ? map.clock.now() - (clientRequest?.elapsedMs ?? 0) : 0;
-  const required = await awaitReplicas(context, key, level, options.signal);
+  const required = await awaitReplicas(context, key, level, ticket.signal);
+  let isContended = false;
+  let repeatCount = 0;
 
   // A round commits only to a majority, because updates of all consistency levels share it. If `w`
   // requires more replicas, send the committed entry again and wait for that many. Updates from the
   // same round share that write.
-  const confirmations = new Map<Entry, ReturnType<typeof replicateToQuorum>>();
+  const confirmations = new Map<Entry, Promise<Acks>>();
   const confirm = async (committed: Entry) => {
-    const acks =
-      confirmations.get(committed) ??
-      replicateToQuorum(context, committed, atLevel(level, options.signal));
+    const replicas = new Strict(context, { level, signal: ticket.signal });
+    const acks = confirmations.get(committed) ?? (replicas.store([committed])[0] as Promise<Acks>);
     confirmations.set(committed, acks);
-    return countAcks(key, await acks, required);
+    return (await acks).acked;
   };
 
-  const guard = overdueWrites.guardFor(key, clientRequest, "update");
   const apply: Apply = async (operation, position, signal) => {
     const request = toUpdateRequest(operation, maxValueBytes);
-    request.guard = guard;
+    request.guard = ticket;
     request.copy = keyedCopyOf(operation, {
-      attempt: clientRequest?.attempt,
+      attempt,
       arrivalTime,
       isFollowed: position < run.length - 1 || options.isFollowed === true,
     });
@@ -64,8 +87,9 @@ export async function update(
     // tombstone were purged while an absent replica kept an older one.
     request.mayLeaveShortTombstone = operation.op === "increment" && isLevelOne;
 
-    const result = await updates.submit(request, { signal, clientRequest });
+    const result = await ticket.submit(request, signal);
     const { status, outcome, entry } = result;
+    isContended ||= result.isContended;
     if (status === "refused") {
       const reason = (outcome as PromiseRejectedResult).reason as DndError;
       if (reason.code !== "outdated") {
@@ -73,9 +97,7 @@ export async function update(
       }
       throw reason;
     }
-    if (status === "repeated" && clientRequest?.attempt === undefined) {
-      events.emit("repeat", 1);
-    }
+    repeatCount += Number(status === "repeated" && attempt === undefined);
 
     // An update that changed nothing, such as the delete of an absent key, has no write to confirm.
     const isConfirmed = !reportsWrite(result) || result.acked >= required;
@@ -90,7 +112,8 @@ export async function update(
     return { status: "fulfilled", value: ack };
   };
 
-  return applyUntilFailure(run, apply, options.signal);
+  const results = await applyUntilFailure(run, apply, ticket.signal);
+  return { results, isDegraded: false, isContended, repeatCount };
 }
 
 /** Waits until a round may begin, and returns how many replicas must store its result. */
@@ -106,7 +129,7 @@ async function awaitReplicas(
 
   if (required > majority || map.clock.isAlone) {
     // Query the replicas first, so that the update fails without any effect if too few are up.
-    await findCurrent(context, key, atLevel(level, signal));
+    await new Strict(context, { level, signal }).lookUp([key], "version")[0];
     // Wait for a peer's time. Ballots and TTLs depend on the clock, and this node's may be wrong.
     await awaitSecondClock(context, signal);
   }

@@ -9,9 +9,9 @@ import {
   StaticCluster,
   textEntry,
   textOf,
+  read,
 } from "../_test_utils.ts";
 import { ClientRequest, REJECTIONS } from "../gate/client_request.ts";
-import { read } from "../coordinator/read.ts";
 
 describe("applyOperation", () => {
   const touch = { op: "touch", key: "k" } as const;

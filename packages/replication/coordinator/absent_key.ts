@@ -7,9 +7,7 @@
 // past. A node that has restarted and reaches only one peer cannot tell which of their two clocks
 // is wrong. To keep the order either way, the tombstone is dated by the earlier clock, and the PUT
 // by the later one.
-import { sleep } from "@dnd/async";
 import { type Clock, nextVersion } from "@dnd/store/replica";
-import type { NodeContext } from "../context.ts";
 
 /**
  * The age of the imaginary tombstone. It must be older than any write that is still in flight, but
@@ -22,18 +20,6 @@ const ABSENT_KEY_AGE_MS = 30 * 60_000;
  * newer than the imaginary tombstone, while ordinary clock drift leaves its timestamp unchanged.
  */
 const MAX_WRITE_AGE_MS = 10 * 60_000;
-
-const POLL_INTERVAL_MS = 20;
-
-/** Waits until this node knows the time of a peer, unless none is alive. */
-export async function awaitSecondClock(
-  { map, placement }: NodeContext,
-  signal: AbortSignal,
-): Promise<void> {
-  while (map.clock.isAlone && placement.livePeers.length > 0 && !signal.aborted) {
-    await sleep(POLL_INTERVAL_MS);
-  }
-}
 
 /** The version of the imaginary tombstone. */
 export function absentVersion(clock: Clock): string {

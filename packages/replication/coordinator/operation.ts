@@ -4,7 +4,6 @@ import {
   type ChangeFunction,
   checkIncrement,
   checkPreconditions,
-  type ConsistencyLevel,
   DndError,
   type Increment,
   invalidArgument,
@@ -18,7 +17,6 @@ import {
 } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import { checkContent, checkKey, checkTtl } from "@dnd/store/replica";
-import type { ClientRequest } from "../gate/client_request.ts";
 import { checkTag } from "./tags.ts";
 
 /** `ifMatch` and `ifNoneMatch` may list several versions, separated by commas. */
@@ -73,18 +71,22 @@ type SelectDocument = (encode: () => Uint8Array) => Uint8Array | undefined;
 /** A read or a write of one key. */
 export type Operation = { op: "get"; key: string } | WriteOperation;
 
-/** Options of `RequestCoordinator.execute`. */
-export interface ExecuteOptions {
-  /** How many replicas must respond to a read. Default: the node's level. */
-  r?: ConsistencyLevel;
-  /** How many must store a write. Default: the node's level. An update needs a majority. */
-  w?: ConsistencyLevel;
-  /** The largest value to put, or to produce by a patch. Default: the store's limit of 16 MiB. */
-  maxValueBytes?: number;
-  /** The deadline and the priority. Default: those of a new request, with a timeout of 10 s. */
-  request?: ClientRequest | undefined;
-  /** Whether the request has further writes of the key after this run. Default: false. */
-  isFollowed?: boolean;
+/**
+ * Operations of one kind on one key, whose timestamps, if any, ascend. They are executed in order:
+ * reads share a read, unconditional writes share both phases, and updates share a round.
+ */
+export type Run<T extends Operation = Operation> = readonly [T, ...T[]];
+
+/** What has become of a run. */
+export interface RunResult<T> {
+  /** The result or the error of each operation. */
+  results: PromiseSettledResult<T>[];
+  /** Whether the answer has settled for less than a majority. */
+  isDegraded: boolean;
+  /** Whether another node coordinates updates of the key too, which slows both down. */
+  isContended?: boolean;
+  /** How many operations were recognized as repeats, although their client did not say so. */
+  repeatCount?: number;
 }
 
 /** An acknowledged write. */

@@ -1,8 +1,16 @@
 import { sleep } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
-import { at, blackhole, briefly, failureOf, StaticCluster, textOf } from "../_test_utils.ts";
-import { read, readHeader } from "./read.ts";
+import {
+  at,
+  blackhole,
+  briefly,
+  failureOf,
+  StaticCluster,
+  textOf,
+  read,
+  readHeader,
+} from "../_test_utils.ts";
 
 describe("read", () => {
   let cluster: StaticCluster;

@@ -1,5 +1,6 @@
 // The checks that idempotency keys and timestamps share. Both make a write safe to repeat, the
-// former through receipts (paxos/receipts.ts), and the latter by fixing its version (write.ts).
+// former through receipts (paxos/receipts.ts), and the latter by fixing its version
+// (new_entries.ts).
 import {
   DndError,
   invalidArgument,
@@ -9,7 +10,6 @@ import {
   type RepeatTag,
   UUID_V7_PATTERN,
 } from "@dnd/api";
-import type { NodeContext } from "../context.ts";
 
 const MAX_QUOTED_LENGTH = 80;
 
@@ -36,15 +36,6 @@ export function checkTag(operation: Tagged): void {
         "use only an idempotency key for such a write",
     );
   }
-}
-
-/**
- * Returns the time from which clients derive their tags, in milliseconds since the Unix epoch.
- * Undefined while they should use none, because this node cannot confirm its time.
- */
-export function timeForTags({ map: { clock }, placement }: NodeContext): number | undefined {
-  const isReliable = placement.hasJoined && !clock.isInDoubt && !clock.isAlone;
-  return isReliable ? Math.floor(clock.now()) : undefined;
 }
 
 /** @param leadMs how far the tag's time is ahead of the cluster's */

@@ -13,8 +13,8 @@ import {
   textEntry,
   textOf,
   until,
+  read,
 } from "../_test_utils.ts";
-import { read } from "./read.ts";
 
 const HOUR_MS = 3_600_000;
 

@@ -57,7 +57,8 @@ export interface Claim {
 }
 
 export interface Share {
-  readonly bytes: number;
+  /** What is left of it. */
+  bytes: number;
   readonly claim: Claim;
 }
 
@@ -124,6 +125,12 @@ export class Bulkhead {
       throw error;
     }
     this.#running.set(share, this.#blocked);
+  }
+
+  /** Returns a part of a running operation's share. */
+  shrink(share: Share, bytes: number): void {
+    share.bytes -= bytes;
+    this.#running.get(share)?.release(bytes);
   }
 
   release(share: Share): void {

@@ -6,7 +6,8 @@ import { LiveCluster, type LiveNode, patiently, textEntry, textOf } from "../_te
 import { BLOCKED_INPUT_BYTES, Bulkhead, BULKHEAD_BYTES } from "./bulkhead.ts";
 import { ClientRequest } from "./client_request.ts";
 import { ConcurrencyLimits } from "./concurrency_limits.ts";
-import type { ExecuteOptions, Operation } from "../coordinator/operation.ts";
+import type { Operation } from "../coordinator/operation.ts";
+import type { ExecuteOptions } from "../request_coordinator.ts";
 
 const KEYS = Array.from({ length: 2_000 }, (_, index) => `user/${index}`);
 

@@ -1,10 +1,8 @@
-// One object stands for a client's request, from the front end that has received it down to the
-// coordinator. Every place that can make the request wait asks it whether to go on:
+// One object stands for a client's request, from the front end that has received it to the gate
+// (gate.ts), which asks it after each wait whether to go on.
 //
-//     front end -> admission -> queue of the key -> concurrency limits -> read, write or update
-//
-// The layers below know only an abort signal, because an operation that has started is never
-// refused, and its replication outlives the request.
+// The layers below know only its ticket (ticket.ts). That can still refuse a write which is overdue,
+// until the write has its version. From then on, replication outlives the request.
 import { DEADLINE_GRACE_MS, DEFAULT_TIMEOUT_MS, DndError } from "@dnd/api";
 import {
   Deadline,
@@ -163,24 +161,24 @@ export class ClientRequest<T extends RequestTrace = RequestTrace> {
     return this.#isDegraded;
   }
 
-  markDegraded(): void {
-    this.#isDegraded = true;
-    this.#whole?.markDegraded();
-  }
-
   /** Whether another node coordinates updates of the request's key too, which slows both down. */
   get isContended(): boolean {
     return this.#isContended;
   }
 
-  markContended(): void {
-    this.#isContended = true;
+  /** Keeps what a result says, for a caller whose answer, such as an error, has no room for it. */
+  recordAnswer({ isDegraded, isContended }: { isDegraded: boolean; isContended?: boolean }): void {
+    this.#isContended ||= isContended === true;
+    if (isDegraded) {
+      this.#isDegraded = true;
+      this.#whole?.recordAnswer({ isDegraded });
+    }
   }
 
   /** Returns the request for a part of this one, whose time in the queues begins now. */
-  part(
-    options: Pick<ClientRequestOptions<T>, "signal" | "isBatched" | "deadline" | "trace">,
-  ): ClientRequest<T> {
+  part<P extends RequestTrace = T>(
+    options: Pick<ClientRequestOptions<P>, "signal" | "isBatched" | "deadline" | "trace">,
+  ): ClientRequest<P> {
     const { arrivedAt, receivedAt, timeoutMs, signal, priority, client, attempt, trace } = this;
     const inherited = {
       arrivedAt,
@@ -192,7 +190,7 @@ export class ClientRequest<T extends RequestTrace = RequestTrace> {
       attempt,
       trace,
     };
-    const part = new ClientRequest<T>(Object.assign(inherited, options));
+    const part = new ClientRequest<P>(Object.assign(inherited, options));
     part.#whole = this;
     return part;
   }

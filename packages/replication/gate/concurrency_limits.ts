@@ -1,11 +1,12 @@
-// Decides when an operation on a key starts, so that the running ones fit into memory.
+// Decides when the operations on a set of keys start, so that the running ones fit into memory.
 //
 // Each operation takes a share of one bulkhead (bulkhead.ts). Operations are separated by what can
 // make them slow, so that a hung disk, a hung replica or a large value holds up only those that
 // need it:
 //
 //     reads                       by the replicas that they wait for
-//     unconditional writes        by the replicas that they wait for, and by size
+//     small unconditional writes  by the replicas that they wait for
+//     large unconditional writes
 //     rounds of atomic updates    by size, because every round waits for a majority
 //
 // A round takes one share for all its updates. Those that wait for their key hold none, so a hot
@@ -51,6 +52,8 @@ export interface OperationClass {
   level: ConsistencyLevel;
   /** The size of the values that it carries. */
   bytes: number;
+  /** On how many keys it operates. Default: 1. */
+  keyCount?: number;
 }
 
 /** What decides the share of a round. */
@@ -82,15 +85,14 @@ export class ConcurrencyLimits {
   readonly #allowance = new Semaphore(BLOCKED_INPUT_BYTES);
   readonly #reads = bulkheadsByLevel(this.#allowance);
   readonly #smallWrites = bulkheadsByLevel(this.#allowance);
-  readonly #largeWrites = bulkheadsByLevel(this.#allowance);
+  readonly #largeWrites = new Bulkhead(this.#allowance);
   readonly #rounds = {
     small: new Bulkhead(this.#allowance),
-    medium: new Bulkhead(this.#allowance),
     large: new Bulkhead(this.#allowance),
   };
-  readonly #all = [this.#reads, this.#smallWrites, this.#largeWrites, this.#rounds].flatMap(
-    (each) => Object.values(each),
-  );
+  readonly #all = [this.#reads, this.#smallWrites, this.#rounds]
+    .flatMap((each) => Object.values(each))
+    .concat(this.#largeWrites);
   #unmeasuredRounds = 0;
 
   /** How many operations and rounds are waiting for a share. */
@@ -104,21 +106,28 @@ export class ConcurrencyLimits {
   }
 
   /**
-   * Runs a read or an unconditional write once it has its share.
+   * Runs reads or unconditional writes once they have their share.
    *
+   * @param work may return the part of each key that has ended
    * @throws {DndError} `timeout` if the signal aborts first; `too-many-requests` if too many
    *   writes are blocked; the refusal of the request
    */
-  async run<T>(operation: OperationClass, work: () => Promise<T>, options: RunOptions): Promise<T> {
+  async run<T>(
+    operation: OperationClass,
+    work: (releaseKey?: () => void) => Promise<T>,
+    options: RunOptions,
+  ): Promise<T> {
     const { request, signal, isBlocked, isCached } = options;
     const bulkhead = this.#bulkheadOf(operation);
     const isCheap = operation.kind === "write" && request.isBatched;
+    const { bytes, keyCount = 1 } = operation;
+    const keyBytes = Math.max(Math.ceil(bytes / keyCount), isCheap ? MIN_BYTES : REQUEST_BYTES);
     const share: Share = {
-      bytes: Math.max(operation.bytes, isCheap ? MIN_BYTES : REQUEST_BYTES),
+      bytes: keyBytes * keyCount,
       claim: {
         signal,
         isBlocked,
-        inputBytes: operation.bytes,
+        inputBytes: bytes,
         onOverload: () => request.shedIfRetryable(),
       },
     };
@@ -139,7 +148,7 @@ export class ConcurrencyLimits {
       if (hasToWait) {
         request.start();
       }
-      return await work();
+      return await work(() => bulkhead.shrink(share, keyBytes));
     } finally {
       bulkhead.release(share);
     }
@@ -191,23 +200,22 @@ export class ConcurrencyLimits {
     return round().finally(() => bulkhead.release(share));
   }
 
-  #bulkheadOf({ kind, level, bytes }: OperationClass): Bulkhead {
+  #bulkheadOf({ kind, level, bytes, keyCount = 1 }: OperationClass): Bulkhead {
     const replicas = awaitedReplicas(level);
     switch (kind) {
       case "read":
         return this.#reads[replicas];
       case "write":
-        return (bytes > MEDIUM_VALUE_BYTES ? this.#largeWrites : this.#smallWrites)[replicas];
+        return bytes / keyCount > MEDIUM_VALUE_BYTES
+          ? this.#largeWrites
+          : this.#smallWrites[replicas];
       case "update":
         return this.#roundsOf(bytes);
     }
   }
 
   #roundsOf(bytes: number): Bulkhead {
-    if (bytes <= SMALL_VALUE_BYTES) {
-      return this.#rounds.small;
-    }
-    return bytes <= MEDIUM_VALUE_BYTES ? this.#rounds.medium : this.#rounds.large;
+    return bytes <= SMALL_VALUE_BYTES ? this.#rounds.small : this.#rounds.large;
   }
 }
 

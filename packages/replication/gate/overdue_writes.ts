@@ -1,6 +1,6 @@
 // Redis clients and curl send no tags (coordinator/tags.ts), but many of them give up on a silent
 // node, resend the write elsewhere, and go on. The node that resumes would then apply the first
-// copy over the later writes. It therefore refuses an *overdue* write whose key has been written
+// sending over the later writes. It therefore refuses an *overdue* write whose key has been written
 // since the delay began. A write is overdue in four cases:
 //
 // - It is a step of a prefix delete that goes on, although its client has given up.
@@ -18,9 +18,10 @@
 // ever refuses a write that has had no effect, so it cannot break a guarantee.
 import { DndError } from "@dnd/api";
 import { performance } from "@dnd/async";
+import type { KeyVersion } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import { firstStamp, lastStamp, versionTime } from "@dnd/store/replica";
-import type { ClientRequest, NetworkClient } from "./client_request.ts";
+import type { ClientRequest } from "./client_request.ts";
 import { MIN_PAUSE_MS, type PauseDetector } from "../link/pause_detector.ts";
 
 /**
@@ -34,36 +35,10 @@ const ROUNDING_MS = 5;
 
 const MAX_REMEMBERED_STAMPS = 100_000;
 
-/** Checks the writes of one request on one key. */
-export interface OverdueGuard {
-  /** Records how the first phase of an unconditional write has gone. */
-  recordFirstPhase(phase: FirstPhase): void;
-  /** Whether the process has been paused since the request may have been sent. */
-  hasSatThroughPause(): boolean;
-  /**
-   * Whether a version is newer than a prefix delete whose client still seems to wait. That client
-   * may have hung up before it wrote the version, because sockets are read in any order.
-   */
-  mayMissHangUp(version: string): boolean;
-  /** Whether it is a step of a prefix delete that ends with its client, who has given up. */
-  isCancelled(): boolean;
-  /** Returns the error that refuses a write, if it must not replace this version of its key. */
-  refusalOf(version: string): DndError | undefined;
-  /** Receives the version of each write that is not refused. */
-  recordVersion(version: string): void;
-}
-
+/** How the first phase of an unconditional write has gone. */
 interface FirstPhase {
   durationMs: number;
   isDegraded: boolean;
-}
-
-interface GuardedWrite {
-  key: string;
-  kind: "write" | "update";
-  receivedAt: number;
-  client: NetworkClient;
-  firstPhase?: FirstPhase;
 }
 
 /** Whether this node has been cut off from most of a key's replicas since a monotonic time. */
@@ -73,8 +48,8 @@ type WasCutOff = (key: string, since: number) => boolean;
 interface Delay {
   /** What was written after this time, by the monotonic clock, may be newer than the write. */
   since: number;
-  /** Undefined if the write is not overdue. */
-  cause: "pause" | "hold-up" | "given-up" | undefined;
+  /** A write that has merely `waited` is overdue only if it was also held up. */
+  cause: "pause" | "given-up" | "waited";
 }
 
 export class OverdueWrites {
@@ -97,67 +72,37 @@ export class OverdueWrites {
     });
   }
 
-  /** Returns undefined for a caller in this process, which has been paused with the node. */
-  guardFor(
-    key: string,
-    request: ClientRequest | undefined,
-    kind: GuardedWrite["kind"],
-  ): OverdueGuard | undefined {
-    if (request?.client === undefined) {
-      return undefined;
-    }
-    const write: GuardedWrite = {
-      key,
-      kind,
-      receivedAt: request.receivedAt,
-      client: request.client,
-    };
-    return {
-      recordFirstPhase: (phase) => void (write.firstPhase = phase),
-      hasSatThroughPause: () => this.#delayOf(write)?.cause === "pause",
-      mayMissHangUp: (version) =>
-        write.client.hasGivenUp?.() === false &&
-        versionTime(lastStamp(version)) > this.#timeAt(prefixDeleteStart(write)),
-      isCancelled: () => write.client.hasGivenUp?.() === true && write.client.hasLeft(),
-      refusalOf: (version) => this.#refusalOf(key, version, this.#delayOf(write)),
-      recordVersion: (version) => this.#recordVersion(version, this.#delayOf(write)),
-    };
+  /**
+   * Whether a version is newer than a prefix delete whose client still seems to wait. That client
+   * may have hung up before it wrote the version, because sockets are read in any order.
+   */
+  mayMissHangUp(request: ClientRequest, version: string): boolean {
+    return (
+      request.client?.hasGivenUp?.() === false &&
+      versionTime(lastStamp(version)) > this.#timeAt(prefixDeleteStart(request))
+    );
   }
 
-  /** Returns undefined for a prompt write. */
-  #delayOf(write: GuardedWrite): Delay | undefined {
-    const { receivedAt } = write;
-    const pausedSince = this.#pauses.pausedSince(receivedAt);
-    if (write.client.hasGivenUp?.() === true) {
-      const since = Math.min(prefixDeleteStart(write), pausedSince ?? Infinity);
-      return { since, cause: "given-up" };
-    }
-    if (pausedSince !== undefined) {
-      return { since: pausedSince, cause: "pause" };
-    }
-
-    const waitedMs = performance.now() - receivedAt;
-    if (waitedMs < CONCURRENT_MS) {
-      return undefined;
-    }
-    const isOverdue = waitedMs >= MIN_PAUSE_MS && this.#wasHeldUp(write);
-    return { since: receivedAt + CONCURRENT_MS, cause: isOverdue ? "hold-up" : undefined };
+  /** Whether a request is a step of a prefix delete that ends with its client, who has given up. */
+  isCancelled({ client }: ClientRequest): boolean {
+    return client?.hasGivenUp?.() === true && client.hasLeft();
   }
 
-  #wasHeldUp({ key, kind, receivedAt, firstPhase }: GuardedWrite): boolean {
-    if (firstPhase?.isDegraded === true) {
-      return false;
-    }
-
-    const hadSlowDisk = this.#slowCommitAt >= receivedAt || this.#map.writer.isStalled;
-    const wasSlow = (firstPhase?.durationMs ?? 0) >= MIN_PAUSE_MS || hadSlowDisk;
-    // Peers also seem silent to a node that is too busy to read their responses.
-    const wasSplit = this.#wasCutOff(key, receivedAt) && !this.#pauses.hasLaggedSince(receivedAt);
-    return (kind === "write" && wasSlow) || wasSplit;
-  }
-
-  #refusalOf(key: string, version: string, delay: Delay | undefined): DndError | undefined {
-    if (delay?.cause === undefined) {
+  /**
+   * Returns the error that refuses a write, if it must not replace this version of its key.
+   *
+   * @param firstPhase absent for an update
+   */
+  refusalOf(
+    request: ClientRequest,
+    { key, version }: KeyVersion,
+    firstPhase?: FirstPhase,
+  ): DndError | undefined {
+    const delay = this.#delayOf(request);
+    if (
+      delay === undefined ||
+      (delay.cause === "waited" && !this.#wasHeldUp(request, key, firstPhase))
+    ) {
       return undefined;
     }
 
@@ -180,12 +125,9 @@ export class OverdueWrites {
     );
   }
 
-  /** Converts a monotonic time to the latest time that a version from that moment can have. */
-  #timeAt(monotonicMs: number): number {
-    return this.#map.clock.now() - (performance.now() - monotonicMs) + ROUNDING_MS;
-  }
-
-  #recordVersion(version: string, delay: Delay | undefined): void {
+  /** Receives the version of each write that is not refused. */
+  recordVersion(request: ClientRequest, version: string): void {
+    const delay = this.#delayOf(request);
     if (delay === undefined) {
       return;
     }
@@ -195,12 +137,48 @@ export class OverdueWrites {
     }
     this.#ownStamps.set(lastStamp(version), delay.since);
   }
+
+  /** Returns undefined for a prompt write, and for a caller that was paused with this process. */
+  #delayOf(request: ClientRequest): Delay | undefined {
+    const { client, receivedAt } = request;
+    if (client === undefined) {
+      return undefined;
+    }
+
+    const pausedSince = this.#pauses.pausedSince(receivedAt);
+    if (client.hasGivenUp?.() === true) {
+      const since = Math.min(prefixDeleteStart(request), pausedSince ?? Infinity);
+      return { since, cause: "given-up" };
+    }
+    if (pausedSince !== undefined) {
+      return { since: pausedSince, cause: "pause" };
+    }
+    const since = receivedAt + CONCURRENT_MS;
+    return performance.now() < since ? undefined : { since, cause: "waited" };
+  }
+
+  #wasHeldUp({ receivedAt }: ClientRequest, key: string, firstPhase?: FirstPhase): boolean {
+    if (performance.now() - receivedAt < MIN_PAUSE_MS || firstPhase?.isDegraded === true) {
+      return false;
+    }
+
+    const hadSlowDisk = this.#slowCommitAt >= receivedAt || this.#map.writer.isStalled;
+    const wasSlow = (firstPhase?.durationMs ?? 0) >= MIN_PAUSE_MS || hadSlowDisk;
+    // Peers also seem silent to a node that is too busy to read their responses.
+    const wasSplit = this.#wasCutOff(key, receivedAt) && !this.#pauses.hasLaggedSince(receivedAt);
+    return (firstPhase !== undefined && wasSlow) || wasSplit;
+  }
+
+  /** Converts a monotonic time to the latest time that a version from that moment can have. */
+  #timeAt(monotonicMs: number): number {
+    return this.#map.clock.now() - (performance.now() - monotonicMs) + ROUNDING_MS;
+  }
 }
 
 /**
  * A prefix delete must remove what the earlier requests of its connection have written. They have
  * either ended by the returned time, or have waited so long that their stamps are remembered.
  */
-function prefixDeleteStart({ client, receivedAt }: GuardedWrite): number {
-  return Math.min(client.workStartedAt ?? receivedAt, receivedAt + CONCURRENT_MS);
+function prefixDeleteStart({ client, receivedAt }: ClientRequest): number {
+  return Math.min(client?.workStartedAt ?? receivedAt, receivedAt + CONCURRENT_MS);
 }

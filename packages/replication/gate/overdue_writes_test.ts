@@ -11,10 +11,11 @@ import {
   type TestNode,
   textEntry,
   textOf,
+  gateOf,
 } from "../_test_utils.ts";
 import { ClientRequest, type ClientRequestOptions, type NetworkClient } from "./client_request.ts";
 import type { WriteOperation } from "../coordinator/operation.ts";
-import { StartupGate } from "./startup_gate.ts";
+import type { StartupGate } from "./startup_gate.ts";
 import { RequestCoordinator } from "../request_coordinator.ts";
 
 type Level = "prefer-quorum" | "quorum";
@@ -67,9 +68,8 @@ for (const role of ["first", "outsider"] as const) {
       storedTexts = new Set();
 
       for (const each of cluster.nodes) {
-        const progress = { hasCaughtUp: () => true, isClockSettled: () => true };
-        const gate = new StartupGate(each.placement, progress);
-        gates.push(gate);
+        const gate = gateOf(each);
+        gates.push(gate.startup);
         coordinators.set(each, new RequestCoordinator(each, gate));
         each.events.on("overdueWrite", () => refusalCount++);
         each.map.on("change", (entries) =>

@@ -22,7 +22,7 @@ const MAX_STARTUP_MS = 30_000;
 interface RequestOptions {
   signal: AbortSignal;
   /** The partition that the request writes to; absent for a read. */
-  writesTo?: number;
+  writesTo?: number | undefined;
 }
 
 /** What the gate needs to know of the node's startup. */
@@ -55,6 +55,11 @@ export class StartupGate {
     this.#progress = progress;
   }
 
+  /** Whether requests pass at once. */
+  get isOpen(): boolean {
+    return this.#state === "running";
+  }
+
   /**
    * Runs a request. During startup, it is retried until the signal aborts, as long as it fails
    * for lack of replicas and has had no effect.
@@ -63,7 +68,7 @@ export class StartupGate {
    *   `closed` after {@linkcode close}
    */
   run<T>(request: () => Promise<T>, options: RequestOptions): Promise<T> {
-    return this.#state === "running" ? request() : this.#runOnceStarted(request, options);
+    return this.isOpen ? request() : this.#runOnceStarted(request, options);
   }
 
   async #runOnceStarted<T>(

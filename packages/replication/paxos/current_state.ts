@@ -34,7 +34,7 @@ export interface CurrentState {
 }
 
 /** In milliseconds since the Unix epoch. */
-interface Times {
+export interface Times {
   confirmedTime: number;
   /** Ballots from before this time have expired. */
   expiryHorizon: number;

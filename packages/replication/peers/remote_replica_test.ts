@@ -11,9 +11,9 @@ import {
   textEntry,
   textOf,
   until,
+  read,
 } from "../_test_utils.ts";
 import type { NodeContext } from "../context.ts";
-import { read } from "../coordinator/read.ts";
 import type { Peer } from "../peer.ts";
 import { replicaStatus } from "../replica/replica.ts";
 import { PeerTable } from "./peer_table.ts";

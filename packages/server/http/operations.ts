@@ -1,6 +1,6 @@
 // How the HTTP port treats each operation. Every route that is not public names one.
 import { type OperationName, OPERATIONS } from "@dnd/api";
-import type { QueueName } from "../limits/admission.ts";
+import type { QueueName } from "@dnd/replication";
 
 /**
  * The operations that do not address a single key. `isTraffic` puts one into the traffic history,

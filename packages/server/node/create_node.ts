@@ -9,7 +9,6 @@ import { withRedactedKeys } from "../core/redaction.ts";
 import { startCore } from "../core/startup/start_core.ts";
 import { HttpApi } from "../http/http_api.ts";
 import { ResourceLimits } from "../http/limits/resource_limits.ts";
-import { Admission } from "../limits/admission.ts";
 import { Metrics } from "../metrics/metrics.ts";
 import { type Logger, type NodeOptions, resolveNodeOptions } from "../options.ts";
 import { RedisApi } from "../redis/redis_api.ts";
@@ -90,7 +89,7 @@ async function serve(
   { onDegraded, logger }: NodeOptions,
 ): Promise<DndNode> {
   const changes = new ChangeLog(core.replicator.changeFeed, core.replicator.coordinator);
-  const admission = new Admission(core.replicator.coordinator);
+  const { admission } = core.replicator;
   const limits = new ResourceLimits(metrics.limits, admission);
   const shutdown = new Shutdown({ core, changes, http, redis });
   const warn = logger && ((message: string) => logger.warn({}, message));

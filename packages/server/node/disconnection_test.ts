@@ -19,14 +19,17 @@ describe("A request whose client disconnects", function () {
     const results = {
       scan: () => ({ keys: [], next: hasMorePages ? 1 : undefined }),
       list: () => ({ entries: [], nextCursor: hasMorePages ? "a" : undefined }),
-      executeRun: () => [{ status: "fulfilled" }],
     };
-    for (const method of ["scan", "list", "executeRun"] as const) {
+    for (const method of ["scan", "list"] as const) {
       mock.method(RequestCoordinator.prototype, method, () => {
         readCount++;
         return setTimeout(20, results[method]());
       });
     }
+    mock.method(RequestCoordinator.prototype, "executeAll", (runs: unknown[]) => {
+      readCount += runs.length;
+      return runs.map(() => setTimeout(20, { results: [{ status: "fulfilled" }] }));
+    });
   });
   afterEach(() => mock.reset());
 

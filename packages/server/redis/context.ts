@@ -1,6 +1,6 @@
 import type { ClusterState } from "@dnd/resp";
+import type { Admission } from "@dnd/replication";
 import type { Core } from "../core/core.ts";
-import type { Admission } from "../limits/admission.ts";
 import type { ByteBudget } from "../limits/byte_budget.ts";
 import type { OperationCounts } from "../metrics/operation_metrics.ts";
 import type { RedisMetrics } from "../metrics/redis_metrics.ts";

@@ -1,10 +1,10 @@
 // The store as the commands of Redis clients see it: the operations that the HTTP routes call,
 // with the same checks and deadline.
 //
-// Admission control applies to each operation rather than to each command, because one MGET can
-// have any number of them. Unlike HTTP requests, operations are not shed on arrival: Redis clients
-// do not retry, and the window of each connection already slows its client down. An operation is
-// rejected only when it has waited too long.
+// Admission control applies to each operation, or to the reads that start together, rather than to
+// each command, because one MGET can have any number of them. Unlike HTTP requests, operations are
+// not shed on arrival: Redis clients do not retry, and the window of each connection already slows
+// its client down. An operation is rejected only when it has waited too long.
 //
 // KEYS, DBSIZE and FLUSHDB are paced instead. They join no queue, and may wait for any time.
 import {
@@ -14,14 +14,19 @@ import {
   PACED_TIMEOUT_MS,
   type StoredValue,
 } from "@dnd/api";
-import { Semaphore, withTimeout } from "@dnd/async";
-import { PARTITION_COUNT, partitionOf } from "@dnd/protocol";
+import { gathered, Semaphore, withTimeout } from "@dnd/async";
+import { type Entry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import {
+  checkOperation,
+  classOf,
   ClientRequest,
   type ListedEntry,
   type Operation,
   partitionAt,
   REJECTIONS,
+  type RunResult,
+  soleResult,
+  type RequestClass,
   type ResultOf,
   valueBytesOf,
 } from "@dnd/replication";
@@ -37,7 +42,6 @@ import type {
   ScanPage,
   ValueHeader,
 } from "@dnd/resp";
-import { classOf, type RequestClass } from "../limits/admission.ts";
 import { detachedClient, runBulkBatch } from "../services/bulk_batch.ts";
 import { toDndError } from "../services/errors.ts";
 import { execute } from "../services/execute.ts";
@@ -52,6 +56,11 @@ const MAX_CONCURRENT_PAGES = 4;
 /** Listing a key costs about as much as counting this many index rows, and more with its size. */
 const ROWS_PER_LISTED_KEY = 10;
 const LISTED_BYTES_PER_ROW = 256;
+
+interface KeyRead {
+  key: string;
+  requester: Requester | undefined;
+}
 
 interface SharedCount {
   result: Promise<KeyCount>;
@@ -70,6 +79,7 @@ export class ReplicatedKeyspace implements Keyspace {
   /** One count already keeps every replica busy. */
   readonly #counts = new Semaphore(1);
   readonly #waitingCounts = new Map<string, SharedCount>();
+  readonly #read = gathered((reads: KeyRead[]) => this.#startReads(reads));
 
   constructor(context: RedisContext) {
     const { core } = context;
@@ -83,13 +93,16 @@ export class ReplicatedKeyspace implements Keyspace {
     return this.#context.core.map.clock.now();
   }
 
-  get(key: string, requester?: Requester): Promise<StoredValue | undefined> {
-    const { core } = this.#context;
-    const r = this.#level;
-    const work = (request: ClientRequest) => execute(core, { op: "get", key }, { r, request });
-    const read = this.#admit(classOf("read", { r }), work, requester);
-    // A read returns no tombstones, so its entry has a value.
-    return read as Promise<StoredValue | undefined>;
+  async get(key: string, requester?: Requester): Promise<StoredValue | undefined> {
+    try {
+      checkOperation({ op: "get", key });
+      const entry = soleResult((await this.#read({ key, requester })).results);
+      requester?.recordValue?.(entry?.value?.length ?? 0);
+      // A read returns no tombstones, so its entry has a value.
+      return entry as StoredValue | undefined;
+    } catch (error) {
+      return this.#reportUnlessAbandoned(error, requester);
+    }
   }
 
   getHeader(
@@ -284,28 +297,52 @@ export class ReplicatedKeyspace implements Keyspace {
     return this.#admit(operationClass, work, requester);
   }
 
-  /**
-   * Creates the request for an operation, and runs it once it is admitted. An abandoned read is
-   * dropped, and resolves to undefined. A write is completed even if its client has gone, so that a
-   * disconnection cannot interrupt a command between two keys.
-   */
+  #startReads(reads: KeyRead[]): Promise<Promise<RunResult<Entry | undefined>>[]> {
+    const { coordinator } = this.#context.core.replicator;
+    const r = this.#level;
+    const runs = reads.map(({ key }) => [{ op: "get", key }] as const);
+    const everyone: Requester = {
+      recordStart: () => reads.forEach(({ requester }) => requester?.recordStart()),
+      isAbandoned: () => reads.every(({ requester }) => requester?.isAbandoned?.() === true),
+    };
+    const start = async (request: ClientRequest) => coordinator.executeAll(runs, { r, request });
+    return this.#start(classOf("read", { r }), start, everyone);
+  }
+
   #admit<T>(
+    requestClass: RequestClass,
+    work: (request: ClientRequest) => Promise<T>,
+    requester?: Requester,
+  ): Promise<T> {
+    return this.#start(requestClass, work, requester).catch(
+      (error: unknown) => this.#reportUnlessAbandoned(error, requester) as T,
+    );
+  }
+
+  /**
+   * Creates the request for an operation, and runs it once it is admitted. A write is completed
+   * even if its client has gone, so that a disconnection cannot interrupt a command between two
+   * keys.
+   */
+  #start<T>(
     requestClass: RequestClass,
     work: (request: ClientRequest) => Promise<T>,
     requester?: Requester,
   ): Promise<T> {
     const { admission, core } = this.#context;
     core.replicator.recordProgress();
-    const isAbandoned = () => requester?.isAbandoned?.() === true;
-    const client = { hasBackpressure: true, hasLeft: () => core.isClosed() || isAbandoned() };
+    const hasLeft = () => core.isClosed() || requester?.isAbandoned?.() === true;
     const request = new ClientRequest({
-      client,
+      client: { hasBackpressure: true, hasLeft },
       receivedAt: requester?.receivedAt,
       trace: requester,
     });
-    return admission
-      .run(request, () => work(request), { requestClass })
-      .catch((error: unknown) => (isAbandoned() ? (undefined as T) : this.#report(error)));
+    return admission.run(request, () => work(request), { requestClass });
+  }
+
+  /** An abandoned read is dropped, and resolves to undefined. */
+  #reportUnlessAbandoned(error: unknown, requester: Requester | undefined): undefined {
+    return requester?.isAbandoned?.() === true ? undefined : this.#report(error);
   }
 
   readonly #report = (thrown: unknown): never => {

@@ -39,7 +39,7 @@ describe("Commands that ignore the bytes of a value", () => {
   it("read only its header", async () => {
     const client = (await startNode()).connect();
     await client.call("SET", "key", "value");
-    const executeRun = mock.method(RequestCoordinator.prototype, "executeRun").mock;
+    const executeAll = mock.method(RequestCoordinator.prototype, "executeAll").mock;
 
     for (const [name, reply] of Object.entries({
       EXISTS: ":1",
@@ -49,7 +49,7 @@ describe("Commands that ignore the bytes of a value", () => {
     })) {
       expect(await client.call(name, "key")).to.equal(reply);
     }
-    expect(executeRun.callCount()).to.equal(0);
+    expect(executeAll.callCount()).to.equal(0);
   });
 });
 

@@ -2,7 +2,7 @@
 // operations of one kind, which share their round trips. The caller cannot observe this grouping,
 // because it has requested all of them before the first one starts. If a run fails in a way that
 // invites a retry, the later operations on its key do not start, so that the retry keeps their
-// order.
+// order. The runs that are ready together go to the coordinator as one set.
 import { setImmediate } from "node:timers/promises";
 import {
   type BatchOptions,
@@ -11,22 +11,27 @@ import {
   hasCode,
   invalidArgument,
   kindOf,
+  type OperationKind,
   OPERATIONS,
 } from "@dnd/api";
-import { type Deadline, Semaphore } from "@dnd/async";
+import { type Deadline, gathered, Semaphore } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import {
+  type Admission,
   checkOperation,
+  classOf,
   type ClientRequest,
   continuesRun,
+  LARGE_REQUEST_BYTES,
   type Operation,
   REJECTIONS,
+  type Run,
+  type RunResult,
   valueBytesOf,
   type WriteAck,
 } from "@dnd/replication";
 import { commandOf, Trace } from "../core/activity/trace.ts";
 import type { Core } from "../core/core.ts";
-import { type Admission, classOf, LARGE_REQUEST_BYTES } from "../limits/admission.ts";
 import { keyNotFoundError, toDndError, withTimeoutAdvice } from "./errors.ts";
 
 export const MAX_OPERATIONS = 1000;
@@ -48,7 +53,10 @@ const WRITE_WEIGHT = 1 / 8;
 /** The updates of a run enter the queue of their key all at once, and must not overflow it. */
 const MAX_UPDATE_BYTES_PER_RUN = 16 * MIB;
 
-const KEYS_PER_TICK = 50;
+const KEYS_PER_TICK = 128;
+
+/** A run with more bytes is admitted on its own. */
+const MAX_GATHERED_BYTES = 1024;
 
 /** The result of one operation. Exactly one of `entry`, `write` and `error` is set. */
 export interface OperationResult {
@@ -67,7 +75,7 @@ export interface OperationResult {
 
 /** The limits of a batch from the network. An embedded caller has none. */
 export interface ClientLimits {
-  /** Admits each run like a request of its own. */
+  /** Admits each set of runs like a request of its own. */
   admission: Admission;
   /** Reserves memory for a result. */
   tryReserve: (bytes: number) => boolean;
@@ -90,6 +98,16 @@ interface Options extends Pick<BatchOptions, "r" | "w"> {
 interface Step {
   operation: Operation;
   index: number;
+}
+
+/** A run that is ready to start. */
+interface ReadyRun {
+  run: Run;
+  kind: OperationKind;
+  bytes: number;
+  /** Whether the batch has later writes of the key. */
+  isFollowed: boolean;
+  trace: Trace;
 }
 
 /** A run that has ended. */
@@ -168,6 +186,11 @@ class Batch {
   /** Also ends once a value does not fit, which drops the reads that wait for a disk or a peer. */
   readonly #readDeadline: Deadline;
   readonly #loading = new Semaphore(MAX_LOADING_BYTES);
+  /** An update stays alone, because its trace follows it through the queue of its key. */
+  readonly #submit = gathered((set: ReadyRun[]) => this.#admit(set), {
+    groupOf: ({ kind, bytes }) =>
+      kind === "update" || bytes > MAX_GATHERED_BYTES ? undefined : kind,
+  });
   #responseBytes = 0;
   #decisiveRun: TimedRun | undefined;
 
@@ -208,13 +231,16 @@ class Batch {
       }
 
       const run = takeRun(steps);
-      const operations = run.map(({ operation }) => operation);
+      const operations = run.map(({ operation }) => operation) as [Operation, ...Operation[]];
       const isFollowed = steps.some(({ operation }) => kindOf(operation) !== "read");
-      const first = operations[0] as Operation;
+      const [first] = operations;
+      const bytes = operations.reduce((sum, each) => sum + valueBytesOf(each), 0);
       const trace = new Trace(commandOf(first), first.key);
+      trace.recordValue(bytes);
+      const ready = { run: operations, kind: kindOf(first), bytes, isFollowed, trace };
       let results: OperationResult[];
       try {
-        results = await this.#limitLoading(operations, isFollowed, trace);
+        results = await this.#limitLoading(ready);
       } catch (error) {
         this.#options.limits?.onFailure?.(error);
         const failure = withTimeoutAdvice(toDndError(error));
@@ -262,54 +288,53 @@ class Batch {
     }
   }
 
-  /** @param isFollowed whether the batch has later writes of the key */
-  #limitLoading(run: Operation[], isFollowed: boolean, trace: Trace): Promise<OperationResult[]> {
-    const { maxValueBytes } = this.#core.settings;
-    const admit = () => this.#admit(run, isFollowed, trace);
+  #limitLoading(ready: ReadyRun): Promise<OperationResult[]> {
+    const weight = this.#core.settings.maxValueBytes;
+    const execute = async () => this.#toResults(ready, await this.#submit(ready));
 
-    switch (kindOf(run[0] as Operation)) {
+    switch (ready.kind) {
       case "write":
-        return admit();
+        return execute();
       case "update":
-        return this.#loading.run(admit, { weight: maxValueBytes });
+        return this.#loading.run(execute, { weight });
       case "read":
-        return this.#loading.run(admit, {
-          weight: maxValueBytes,
-          signal: this.#readDeadline.signal,
-        });
+        return this.#loading.run(execute, { weight, signal: this.#readDeadline.signal });
     }
   }
 
-  #admit(run: Operation[], isFollowed: boolean, trace: Trace): Promise<OperationResult[]> {
-    const kind = kindOf(run[0] as Operation);
+  /** Starts a set of runs, once it is admitted. */
+  async #admit(set: ReadyRun[]): Promise<Promise<RunResult<unknown>>[]> {
+    const { kind, bytes, trace } = set[0] as ReadyRun;
     const deadline = kind === "read" ? this.#readDeadline : this.#deadline;
-    const request = this.#options.request.part({ isBatched: true, deadline, trace });
-    const execute = () => this.#execute(run, { request, isFollowed }, deadline);
-    const bytes = run.reduce((sum, each) => sum + valueBytesOf(each), 0);
-    trace.recordValue(bytes);
+    const recordStart = () => set.forEach((ready) => ready.trace.recordStart());
+    const request = this.#options.request.part({
+      isBatched: true,
+      deadline,
+      trace: set.length === 1 ? trace : { recordStart },
+    });
+    const start = async () => this.#start(set, request, deadline);
 
     const { limits } = this.#options;
     if (limits === undefined) {
       request.start({ hasWaited: false });
-      return execute();
+      return start();
     }
 
-    return limits.admission.run(request, execute, {
+    const weight = kind === "write" && bytes <= LARGE_REQUEST_BYTES ? WRITE_WEIGHT : 1;
+    return limits.admission.run(request, start, {
       requestClass: classOf(kind, this.#options, bytes),
-      weight: kind === "write" && bytes <= LARGE_REQUEST_BYTES ? WRITE_WEIGHT : 1,
+      weight: weight * set.length,
     });
   }
 
-  async #execute(
-    run: Operation[],
-    { request, isFollowed }: { request: ClientRequest; isFollowed: boolean },
+  #start(
+    set: ReadyRun[],
+    request: ClientRequest,
     { signal }: Deadline,
-  ): Promise<OperationResult[]> {
-    const { coordinator } = this.#core.replicator;
-    const { maxValueBytes } = this.#core.settings;
+  ): Promise<RunResult<unknown>>[] {
+    const { kind, isFollowed } = set[0] as ReadyRun;
     const { r, w } = this.#options;
-    const isRead = kindOf(run[0] as Operation) === "read";
-    if (isRead) {
+    if (kind === "read") {
       signal.throwIfAborted();
     }
     if (signal.aborted || request.remainingMs <= 0 || request.isAbandoned) {
@@ -317,30 +342,29 @@ class Batch {
       throw new DndError("timeout", message, { outcome: "not-applied" });
     }
 
-    const operations = limitDocuments(run, MAX_RESPONSE_BYTES - this.#responseBytes);
+    const remainingBytes = MAX_RESPONSE_BYTES - this.#responseBytes;
+    const runs = set.map(({ run }) =>
+      kind === "update" ? limitDocuments(run, remainingBytes) : run,
+    );
+    const { maxValueBytes } = this.#core.settings;
     const options = { r, w, maxValueBytes, request, isFollowed };
-    const outcomes = await coordinator.executeRun(operations, options).catch((reason: unknown) => {
-      // Keep a degraded refusal as the result of each operation, so that it gets its mark.
-      if (!request.isDegraded) {
-        throw reason;
-      }
-      return run.map(() => ({ status: "rejected", reason }) as const);
-    });
-    const [first] = outcomes;
-    if (isRead && first?.status === "fulfilled") {
-      const valueBytes = (first.value as Entry | undefined)?.value?.length ?? 0;
-      request.trace?.recordValue?.(valueBytes * run.length);
-    }
+    return this.#core.replicator.coordinator.executeAll(runs, options);
+  }
+
+  #toResults({ run, kind, trace }: ReadyRun, answer: RunResult<unknown>): OperationResult[] {
+    const { results: outcomes, isDegraded, isContended = false } = answer;
     const results = outcomes.map((outcome, position) => {
       const operation = run[position] as Operation;
       if (outcome.status === "rejected") {
         return toFailedResult(operation, withTimeoutAdvice(toDndError(outcome.reason)));
       }
-      return isRead
-        ? this.#toReadResult(operation, outcome.value as Entry | undefined)
-        : this.#toWriteResult(operation, outcome.value as WriteAck);
+      if (kind !== "read") {
+        return this.#toWriteResult(operation, outcome.value as WriteAck);
+      }
+      const entry = outcome.value as Entry | undefined;
+      trace.recordValue((entry?.value?.length ?? 0) * run.length);
+      return this.#toReadResult(operation, entry);
     });
-    const { isDegraded, isContended } = request;
     return isDegraded || isContended
       ? results.map((each) => ({ ...each, isDegraded, isContended }))
       : results;
@@ -420,7 +444,7 @@ function takeRun(steps: Step[]): Step[] {
 }
 
 /** Each patch yields a whole document. Those after the response has filled up are left empty. */
-function limitDocuments(run: Operation[], remainingBytes: number): Operation[] {
+function limitDocuments(run: Run, remainingBytes: number): Run {
   return run.map((operation) => {
     let document: Uint8Array | undefined;
     const selectDocument = (encode: () => Uint8Array) => {
@@ -433,7 +457,7 @@ function limitDocuments(run: Operation[], remainingBytes: number): Operation[] {
       return document;
     };
     return operation.op === "patch" ? { ...operation, selectDocument } : operation;
-  });
+  }) as [Operation, ...Operation[]];
 }
 
 function responseFullError(): DndError {

@@ -2,10 +2,9 @@ import assert from "node:assert/strict";
 import { mock } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { type BatchOperation, DndError } from "@dnd/api";
-import { ClientRequest, type Operation } from "@dnd/replication";
-import { IDLE_COORDINATOR } from "../_test_utils.ts";
+import { Admission, ClientRequest, type Operation } from "@dnd/replication";
+import { IDLE_LIMITS } from "../_test_utils.ts";
 import type { Core } from "../core/core.ts";
-import { Admission } from "../limits/admission.ts";
 import { createNode } from "../node/create_node.ts";
 import { runBatch } from "./batch.ts";
 
@@ -19,14 +18,16 @@ describe("runBatch", () => {
     options?: Partial<Parameters<typeof runBatch>[3]>,
   ) {
     const runs: string[] = [];
-    const executeRun = async (operations: Operation[], { request }: { request: ClientRequest }) => {
-      const text = operations.map(({ op, key }) => `${op} ${key}`).join(", ");
-      runs.push(text);
-      await request.withinDeadline(async (signal) => onRun(text, signal));
-      return operations.map(() => ({ status: "fulfilled", value: { value, entry: {} } }));
-    };
+    const executeAll = (set: Operation[][], { request }: { request: ClientRequest }) =>
+      set.map(async (operations) => {
+        const text = operations.map(({ op, key }) => `${op} ${key}`).join(", ");
+        runs.push(text);
+        await request.withinDeadline(async (signal) => onRun(text, signal));
+        const result = { status: "fulfilled", value: { value, entry: {} } };
+        return { results: operations.map(() => result) };
+      });
     const core = {
-      replicator: { coordinator: { executeRun } },
+      replicator: { coordinator: { executeAll } },
       settings: { maxValueBytes: value.length },
       failures: { report() {} },
     } as unknown as Core;
@@ -79,7 +80,7 @@ describe("runBatch", () => {
   it("keeps only the values for which there is room, and then stops reading", async () => {
     let room = 3;
     const limits = {
-      admission: new Admission(IDLE_COORDINATOR),
+      admission: new Admission(IDLE_LIMITS),
       tryReserve: () => room-- > 0,
     };
     const gets = Array.from({ length: 1000 }, (_, key) => `get ${key}`);
@@ -135,7 +136,7 @@ describe("runBatch", () => {
   it("starts no run once the caller has left", async () => {
     let hasLeft = false;
     const limits = {
-      admission: new Admission(IDLE_COORDINATOR),
+      admission: new Admission(IDLE_LIMITS),
       tryReserve: () => true,
     };
     const client = { hasBackpressure: false, hasLeft: () => hasLeft };

@@ -1,9 +1,9 @@
 import { DndError } from "@dnd/api";
 import { TaskList } from "@dnd/async";
 import { expect } from "chai";
-import { IDLE_COORDINATOR } from "../_test_utils.ts";
+import { Admission } from "@dnd/replication";
+import { IDLE_LIMITS } from "../_test_utils.ts";
 import type { Core } from "../core/core.ts";
-import { Admission } from "../limits/admission.ts";
 import { importLines } from "./backup.ts";
 import { runBulkBatch } from "./bulk_batch.ts";
 
@@ -15,7 +15,7 @@ describe("runBulkBatch", () => {
       return batch();
     };
     const core = { replicator: { coordinator: { paceWrites } }, settings: {} } as unknown as Core;
-    const admission = new Admission(IDLE_COORDINATOR);
+    const admission = new Admission(IDLE_LIMITS);
     admission.isOverloaded = () => true;
     const limits = { admission, tryReserve: () => true };
 
@@ -39,12 +39,15 @@ describe("an import on an overloaded node", () => {
         throw new DndError("too-many-requests", "Overloaded");
       }
       stored.push(...run.map(({ key, value }) => key + Buffer.from(value).toString()));
-      return run.map((entry) => ({ status: "fulfilled", value: { entry } }));
+      return { results: run.map((entry) => ({ status: "fulfilled", value: { entry } })) };
     };
     const core = {
       replicator: {
         membership: { hasJoined: true },
-        coordinator: { executeRun, paceWrites: (batch: () => unknown) => batch() },
+        coordinator: {
+          executeAll: (runs: Parameters<typeof executeRun>[0][]) => runs.map(executeRun),
+          paceWrites: (batch: () => unknown) => batch(),
+        },
       },
       tasks: new TaskList(),
       settings: { maxValueBytes: 100 },

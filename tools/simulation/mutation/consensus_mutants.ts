@@ -4,7 +4,7 @@ import type { Mutant } from "./mutant.ts";
 export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   // Updates that change nothing
   "read-only update: a refusal takes a round": {
-    file: "replication/atomic/update_queue.ts",
+    file: "replication/gate/update_queue.ts",
     original: "decided !== undefined",
     replacement: "false",
     caughtBy: "refusals-write-nothing",
@@ -22,15 +22,15 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "refusal-from-stale-copy",
   },
   "read-only update: the read asks one replica": {
-    file: "replication/coordinator/read.ts",
-    original: 'keyRead, atLevel("quorum", signal)',
-    replacement: 'keyRead, atLevel("one", signal)',
+    file: "replication/atomic/read_only_update.ts",
+    original: 'read(replicas, [key], "value")[0]',
+    replacement: "replicas.peek(key)",
     caughtBy: "refusal-from-stale-copy",
   },
   "read-only update: the record is not repaired": {
-    file: "replication/coordinator/read.ts",
-    original: "isFromQuorum && !isUnanimous(responses, found)",
-    replacement: "false",
+    file: "replication/atomic/read_only_update.ts",
+    original: 'read(replicas, [key], "value")[0]',
+    replacement: 'replicas.lookUp([key], "value")[0]',
     caughtBy: "refusal-from-partial-delete",
   },
   "read-only update: only the first command counts": {
@@ -62,9 +62,8 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a result is reported before its commit": {
     file: "replication/atomic/proposer.ts",
-    original: "const acks = await replicateToQuorum(",
-    replacement:
-      "const acks = { responses: Array(required).fill({ isInSync: true }), reachedQuorum: true }; void replicateToQuorum(",
+    original: "await (replicas.store([entry])[0] as Promise<Acks>)",
+    replacement: "(replicas.store([entry])[0].catch(() => {}), { acked: 2 })",
     caughtBy: "slow-commit",
   },
   "consensus: an accepted proposal is not adopted": {
@@ -87,7 +86,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a refusal does not write its entry back": {
     file: "replication/atomic/proposer.ts",
-    original: 'kind === "committed"',
+    original: 'current.kind === "committed"',
     replacement: "false",
     caughtBy: "refusal-from-partial-commit",
   },
@@ -149,8 +148,8 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a refused Accept is committed": {
     file: "replication/atomic/proposer.ts",
-    original: "ballots.backOffIfOutbid(await poll({ key, ballot, proposal }))",
-    replacement: "poll({ key, ballot, proposal }).then(() => false)",
+    original: "this.#ballots.backOffIfOutbid(await replicas.poll({ key, ballot, proposal }))",
+    replacement: "replicas.poll({ key, ballot, proposal }).then(() => false)",
     caughtBy: "contention",
   },
   "consensus: a proposal does not list the attempts that it builds on": {
@@ -192,14 +191,14 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a proposed command is reported as not applied": {
     file: "replication/atomic/proposer.ts",
-    original: "markProposed(pending, results);",
+    original: "this.#proposed.push(results);",
     replacement: "",
     caughtBy: "timeout-after-accept",
   },
   "consensus: a command that was never proposed is reported as unknown": {
-    file: "replication/atomic/update_queue.ts",
-    original: "wasProposed: false",
-    replacement: "wasProposed: true",
+    file: "replication/gate/update_queue.ts",
+    original: "command.proposer?.mayTakeEffect(command) === true",
+    replacement: "true",
     caughtBy: "abandoned-command",
   },
   "consensus: an abandoned command is evaluated": {
@@ -209,7 +208,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "abandoned-command",
   },
   "consensus: a batch ends when its first client gives up": {
-    file: "replication/atomic/update_queue.ts",
+    file: "replication/gate/update_queue.ts",
     original: "aborted.length === commands.length",
     replacement: "true",
     caughtBy: "abandoned-command",
@@ -277,8 +276,8 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "write-during-create-slow-writer",
   },
   "consensus: a first write does not wait for a second clock": {
-    file: "replication/coordinator/write.ts",
-    original: "await awaitSecondClock(context, signal);",
+    file: "replication/coordinator/policy/lookup.ts",
+    original: "await awaitSecondClock(context, keyRead.signal);",
     replacement: "",
     caughtBy: "write-during-create-slow-writer",
   },
@@ -366,7 +365,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a sweep does not finish an abandoned proposal": {
     file: "replication/atomic/register_sweeper.ts",
-    original: "propose(this.#context, ownerOf(key), [], deadline, { awaitsOwnVote: true })",
+    original: "new Proposer(node, replicas, ownerOf(key), [], { signal }).decide()",
     replacement: "Promise.resolve()",
     caughtBy: "idle-registers",
   },

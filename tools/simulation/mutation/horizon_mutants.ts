@@ -174,8 +174,8 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
     caughtBy: "passes-in-future",
   },
   "horizon: a slow clock dates a delete before the horizon": {
-    file: "replication/coordinator/fallbacks.ts",
-    original: "map.clock.isUnsupported",
+    file: "replication/coordinator/new_entries.ts",
+    original: "ticket.clock.isUnsupported",
     replacement: "false",
     caughtBy: "delete-behind-horizon",
   },

@@ -50,9 +50,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "full-disk-mixed-batch",
   },
   "a quorum read returns a value that full disks have refused": {
-    file: "replication/coordinator/read.ts",
+    file: "replication/coordinator/policy/quorum.ts",
     original: "refusedVersion = newest.version;",
-    replacement: "return newest;",
+    replacement: "return { record: newest, isDegraded: false };",
     caughtBy: "full-disk-partial-write",
   },
   "a list from full disks includes deleted keys": {
@@ -196,7 +196,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
 
   // Slow replicas
   "latency: a quorum read prefers a slow replica": {
-    file: "replication/coordinator/quorum/call.ts",
+    file: "replication/coordinator/policy/quorum_call.ts",
     original: 'health === "healthy"',
     replacement: 'health === "healthy" || health === "slow"',
     caughtBy: "slow-replica",
@@ -258,7 +258,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "corrupted-placement",
   },
   "data loss: a damaged replica serves reads on its own": {
-    file: "replication/coordinator/read.ts",
+    file: "replication/coordinator/policy/lookup.ts",
     original: "placement.states.isDamaged(partition)",
     replacement: "false",
     caughtBy: "damaged-replica-alone",
@@ -272,7 +272,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
 
   // Quorums
   "a coordinator waits for a quorum that is impossible": {
-    file: "replication/coordinator/quorum/call.ts",
+    file: "replication/coordinator/policy/quorum_call.ts",
     original: 'verdict === "lost"',
     replacement: "false",
     caughtBy: "impossible-quorum",
@@ -290,33 +290,34 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "routing-table-in-responses",
   },
   "a quorum write does not read the current version from a quorum": {
-    file: "replication/coordinator/write.ts",
-    original: "let stored = await findCurrent(context, key, consistency);",
-    replacement: 'let stored = await map.reader.read(key, "header");',
+    file: "replication/coordinator/policy/quorum.ts",
+    original: "findVersion(this.#context, keyRead, () => this.#ask(keyRead))",
+    replacement:
+      'this.#context.map.reader.read(key, "header").then((record) => ({ record, isDegraded: false }))',
     caughtBy: "write-after-fast-clock",
   },
   "a quorum read skips the write-back": {
-    file: "replication/coordinator/quorum/read.ts",
-    original: "!responses.some(({ record }) => supersedes(newest, record))",
+    file: "replication/coordinator/read.ts",
+    original: "found.repair === undefined",
     replacement: "true",
     caughtBy: "monotonic-quorum-reads",
   },
 
   // Plain reads and sloppy writes
   "no fallback stores a write while the replicas are down": {
-    file: "replication/coordinator/fallbacks.ts",
+    file: "replication/coordinator/policy/fallbacks.ts",
     original: "of rankFallbacks(context, partition)",
     replacement: "of []",
     caughtBy: "sloppy-write",
   },
   "a read does not consult the fallback": {
-    file: "replication/coordinator/fallbacks.ts",
+    file: "replication/coordinator/policy/fallbacks.ts",
     original: "peer && keyRead.ask(rpc.to(peer), { signal, priority })",
     replacement: "undefined",
     caughtBy: "sloppy-write",
   },
   "a key is reported as absent without an in-sync replica": {
-    file: "replication/coordinator/read.ts",
+    file: "replication/coordinator/policy/lookup.ts",
     original: "isUnchecked || !isLive(newestResponse(context, responses).record, map.clock.now())",
     replacement: "isUnchecked",
     caughtBy: "unreachable-replica",
@@ -359,8 +360,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "prefix delete: a partial delete is repaired only on a majority at all": {
     file: "replication/coordinator/ranges/disputed.ts",
-    original: "toEntry(newest), consistency)",
-    replacement: 'toEntry(newest), { ...consistency, level: "quorum" })',
+    original: 'found.repair("as-a-write")',
+    replacement: "found.repair()",
     caughtBy: "list-after-partial-delete",
   },
   "prefix delete: FLUSHDB skips a partial delete": {
@@ -397,7 +398,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "each write of a run reports on the stored value": {
     file: "replication/coordinator/write.ts",
-    original: "position === 0",
+    original: "at === 0",
     replacement: "true",
     caughtBy: "run-of-writes",
   },
@@ -411,8 +412,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "update: an Accept is sent although most disks are full": {
     file: "replication/atomic/proposer.ts",
-    original: "> spareCount",
-    replacement: "> Infinity",
+    original: "!replicas.hasSpace(key, votes)",
+    replacement: "false",
     caughtBy: "full-disk-update",
   },
   "update: a delete skips an expired value": {
@@ -778,19 +779,19 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
 
   // Hinted handoff
   "hints: a plain write leaves no hint for a replica that is down": {
-    file: "replication/coordinator/one/write.ts",
+    file: "replication/coordinator/policy/one.ts",
     original: "hints.addForDownReplicas(entry.key);",
     replacement: "",
     caughtBy: "hints-after-restart",
   },
   "hints: a quorum write leaves no hint for a replica that is down": {
-    file: "replication/coordinator/quorum/write.ts",
-    original: "context.hints.addForDownReplicas(entry.key);",
+    file: "replication/coordinator/policy/quorum.ts",
+    original: "this.#context.hints.addForDownReplicas(entry.key);",
     replacement: "",
     caughtBy: "hints-after-restart",
   },
   "hints: a register leaves no hint for a replica that is down": {
-    file: "replication/atomic/poll.ts",
+    file: "replication/coordinator/policy/strict.ts",
     original: "hints.addForDownReplicas(registerKey(message));",
     replacement: "",
     caughtBy: "hints-after-restart",

@@ -3,31 +3,31 @@ import type { Mutant } from "./mutant.ts";
 /** When the default level degrades, and what a degraded write must still do. */
 export const PREFER_QUORUM_MUTANTS: Readonly<Record<string, Mutant>> = {
   "prefer-quorum: the default is one": {
-    file: "replication/request_coordinator.ts",
+    file: "replication/gate/gate.ts",
     original: 'options.consistency ?? "prefer-quorum"',
     replacement: '"one"',
     caughtBy: "default-with-slow-disk",
   },
   "prefer-quorum: it never degrades": {
-    file: "replication/coordinator/quorum/prefer_quorum.ts",
-    original: 'level === "prefer-quorum"',
+    file: "replication/coordinator/policy/choose.ts",
+    original: 'consistency.level === "prefer-quorum"',
     replacement: "false",
     caughtBy: "default-with-two-dead",
   },
   "prefer-quorum: it does not mark its answer": {
-    file: "replication/coordinator/quorum/prefer_quorum.ts",
-    original: "consistency.isDegraded = true",
-    replacement: "consistency.isDegraded = false",
+    file: "replication/gate/client_request.ts",
+    original: "this.#isDegraded = true;",
+    replacement: "",
     caughtBy: "default-while-cut-off",
   },
   "prefer-quorum: slowness degrades": {
-    file: "replication/coordinator/availability.ts",
+    file: "replication/coordinator/policy/availability.ts",
     original: "!link.hasStoppedAnswering",
     replacement: 'link.health !== "silent"',
     caughtBy: "default-with-distant-member",
   },
   "prefer-quorum: a node judges the silence after its own start": {
-    file: "replication/coordinator/availability.ts",
+    file: "replication/coordinator/policy/availability.ts",
     original: "!pauses.isReconnecting &&",
     replacement: "",
     caughtBy: "default-after-start",
@@ -45,13 +45,13 @@ export const PREFER_QUORUM_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "default-while-rpcs-are-lost",
   },
   "prefer-quorum: a degraded write stays on one disk": {
-    file: "replication/coordinator/write.ts",
-    original: "Math.min(required, DEGRADED_DISK_COUNT)",
+    file: "replication/coordinator/policy/prefer_quorum.ts",
+    original: "Math.min(acks.required, DEGRADED_DISK_COUNT)",
     replacement: "1",
     caughtBy: "degraded-write-on-two-disks",
   },
   "prefer-quorum: a degraded write gets a short tombstone": {
-    file: "replication/coordinator/write.ts",
+    file: "replication/coordinator/new_entries.ts",
     original: "entry.shortTombstone = false;",
     replacement: "",
     caughtBy: "degraded-write-with-ttl",

@@ -15,13 +15,13 @@ export const READ_MUTANTS: Record<string, Mutant> = {
     caughtBy: "one-copy-per-read",
   },
   "digest reads: a silent fetch is not hedged": {
-    file: "replication/coordinator/key_read.ts",
+    file: "replication/coordinator/policy/key_read.ts",
     original: "() => source.isFetchStalled",
     replacement: "() => false",
     caughtBy: "silent-fetch",
   },
   "digest reads: a replica that has failed a fetch still counts with its header": {
-    file: "replication/coordinator/key_read.ts",
+    file: "replication/coordinator/policy/key_read.ts",
     original: "this.#failed?.has(replica) === true",
     replacement: "false",
     caughtBy: "failed-fetch",
@@ -39,19 +39,20 @@ export const READ_MUTANTS: Record<string, Mutant> = {
     caughtBy: "hot-key-repair",
   },
   "digest reads: a retry fetches from another replica": {
-    file: "replication/coordinator/key_read.ts",
+    file: "replication/coordinator/policy/key_read.ts",
     original: "sender?.id ?? memberId",
     replacement: "memberId",
     caughtBy: "retry-joins-fetch",
   },
   "digest reads: a later version from a fetch is not written back": {
-    file: "replication/coordinator/read.ts",
-    original: "!needsRepair(newest)",
-    replacement: "!needsRepair(record)",
+    file: "replication/coordinator/policy/lookup.ts",
+    original: "return { record, isFromQuorum, isDegraded, responses, repair: undefined };",
+    replacement:
+      "return { record, isFromQuorum: isFromQuorum && record?.version === newest?.version, isDegraded, responses };",
     caughtBy: "write-before-fetch",
   },
   "digest reads: a write-back skips replicas that have an older version": {
-    file: "replication/coordinator/read.ts",
+    file: "replication/coordinator/policy/quorum.ts",
     original: "!supersedes(newest, response.record)",
     replacement: "true",
     caughtBy: "write-before-fetch",

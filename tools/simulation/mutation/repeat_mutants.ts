@@ -16,7 +16,7 @@ export const REPEAT_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "receipt-on-minority",
   },
   "repeats: a repeat may take the read-only path": {
-    file: "replication/atomic/update_queue.ts",
+    file: "replication/gate/update_queue.ts",
     original: "&& !needsReceipts",
     replacement: "",
     caughtBy: "late-copy-after-refusal",
@@ -53,8 +53,8 @@ export const REPEAT_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "repeats: an update stays in doubt after its attempt was superseded": {
     file: "replication/atomic/proposer.ts",
-    original: "command.wasProposed = reportsWrite",
-    replacement: "command.wasProposed ||= reportsWrite",
+    original: "this.#proposed = [results];",
+    replacement: "",
     caughtBy: "outbid-run",
   },
   "repeats: a forgotten receipt's trace is ignored": {
@@ -160,35 +160,35 @@ export const REPEAT_MUTANTS: Readonly<Record<string, Mutant>> = {
 
   // Timestamps
   "repeats: a node raises the version of a superseded copy": {
-    file: "replication/coordinator/write.ts",
-    original: "const entry = entryFor(operation, requestedAt, replaces);",
+    file: "replication/coordinator/new_entries.ts",
+    original: "const entry = entryFor(operation, ticket.issuedAt, replaces);",
     replacement:
-      "let entry = entryFor(operation, requestedAt, replaces); if (replaces && firstStamp(replaces.version) > entry.version) { entry = entryFor({ ...operation, timestamp: undefined }, requestedAt, replaces); }",
+      "let entry = entryFor(operation, ticket.issuedAt, replaces); if (replaces && firstStamp(replaces.version) > entry.version) { entry = entryFor({ ...operation, timestamp: undefined }, ticket.issuedAt, replaces); }",
     caughtBy: "late-put",
   },
   "repeats: a superseded copy is acknowledged": {
-    file: "replication/coordinator/write.ts",
+    file: "replication/coordinator/new_entries.ts",
     original: "storedStamp > version ||",
     replacement: "",
     caughtBy: "late-put",
   },
   "repeats: an update of a put supersedes its repeat": {
-    file: "replication/coordinator/write.ts",
+    file: "replication/coordinator/new_entries.ts",
     original: "firstStamp(stored.version)",
     replacement: "stored.version",
     caughtBy: "late-put",
   },
   "repeats: a first copy takes another client's version for its own": {
-    file: "replication/coordinator/write.ts",
+    file: "replication/coordinator/new_entries.ts",
     original: "(isRepeat && attempt === 1)",
     replacement: "false",
     caughtBy: "late-put",
   },
   "repeats: a repeat that finds its version is not replicated": {
     file: "replication/coordinator/write.ts",
-    original: "const writes = entries.map((entry) =>",
+    original: "lastOf(replicas.store(next.entries))",
     replacement:
-      "const writes = entries.map((entry) => entry.version === stored?.version ? Promise.resolve(required) :",
+      "(next.entries[0].version === found.record?.version ? { acked: 2 } : lastOf(replicas.store(next.entries)))",
     caughtBy: "repeat-of-partial-put",
   },
   "repeats: a TTL counts from the arrival of each copy": {
@@ -198,25 +198,25 @@ export const REPEAT_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "repeated-put-with-ttl",
   },
   "repeats: a run is judged by its first timestamp": {
-    file: "replication/coordinator/write.ts",
+    file: "replication/coordinator/new_entries.ts",
     original: "entries.at(-1) as Entry",
     replacement: "entries[0]",
     caughtBy: "repeated-run-of-writes",
   },
   "repeats: a timestamp may be far from the node's time": {
-    file: "replication/coordinator/write.ts",
+    file: "replication/coordinator/new_entries.ts",
     original: "!isWithinWindow(leadMs)",
     replacement: "false",
     caughtBy: "doubtful-timestamps",
   },
   "repeats: a node with a doubtful clock accepts a timestamp": {
-    file: "replication/coordinator/write.ts",
+    file: "replication/coordinator/new_entries.ts",
     original: "if (clock.isInDoubt)",
     replacement: "if (false)",
     caughtBy: "doubtful-timestamps",
   },
   "repeats: clients get the time of a doubtful clock": {
-    file: "replication/coordinator/tags.ts",
+    file: "replication/request_coordinator.ts",
     original: "&& !clock.isInDoubt",
     replacement: "",
     caughtBy: "doubtful-timestamps",

@@ -15,9 +15,10 @@ import { type NodeContext, replicaOf } from "../../context.ts";
 import { displayName, type Peer } from "../../peer.ts";
 import { gatherResponses } from "../../peers/gather_responses.ts";
 import { ALL_PARTITIONS, type PartitionSet } from "../../placement/partition_set.ts";
-import { type Consistency, majorityOf, needsQuorum, requiredResponses } from "../levels.ts";
-import { awaitLevel } from "../quorum/prefer_quorum.ts";
-import { isQuorum } from "../quorum/tally.ts";
+import { type Consistency, majorityOf, needsQuorum, requiredResponses } from "../policy/levels.ts";
+import { hasHeardAllAvailable } from "../policy/prefer_quorum.ts";
+import { QuorumCall } from "../policy/quorum_call.ts";
+import { isQuorum } from "../policy/tally.ts";
 
 /** How long the coordinator waits for the members that it has chosen before it also asks others. */
 const HEDGE_DELAY_MS = 250;
@@ -51,11 +52,18 @@ export type MemberPage<P> = P & {
   askedAt: number;
 };
 
+interface AwaitedPages<P> {
+  pages: MemberPage<P>[];
+  isDegraded: boolean;
+}
+
 export interface Coverage<P> {
   /** The pages that decide at least one partition. */
   pages: readonly MemberPage<P>[];
   /** The pages that decide a partition, in the order of their arrival. */
   pagesOf(partition: number): readonly MemberPage<P>[];
+  /** Whether any partition has settled for less than a majority. */
+  isDegraded: boolean;
 }
 
 /**
@@ -128,8 +136,9 @@ class Cover<P extends Page> {
       // Settle for the same pages again if the same replicas are missing. Asking those again for
       // each of hundreds of partitions would take too long.
       if (isShort && !degradedCases.has(caseOf(partition, pages))) {
-        pages = await this.#awaitPages(partition);
-        if (this.#consistency.isDegraded) {
+        const awaited = await this.#awaitPages(partition);
+        pages = awaited.pages;
+        if (awaited.isDegraded) {
           degradedCases.add(caseOf(partition, pages));
         }
       }
@@ -139,7 +148,8 @@ class Cover<P extends Page> {
         sufficient.set(replicaIds, byPartition[partition]);
       }
     }
-    return { pages: [...deciding], pagesOf: (partition) => byPartition[partition] ?? [] };
+    const pagesOf = (partition: number) => byPartition[partition] ?? [];
+    return { pages: [...deciding], pagesOf, isDegraded: degradedCases.size > 0 };
   }
 
   get #needsQuorum(): boolean {
@@ -254,12 +264,12 @@ class Cover<P extends Page> {
   }
 
   /** Asks all replicas of a partition, and waits for as many pages as the level requires. */
-  async #awaitPages(partition: number): Promise<MemberPage<P>[]> {
-    const pages = await (this.#needsQuorum
+  async #awaitPages(partition: number): Promise<AwaitedPages<P>> {
+    const awaited = await (this.#needsQuorum
       ? this.#awaitQuorum(partition)
       : this.#awaitOne(partition));
-    if (pages.length > 0) {
-      return pages;
+    if (awaited.pages.length > 0) {
+      return awaited;
     }
 
     const failures = this.#context.placement.livePeers.flatMap((peer) => {
@@ -271,10 +281,13 @@ class Cover<P extends Page> {
     throw new DndError("not-ready", `Cannot ${this.#request.action}: ${reason}`);
   }
 
-  async #awaitQuorum(partition: number): Promise<MemberPage<P>[]> {
-    const result = await awaitLevel(this.#context, this.#consistency, {
+  async #awaitQuorum(partition: number): Promise<AwaitedPages<P>> {
+    const { level, signal } = this.#consistency;
+    const compromise = level === "prefer-quorum" ? hasHeardAllAvailable : undefined;
+    const result = await new QuorumCall(this.#context, signal, compromise).add({
       kind: "page",
       partition,
+      required: this.#requiredFor(partition),
       send: async (_replica, id) => {
         const known = this.#pagesOf(partition).find(({ memberId }) => memberId === id);
         const page = known ?? (await this.#ask(id));
@@ -285,10 +298,11 @@ class Cover<P extends Page> {
       const reason = `no quorum for partition ${partition} (${result.shortfall})`;
       throw new DndError("quorum-unavailable", `Cannot ${this.#request.action}: ${reason}`);
     }
-    return result.responses.filter(({ isInSync }) => isInSync).map(({ page }) => page);
+    const pages = result.responses.filter(({ isInSync }) => isInSync).map(({ page }) => page);
+    return { pages, isDegraded: !result.reachedQuorum };
   }
 
-  async #awaitOne(partition: number): Promise<MemberPage<P>[]> {
+  async #awaitOne(partition: number): Promise<AwaitedPages<P>> {
     const { placement } = this.#context;
     const members = [placement.self, ...placement.liveReplicas(partition)];
     const isCovering = ({ covered }: Page) => covered.has(partition);
@@ -296,6 +310,6 @@ class Cover<P extends Page> {
       members.map(({ id }) => this.#ask(id)),
       { isSufficient: isCovering, signal: this.#consistency.signal },
     );
-    return pages.filter(isCovering);
+    return { pages: pages.filter(isCovering), isDegraded: false };
   }
 }

@@ -25,7 +25,7 @@ import {
 } from "../../replica/list_page.ts";
 import { toClientEntry, toEntry, valueSizeOf } from "../../replica/replica.ts";
 import { MAX_MESSAGE_BYTES } from "../../rpc/transport.ts";
-import type { Consistency } from "../levels.ts";
+import type { Consistency } from "../policy/levels.ts";
 import { cover, type Coverage } from "./cover.ts";
 import { readDisputed } from "./disputed.ts";
 
@@ -63,7 +63,7 @@ export async function list(
   context: NodeContext,
   request: ListRequest,
   consistency: Consistency,
-): Promise<ListResult> {
+): Promise<ListResult & { isDegraded: boolean }> {
   const listings = await listVersions(context, request, consistency);
   const { candidates, nextCursor } = compareListings(listings, request);
   const needsValue = ({ isRolledUp }: Candidate) => request.includeValues && !isRolledUp;
@@ -77,13 +77,15 @@ export async function list(
   }
 
   const unread = candidates.filter((candidate) => !isComplete(candidate));
+  let { isDegraded } = listings.coverage;
   let bytesRead = 0;
   while (unread.length > 0 && bytesRead <= MAX_MESSAGE_BYTES) {
     const reads = unread.splice(0, KEYS_PER_READ_GROUP).map(async (candidate) => {
-      const includeValues = needsValue(candidate);
-      const options = { ...request, includeValues };
-      candidate.entry = await readNewest(context, candidate.key, options, consistency);
-      bytesRead += candidate.entry?.size ?? 0;
+      const options = { ...request, includeValues: needsValue(candidate) };
+      const newest = await readNewest(context, candidate.key, options, consistency);
+      candidate.entry = newest.entry;
+      isDegraded ||= newest.isDegraded;
+      bytesRead += newest.entry?.size ?? 0;
     });
     await Promise.all(reads);
   }
@@ -91,16 +93,16 @@ export async function list(
   const entries: ListedEntry[] = [];
   for (const [position, candidate] of candidates.entries()) {
     if (candidate === unread[0]) {
-      return { entries, nextCursor: candidates[position - 1]?.key };
+      return { entries, nextCursor: candidates[position - 1]?.key, isDegraded };
     }
     if (candidate.entry !== undefined) {
       entries.push(candidate.entry);
     } else if (candidate.isRolledUp) {
       // The key is gone, but its common prefix may have others, which the next page finds.
-      return { entries, nextCursor: candidate.key };
+      return { entries, nextCursor: candidate.key, isDegraded };
     }
   }
-  return { entries, nextCursor };
+  return { entries, nextCursor, isDegraded };
 }
 
 async function listVersions(
@@ -245,22 +247,21 @@ async function fetchValues(
   }
 }
 
-/** Reads a key on its own. Resolves to undefined if it is absent, deleted or expired. */
+/** Reads a key on its own. It has no entry if it is absent, deleted or expired. */
 async function readNewest(
   context: NodeContext,
   key: string,
   { includeValues, repairsDeletes }: ListRequest,
   consistency: Consistency,
-): Promise<ListedEntry | undefined> {
-  const detail = includeValues ? "value" : "type";
-  const newest = await readDisputed(context, key, consistency, { detail, repairsDeletes });
-  return (
-    newest && {
-      ...toClientEntry(newest),
-      size: valueSizeOf(newest),
-      value: includeValues ? toEntry(newest).value : undefined,
-    }
-  );
+): Promise<{ entry: ListedEntry | undefined; isDegraded: boolean }> {
+  const options = { detail: includeValues ? "value" : "type", repairsDeletes } as const;
+  const { record, isDegraded } = await readDisputed(context, key, consistency, options);
+  const entry = record && {
+    ...toClientEntry(record),
+    size: valueSizeOf(record),
+    value: includeValues ? toEntry(record).value : undefined,
+  };
+  return { entry, isDegraded };
 }
 
 /** Asks a peer for a page, after the writes that this node has sent to it. */

@@ -33,13 +33,15 @@ describe("list", () => {
 
   async function listAll(level: ConsistencyLevel, options: Partial<ListRequest> = {}) {
     const consistency = at(level);
+    let isDegraded = false;
     const keys: string[] = [];
     for (let after: string | undefined = ""; after !== undefined;) {
       const page = await list(cluster.node(0), { ...FIRST_PAGE, ...options, after }, consistency);
+      isDegraded ||= page.isDegraded;
       keys.push(...page.entries.map(({ key }) => key));
       after = page.nextCursor;
     }
-    return { keys, isDegraded: consistency.isDegraded };
+    return { keys, isDegraded };
   }
 
   async function start(size: number): Promise<void> {

@@ -20,7 +20,7 @@ import {
   scanLocal,
   type ScanRequest,
 } from "../../replica/scan_page.ts";
-import type { Consistency } from "../levels.ts";
+import type { Consistency } from "../policy/levels.ts";
 import { cover } from "./cover.ts";
 import { readDisputed } from "./disputed.ts";
 
@@ -44,10 +44,10 @@ export async function scan(
   context: NodeContext,
   query: ScanRequest,
   consistency: Consistency,
-): Promise<ScanResult> {
+): Promise<ScanResult & { isDegraded: boolean }> {
   const request = toPageRequest(context, query);
   if (request.position >= END_POSITION || Buffer.byteLength(request.prefix) > MAX_KEY_BYTES) {
-    return { keys: [] };
+    return { keys: [], isDegraded: false };
   }
 
   // The range ends with the shortest page.
@@ -77,19 +77,24 @@ export async function scan(
   listings.forEach((_, key) => builder.add(key));
   const candidates = builder.finish();
 
+  let { isDegraded } = coverage;
   const absent = new Set<string>();
   const options = { detail: "header", repairsDeletes: request.repairsDeletes } as const;
   const reads = candidates.keys
     .filter((key) => listings.get(key) !== coverage.pagesOf(partitionOf(key)).length)
     .map(async (key) => {
-      if ((await readDisputed(context, key, consistency, options)) === undefined) {
+      const newest = await readDisputed(context, key, consistency, options);
+      isDegraded ||= newest.isDegraded;
+      if (newest.record === undefined) {
         absent.add(key);
       }
     });
   await Promise.all(reads);
 
   const keys = candidates.keys.filter((key) => !absent.has(key));
-  return candidates.end < END_POSITION ? { keys, next: candidates.end } : { keys };
+  return candidates.end < END_POSITION
+    ? { keys, next: candidates.end, isDegraded }
+    : { keys, isDegraded };
 }
 
 /** Validates a request, and chooses the size of its page. */

@@ -4,6 +4,7 @@ import { bucketOf, partitionOf, positionOf } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import {
+  applyOperation,
   at,
   put,
   blackhole,
@@ -15,7 +16,6 @@ import {
   type TestNode,
   textEntry,
 } from "../../_test_utils.ts";
-import { update } from "../../atomic/update.ts";
 import type { ScanRequest } from "../../replica/scan_page.ts";
 import { scan, type ScanResult } from "./scan.ts";
 
@@ -148,10 +148,14 @@ describe("scan", () => {
     const keys = numbered("k", 9).map((key) => key.padEnd(MAX_KEY_BYTES, "-"));
     const change = () => ({ next: { value: Buffer.from("1") }, result: undefined });
     for (const key of keys) {
-      await update(cluster.node(0), key, [{ op: "modify", key, change }], {
-        w: "quorum",
-        ...patiently(),
-      });
+      await applyOperation(
+        cluster.node(0),
+        { op: "modify", key, change },
+        {
+          w: "quorum",
+          ...patiently(),
+        },
+      );
     }
 
     expect(await keysOf("", "quorum")).to.deep.equal(keys);
@@ -176,10 +180,10 @@ describe("scan", () => {
       scan(cluster.node(0), { prefix: "", position, count: 1 }, at("quorum"));
 
     for (const position of [-5, positionOf("a")]) {
-      expect(await from(position)).to.deep.equal({ keys: ["a"] });
+      expect(await from(position)).to.deep.equal({ keys: ["a"], isDegraded: false });
     }
     for (const position of [positionOf("a") + 1, 2 ** 48 - 1, 2 ** 48, Number.MAX_SAFE_INTEGER]) {
-      expect(await from(position)).to.deep.equal({ keys: [] });
+      expect(await from(position)).to.deep.equal({ keys: [], isDegraded: false });
     }
     expect(await failureOf(from(0.5))).to.include({ code: "invalid-argument" });
   });

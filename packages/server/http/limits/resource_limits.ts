@@ -7,7 +7,7 @@
 //   1. A body is charged to the byte budget as it arrives, and a response until it is flushed. The
 //      response to a read is dropped if it does not fit. The response to a write overdraws the
 //      budget instead, so that a 429 always means that the request had no effect.
-//   2. Only so much work runs at once, and the rest waits in queues (admission.ts). An overloaded
+//   2. Only so much work runs at once, and the rest waits in queues (`Admission`). An overloaded
 //      queue refuses new requests before they are routed, because a refusal must cost far less than
 //      an accepted request.
 //   3. A connection runs one request at a time, and is closed if it stalls (connections.ts).
@@ -24,14 +24,17 @@ import {
   type OperationKind,
   OPERATIONS,
 } from "@dnd/api";
-import { ClientRequest, type NetworkClient, type Operation, REJECTIONS } from "@dnd/replication";
-import { Trace } from "../../core/activity/trace.ts";
 import {
   type Admission,
   classOf,
+  ClientRequest,
   LARGE_REQUEST_BYTES,
+  type NetworkClient,
+  type Operation,
+  REJECTIONS,
   type RequestClass,
-} from "../../limits/admission.ts";
+} from "@dnd/replication";
+import { Trace } from "../../core/activity/trace.ts";
 import { ByteBudget, type MemoryLease } from "../../limits/byte_budget.ts";
 import type { LimitMetrics } from "../../metrics/limit_metrics.ts";
 import { isKeyOperation, OTHER_OPERATIONS, type RouteOperation } from "../operations.ts";

@@ -5,12 +5,12 @@ import { text } from "node:stream/consumers";
 import { expect } from "chai";
 import Koa from "koa";
 import { Registry } from "prom-client";
-import { eventually, IDLE_COORDINATOR } from "../../_test_utils.ts";
+import { Admission } from "@dnd/replication";
+import { eventually, IDLE_LIMITS } from "../../_test_utils.ts";
 import { LimitMetrics } from "../../metrics/limit_metrics.ts";
 import { openSocket, sendRaw, useNode } from "../_test_utils.ts";
 import type { RequestContext, RequestState } from "../request_context.ts";
 import type { Route } from "../route.ts";
-import { Admission } from "../../limits/admission.ts";
 import { BUDGET_LIMITS } from "../../limits/byte_budget.ts";
 import { MAX_PIPELINE_DEPTH } from "./connections.ts";
 import { ResourceLimits } from "./resource_limits.ts";
@@ -28,7 +28,7 @@ describe("ResourceLimits", () => {
 
   /** Serves every request with one route, and returns a function that sends a request. */
   async function serve(route: Pick<Route, "method" | "handle"> & Partial<Route>) {
-    const admission = new Admission(IDLE_COORDINATOR);
+    const admission = new Admission(IDLE_LIMITS);
     const limits = new ResourceLimits(new LimitMetrics(new Registry()), admission);
     const app = new Koa<RequestState>();
     app.silent = true;

@@ -18,10 +18,9 @@ import {
   type WireResult,
   writeEtag,
 } from "@dnd/api";
-import { checkValueSize, type Operation, REJECTIONS } from "@dnd/replication";
+import { checkValueSize, LARGE_REQUEST_BYTES, type Operation, REJECTIONS } from "@dnd/replication";
 import { z } from "zod";
 import type { Core } from "../../core/core.ts";
-import { LARGE_REQUEST_BYTES } from "../../limits/admission.ts";
 import { isServerFailure } from "../../metrics/traffic_history.ts";
 import { callerOf } from "../../services/audit.ts";
 import { MAX_OPERATIONS, type OperationResult, runBatch } from "../../services/batch.ts";

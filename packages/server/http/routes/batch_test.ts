@@ -1,9 +1,8 @@
 import { mock } from "node:test";
 import { PACED_PRIORITY, type WireResult } from "@dnd/api";
-import { RequestCoordinator } from "@dnd/replication";
+import { Admission, RequestCoordinator } from "@dnd/replication";
 import { expect } from "chai";
 import { eventually } from "../../_test_utils.ts";
-import { Admission } from "../../limits/admission.ts";
 import { useNode } from "../_test_utils.ts";
 
 describe("POST /batch", () => {
@@ -57,13 +56,16 @@ describe("POST /batch", () => {
     let hasEnded = false;
     const spy = mock.method(
       RequestCoordinator.prototype,
-      "executeRun",
-      async function (this: RequestCoordinator, ...args: Parameters<typeof this.executeRun>) {
+      "executeAll",
+      function (this: RequestCoordinator, ...args: Parameters<typeof this.executeAll>) {
         spy.mock.restore();
         caller.abort();
-        await eventually(() => expect(args[1]?.request?.isAbandoned).to.equal(true));
-        await postBatch([{ op: "put", key: "rewritten", value: "new", timestamp }]);
-        return this.executeRun(...args).finally(() => (hasEnded = true));
+        const executeLate = async () => {
+          await eventually(() => expect(args[1]?.request?.isAbandoned).to.equal(true));
+          await postBatch([{ op: "put", key: "rewritten", value: "new", timestamp }]);
+          return this.executeAll(...args)[0];
+        };
+        return [executeLate().finally(() => (hasEnded = true))];
       },
     );
 

@@ -1,8 +1,12 @@
 import { setTimeout } from "node:timers/promises";
-import { ClientRequest, REJECTIONS } from "@dnd/replication";
 import { expect } from "chai";
-import { IDLE_COORDINATOR } from "../_test_utils.ts";
 import { Admission, classOf, type RequestClass } from "./admission.ts";
+import { ClientRequest, REJECTIONS } from "./client_request.ts";
+
+const IDLE_LIMITS: ConstructorParameters<typeof Admission>[0] = {
+  queuedCount: 0,
+  isOverloaded: () => false,
+};
 
 interface Submission {
   requestClass?: RequestClass;
@@ -11,8 +15,8 @@ interface Submission {
 }
 
 /** Each request resolves to "done" or to the reason for its rejection. */
-function createAdmission(coordinator = IDLE_COORDINATOR) {
-  const admission = new Admission(coordinator);
+function createAdmission(limits = IDLE_LIMITS) {
+  const admission = new Admission(limits);
 
   let unblock = () => {};
   const blocked = new Promise<void>((resolve) => {
@@ -52,7 +56,7 @@ const LISTS_AT_ONCE = 4;
 const READ = { requestClass: classOf("read", {}) };
 
 describe("Admission", () => {
-  it("leaves it to the coordinator to limit the running operations on keys", async () => {
+  it("leaves it to the concurrency limits to limit the running operations on keys", async () => {
     const { submit, block, unblock } = createAdmission();
     void submit(block, READ);
 
@@ -60,7 +64,7 @@ describe("Admission", () => {
     unblock();
   });
 
-  it("sheds the operations that the coordinator cannot keep up with", async () => {
+  it("sheds the operations that the concurrency limits cannot keep up with", async () => {
     const { submit } = createAdmission({
       queuedCount: 1,
       isOverloaded: ({ kind }) => kind === "read",
@@ -142,12 +146,30 @@ describe("Admission", () => {
     expect(result).to.equal("done");
   });
 
-  it("serves one queue while another is stuck", async () => {
-    const { submit, occupyLists, unblock } = createAdmission();
-    occupyLists();
+  for (const stuck of ["list", "bulk", "export", "cluster"] as const) {
+    it(`serves the other queues while the ${stuck} queue is stuck`, async () => {
+      const { submit, block, unblock } = createAdmission();
+      Array.from({ length: 128 }, () => void submit(block, { requestClass: stuck }));
 
-    expect(await submit(finishAtOnce, { requestClass: "bulk" })).to.equal("done");
-    unblock();
+      for (const requestClass of ["list", "bulk", "export", "cluster"] as const) {
+        if (requestClass !== stuck) {
+          expect(await submit(finishAtOnce, { requestClass })).to.equal("done");
+        }
+      }
+      unblock();
+    });
+  }
+
+  it("starts a small operation ahead of a backlog of large ones", async () => {
+    const { submit, admission } = createAdmission();
+    const requestClass = classOf("write", {}, 2 ** 20);
+    const startSlowly = async () => blockEventLoop(11);
+    const backlog = Array.from({ length: 10 }, () => submit(startSlowly, { requestClass }));
+
+    await submit(finishAtOnce, READ);
+
+    expect(admission.queuedCount).to.be.above(5);
+    await Promise.all(backlog);
   });
 
   it("drops a waiting request whose deadline has passed or whose client has gone", async () => {

@@ -8,49 +8,56 @@
 //
 // The policy applies to each step of an operation: a lookup, a write, or a page of a list. A step
 // that has degraded is never repeated, and neither is the operation, which would give a write a
-// second version. Paxos calls `awaitQuorum` directly, and so never degrades.
+// second version. Paxos is given only strict replicas, and so never degrades.
+import type { Entry } from "@dnd/protocol";
 import type { NodeContext } from "../../context.ts";
 import { OUTAGE_CONFIRMATION_MS } from "../../link/link.ts";
-import type { ReplicaResponse } from "../../replica/replica.ts";
 import { isOverload } from "../../rpc/transport.ts";
-import { isDiskStalled, isOutOfReach } from "../availability.ts";
-import { type Consistency, requiredResponses } from "../levels.ts";
-import {
-  awaitQuorum,
-  type CallState,
-  isStorageFailure,
-  type QuorumRequest,
-  type QuorumResult,
-} from "./call.ts";
+import type { Acks, Found, LookupDetail, Replicas } from "../replicas.ts";
+import { isDiskStalled, isOutOfReach } from "./availability.ts";
+import { writeToFallbacks } from "./fallbacks.ts";
+import type { Consistency } from "./levels.ts";
+import { Quorum } from "./quorum.ts";
+import { type CallState, isStorageFailure } from "./quorum_call.ts";
 import { countQuorum } from "./tally.ts";
 
-type LevelRequest<T> = Pick<QuorumRequest<T>, "kind" | "partition" | "send" | "hedgeDelayMs">;
+/** On how many disks a degraded write is stored, if that many nodes are reachable. */
+const DEGRADED_DISK_COUNT = 2;
 
-/** Like `awaitQuorum`, for a level above `one`. It marks `consistency` if the step degrades. */
-export function awaitLevel<T extends ReplicaResponse>(
-  context: NodeContext,
-  consistency: Consistency,
-  { kind, partition, send, hedgeDelayMs }: LevelRequest<T>,
-): Promise<QuorumResult<T>> {
-  const { level, signal } = consistency;
-  const required = requiredResponses(context.placement, level, partition);
-  const compromise =
-    level === "prefer-quorum"
-      ? { isDue: hasHeardAllAvailable, onAccept: () => void (consistency.isDegraded = true) }
-      : undefined;
-  return awaitQuorum(context, {
-    kind,
-    partition,
-    required,
-    signal,
-    send,
-    hedgeDelayMs,
-    compromise,
-  });
+export class PreferQuorum implements Replicas {
+  readonly #context: NodeContext;
+  readonly #signal: AbortSignal;
+  readonly #quorum: Quorum;
+
+  constructor(context: NodeContext, consistency: Consistency) {
+    this.#context = context;
+    this.#signal = consistency.signal;
+    this.#quorum = new Quorum(context, consistency, hasHeardAllAvailable);
+  }
+
+  lookUp(keys: readonly string[], detail: LookupDetail): Promise<Found>[] {
+    return keys.map((key) => this.#quorum.lookUp(key, detail));
+  }
+
+  store(entries: readonly Entry[]): Promise<Acks>[] {
+    return entries.map(async (entry) => {
+      const result = await this.#quorum.replicate(entry);
+      const acks = this.#quorum.toAcks(entry.key, result);
+      if (acks.isDegraded) {
+        await writeToFallbacks(this.#context, entry, {
+          wantedCount: Math.min(acks.required, DEGRADED_DISK_COUNT),
+          holderIds: result.memberIds,
+          localError: result.localError,
+          signal: this.#signal,
+        });
+      }
+      return acks;
+    });
+  }
 }
 
 /** Whether waiting would yield neither a quorum nor the first response of an available replica. */
-function hasHeardAllAvailable(context: NodeContext, call: CallState): boolean {
+export function hasHeardAllAvailable(context: NodeContext, call: CallState): boolean {
   const { request, registered, assigned, responses, errors, waitedMs } = call;
   const isAwaited = (id: string) => !responses.has(id) && isAvailable(context, id, call);
   if (registered.some((id) => isAwaited(id) && !errors.has(id))) {

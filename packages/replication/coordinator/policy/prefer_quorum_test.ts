@@ -13,11 +13,12 @@ import {
   textEntry,
   textOf,
   until,
+  gateOf,
 } from "../../_test_utils.ts";
 import { ClientRequest } from "../../gate/client_request.ts";
 import { RequestCoordinator } from "../../request_coordinator.ts";
 import type { Operation } from "../operation.ts";
-import { StartupGate } from "../../gate/startup_gate.ts";
+import type { StartupGate } from "../../gate/startup_gate.ts";
 
 const KEY = "k";
 const GET = { op: "get", key: KEY } as const;
@@ -40,10 +41,9 @@ describe("The level prefer-quorum", () => {
   let gates: StartupGate[];
 
   function coordinatorOn(node: TestNode, consistency?: ConsistencyLevel): RequestCoordinator {
-    const progress = { hasCaughtUp: () => true, isClockSettled: () => true };
-    const gate = new StartupGate(node.placement, progress);
-    gates.push(gate);
-    return new RequestCoordinator(node, gate, { consistency });
+    const gate = gateOf(node, consistency);
+    gates.push(gate.startup);
+    return new RequestCoordinator(node, gate);
   }
 
   function send<T extends Operation>(node: TestNode, operation: T, level?: ConsistencyLevel) {

@@ -1,20 +1,14 @@
-// What a consistency level asks for. `one/` implements the level `one`, and `quorum/` all others.
-// The default, `prefer-quorum`, is `quorum` with a way out: see quorum/prefer_quorum.ts.
+// What a consistency level asks for. choose.ts turns it into a policy.
 import { type ConsistencyLevel, DndError } from "@dnd/api";
-import type { Placement } from "../placement/placement.ts";
+import type { Placement } from "../../placement/placement.ts";
 
-/** What one operation asks of the replicas, and whether it has had to settle for less. */
+/** What one request asks of the replicas. */
 export interface Consistency {
   readonly level: ConsistencyLevel;
   /** Ends the wait for replicas. */
   readonly signal: AbortSignal;
-  /** Set once any step at `prefer-quorum` has gone on without a quorum. */
-  isDegraded: boolean;
-}
-
-/** Begins an operation at a level. */
-export function atLevel(level: ConsistencyLevel, signal: AbortSignal): Consistency {
-  return { level, signal, isDegraded: false };
+  /** Wraps each wait for a large value, during which the request needs little memory. */
+  readonly whileFetching?: (<T>(fetch: Promise<T>) => Promise<T>) | undefined;
 }
 
 /** Returns the level of work that must fail without a majority, unless it asks for `one`. */

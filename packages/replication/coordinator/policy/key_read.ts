@@ -10,14 +10,14 @@
 //
 // If the fetch fails, the read starts again, and that replica's header no longer counts without its
 // value. The replica may be the only one with that version, and be unable to read it.
-import { type ConsistencyLevel, DndError } from "@dnd/api";
+import { DndError } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { type Entry, type EntryHeader, partitionOf } from "@dnd/protocol";
 import { hasValue, supersedes } from "@dnd/store/replica";
-import { type NodeContext, type Replica, replicaOf } from "../context.ts";
-import { gatherResponses } from "../peers/gather_responses.ts";
-import type { ReplicaReadOptions } from "../peers/read_queue.ts";
-import { unreadableError } from "../replica/read.ts";
+import { type NodeContext, type Replica, replicaOf } from "../../context.ts";
+import { gatherResponses } from "../../peers/gather_responses.ts";
+import type { ReplicaReadOptions } from "../../peers/read_queue.ts";
+import { unreadableError } from "../../replica/read.ts";
 import {
   type FoundRecord,
   type KeyRecord,
@@ -25,12 +25,14 @@ import {
   type ReadDetail,
   type ReadResponse,
   toEntry,
-} from "../replica/replica.ts";
+} from "../../replica/replica.ts";
+import type { LookupDetail } from "../replicas.ts";
+import type { Consistency } from "./levels.ts";
 
 /** How long the coordinator waits for its preferred replica before it also uses the others. */
 export const HEDGE_DELAY_MS = 100;
 
-/** How long a read waits for the local copy of a large value before it fetches another. */
+/** How long a read waits for its own disk before it fetches a large value from a peer. */
 const LOCAL_READ_TIMEOUT_MS = 1_000;
 
 /** The state of one read of one key. */
@@ -38,19 +40,20 @@ export class KeyRead {
   readonly key: string;
   readonly partition: number;
   readonly detail: ReadDetail;
+  readonly signal: AbortSignal;
   readonly #context: NodeContext;
-  readonly #level: ConsistencyLevel | undefined;
+  readonly #whileFetching: Consistency["whileFetching"];
   /** The replicas that have failed to deliver a value. */
   #failed: Set<Replica | undefined> | undefined;
   #localRead: Promise<ReadResponse> | undefined;
 
-  /** @param level given for a client's read, so that the concurrency limits learn of its fetches */
-  constructor(context: NodeContext, key: string, detail: ReadDetail, level?: ConsistencyLevel) {
+  constructor(context: NodeContext, key: string, detail: LookupDetail, consistency: Consistency) {
     this.#context = context;
     this.key = key;
     this.partition = partitionOf(key);
-    this.detail = detail;
-    this.#level = level;
+    this.detail = detail === "version" ? "header" : detail;
+    this.signal = consistency.signal;
+    this.#whileFetching = consistency.whileFetching;
   }
 
   /** Looks the key up on a replica that should supply the value. */
@@ -96,7 +99,7 @@ export class KeyRead {
    * @param memberId the replica that has responded with the record
    * @throws {DndError} `timeout`
    */
-  async load(record: KeyRecord, memberId: string, signal: AbortSignal): Promise<Entry | undefined> {
+  async load(record: KeyRecord, memberId: string): Promise<Entry | undefined> {
     if (!omitsValue(record)) {
       return toEntry(record);
     }
@@ -115,8 +118,8 @@ export class KeyRead {
       .liveReplicas(this.partition)
       .find((peer) => rpc.to(peer).isFetching(record));
     const source = replicaOf(this.#context, sender?.id ?? memberId);
-    const entry = source && (await this.#fetchFrom(source, record, signal));
-    if (entry === undefined && signal.aborted) {
+    const entry = source && (await this.#fetchFrom(source, record));
+    if (entry === undefined && this.signal.aborted) {
       const message =
         `Cannot read ${JSON.stringify(this.key)}: timed out fetching its ${record.size} bytes ` +
         "from a replica. Use a longer timeout, or read fewer large values at once";
@@ -128,11 +131,8 @@ export class KeyRead {
     return entry;
   }
 
-  async #fetchFrom(
-    source: Replica,
-    header: EntryHeader,
-    signal: AbortSignal,
-  ): Promise<Entry | undefined> {
+  async #fetchFrom(source: Replica, header: EntryHeader): Promise<Entry | undefined> {
+    const { signal } = this;
     let isWaiting = true;
     const options = { signal, isNeeded: () => isWaiting, priority: this.#context.priority };
 
@@ -140,8 +140,7 @@ export class KeyRead {
       shouldGiveUp: () => source.isFetchStalled,
       signal,
     });
-    const level = this.#level;
-    const [entry] = await (level ? this.#context.limits.whileFetching(level, fetched) : fetched);
+    const [entry] = await (this.#whileFetching?.(fetched) ?? fetched);
     isWaiting = false;
     return entry;
   }

@@ -1,4 +1,4 @@
-// Counting a quorum, as a pure function of the responses so far. call.ts collects them.
+// Counting a quorum, as a pure function of the responses so far. quorum_call.ts collects them.
 import type { ReplicaResponse } from "../../replica/replica.ts";
 
 /** What is known of one request to the replicas of a partition. Members are named by their ids. */

@@ -9,11 +9,10 @@
 import { DndError, hasCode } from "@dnd/api";
 import { performance, withTimeout } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
-import { restartGraceIfLate } from "@dnd/store/replica";
-import type { NodeContext } from "../context.ts";
-import type { Peer, PlacementMember } from "../peer.ts";
-import { gatherResponses } from "../peers/gather_responses.ts";
-import type { ReadResponse } from "../replica/replica.ts";
+import type { NodeContext } from "../../context.ts";
+import type { Peer, PlacementMember } from "../../peer.ts";
+import { gatherResponses } from "../../peers/gather_responses.ts";
+import type { ReadResponse } from "../../replica/replica.ts";
 import { isDiskStalled, isOutOfReach } from "./availability.ts";
 import type { KeyRead } from "./key_read.ts";
 
@@ -31,16 +30,6 @@ interface FallbackWrite {
   /** The error of this node's own replica, which is then not tried again. */
   localError: Error | undefined;
   signal: AbortSignal;
-}
-
-/**
- * Prepares an entry that may reach no peer. If no peer agrees with this node's clock, this restarts
- * a backdated tombstone's grace period at the last repair pass, a time that is known to have
- * passed. A slow clock could otherwise date a delete before the purge horizon, and this node would
- * purge it before any peer has it.
- */
-export function withSafeGrace({ map }: NodeContext, entry: Entry): Entry {
-  return map.clock.isUnsupported ? restartGraceIfLate(entry, map.repairedAt) : entry;
 }
 
 /**
@@ -94,8 +83,8 @@ export async function writeToFallbacks(
 export async function lookUpFallbacks(
   context: NodeContext,
   keyRead: KeyRead,
-  signal: AbortSignal,
 ): Promise<ReadResponse[]> {
+  const { signal } = keyRead;
   const { map, placement, rpc, localReplica, priority } = context;
   const peer = rankFallbacks(context, keyRead.partition).find((each) => placement.isPeer(each));
   const read = peer && keyRead.ask(rpc.to(peer), { signal, priority });

@@ -1,21 +1,16 @@
 // Admission control: excess requests are refused before they start, so that the accepted ones stay
 // fast.
 //
-// A request starts only while the current event-loop iteration has not run for too long. An
-// operation on a key then goes to the coordinator, which knows its size, and limits how many run at
-// once (replication/gate/concurrency_limits.ts). Requests for many keys are limited here, by their
-// queue, which bounds the memory of their pages.
-import type { BatchOptions, OperationKind } from "@dnd/api";
+// A request starts only while the current event-loop iteration has not run for too long. Operations
+// on keys then go on to concurrency_limits.ts, which knows their size. Requests for a range of keys
+// are limited here, by their queue, which bounds the memory of their pages.
+import type { BatchOptions, ConsistencyLevel, OperationKind } from "@dnd/api";
 import { performance, Semaphore, setImmediate, withTimeout } from "@dnd/async";
-import {
-  type ClientRequest,
-  type RequestedOperation,
-  REJECTIONS,
-  type RequestCoordinator,
-} from "@dnd/replication";
+import { type ClientRequest, REJECTIONS } from "./client_request.ts";
+import type { ConcurrencyLimits, OperationClass } from "./concurrency_limits.ts";
 
 /** How many requests of each queue may run at once, and how many may wait before it sheds load. */
-const QUEUES = {
+const QUEUES: Record<QueueName | KeyQueueName, { running: number; burst: number }> = {
   /** Lists and scans, which ask every member, and so would wait for any that hangs. */
   list: { running: 4, burst: 64 },
   /** Imports and prefix deletes, which can take arbitrarily long. */
@@ -30,13 +25,17 @@ const QUEUES = {
   backpressured: { running: 0, burst: Infinity },
 };
 
-export type QueueName = Exclude<keyof typeof QUEUES, "small" | "large" | "backpressured">;
+export type QueueName = "list" | "bulk" | "export" | "cluster";
+type KeyQueueName = "small" | "large" | "backpressured";
+
+/** What a front end knows of an operation, whose level may be the node's default. */
+type RequestedOperation = Omit<OperationClass, "level"> & { level: ConsistencyLevel | undefined };
 
 /** The queue of a request for many keys, or the class of an operation on one. */
 export type RequestClass = QueueName | RequestedOperation;
 
 /** Operations above this size wait apart from the others, because starting one takes long. */
-export const LARGE_REQUEST_BYTES = 256 * 1024;
+export const LARGE_REQUEST_BYTES: number = 256 * 1024;
 
 /** After this long, no more requests are started until the event loop has polled for I/O. */
 const TIME_SLICE_MS = 10;
@@ -45,11 +44,7 @@ const TIME_SLICE_MS = 10;
 const ACCEPT_PAUSE_MS = 100;
 
 /** Returns the class of an operation that carries this many bytes. */
-export function classOf(
-  kind: OperationKind,
-  { r, w }: BatchOptions,
-  bytes = 0,
-): RequestedOperation {
+export function classOf(kind: OperationKind, { r, w }: BatchOptions, bytes = 0): RequestClass {
   return { kind, level: kind === "read" ? r : w, bytes };
 }
 
@@ -59,11 +54,12 @@ interface AdmissionOptions {
   weight?: number | undefined;
 }
 
-type Coordinator = Pick<RequestCoordinator, "isOverloaded" | "queuedCount">;
+type Limits = Pick<ConcurrencyLimits, "isOverloaded" | "queuedCount">;
 
 /** Decides when each request starts, or that it is rejected. */
 export class Admission {
-  readonly #coordinator: Coordinator;
+  readonly #limits: Limits;
+  readonly #defaultLevel: ConsistencyLevel;
   readonly #queues = Object.fromEntries(
     Object.entries(QUEUES).map(([name, { running }]) => [name, new Semaphore(running)]),
   ) as Record<keyof typeof QUEUES, Semaphore>;
@@ -73,15 +69,16 @@ export class Admission {
   #acceptPause: Promise<void> | undefined;
   #hasJustAccepted = false;
 
-  constructor(coordinator: Coordinator) {
-    this.#coordinator = coordinator;
+  constructor(limits: Limits, defaultLevel: ConsistencyLevel = "prefer-quorum") {
+    this.#defaultLevel = defaultLevel;
+    this.#limits = limits;
   }
 
-  /** The number of requests that are waiting to start, here or in the coordinator. */
+  /** The number of requests that are waiting to start, here or for their share. */
   get queuedCount(): number {
     return Object.values(this.#queues).reduce(
       (count, { waitingCount }) => count + waitingCount,
-      this.#coordinator.queuedCount,
+      this.#limits.queuedCount,
     );
   }
 
@@ -90,7 +87,11 @@ export class Admission {
     const name = queueOf(requestClass);
     return (
       this.#queues[name].isOverloaded(QUEUES[name].burst) ||
-      (typeof requestClass !== "string" && this.#coordinator.isOverloaded(requestClass))
+      (typeof requestClass !== "string" &&
+        this.#limits.isOverloaded({
+          ...requestClass,
+          level: requestClass.level ?? this.#defaultLevel,
+        }))
     );
   }
 

@@ -9,6 +9,10 @@
 // A quorum shrinks when a replica releases the partition, so reads and votes from before a release
 // are requested again. See `RoutingTable.wasReleasedSince`.
 //
+// The keys of a request share one call, with one timer, and one choice of replicas for those that
+// have the same. What they send together, the peers' queues put into one message for each replica.
+// Each key keeps its own verdict.
+//
 // A coordinator waits only while a quorum may still form: for a response, for a transfer, or to
 // learn the state of a member. Once too many replicas are known to have failed, it gives up.
 import { hasCode } from "@dnd/api";
@@ -28,11 +32,13 @@ import { SILENCE_THRESHOLD_MS } from "../../link/circuit_breaker.ts";
 import { displayName } from "../../peer.ts";
 import type { ReplicaResponse } from "../../replica/replica.ts";
 import { isOverload, isRpcError } from "../../rpc/transport.ts";
-import { majorityOf } from "../levels.ts";
+import { majorityOf } from "./levels.ts";
 import { countQuorum } from "./tally.ts";
 
 export interface QuorumResult<T = ReplicaResponse> {
   responses: T[];
+  /** How many were required. */
+  required: number;
   reachedQuorum: boolean;
   /** Whether the caller may go on: with a quorum, or by its compromise, even without a response. */
   isAccepted: boolean;
@@ -53,11 +59,8 @@ interface Outcomes {
   errors: Map<string, Error>;
 }
 
-/** How a caller settles for the responses so far. prefer_quorum.ts has the only such rule. */
-export interface Compromise {
-  isDue(context: NodeContext, call: CallState): boolean;
-  onAccept(): void;
-}
+/** Whether a caller settles for the responses so far. prefer_quorum.ts has the only such rule. */
+export type Compromise = (context: NodeContext, call: CallState) => boolean;
 
 /** A call that has no quorum yet. */
 export interface CallState extends Outcomes {
@@ -75,42 +78,89 @@ export interface QuorumRequest<T = ReplicaResponse> {
   partition: number;
   /** How many replicas must respond. */
   required: number;
-  signal: AbortSignal;
   /** Sends the request to one replica. It may be repeated. */
   send: (replica: Replica, memberId: string) => Promise<T>;
   /**
-   * Contacts only as many replicas as needed at first, and the rest after this delay or a failure
-   * (Dean and Barroso, "The Tail at Scale", 2013). Default: all of them at once.
+   * Contacts only as many replicas as needed at first, and the rest after 100 ms or a failure (Dean
+   * and Barroso, "The Tail at Scale", 2013). Default: all of them at once.
    */
-  hedgeDelayMs?: number;
+  isHedged?: boolean;
   /** Selects replicas to await even after a quorum, for up to 250 ms while they are responsive. */
   alsoAwaits?: ((memberId: string) => boolean) | undefined;
-  /** Lets the call succeed without a quorum. Default: it fails once too many replicas have. */
-  compromise?: Compromise | undefined;
 }
 
 const RETRY_DELAY_MS = 200;
+const RECHECK_INTERVAL_MS = 100;
 
 const NOT_CONTACTED = new Error("down");
 
-/**
- * Sends a request to the replicas of a partition, and waits until a quorum has responded, a quorum
- * has become impossible, or the signal aborts. Replicas that fail or are not in sync yet are
- * retried, and replicas that enter the routing table in the meantime are included.
- */
-export function awaitQuorum<T extends ReplicaResponse>(
-  context: NodeContext,
-  request: QuorumRequest<T>,
-): Promise<QuorumResult<T>> {
-  return new Promise((resolve, reject) =>
-    new QuorumCall(context, request, resolve, reject).advance(),
-  );
+/** The quorums that one request is waiting for. */
+export class QuorumCall {
+  readonly context: NodeContext;
+  readonly signal: AbortSignal;
+  readonly compromise: Compromise | undefined;
+  readonly #pending = new Set<{ recheck(): void }>();
+  /** Advances the keys between responses, in order to hedge, retry and notice new replicas. */
+  #recheckTimer: NodeJS.Timeout | undefined;
+  #choice: { ids: readonly string[]; required: number; chosen: string[] | undefined } | undefined;
+
+  /** @param compromise lets a key succeed without a quorum. Default: it fails. */
+  constructor(context: NodeContext, signal: AbortSignal, compromise?: Compromise) {
+    this.context = context;
+    this.signal = signal;
+    this.compromise = compromise;
+  }
+
+  /**
+   * Sends a request to the replicas of a partition, and waits until a quorum has responded, a
+   * quorum has become impossible, or the signal aborts. Replicas that fail or are not in sync yet
+   * are retried, and replicas that enter the routing table in the meantime are included.
+   */
+  add<T extends ReplicaResponse>(request: QuorumRequest<T>): Promise<QuorumResult<T>> {
+    return new Promise((resolve, reject) => {
+      const firstChoice = request.isHedged === true ? this.#choose(request) : undefined;
+      const quorum = new KeyQuorum(this, request, firstChoice, { resolve, reject });
+      if (this.#pending.size === 0) {
+        this.#recheckTimer = setInterval(this.#recheck, RECHECK_INTERVAL_MS);
+        onAbort(this.signal, this.#recheck);
+      }
+      this.#pending.add(quorum);
+      quorum.reconsider();
+    });
+  }
+
+  /** Forgets a key that has its verdict. */
+  remove(quorum: { recheck(): void }): void {
+    if (this.#pending.delete(quorum) && this.#pending.size === 0) {
+      clearInterval(this.#recheckTimer);
+      offAbort(this.signal, this.#recheck);
+      this.#choice = undefined;
+    }
+  }
+
+  #choose({ partition, required }: QuorumRequest): string[] | undefined {
+    const ids = this.context.placement.routingTable.replicasOf(partition);
+    if (this.#choice?.ids !== ids || this.#choice.required !== required) {
+      this.#choice = { ids, required, chosen: chooseQuorum(this.context, ids, required) };
+    }
+    return this.#choice.chosen;
+  }
+
+  readonly #recheck = (): void => {
+    [...this.#pending].forEach((quorum) => quorum.recheck());
+  };
 }
 
-/** Sends one request to the replicas, and passes their responses to {@linkcode countQuorum}. */
-class QuorumCall<T extends ReplicaResponse> implements Outcomes {
+interface Caller<T> {
+  resolve(result: QuorumResult<T>): void;
+  reject(error: unknown): void;
+}
+
+/** Sends one key's request to the replicas, and passes the responses to {@linkcode countQuorum}. */
+class KeyQuorum<T extends ReplicaResponse> implements Outcomes {
   readonly responses = new Map<string, T>();
   readonly errors = new Map<string, Error>();
+  readonly #call: QuorumCall;
   readonly #context: NodeContext;
   readonly #request: QuorumRequest<T>;
   /**
@@ -118,11 +168,9 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
    * in-sync response.
    */
   readonly #retryAt = new Map<string, number>();
-  /** Advances the call between responses, in order to hedge, retry and notice new replicas. */
-  readonly #recheckTimer: NodeJS.Timeout;
   #graceTimer: NodeJS.Timeout | undefined;
   /** Undefined once the call has ended. */
-  #caller: { resolve(result: QuorumResult<T>): void; reject(error: unknown): void } | undefined;
+  #caller: Caller<T> | undefined;
   /** The replicas to contact first. Undefined once the request goes to all of them. */
   #firstChoice: string[] | undefined;
   /** The `changeCount` of the routing table when the call began, or last started over. */
@@ -135,27 +183,42 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
   #hasGraceEnded = false;
 
   constructor(
-    context: NodeContext,
+    call: QuorumCall,
     request: QuorumRequest<T>,
-    resolve: (result: QuorumResult<T>) => void,
-    reject: (error: unknown) => void,
+    firstChoice: string[] | undefined,
+    caller: Caller<T>,
   ) {
-    const { partition, required, signal, hedgeDelayMs } = request;
-    this.#context = context;
+    this.#call = call;
+    this.#context = call.context;
     this.#request = request;
-    this.#caller = { resolve, reject };
-    this.#askedAt = context.placement.routingTable.changeCount;
-    if (hedgeDelayMs !== undefined) {
-      this.#firstChoice = chooseQuorum(context, partition, required);
+    this.#firstChoice = firstChoice;
+    this.#caller = caller;
+    this.#askedAt = call.context.placement.routingTable.changeCount;
+  }
+
+  /** Stops waiting for the first choice of replicas alone. */
+  recheck(): void {
+    this.#isOverdue = true;
+    this.#firstChoice = undefined;
+    this.reconsider();
+  }
+
+  reconsider(): void {
+    try {
+      if (this.#caller !== undefined) {
+        this.#advance();
+      }
+    } catch (error) {
+      this.#caller?.reject(error);
+      this.#finish(false);
     }
-    this.#recheckTimer = setInterval(this.#recheck, hedgeDelayMs ?? RETRY_DELAY_MS / 2);
-    onAbort(signal, this.#recheck);
   }
 
   /** Ends the call if it is decided, and otherwise contacts the replicas that are due. */
-  advance(): void {
+  #advance(): void {
     const { placement, rpc } = this.#context;
-    const { kind, partition, required, signal, send, compromise } = this.#request;
+    const { signal, compromise } = this.#call;
+    const { kind, partition, required, send } = this.#request;
     const registered = placement.routingTable.replicasOf(partition);
     const assigned = placement.preferenceList(partition);
 
@@ -185,14 +248,13 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
       return;
     }
     if (verdict === "pending" && this.#isCompromiseDue(registered, assigned)) {
-      compromise?.onAccept();
       this.#finish(false, { isAccepted: true });
       return;
     }
     if (verdict === "won") {
       this.#graceTimer ??= setTimeout(() => {
         this.#hasGraceEnded = true;
-        this.#recheck();
+        this.recheck();
       }, SILENCE_THRESHOLD_MS);
     }
 
@@ -218,14 +280,15 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
    */
   #isCompromiseDue(registered: readonly string[], assigned: readonly string[]): boolean {
     const request = this.#request;
-    if (request.compromise === undefined || this.#lastLook === "pending") {
+    const { compromise } = this.#call;
+    if (compromise === undefined || this.#lastLook === "pending") {
       return false;
     }
 
     const { responses, errors } = this;
     const waitedMs = performance.now() - this.#startedAt;
     const call = { request, registered, assigned, responses, errors, waitedMs };
-    if (!request.compromise.isDue(this.#context, call)) {
+    if (!compromise(this.#context, call)) {
       this.#lastLook = "none";
     } else if (this.#lastLook === "none") {
       this.#lastLook = "pending";
@@ -236,9 +299,7 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
 
   #endLastLook(): void {
     this.#lastLook = "done";
-    if (this.#caller !== undefined) {
-      this.#reconsider();
-    }
+    this.reconsider();
   }
 
   /** Discards the responses, including those on their way, and makes every replica due again. */
@@ -274,22 +335,7 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
     if (!counts || this.#outstanding === 0) {
       this.#firstChoice = undefined;
     }
-    this.#reconsider();
-  }
-
-  readonly #recheck = (): void => {
-    this.#isOverdue = true;
-    this.#firstChoice = undefined;
-    this.#reconsider();
-  };
-
-  #reconsider(): void {
-    try {
-      this.advance();
-    } catch (error) {
-      this.#caller?.reject(error);
-      this.#finish(false);
-    }
+    this.reconsider();
   }
 
   #awaitsStragglers(replicaIds: readonly string[]): boolean {
@@ -308,10 +354,9 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
 
   #finish(reachedQuorum: boolean, { isAccepted = reachedQuorum } = {}): void {
     const { placement } = this.#context;
-    const { partition, required, signal } = this.#request;
-    clearInterval(this.#recheckTimer);
+    const { partition, required } = this.#request;
     clearTimeout(this.#graceTimer);
-    offAbort(signal, this.#recheck);
+    this.#call.remove(this);
 
     const responses = [...this.responses.values()];
     if (reachedQuorum) {
@@ -331,11 +376,12 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
       !reachedQuorum && [...this.errors.values()].some((error) => hasCode(error, "storage-full"));
     this.#caller?.resolve({
       responses,
+      required,
       reachedQuorum,
       isAccepted,
       memberIds: [...this.responses.keys()],
       localError: this.errors.get(placement.self.id),
-      shortfall: isAccepted ? "" : describeShortfall(this.#context, this.#request, this),
+      shortfall: isAccepted ? "" : describeShortfall(this.#call, partition, this),
       errorCode: isFull ? "storage-full" : "quorum-unavailable",
     });
 
@@ -355,12 +401,10 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
  */
 function chooseQuorum(
   context: NodeContext,
-  partition: number,
+  ids: readonly string[],
   required: number,
 ): string[] | undefined {
-  const { placement } = context;
-  const selfId = placement.self.id;
-  const ids = placement.routingTable.replicasOf(partition);
+  const selfId = context.placement.self.id;
   const size = Math.max(required, majorityOf(ids.length));
   const start = Math.max(
     0,
@@ -415,8 +459,8 @@ export function isStorageFailure({ placement }: NodeContext, id: string, error: 
 }
 
 function describeShortfall(
-  { placement, rpc }: NodeContext,
-  { partition, signal }: Pick<QuorumRequest, "partition" | "signal">,
+  { context: { placement, rpc }, signal }: QuorumCall,
+  partition: number,
   outcomes: Outcomes,
 ): string {
   const describe = (id: string) => {

@@ -2,8 +2,8 @@ import type { ConsistencyLevel } from "@dnd/api";
 import { partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
 import { blackhole, briefly, patiently, StaticCluster, type TestNode } from "../../_test_utils.ts";
-import { requiredResponses } from "../levels.ts";
-import { awaitQuorum } from "./call.ts";
+import { requiredResponses } from "./levels.ts";
+import { QuorumCall } from "./quorum_call.ts";
 
 const partition = partitionOf("k");
 
@@ -30,17 +30,14 @@ describe("Quorums", () => {
 
   describe("a hedged quorum", () => {
     /** Returns the peers that were contacted, where `respond` receives their position. */
-    async function contactedPeers(
-      respond: (position: number) => Promise<boolean>,
-      delayMs: number,
-    ) {
+    async function contactedPeers(respond: (position: number) => Promise<boolean>) {
+      const { outsider } = cluster.rolesFor("k");
       const contacted: string[] = [];
-      const { reachedQuorum } = await awaitQuorum(cluster.rolesFor("k").outsider, {
+      const { reachedQuorum } = await new QuorumCall(outsider, patiently().signal).add({
         kind: "query",
         partition,
         required: 2,
-        ...patiently(),
-        hedgeDelayMs: delayMs,
+        isHedged: true,
         send: async (_replica, id) => ({
           entry: undefined,
           isInSync: await respond(contacted.push(id)),
@@ -51,17 +48,19 @@ describe("Quorums", () => {
     }
 
     it("contacts only as many replicas as it needs", async () => {
-      expect(await contactedPeers(() => Promise.resolve(true), 60_000)).to.have.length(2);
+      expect(await contactedPeers(() => Promise.resolve(true))).to.have.length(2);
     });
 
     it("contacts the others at once if one is not in sync", async () => {
       const respond = (position: number) => Promise.resolve(position > 1);
-      expect(await contactedPeers(respond, 60_000)).to.have.length(3);
+      const startedAt = performance.now();
+      expect(await contactedPeers(respond)).to.have.length(3);
+      expect(performance.now()).to.equal(startedAt);
     });
 
     it("contacts the others after the delay if one is silent", async () => {
       const respond = (position: number) => (position > 1 ? Promise.resolve(true) : blackhole());
-      expect(await contactedPeers(respond, 1)).to.have.length(3);
+      expect(await contactedPeers(respond)).to.have.length(3);
     });
   });
 
@@ -70,11 +69,10 @@ describe("Quorums", () => {
     async function responsesOf(kind: "query" | "write"): Promise<string[]> {
       const { first, third } = cluster.rolesFor("k");
       let asked = "before";
-      const result = awaitQuorum(third, {
+      const result = new QuorumCall(third, patiently().signal).add({
         kind,
         partition,
         required: 2,
-        ...patiently(),
         send: (_replica, id) =>
           id === third.id ? blackhole() : Promise.resolve({ asked, isInSync: id === first.id }),
       });
@@ -92,17 +90,16 @@ describe("Quorums", () => {
     });
   });
 
-  describe("awaitQuorum", () => {
+  describe("QuorumCall", () => {
     /** Runs a quorum of two from a node that is not a replica. */
     async function reachesQuorum(
       respond: (peerId: string) => boolean,
       { signal }: { signal: AbortSignal },
     ): Promise<boolean> {
-      const { reachedQuorum } = await awaitQuorum(cluster.rolesFor("k").outsider, {
+      const { reachedQuorum } = await new QuorumCall(cluster.rolesFor("k").outsider, signal).add({
         kind: "query",
         partition,
         required: 2,
-        signal,
         send: async (_replica, id) => ({ entry: undefined, isInSync: respond(id) }),
       });
       return reachedQuorum;

@@ -15,37 +15,30 @@ import {
   offAbort,
   onAbort,
 } from "@dnd/async";
-import type { Entry } from "@dnd/protocol";
-import type { Claim } from "../gate/bulkhead.ts";
-import type { ClientRequest } from "../gate/client_request.ts";
-import type { RoundSize } from "../gate/concurrency_limits.ts";
+import type { UpdateRequest } from "../atomic/change.ts";
+import type { Decided, PendingUpdate } from "../atomic/evaluate.ts";
+import { Proposer, type ProposerNode } from "../atomic/proposer.ts";
+import { proposerNodeOf } from "../atomic/proposer_node.ts";
+import { tryReadOnly } from "../atomic/read_only_update.ts";
+import { needsReceipt } from "../atomic/recorded_response.ts";
+import type { CommittedResult } from "../atomic/update.ts";
 import type { NodeContext } from "../context.ts";
-import { isBlocked } from "../coordinator/blocked.ts";
-import { atLevel } from "../coordinator/levels.ts";
-import { findCurrent } from "../coordinator/read.ts";
+import { One } from "../coordinator/policy/one.ts";
+import { Strict } from "../coordinator/policy/strict.ts";
 import { valueSizeOf } from "../replica/replica.ts";
-import type { UpdateRequest } from "./change.ts";
-import type { PendingUpdate, CommandResult, Decided } from "./evaluate.ts";
-import { propose } from "./proposer.ts";
-import { tryReadOnly } from "./read_only_update.ts";
-import { needsReceipt } from "./recorded_response.ts";
+import { isBlocked } from "./blocked.ts";
+import type { Claim } from "./bulkhead.ts";
+import type { ClientRequest } from "./client_request.ts";
+import type { ConcurrencyLimits, RoundSize } from "./concurrency_limits.ts";
 
 /** More than a server buffers for all its clients, so that only an embedded caller can reach it. */
 const MAX_QUEUED_BYTES = 256 * 1024 * 1024;
 
-/** The result of one update, and the commit that it was part of. */
-export interface CommittedResult extends CommandResult {
-  committed: Entry;
-  acked: number;
-}
-
-interface SubmitOptions {
-  signal: AbortSignal;
-  /** Is asked whenever the update leaves a queue. Default: the update is never refused. */
-  clientRequest?: ClientRequest | undefined;
-}
-
-interface QueuedCommand extends PendingUpdate, Omit<SubmitOptions, "signal"> {
+interface QueuedCommand extends PendingUpdate {
+  /** Is asked whenever the update leaves a queue. */
+  readonly clientRequest: ClientRequest;
+  /** The proposer of its batch, once that has begun. */
+  proposer?: Proposer;
   /** Fails the update while its batch carries on. */
   abandon(reason: unknown): void;
 }
@@ -61,16 +54,23 @@ type BatchResults = ItemResult<CommittedResult>[];
 /** The updates that this node coordinates, with one queue for each key that has any. */
 export class UpdateQueue {
   readonly #context: NodeContext;
+  readonly #node: ProposerNode;
+  readonly #limits: ConcurrencyLimits;
   readonly #queues = new InFlightMap<string, KeyQueue>();
 
-  constructor(context: NodeContext) {
+  constructor(context: NodeContext, limits: ConcurrencyLimits) {
     this.#context = context;
+    this.#node = proposerNodeOf(context);
+    this.#limits = limits;
   }
 
   /** @throws {DndError} with the outcome `unknown` if the update may still take effect */
-  async submit(request: UpdateRequest, options: SubmitOptions): Promise<CommittedResult> {
-    const { signal } = options;
-    const command: QueuedCommand = { request, wasProposed: false, abandon: () => {}, ...options };
+  async submit(
+    request: UpdateRequest,
+    signal: AbortSignal,
+    clientRequest: ClientRequest,
+  ): Promise<CommittedResult> {
+    const command: QueuedCommand = { request, signal, clientRequest, abandon: () => {} };
 
     try {
       return await new Promise((resolve, reject) => {
@@ -78,12 +78,13 @@ export class UpdateQueue {
         this.#enqueue(command).then(resolve, reject);
       });
     } catch (cause) {
-      const outcome = command.wasProposed ? "unknown" : "not-applied";
+      const isInDoubt = command.proposer?.mayTakeEffect(command) === true;
+      const outcome = isInDoubt ? "unknown" : "not-applied";
       if (signal.aborted && cause === signal.reason) {
         const message = `Cannot update ${JSON.stringify(request.key)}: timed out`;
         throw new DndError("timeout", message, { outcome });
       }
-      const isRefusal = hasCode(cause, "too-many-requests") && !command.wasProposed;
+      const isRefusal = hasCode(cause, "too-many-requests") && !isInDoubt;
       throw cause instanceof DndError && !isRefusal
         ? new DndError(cause.code, cause.message, { outcome })
         : cause;
@@ -94,7 +95,7 @@ export class UpdateQueue {
     const { key } = command.request;
     const queue = this.#queues.get(key) ?? this.#createQueue(key);
     if (queue.pendingCount > 0) {
-      command.clientRequest?.trace?.recordQueuePosition?.(queue.pendingCount);
+      command.clientRequest.trace?.recordQueuePosition?.(queue.pendingCount);
     }
     queue.pendingCount++;
 
@@ -151,24 +152,25 @@ export class UpdateQueue {
   }
 
   #run(key: string, commands: QueuedCommand[], signal: AbortSignal): Promise<BatchResults> {
+    const context = this.#context;
     const size: RoundSize = {
       inputBytes: commands.map(({ request }) => request.inputBytes ?? 0),
       documentCount: commands.filter(({ request }) => request.returnsDocument).length,
       // A replica needs the header for the round anyway, and then finds it in its cache. If the
       // lookup fails, assume a small value: the round reports the error if it persists.
-      measureValue: () =>
-        findCurrent(this.#context, key, atLevel("one", signal)).then(
-          (record) => (record === undefined ? 0 : valueSizeOf(record)),
-          () => 0,
-        ),
+      async measureValue() {
+        const [lookup] = new One(context, { level: "one", signal }).lookUp([key], "version");
+        const record = await lookup?.then(
+          (found) => found.record,
+          () => undefined,
+        );
+        return record === undefined ? 0 : valueSizeOf(record);
+      },
     };
-    // Exempt a round with a proposed command from the allowance, because it cannot be refused.
-    const mayBeRefused = !commands.some(({ wasProposed }) => wasProposed);
     const claim: Claim = {
       signal,
-      inputBytes: mayBeRefused ? size.inputBytes.reduce((sum, bytes) => sum + bytes, 0) : 0,
-      isBlocked: (stage) =>
-        isBlocked(this.#context, { key, kind: "update", level: "quorum" }, stage),
+      inputBytes: size.inputBytes.reduce((sum, bytes) => sum + bytes, 0),
+      isBlocked: (stage) => isBlocked(context, key, { kind: "update", level: "quorum" }, stage),
       onOverload() {
         // The commands share one place in the queue, so give it up only if none of them wants it.
         const refusals = commands.map((command) => refusalOf(command, "shedIfRetryable"));
@@ -177,7 +179,7 @@ export class UpdateQueue {
         }
       },
     };
-    return this.#context.limits.runRound(size, () => this.#start(key, commands, signal), claim);
+    return this.#limits.runRound(size, () => this.#start(key, commands, signal), claim);
   }
 
   /** Decides the commands that their callers still want, now that their wait has ended. */
@@ -188,12 +190,17 @@ export class UpdateQueue {
       return refusals as Error[];
     }
 
-    const { entry: committed, results, acked } = await this.#decide(key, wanted, signal);
+    const {
+      entry: committed,
+      results,
+      acked,
+      isContended,
+    } = await this.#decide(key, wanted, signal);
     for (const { clientRequest } of wanted) {
-      clientRequest?.trace?.recordValue?.(committed.value?.length ?? 0);
+      clientRequest.trace?.recordValue?.(committed.value?.length ?? 0);
     }
     const decided = results.map((result) =>
-      result.status === "deferred" ? DEFERRED : { committed, acked, ...result },
+      result.status === "deferred" ? DEFERRED : { committed, acked, isContended, ...result },
     );
     return refusals.map((refusal) => refusal ?? (decided.shift() as BatchResults[number]));
   }
@@ -203,35 +210,33 @@ export class UpdateQueue {
     commands: readonly QueuedCommand[],
     signal: AbortSignal,
   ): Promise<Decided> {
+    const replicas = new Strict(this.#context, { level: "quorum", signal });
+
     // Try to decide the batch with a quorum read, which can neither find nor leave a receipt.
     const isLikelyWrite = commands.some(({ request }) => request.likelyEffect === "write");
     const needsReceipts = commands.some(({ request }) => needsReceipt(request.copy));
     if (!isLikelyWrite && !needsReceipts) {
-      const decided = await tryReadOnly(this.#context, key, commands, signal);
+      const decided = await tryReadOnly(replicas, key, commands, this.#node.clock);
       if (decided !== undefined) {
         return decided;
       }
     }
 
-    const onContention = () =>
-      commands.forEach(({ clientRequest }) => clientRequest?.markContended());
-    const onRetry = () => {
-      onContention();
-      commands.forEach(({ clientRequest }) => clientRequest?.trace?.recordConflict?.());
-    };
-    return propose(this.#context, key, commands, signal, { onRetry, onContention });
+    const onRetry = () =>
+      commands.forEach(({ clientRequest }) => clientRequest.trace?.recordConflict?.());
+    const proposer = new Proposer(this.#node, replicas, key, commands, { signal, onRetry });
+    commands.forEach((command) => (command.proposer = proposer));
+    return proposer.decide();
   }
 }
 
-/** Asks an update's request whether to go on, unless it has been proposed and may take effect. */
+/** Asks an update's request whether to go on. */
 function refusalOf(
-  { clientRequest, wasProposed }: QueuedCommand,
+  { clientRequest }: QueuedCommand,
   step: "start" | "shedIfRetryable",
 ): Error | undefined {
   try {
-    if (!wasProposed) {
-      clientRequest?.[step]();
-    }
+    clientRequest[step]();
     return undefined;
   } catch (error) {
     return error as Error;

@@ -4,8 +4,8 @@
 // give up its guarantees just when requests overlap most. A peer that is merely slow keeps sending
 // something: responses, parts of them, or notices that it is executing a request.
 import { performance } from "@dnd/async";
-import type { NodeContext } from "../context.ts";
-import { OUTAGE_CONFIRMATION_MS } from "../link/link.ts";
+import type { NodeContext } from "../../context.ts";
+import { OUTAGE_CONFIRMATION_MS } from "../../link/link.ts";
 
 /** Whether a member is down, has not been discovered, or has stopped answering. */
 export function isOutOfReach({ placement, rpc, pauses }: NodeContext, memberId: string): boolean {

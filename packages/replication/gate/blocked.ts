@@ -3,21 +3,16 @@
 // costs at most a retry, so it may rely on reports that are outdated.
 import type { ConsistencyLevel, OperationKind } from "@dnd/api";
 import { partitionOf } from "@dnd/protocol";
-import type { Stage } from "../gate/bulkhead.ts";
+import type { Stage } from "./bulkhead.ts";
 import { type NodeContext, replicaOf } from "../context.ts";
-import { isOutOfReach } from "./availability.ts";
-import { majorityOf, needsQuorum } from "./levels.ts";
-
-interface KeyOperation {
-  key: string;
-  kind: OperationKind;
-  level: ConsistencyLevel;
-}
+import { isOutOfReach } from "../coordinator/policy/availability.ts";
+import { majorityOf, needsQuorum } from "../coordinator/policy/levels.ts";
 
 /** Whether an operation needs more of the key's replicas than are working. */
 export function isBlocked(
   context: NodeContext,
-  { key, kind, level }: KeyOperation,
+  key: string,
+  { kind, level }: { kind: OperationKind; level: ConsistencyLevel },
   stage: Stage,
 ): boolean {
   const { map, placement } = context;

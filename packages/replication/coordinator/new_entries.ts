@@ -1,0 +1,123 @@
+// The second step of a write: turns the operations on a key into entries that supersede what the
+// first step has found.
+//
+// A client that wants to repeat a write fixes its version with a timestamp. Every sending then
+// creates the same entry. One that finds a newer unconditional write is refused, and never gets a
+// greater version: another sending may have been applied before that write, which this one would
+// undo.
+import { DndError } from "@dnd/api";
+import type { Entry } from "@dnd/protocol";
+import { type Clock, createEntry, firstStamp, restartGraceIfLate } from "@dnd/store/replica";
+import { isWithinWindow } from "../paxos/receipts.ts";
+import type { KeyRecord } from "../replica/replica.ts";
+import { firstVersion } from "./absent_key.ts";
+import type { Run, WriteOperation } from "./operation.ts";
+import type { Found } from "./replicas.ts";
+import { outdatedError, outOfWindowError } from "./tags.ts";
+
+type UnconditionalWrite = WriteOperation & { op: "put" | "delete" };
+
+export type WriteRun = Run<UnconditionalWrite>;
+
+/** What a write needs of the gate's ticket (gate/ticket.ts). */
+export interface WriteTicket {
+  readonly clock: Clock;
+  /** When the write has left the gate, in milliseconds since the Unix epoch. */
+  readonly issuedAt: number;
+  /** The start of the store's last repair pass, a time that is known to have passed. */
+  readonly repairedAt: number;
+  /** Which sending of the request this is, from 1, if the client counts them. */
+  readonly attempt: number | undefined;
+  /** @throws {DndError} with the outcome `not-applied`, if it is too late to replace the record */
+  confirm(run: WriteRun, found: Found): Promise<void>;
+  /** Receives each version that this node chooses. */
+  recordVersion(version: string): void;
+}
+
+/** A `repeat` has found the entry of an earlier sending, which the client has not announced. */
+export type NextEntries =
+  { kind: "new" | "repeat"; entries: Entry[] } | { kind: "superseded"; error: DndError };
+
+/** @throws {DndError} `outdated` if a timestamp is not recent */
+export function entriesAfter(found: Found, run: WriteRun, ticket: WriteTicket): NextEntries {
+  const entries: Entry[] = [];
+  for (const operation of run) {
+    checkTimestamp(ticket.clock, operation);
+    const replaces = entries.at(-1) ?? found.record;
+    const entry = entryFor(operation, ticket.issuedAt, replaces);
+    if (operation.timestamp === undefined) {
+      if (found.isFromQuorum && replaces === undefined) {
+        entry.version = firstVersion(ticket.clock, ticket.issuedAt);
+      }
+      ticket.recordVersion(entry.version);
+    }
+    entries.push(found.isFromQuorum ? entry : withSafeGrace(entry, found, ticket));
+  }
+
+  return found.record === undefined || run[0].timestamp === undefined
+    ? { kind: "new", entries }
+    : compareTimestamps(entries, found.record, ticket.attempt);
+}
+
+/** @throws {DndError} `outdated` unless this node can tell that the timestamp is recent */
+function checkTimestamp(clock: Clock, { key, timestamp }: UnconditionalWrite): void {
+  if (timestamp === undefined) {
+    return;
+  }
+  if (clock.isInDoubt) {
+    const remedy = "Use another node, or send the write once without a timestamp";
+    throw outdatedError(key, `this node cannot confirm its time. ${remedy}`);
+  }
+  const leadMs = timestamp / 1000 - clock.now();
+  if (!isWithinWindow(leadMs)) {
+    throw outOfWindowError(key, "timestamp", leadMs);
+  }
+}
+
+function entryFor(
+  operation: UnconditionalWrite,
+  requestedAt: number,
+  replaces: KeyRecord | undefined,
+): Entry {
+  const { key, timestamp } = operation;
+  // Store a value that has already expired as a delete. The grace period of its tombstone would
+  // otherwise start at the expiry time, and could end before the other replicas have received it.
+  if (operation.op === "delete" || (operation.absoluteExpiry ?? Infinity) <= requestedAt) {
+    return createEntry({ key }, requestedAt, { replaces, timestamp });
+  }
+  const { ttlMs, absoluteExpiry: expiresAt } = operation;
+  return createEntry(operation, requestedAt, { ttlMs, expiresAt, replaces, timestamp });
+}
+
+/** Keeps the tombstone of an entry that may reach few replicas from being purged too early. */
+function withSafeGrace(entry: Entry, { isDegraded }: Found, ticket: WriteTicket): Entry {
+  if (isDegraded && entry.shortTombstone === true) {
+    // The replicas that were not reached may have an older value, which would outlast it.
+    entry.shortTombstone = false;
+  }
+  // If no peer agrees with this node's clock, restart a backdated tombstone's grace period. A slow
+  // clock could otherwise date a delete before the purge horizon, and this node would purge it
+  // before any peer has it.
+  return ticket.clock.isUnsupported ? restartGraceIfLate(entry, ticket.repairedAt) : entry;
+}
+
+/** Judges a run with timestamps by its last entry, which overwrites the others anyway. */
+function compareTimestamps(
+  entries: Entry[],
+  stored: KeyRecord,
+  attempt: number | undefined,
+): NextEntries {
+  const { key, version } = entries.at(-1) as Entry;
+  const storedStamp = firstStamp(stored.version);
+  const isRepeat = storedStamp === version;
+
+  // A repeat goes on, because the earlier sending may have reached too few replicas. A first
+  // attempt has no earlier one, so the same version may be another client's, and updated since.
+  if (storedStamp > version || (isRepeat && attempt === 1)) {
+    const message =
+      `Cannot write ${JSON.stringify(key)}: it has a newer version than the timestamp. If the ` +
+      "write was sent before, it may have been applied then. Otherwise send it without one";
+    return { kind: "superseded", error: new DndError("superseded", message) };
+  }
+  return { kind: isRepeat && attempt === undefined ? "repeat" : "new", entries };
+}
