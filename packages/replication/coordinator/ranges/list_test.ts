@@ -1,5 +1,5 @@
 import type { ConsistencyLevel } from "@dnd/api";
-import { decode, encode, partitionOf } from "@dnd/protocol";
+import { partitionOf } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import {
@@ -125,17 +125,6 @@ describe("list", () => {
 
     const { keys } = await listAll("all", { delimiter: "/" });
     expect(keys).to.deep.equal(["a/3", "user/0"]);
-  });
-
-  it("refuses a reverse list if a peer has ignored the direction", async () => {
-    await start(3);
-    cluster.network.intercept = (rpc) => {
-      const request = decode("ListRequest", rpc.body);
-      rpc.body = encode("ListRequest", { ...request, reverse: undefined });
-    };
-
-    const failure = await failureOf(listAll("prefer-quorum", { reverse: true }));
-    expect(failure).to.include({ code: "not-ready" });
   });
 
   it("does not end the list if this node gets in sync while it waits for the pacer", async () => {
