@@ -124,7 +124,14 @@ export {
   checkPrefix,
   LEVEL_NAMES,
 } from "./arguments.ts";
-export { MAX_TAG_AGE_MS, MAX_TAG_LEAD_MS, type RepeatTag, UUID_V7_PATTERN } from "./repeats.ts";
+export {
+  idempotencyKeyInLane,
+  LANE_MARK,
+  MAX_TAG_AGE_MS,
+  MAX_TAG_LEAD_MS,
+  type RepeatTag,
+  UUID_V7_PATTERN,
+} from "./repeats.ts";
 export { guardMethods } from "./method_guards.ts";
 export { checkArgument, checkOptions, type OptionTypes } from "./option_types.ts";
 

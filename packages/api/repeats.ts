@@ -21,3 +21,16 @@ export const MAX_TAG_LEAD_MS = 10_000;
 /** Matches a UUID of version 7, in either case (RFC 9562, section 5.7). */
 export const UUID_V7_PATTERN: RegExp =
   /^[0-9a-fA-F]{8}-[0-9a-fA-F]{4}-7[0-9a-fA-F]{3}-[89abAB][0-9a-fA-F]{3}-[0-9a-fA-F]{12}$/;
+
+/**
+ * Digits 13 to 18 of an idempotency key that belongs to a *lane*. The remaining 14 digits name that
+ * lane. Such a key acknowledges all earlier ones of its lane: their client no longer waits for
+ * them, so the nodes may drop their responses, and refuse them.
+ */
+export const LANE_MARK = "7aceac";
+
+/** Returns the idempotency key of a lane for a time, in milliseconds since the Unix epoch. */
+export function idempotencyKeyInLane(laneId: string, timeMs: number): string {
+  const digits = timeMs.toString(16).padStart(12, "0") + LANE_MARK + laneId;
+  return digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+}

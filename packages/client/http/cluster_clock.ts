@@ -7,7 +7,7 @@
 // client keeps the intersection of those bounds, and uses the lower one.
 import type { RepeatTag } from "@dnd/api";
 import { performance } from "@dnd/async";
-import { V7Generator } from "uuidv7";
+import { Lanes } from "./failover/lanes.ts";
 
 const MAX_SAMPLE_AGE_MS = 300_000;
 const MIN_STEP_MS = 1_000;
@@ -37,12 +37,7 @@ export class ClusterClock {
   #sampledAtWallTime = 0;
   /** The next timestamp must exceed this one, which is in microseconds. */
   #lastTimestamp = 0;
-  readonly #uuids = new V7Generator();
-
-  constructor() {
-    // A key must follow the clock backwards too, or the nodes would refuse it as too far ahead.
-    this.#uuids.setRollbackAllowance(0);
-  }
+  readonly #lanes = new Lanes();
 
   /** Whether the client needs another response before it tags a write. */
   get isStale(): boolean {
@@ -115,8 +110,12 @@ export class ClusterClock {
     if (this.#offset === undefined) {
       return undefined;
     }
-    const nowMs = Math.floor(performance.now() + this.#offset.minMs);
-    return { idempotencyKey: this.#uuids.generateOrResetWithTs(nowMs).toString() };
+    return this.#lanes.acquire(Math.floor(performance.now() + this.#offset.minMs));
+  }
+
+  /** Records that nothing waits for a request with this tag any more. */
+  release(tag: RepeatTag): void {
+    this.#lanes.release(tag);
   }
 
   #markSampled(): void {

@@ -49,12 +49,12 @@ describe("ClusterClock", () => {
     expect(clock.createTimestamp(60_000)).to.have.property("timestamp", (EPOCH_MS + 3_200) * 1000);
   });
 
-  it("creates distinct, ascending UUIDv7s with the nodes' time", () => {
+  it("creates distinct UUIDv7s with the nodes' time", () => {
     const keys = Array.from({ length: 100 }, () =>
       String(clock.createIdempotencyKey()?.idempotencyKey),
     );
 
-    expect(keys).to.deep.equal([...new Set(keys)].sort());
+    expect(new Set(keys).size).to.equal(keys.length);
     for (const key of keys) {
       expect(key).to.match(/^[\da-f]{8}-[\da-f]{4}-7[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/);
       expect(parseInt(key.replace("-", "").slice(0, 12), 16)).to.equal(EPOCH_MS);

@@ -9451,12 +9451,19 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             Receipts.prototype.unmarkedWatermark = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             Receipts.prototype.traces = $util.newBuffer([]);
             Receipts.prototype.traceWatermark = null;
+            Receipts.prototype.compressedReceipts = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(Receipts.prototype, "_traceWatermark", {
                 get: $util.oneOfGetter($oneOfFields = ["traceWatermark"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Receipts.prototype, "_compressedReceipts", {
+                get: $util.oneOfGetter($oneOfFields = ["compressedReceipts"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -9478,6 +9485,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(34).bytes(message.traces);
                 if (message.traceWatermark != null && $Object.hasOwnProperty.call(message, "traceWatermark"))
                     writer.uint32(40).uint64(message.traceWatermark);
+                if (message.compressedReceipts != null && $Object.hasOwnProperty.call(message, "compressedReceipts"))
+                    writer.uint32(50).bytes(message.compressedReceipts);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -9553,6 +9562,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._traceWatermark = "traceWatermark";
                             continue;
                         }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            message.compressedReceipts = reader.bytes();
+                            message._compressedReceipts = "compressedReceipts";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -9625,6 +9641,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         message.traceWatermark = object.traceWatermark;
                     else if (typeof object.traceWatermark === "object")
                         message.traceWatermark = new $util.LongBits(object.traceWatermark.low >>> 0, object.traceWatermark.high >>> 0).toNumber(true);
+                if (object.compressedReceipts != null)
+                    if (typeof object.compressedReceipts === "string")
+                        $util.base64.decode(object.compressedReceipts, message.compressedReceipts = $util.newBuffer($util.base64.length(object.compressedReceipts)), 0);
+                    else if (object.compressedReceipts.length >= 0)
+                        message.compressedReceipts = object.compressedReceipts;
                 return message;
             };
 
@@ -9685,6 +9706,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         object.traceWatermark = options.longs === $String ? $String(message.traceWatermark) : message.traceWatermark;
                     else
                         object.traceWatermark = options.longs === $String ? $util.Long.prototype.toString.call(message.traceWatermark) : options.longs === $Number ? new $util.LongBits(message.traceWatermark.low >>> 0, message.traceWatermark.high >>> 0).toNumber(true) : message.traceWatermark;
+                if (message.compressedReceipts != null && $Object.hasOwnProperty.call(message, "compressedReceipts"))
+                    object.compressedReceipts = options.bytes === $String ? $util.base64.encode(message.compressedReceipts, 0, message.compressedReceipts.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.compressedReceipts) : message.compressedReceipts;
                 return object;
             };
 

@@ -50,7 +50,7 @@ export const FIELD_TYPES: Record<string, Record<string, string>> = {
   PaxosResponse: { votes: "Vote[]", status: "ReplicaStatus" },
   PaxosMessage: { key: "string", ballot: "string", proposal: "Proposal", knownVersion: "string" },
   Proposal: { entry: "Entry", attempts: "Attempt[]", hasStoredBase: "bool", receipts: "bytes" },
-  Receipts: { receipts: "Receipt[]", watermark: "uint64", unmarkedWatermark: "uint64", traces: "bytes", traceWatermark: "uint64" },
+  Receipts: { receipts: "Receipt[]", watermark: "uint64", unmarkedWatermark: "uint64", traces: "bytes", traceWatermark: "uint64", compressedReceipts: "bytes" },
   Receipt: { idempotencyKey: "bytes", isFirst: "bool", response: "bytes" },
   RecordedResponse: { fingerprint: "uint32", version: "string", existed: "bool", value: "bytes", expiresAt: "uint64", errorCode: "string", errorReason: "string", operationHash: "bytes" },
   Attempt: { memberId: "string", ballot: "string" },

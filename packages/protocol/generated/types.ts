@@ -3112,6 +3112,9 @@ export declare namespace dnd {
 
             /** The latest time of any dropped receipt without a trace. Absent if `watermark` is that time. */
             traceWatermark: (number|null);
+
+            /** Replaces a long `receipts`: a Receipts with only that field, compressed as in RFC 1951. */
+            compressedReceipts: (Uint8Array|null);
         }
 
         namespace Receipts {
@@ -3133,6 +3136,9 @@ export declare namespace dnd {
 
                 /** The latest time of any dropped receipt without a trace. Absent if `watermark` is that time. */
                 traceWatermark?: (number|null);
+
+                /** Replaces a long `receipts`: a Receipts with only that field, compressed as in RFC 1951. */
+                compressedReceipts?: (Uint8Array|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -149,6 +149,11 @@ export function refusalOf(
     return outOfWindowError(key, "idempotency key", leadMs);
   }
 
+  if (kind === "acknowledged") {
+    const problem = "its client has since sent a later idempotency key in the same lane";
+    return outdatedError(key, `${problem}. It may have been applied before that`);
+  }
+
   const [problem, remedy] =
     kind === "forgotten"
       ? ["it has had too many updates with later idempotency keys", "with a new idempotency key"]

@@ -1,5 +1,5 @@
 // Checks on the state of consensus: clients never see it, and an idle cluster does not keep it.
-import { isInternalKey, type KeyVersion } from "@dnd/protocol";
+import { type Entry, isInternalKey, type KeyVersion } from "@dnd/protocol";
 import { versionTime, withoutBallot } from "@dnd/store/replica";
 import { invariant } from "../invariant_violation.ts";
 import { MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
@@ -17,7 +17,7 @@ export function assertFitForClients<T extends KeyVersion>(record: T): T {
   return record;
 }
 
-export async function registersOf({ map }: SimulatedNode): Promise<KeyVersion[]> {
+export async function registersOf({ map }: SimulatedNode): Promise<Entry[]> {
   const registers = [];
   for await (const page of map.reader.scanInternalEntries()) {
     registers.push(...page);

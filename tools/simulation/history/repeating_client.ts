@@ -4,7 +4,7 @@
 // It has the rules on which "exactly once" depends, and none of those by which a real client picks
 // a node or limits its load. The caller decides where each copy goes, and how late it is. Where a
 // real client would settle for a degraded result, as with a spare tag, the outcome here is unknown.
-import { DndError, kindOf, MAX_TAG_LEAD_MS, type RepeatTag } from "@dnd/api";
+import { DndError, idempotencyKeyInLane, kindOf, MAX_TAG_LEAD_MS, type RepeatTag } from "@dnd/api";
 import type { WriteAck, WriteOperation } from "@dnd/replication";
 import { tolerateFault } from "../cluster/errors.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
@@ -48,6 +48,14 @@ interface ClientOptions {
    * write then gets an idempotency key, and no copy is marked as the first. Default: false.
    */
   mayResend?: boolean;
+  /** Whether a later idempotency key acknowledges those of ended calls. Default: false. */
+  usesLanes?: boolean;
+}
+
+interface Lane {
+  id: string;
+  /** The time of its latest idempotency key. */
+  timeMs: number;
 }
 
 interface WriteOptions {
@@ -61,6 +69,8 @@ interface Call {
   w: "quorum" | undefined;
   timeoutMs: number;
   endsAt: number;
+  /** The lanes of its idempotency keys. */
+  lanes: Lane[];
 }
 
 /** What the client knows about one copy, or about all copies with one tag. */
@@ -78,6 +88,7 @@ export class RepeatingClient {
   /** The nodes' time minus the virtual time. Undefined while they advise against tags. */
   #timeOffsetMs: number | undefined;
   #lastTimestamp = 0;
+  readonly #freeLanes: Lane[] = [];
 
   constructor(options: ClientOptions) {
     this.#options = options;
@@ -88,7 +99,7 @@ export class RepeatingClient {
     operation: RepeatableWrite,
     { w, timeoutMs = 10 * SECOND_MS }: WriteOptions,
   ): Promise<WriteAck> {
-    const call = { operation, w, timeoutMs, endsAt: Date.now() + timeoutMs };
+    const call: Call = { operation, w, timeoutMs, endsAt: Date.now() + timeoutMs, lanes: [] };
 
     // While no copy can have had an effect, start over with a new tag and a new first copy.
     let answer = await this.#sendCopies(call);
@@ -100,6 +111,8 @@ export class RepeatingClient {
     if (answer.kind === "refused") {
       answer = await this.#sendWithoutTag(call, this.#options.nextRoute());
     }
+
+    this.#freeLanes.push(...call.lanes);
 
     if (!("result" in answer)) {
       throw new DndError("timeout", "No copy has a final answer", { outcome: "unknown" });
@@ -124,7 +137,7 @@ export class RepeatingClient {
       mayResend = false,
     } = this.#options;
     const firstRoute = nextRoute();
-    const tag = this.#newTag(call.operation, firstRoute.node);
+    const tag = this.#newTag(call, firstRoute.node);
     if (tag === undefined) {
       return this.#sendWithoutTag(call, firstRoute);
     }
@@ -204,8 +217,8 @@ export class RepeatingClient {
   }
 
   /** Takes the time from a node if that is up. Returns undefined if there is no time for tags. */
-  #newTag(operation: RepeatableWrite, node: SimulatedNode): RepeatTag | undefined {
-    const { clockErrorMs = 0, mayResend = false } = this.#options;
+  #newTag(call: Call, node: SimulatedNode): RepeatTag | undefined {
+    const { clockErrorMs = 0, mayResend = false, usesLanes = false } = this.#options;
     if (node.isUp) {
       const time = node.replicator.coordinator.timeForTags;
       this.#timeOffsetMs = time === undefined ? undefined : time - Date.now();
@@ -215,11 +228,20 @@ export class RepeatingClient {
     }
 
     const now = Date.now() + this.#timeOffsetMs + clockErrorMs;
-    if (kindOf(operation) === "update" || mayResend) {
-      return { idempotencyKey: idempotencyKeyAt(now) };
+    if (kindOf(call.operation) === "update" || mayResend) {
+      return { idempotencyKey: usesLanes ? this.#keyInFreeLane(call, now) : idempotencyKeyAt(now) };
     }
     this.#lastTimestamp = Math.max(this.#lastTimestamp + 1, now * 1000 + randomInt(1000));
     return { timestamp: this.#lastTimestamp };
+  }
+
+  #keyInFreeLane(call: Call, now: number): string {
+    const timeMs = Math.floor(now);
+    const position = this.#freeLanes.findLastIndex((lane) => lane.timeMs < timeMs);
+    const [free] = position < 0 ? [] : this.#freeLanes.splice(position, 1);
+    const id = free?.id ?? randomLaneId();
+    call.lanes.push({ id, timeMs });
+    return idempotencyKeyInLane(id, timeMs);
   }
 }
 
@@ -236,6 +258,7 @@ export function randomClient(nodes: () => readonly SimulatedNode[]): RepeatingCl
     clockErrorMs: pick([0, 0, 0, 0, -500, 500, -119 * SECOND_MS, MAX_TAG_LEAD_MS]) + randomInt(50),
     countsAttempts: chance(3 / 4),
     mayResend: chance(1 / 4),
+    usesLanes: chance(2 / 3),
   });
 }
 
@@ -244,6 +267,12 @@ export function idempotencyKeyAt(timeMs: number): string {
   const hex = (value: number, length: number) => value.toString(16).padStart(length, "0");
   const time = hex(Math.floor(timeMs), 12);
   return `${time.slice(0, 8)}-${time.slice(8)}-7000-8000-${hex(randomInt(2 ** 32), 12)}`;
+}
+
+export function randomLaneId(): string {
+  return randomInt(2 ** 32)
+    .toString(16)
+    .padStart(14, "0");
 }
 
 /** Returns what the answers to the copies with one tag prove, or undefined if nothing yet. */

@@ -59,7 +59,7 @@ export const REPEAT_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "repeats: a forgotten receipt's trace is ignored": {
     file: "replication/paxos/receipts.ts",
-    original: "&& !haystack.includes(traceOf(idempotencyKey))",
+    original: "&& !isTraced(idempotencyKey, traces)",
     replacement: "",
     caughtBy: "traces-of-receipts",
   },
@@ -68,6 +68,36 @@ export const REPEAT_MUTANTS: Readonly<Record<string, Mutant>> = {
     original: "traceWatermark = Math.max(traceWatermark, timeOf(traces));",
     replacement: "",
     caughtBy: "traces-of-receipts",
+  },
+  "repeats: a lane keeps all its receipts": {
+    file: "replication/paxos/receipts.ts",
+    original: "if (hasLane(idempotencyKey))",
+    replacement: "if (false)",
+    caughtBy: "acknowledged-receipts",
+  },
+  "repeats: a receipt replaces those of other lanes": {
+    file: "replication/paxos/receipts.ts",
+    original: "!haveSameEnd(earlier.idempotencyKey, idempotencyKey)",
+    replacement: "!hasLane(earlier.idempotencyKey)",
+    caughtBy: "acknowledged-receipts",
+  },
+  "repeats: an acknowledged update counts as new": {
+    file: "replication/paxos/receipts.ts",
+    original: ': { kind: "acknowledged" }',
+    replacement: ': { kind: "new" }',
+    caughtBy: "acknowledged-receipts",
+  },
+  "repeats: the receipt of a first copy replaces an unmarked one": {
+    file: "replication/paxos/receipts.ts",
+    original: "|| (isFirst && !earlier.isFirst)",
+    replacement: "",
+    caughtBy: "forgotten-lane",
+  },
+  "repeats: a trace does not stand for the earlier keys of its lane": {
+    file: "replication/paxos/receipts.ts",
+    original: "tracedTime >= time",
+    replacement: "tracedTime === time",
+    caughtBy: "trace-of-lane",
   },
   "repeats: an increment with other bounds passes as a repeat": {
     file: "replication/atomic/recorded_response.ts",

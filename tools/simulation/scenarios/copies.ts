@@ -1,8 +1,12 @@
 // Single copies of a write, for the scenarios that decide when and where each one arrives.
-import type { ConsistencyLevel } from "@dnd/api";
+import { type ConsistencyLevel, idempotencyKeyInLane } from "@dnd/api";
 import type { WriteAck } from "@dnd/replication";
 import type { SimulatedNode } from "../cluster/node.ts";
-import { idempotencyKeyAt, type RepeatableWrite } from "../history/repeating_client.ts";
+import {
+  idempotencyKeyAt,
+  randomLaneId,
+  type RepeatableWrite,
+} from "../history/repeating_client.ts";
 import { invariant } from "../invariant_violation.ts";
 import { requestWithin, SECOND_MS, sleep } from "../virtual_time.ts";
 import { KEY, rankNodes } from "./fixtures.ts";
@@ -45,6 +49,16 @@ export function putOf(
 /** Adds a new idempotency key, whose time is `leadMs` ahead of a node's. */
 export function keyed({ map }: SimulatedNode, write: RepeatableWrite, leadMs = 0): RepeatableWrite {
   return { ...write, idempotencyKey: idempotencyKeyAt(map.clock.now() + leadMs) };
+}
+
+/** Returns a function that adds the next idempotency key of a new lane. */
+export function openLane({ map }: SimulatedNode): (write: RepeatableWrite) => RepeatableWrite {
+  const id = randomLaneId();
+  let timeMs = 0;
+  return (write) => {
+    timeMs = Math.max(timeMs + 1, Math.floor(map.clock.now()));
+    return { ...write, idempotencyKey: idempotencyKeyInLane(id, timeMs) };
+  };
 }
 
 /** Adds a timestamp that is `leadMs` ahead of a node's time. */

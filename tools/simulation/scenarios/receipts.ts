@@ -13,6 +13,7 @@ import {
   assertValue,
   DELETE,
   keyed,
+  openLane,
   putOf,
   send,
   sendPartly,
@@ -158,6 +159,51 @@ export const RECEIPT_SCENARIOS: readonly Scenario[] = [
     ),
     maxReceipts: 1,
   },
+  withCopies(
+    "acknowledged-receipts",
+    "keeps only the latest receipt of a lane, and refuses the late copies of the earlier ones",
+    async (_stage, [first, , , other]) => {
+      const inLane = openLane(first);
+      const unacknowledged = openLane(first)(ADD_ONE);
+      const ack = await send(first, unacknowledged, FIRST);
+      const acknowledged = inLane(ADD_ONE);
+      await send(first, acknowledged, FIRST);
+      for (let count = 0; count < 30; count++) {
+        await send(first, inLane(ADD_ONE), { ...FIRST, w: "all" });
+      }
+
+      const bytes = (await registersOf(first)).reduce(
+        (sum, { value }) => sum + (value?.length ?? 0),
+        0,
+      );
+      invariant(bytes > 0 && bytes < 600, `The registers for two lanes have ${bytes} bytes`);
+      await assertFails(send(other, acknowledged), "outdated");
+      assertSameResponse(await send(other, unacknowledged), ack);
+      await assertValue(first, 32);
+    },
+  ),
+  ...[0, 1].map((maxReceipts) => ({
+    ...withCopies(
+      maxReceipts === 0 ? "forgotten-lane" : "trace-of-lane",
+      `refuses an acknowledged update once its lane has left ${maxReceipts === 0 ? "nothing" : "only a trace"}`,
+      async (_stage, [first, , , other]) => {
+        const inLane = openLane(first);
+        const [repeated, overtaken] = [inLane(ADD_ONE), inLane(ADD_ONE)];
+        await send(first, repeated, FIRST);
+        await send(first, overtaken);
+        await send(first, inLane(ADD_ONE), FIRST);
+        for (let count = 0; count < 3; count++) {
+          await sleep(10);
+          await send(first, keyed(first, ADD_ONE), FIRST);
+        }
+
+        await assertFails(send(other, repeated), "outdated");
+        await assertFails(send(other, overtaken, FIRST), "outdated");
+        await assertValue(first, 6);
+      },
+    ),
+    maxReceipts,
+  })),
   withCopies(
     "slow-repeat",
     "answers a repeat that comes more than a minute and many updates later",

@@ -528,6 +528,8 @@ export class Delivery<C extends Call> implements Carrier {
       }
       const reason = hasTimedOut ? TIMED_OUT : NOT_NEEDED;
       this.#open.forEach(({ deadline }) => deadline.abort(reason));
+      // Release no tag before all calls have ended. A node that refuses it skips the calls after it.
+      this.#plan.calls.forEach(({ tag }) => tag && this.#context.clock.release(tag));
       this.#onEnd();
     }
     return this.#state === "ended";
