@@ -84,7 +84,7 @@ export type DndErrorCode =
   | PeerErrorCode;
 
 /**
- * The effect of a failed write. The HTTP client may send several copies of a write, and reports
+ * The effect of a failed write. The HTTP client may send a write several times, and reports
  * what holds for all of them. Calling a method again makes a new write.
  *
  * - `not-applied`: nothing was stored, or still can be, so the write is safe to retry.

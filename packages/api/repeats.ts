@@ -1,13 +1,13 @@
-// What makes a write safe to repeat. Each sending of a write is a *copy*, and all its copies carry
+// What makes a write safe to repeat. Each request for a write is a *send*, and all its sends carry
 // the same *tag*. A tag contains a time, so that the nodes need not remember it for long.
 
-/** Identifies the copies of one write. A write has at most one of the two fields. */
+/** Identifies the sends of one write. A write has at most one of the two fields. */
 export interface RepeatTag {
   /** A UUIDv7 (RFC 9562). It makes the write an atomic update, which is applied at most once. */
   idempotencyKey?: string | undefined;
   /**
-   * The time of an unconditional write's version, in microseconds since the Unix epoch. A late copy
-   * then cannot undo what was written after an earlier copy.
+   * The time of an unconditional write's version, in microseconds since the Unix epoch. A late send
+   * then cannot undo what was written after an earlier send.
    */
   timestamp?: number | undefined;
 }

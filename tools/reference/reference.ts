@@ -58,8 +58,8 @@ function renderErrorCodes(): string {
       "reached) and `invalid-response` (the response did not come from a dnd node). " +
       "[Locks](locks.md) add `lock-held` and `lock-lost`.",
     table(["Status", "Codes"], rows),
-    "`outdated` and `superseded` refuse one copy of a [repeatable write]" +
-      "(languages.md#repeating-a-write-safely), of which an earlier copy may have been applied. " +
+    "`outdated` and `superseded` refuse one send of a [repeatable write]" +
+      "(languages.md#repeating-a-write-safely), of which an earlier send may have been applied. " +
       "`outdated` means that the time of its idempotency key or timestamp is too old, too far " +
       "ahead or cannot be checked, and `superseded` that the key has a newer version.",
   ]);

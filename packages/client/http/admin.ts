@@ -12,7 +12,7 @@ import {
 import { MAX_TIMEOUT_MS, performance } from "@dnd/async";
 import { exportEntries, importEntries } from "./backup.ts";
 import { decodeObject } from "./decode.ts";
-import type { Copy } from "./failover/delivery.ts";
+import type { Send } from "./failover/delivery.ts";
 import { isUnsafeInPath, keyPath, withQuery } from "./paths.ts";
 import type { ApiRequest, ApiResponse } from "./request.ts";
 import type { Transport } from "./transport.ts";
@@ -107,8 +107,8 @@ export async function waitUntilReady(
   { signal, timeoutMs = transport.defaultTimeoutMs }: CallOptions = {},
 ): Promise<void> {
   const endsAt = performance.now() + timeoutMs;
-  const poll = async (copy: Copy) => {
-    const { ready, issues } = decodeReadiness(await transport.exchange(READINESS, copy));
+  const poll = async (send: Send) => {
+    const { ready, issues } = decodeReadiness(await transport.exchange(READINESS, send));
     if (!ready) {
       const details =
         issues?.map(({ message }) => message).join("; ") ?? "it is starting or stopping";
@@ -145,11 +145,11 @@ async function initCluster(
     timeoutMs: Math.min(timeoutMs + INIT_GRACE_MS, MAX_TIMEOUT_MS),
   };
 
-  const result = await transport.retry(request, (copy) => {
+  const result = await transport.retry(request, (send) => {
     const remainingMs = Math.max(1, Math.ceil(endsAt - performance.now()));
     const path = withQuery(request.path, { expect, timeout: `${remainingMs}ms` });
     // The transport would retry a timeout that had no effect, although no time is left for that.
-    return transport.exchange({ ...request, path }, copy).catch((error: unknown) => {
+    return transport.exchange({ ...request, path }, send).catch((error: unknown) => {
       if (!hasCode(error, "timeout")) {
         throw error;
       }

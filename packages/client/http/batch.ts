@@ -2,7 +2,7 @@
 // ones are repeated.
 //
 // A repeat must not reorder the operations of a key. A read could see a later write of an earlier
-// copy, and a timestamp says nothing about an idempotency key. The batch is therefore split into
+// send, and a timestamp says nothing about an idempotency key. The batch is therefore split into
 // *phases*, in each of which a key has at most one kind of write, and no write after a read.
 import {
   type BatchOptions,

@@ -1,4 +1,4 @@
-// Turns the copies of calls on keys into requests, and their responses into answers.
+// Turns the sends of calls on keys into requests, and their responses into answers.
 import {
   type BatchOptions,
   DEADLINE_GRACE_MS,
@@ -11,7 +11,7 @@ import { allowsMinority, isLevelOne, nodeTimeout } from "./consistency.ts";
 import { decodeResults, type WireWriteResult } from "./decode.ts";
 import type { Call } from "./failover/call.ts";
 import type { Answer } from "./failover/decide.ts";
-import type { Copy } from "./failover/delivery.ts";
+import type { Send } from "./failover/delivery.ts";
 import type { Endpoint } from "./failover/endpoint.ts";
 import type { Routing } from "./failover/node_selector.ts";
 import type { KeyCall } from "./key_call.ts";
@@ -29,7 +29,7 @@ const HELD_BACK_THRESHOLD_SHARE = 0.95;
 /** After a timeout, a node gives a stalled operation its grace, and then needs time to respond. */
 const NODE_GRACE_MS = DEADLINE_GRACE_MS + 50;
 
-type KeyCopy = Copy<Call<KeyCall>>;
+type KeySend = Send<Call<KeyCall>>;
 
 /** What the calls of a request have in common. */
 export interface KeyRequest extends Pick<BatchOptions, "r" | "w"> {
@@ -56,13 +56,13 @@ export function sendKeyCalls(
 ): void {
   const { group, routing } = request;
   const route = calls.length === 1 ? calls[0]?.description.route : undefined;
-  const send = (copy: KeyCopy) =>
+  const transmit = (send: KeySend) =>
     route === undefined
-      ? sendAsBatch(transport, copy, request)
-      : sendToRoute(transport, copy, route);
+      ? sendAsBatch(transport, send, request)
+      : sendToRoute(transport, send, route);
   const sendStandIn = (suspect: Endpoint) =>
     transport.sendStandIn({ suspect, group }, standInFor(calls));
-  transport.deliver({ calls, send, group, isCheap: true, sendStandIn, routing }, onEnd);
+  transport.deliver({ calls, transmit, group, isCheap: true, sendStandIn, routing }, onEnd);
 }
 
 /** Tells the application if the answer that has ended a call is degraded. */
@@ -76,42 +76,42 @@ export function reportIfDegraded(transport: Transport, call: Call<KeyCall>): voi
 
 async function sendToRoute(
   transport: Transport,
-  copy: KeyCopy,
+  send: KeySend,
   route: NonNullable<KeyCall["route"]>,
 ): Promise<Answer[]> {
-  const [call] = copy.calls as [Call<KeyCall>];
+  const [call] = send.calls as [Call<KeyCall>];
   const { idempotencyKey, timestamp } = call.tag ?? {};
   const { method, body } = route;
-  const query = { ...route.query, timestamp, ...queryOf(copy, call.description.options) };
+  const query = { ...route.query, timestamp, ...queryOf(send, call.description.options) };
   const path = withQuery(route.path, query);
   const headers =
     idempotencyKey === undefined
       ? route.headers
       : { ...route.headers, "idempotency-key": idempotencyKey };
 
-  const response = await transport.exchange({ method, path, headers, body }, copy);
+  const response = await transport.exchange({ method, path, headers, body }, send);
   return [toAnswer(call, route.decodeResponse(response))];
 }
 
 async function sendAsBatch(
   transport: Transport,
-  copy: KeyCopy,
+  send: KeySend,
   request: KeyRequest,
 ): Promise<Answer[]> {
-  const { calls } = copy;
+  const { calls } = send;
   const ops = calls.map(({ description, tag }): WireOperation => {
     return tag === undefined ? description.toOperation() : { ...description.toOperation(), ...tag };
   });
   const message = {
     method: "POST",
-    path: withQuery("/batch", queryOf(copy, request)),
+    path: withQuery("/batch", queryOf(send, request)),
     headers: { "content-type": "application/json", ...request.headers },
     body: JSON.stringify({ ops }),
   };
 
   let response: ApiResponse;
   try {
-    response = await transport.exchange(message, copy);
+    response = await transport.exchange(message, send);
   } catch (cause) {
     const error = request.isShared && isTooLargeForProxy(cause) ? tooLargeError() : cause;
     if (error instanceof DndError) {
@@ -126,7 +126,7 @@ async function sendAsBatch(
   }
   request.onBatchResponse?.(undefined);
   // The results of one batch can differ in whether they are degraded.
-  copy.isDegraded = false;
+  send.isDegraded = false;
   return calls.map((call, position) => {
     const result = results[position] as WireResult;
     const answer = decodeAnswer(call, result, response);
@@ -159,7 +159,7 @@ function toAnswer({ description: { op, kind } }: Call<KeyCall>, value: unknown):
 }
 
 /** The node must give up before the client does, or it could not report an outcome. */
-function queryOf({ calls, attempt }: KeyCopy, request: Omit<KeyRequest, "group">): Query {
+function queryOf({ calls, attempt }: KeySend, request: Omit<KeyRequest, "group">): Query {
   const { r, w, isShared } = request;
   const remainingMs = Math.max(Math.min(...calls.map(({ limit }) => limit.remainingMs)), 1);
   const fullMs = (calls[0] as Call).limit.timeoutMs;

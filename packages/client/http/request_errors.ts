@@ -1,5 +1,5 @@
 // Converts failed requests into `DndError`s. The important part is the outcome of a write: a call
-// is reported as `not-applied` only if every copy of it was. Whenever there is doubt, the outcome
+// is reported as `not-applied` only if every send of it was. Whenever there is doubt, the outcome
 // is therefore `unknown`.
 import { DndError, type DndErrorCode, isError, type WireResult, type WriteOutcome } from "@dnd/api";
 import { type HttpResponse, isFromNode } from "./http_client.ts";
@@ -51,8 +51,8 @@ export function errorOfCall(
   return new DndError(code, message, details);
 }
 
-/** Returns the error of a copy that has failed as a whole, given what it was rejected with. */
-export function copyError(
+/** Returns the error of a send that has failed as a whole, given what it was rejected with. */
+export function sendError(
   cause: unknown,
   { url, isSilent }: { url: string; isSilent: boolean },
 ): DndError {

@@ -1,11 +1,11 @@
 import { DndError } from "@dnd/api";
-import type { Copy } from "./failover/delivery.ts";
+import type { Send } from "./failover/delivery.ts";
 import type { ApiRequest } from "./request.ts";
-import { copyError, errorOfCall } from "./request_errors.ts";
+import { sendError, errorOfCall } from "./request_errors.ts";
 import type { Transport } from "./transport.ts";
 
 /** A response whose body has yet to be read. */
-export interface OpenStream extends Pick<Copy, "deadline" | "endpoint"> {
+export interface OpenStream extends Pick<Send, "deadline" | "endpoint"> {
   chunks: AsyncIterator<Uint8Array>;
 }
 
@@ -24,8 +24,8 @@ export async function* streamBytes(
 
 /** The first half of {@linkcode streamBytes}. */
 export function openStream(transport: Transport, request: ApiRequest): Promise<OpenStream> {
-  return transport.retry(request, async (copy) => {
-    return { ...copy, chunks: (await transport.open(request, copy)).chunks() };
+  return transport.retry(request, async (send) => {
+    return { ...send, chunks: (await transport.open(request, send)).chunks() };
   });
 }
 
@@ -55,7 +55,7 @@ export async function* readStream(
     request.signal?.throwIfAborted();
     const error = transport.closing.aborted
       ? new DndError("closed", "the client is closed", { status: 0 })
-      : copyError(cause, { url: endpoint.url, isSilent: deadline.hasExpired });
+      : sendError(cause, { url: endpoint.url, isSilent: deadline.hasExpired });
     throw errorOfCall(error, request.action, undefined);
   } finally {
     deadline.abort();

@@ -2,7 +2,7 @@ import type { CallOptions } from "@dnd/api";
 import { Deadline, performance } from "@dnd/async";
 import type { BulkOptions } from "./request.ts";
 
-/** The time that a call has for all its copies. The operations of a batch share one. */
+/** The time that a call has for all its sends. The operations of a batch share one. */
 export class TimeLimit {
   /** Also ends when the caller aborts, or the client closes. The owner must release it. */
   readonly deadline: Deadline;

@@ -1,5 +1,5 @@
 // Any node can coordinate any request, so a request that one node fails is sent to the next.
-// failover/delivery.ts decides when and where. This file sends each copy, and holds what all the
+// failover/delivery.ts decides when and where. This file makes each send, and holds what all the
 // requests of a client share: the nodes, the cluster's time and the hedge delays.
 import {
   CONTENDED_HEADER,
@@ -12,7 +12,7 @@ import { sleep } from "@dnd/async";
 import { ClusterClock } from "./cluster_clock.ts";
 import { isDegraded } from "./decode.ts";
 import { Call } from "./failover/call.ts";
-import { type Copy, Delivery, type DeliveryPlan } from "./failover/delivery.ts";
+import { type Send, Delivery, type DeliveryPlan } from "./failover/delivery.ts";
 import type { Endpoint } from "./failover/endpoint.ts";
 import { HedgeDelay } from "./failover/hedge_delay.ts";
 import { NodeSelector } from "./failover/node_selector.ts";
@@ -21,7 +21,7 @@ import type { ApiRequest, ApiResponse, RequestMessage } from "./request.ts";
 import { GET_TIME_ACTION, responseError } from "./request_errors.ts";
 import { TimeLimit } from "./time_limit.ts";
 
-/** A copy that cannot connect ends this early, so that it is known to have had no effect. */
+/** A send that cannot connect ends this early, so that it is known to have had no effect. */
 const MAX_CONNECT_SHARE = 0.5;
 
 /** How long a stand-in waits after its hedge delay. */
@@ -92,11 +92,11 @@ export class Transport {
 
   /** Sends a request and reads the whole response. */
   send(request: ApiRequest): Promise<ApiResponse> {
-    return this.retry(request, (copy) => this.exchange(request, copy));
+    return this.retry(request, (send) => this.exchange(request, send));
   }
 
-  /** Calls `run` for each copy of a request, and returns the result of the one that wins. */
-  retry<T>(request: ApiRequest, run: (copy: Copy) => Promise<T>): Promise<T> {
+  /** Calls `run` for each send of a request, and returns the result of the one that wins. */
+  retry<T>(request: ApiRequest, run: (send: Send) => Promise<T>): Promise<T> {
     // Long work has a long hedge delay, which its stand-ins must not inherit.
     const [group, standInGroup] =
       request.isCheap === true ? [request.action, request.action] : ["long work", "stand-in"];
@@ -134,29 +134,29 @@ export class Transport {
       timeoutMs: STAND_IN_TIMEOUT_MS + 2 * (this.#delays.get(plan.group)?.ms ?? 0),
     };
     // If no node answers, the calls that are waiting report that.
-    this.#call(request, (copy) => this.exchange(request, copy), plan).catch(() => {});
+    this.#call(request, (send) => this.exchange(request, send), plan).catch(() => {});
   }
 
-  /** Sends one copy. Throws if the response has an error status, or is not from a node. */
-  async exchange(message: RequestMessage, copy: Copy): Promise<ApiResponse> {
-    const response = await this.open(message, copy);
+  /** Makes one send. Throws if the response has an error status, or is not from a node. */
+  async exchange(message: RequestMessage, send: Send): Promise<ApiResponse> {
+    const response = await this.open(message, send);
     const body = await response.bytes();
-    copy.isDegraded = isDegraded(response);
+    send.isDegraded = isDegraded(response);
     return { headers: response.headers, body };
   }
 
   async #call<T>(
     request: ApiRequest,
-    run: (copy: Copy) => Promise<T>,
+    run: (send: Send) => Promise<T>,
     plan: Pick<DeliveryPlan<Call>, "group" | "sendStandIn" | "suspect">,
   ): Promise<T> {
     const { action, isWrite, isCheap = false, timeoutMs = this.defaultTimeoutMs } = request;
     const limit = new TimeLimit({ ...request, timeoutMs }, this.closing);
     const call = new Call({ action, kind: isWrite ? "once" : "read" }, limit);
-    const send = async (copy: Copy) => [{ value: await run(copy) }];
+    const transmit = async (send: Send) => [{ value: await run(send) }];
 
     try {
-      this.deliver({ ...plan, calls: [call], send, isCheap });
+      this.deliver({ ...plan, calls: [call], transmit, isCheap });
       return await call.wait<T>();
     } finally {
       limit.deadline.release();
@@ -164,31 +164,31 @@ export class Transport {
   }
 
   /** Like {@linkcode exchange}, but leaves the body to the caller. */
-  async open(message: RequestMessage, copy: Copy): Promise<HttpResponse> {
+  async open(message: RequestMessage, send: Send): Promise<HttpResponse> {
     const { method, path, body, acceptedStatuses } = message;
-    const { url, channel, needsNewConnection } = copy.endpoint;
-    const { signal } = copy.deadline;
+    const { url, channel, needsNewConnection } = send.endpoint;
+    const { signal } = send.deadline;
 
-    copy.uploadBytes = body?.length ?? 0;
+    send.uploadBytes = body?.length ?? 0;
     const response = await this.#options.http.request(url + path, {
       method,
       headers: this.#headers(message.headers),
       body,
       signal,
-      connectTimeoutMs: (copy.calls[0] as Call).limit.remainingMs * MAX_CONNECT_SHARE,
+      connectTimeoutMs: (send.calls[0] as Call).limit.remainingMs * MAX_CONNECT_SHARE,
       channel,
       needsNewConnection,
     });
     signal.throwIfAborted();
-    copy.hasResponse = true;
+    send.hasResponse = true;
 
     const { status, headers } = response;
     if (!isFromNode(response)) {
       throw await responseError(url, response);
     }
-    copy.nodeId = headers.get("dnd-node") ?? undefined;
-    this.#clock.addSample(headers.get("dnd-time"), copy.sentAt);
-    const { key } = (copy.calls[0] as Call).description;
+    send.nodeId = headers.get("dnd-node") ?? undefined;
+    this.#clock.addSample(headers.get("dnd-time"), send.sentAt);
+    const { key } = (send.calls[0] as Call).description;
     if (key !== undefined && headers.get(CONTENDED_HEADER_NAME) === "true") {
       this.nodes.recordContention(key);
     }
@@ -197,18 +197,18 @@ export class Transport {
     }
 
     const error = await responseError(url, response);
-    copy.isDegraded = isDegraded(response);
+    send.isDegraded = isDegraded(response);
     throw error;
   }
 
   /** Asks for the time. Concurrent callers share one request, which also finds a working node. */
   #syncClock(timeoutMs: number): Promise<void> {
     const request = { ...LIVENESS, action: GET_TIME_ACTION, isWrite: false, isCheap: true };
-    const ask = async (copy: Copy) => {
-      const { headers } = await this.exchange(request, copy);
+    const ask = async (send: Send) => {
+      const { headers } = await this.exchange(request, send);
       // A node that cannot confirm its time is probably cut off, so prefer any other.
-      copy.isDegraded = headers.get("dnd-time") === null;
-      return copy.isDegraded;
+      send.isDegraded = headers.get("dnd-time") === null;
+      return send.isDegraded;
     };
     const onError = (error: DndError) => {
       if (

@@ -5,7 +5,7 @@ import { decode, encodeUnchecked, type Entry } from "@dnd/protocol";
 import { withoutBallot } from "@dnd/store/replica";
 import type { WriteOperation } from "../coordinator/operation.ts";
 import { outdatedError, outOfWindowError } from "../coordinator/tags.ts";
-import { type Copy, isWithinWindow, type ReceiptLookup, timeOf } from "../paxos/receipts.ts";
+import { type Send, isWithinWindow, type ReceiptLookup, timeOf } from "../paxos/receipts.ts";
 
 /** Enough for every counter. Each round of the key carries all its receipts. */
 const MAX_VALUE_BYTES = 64;
@@ -13,14 +13,14 @@ const MAX_VALUE_BYTES = 64;
 /** Each receipt stores a fingerprint, so it has only the start of a SHA-256. */
 const FINGERPRINT_BYTES = 8;
 
-/** An older copy may have been sent before, by a proxy that retries, whatever its mark says. */
-const MAX_FIRST_COPY_AGE_MS = 3_000;
+/** An older send may have arrived before, by a proxy that retries, whatever its mark says. */
+const MAX_FIRST_SEND_AGE_MS = 3_000;
 
 /** Matches `errorPrefix`, even if the message of a long key has been shortened. */
 const ERROR_PREFIX_PATTERN = /^Cannot update ".*": /s;
 
-/** A copy of an update that has an idempotency key. */
-export interface KeyedCopy extends Copy {
+/** A send of an update that has an idempotency key. */
+export interface KeyedCopy extends Send {
   /** Whether a later write of the key in the same request depends on this one's order. */
   isFollowed: boolean;
   /** A hash of the operation, which reveals an idempotency key that was used for another. */
@@ -50,7 +50,7 @@ export function keyedCopyOf(
   const { returns } = OPERATIONS[operation.op];
 
   const idempotencyKey = Buffer.from(operation.idempotencyKey.replaceAll("-", ""), "hex");
-  const isRecent = request.arrivalTime - timeOf(idempotencyKey) < MAX_FIRST_COPY_AGE_MS;
+  const isRecent = request.arrivalTime - timeOf(idempotencyKey) < MAX_FIRST_SEND_AGE_MS;
   return {
     idempotencyKey,
     isFirst: request.attempt === 1 && isRecent,
@@ -80,16 +80,16 @@ function fingerprintOf(operation: Exclude<WriteOperation, { op: "modify" }>): Bu
 }
 
 /**
- * Whether a copy must leave a receipt even if it changes nothing. Otherwise a late copy could take
- * a lock after its caller was told that it had not. A first copy is exempt, because its client
- * ignores that answer once it has sent another copy. It cannot ignore the effect of a later write.
+ * Whether a send must leave a receipt even if it changes nothing. Otherwise a late send could take
+ * a lock after its caller was told that it had not. A first send is exempt, because its client
+ * ignores that answer once it has made another send. It cannot ignore the effect of a later write.
  */
-export function needsReceipt(copy: KeyedCopy | undefined): boolean {
-  return copy !== undefined && (!copy.isFirst || copy.isFollowed);
+export function needsReceipt(send: KeyedCopy | undefined): boolean {
+  return send !== undefined && (!send.isFirst || send.isFollowed);
 }
 
-export function recordResponse(copy: KeyedCopy, { outcome, entry }: Response): Uint8Array {
-  const { fingerprint: operationHash, returnsValue } = copy;
+export function recordResponse(send: KeyedCopy, { outcome, entry }: Response): Uint8Array {
+  const { fingerprint: operationHash, returnsValue } = send;
   if (outcome.status === "rejected") {
     const { code = "internal", message } = outcome.reason as Partial<DndError>;
     const errorReason = message?.replace(ERROR_PREFIX_PATTERN, "");
@@ -112,12 +112,12 @@ export function recordResponse(copy: KeyedCopy, { outcome, entry }: Response): U
  * Returns the response that a receipt has recorded. Its entry lacks a value that was too large for
  * the receipt, unless that is still the key's current value.
  */
-export function replayResponse(copy: KeyedCopy, recorded: Uint8Array, current: Entry): Response {
+export function replayResponse(send: KeyedCopy, recorded: Uint8Array, current: Entry): Response {
   const { key } = current;
   const response = decode("RecordedResponse", recorded);
   const { operationHash, errorCode, errorReason, version, existed, expiresAt } = response;
   // A stored receipt may lack the hash. Refusing its repeat would make the client apply it again.
-  if (operationHash.length > 0 && !copy.fingerprint.equals(operationHash)) {
+  if (operationHash.length > 0 && !send.fingerprint.equals(operationHash)) {
     const problem = "its idempotency key belongs to a different write. Use a new one for each";
     const reason = invalidArgument(errorPrefix(key) + problem);
     return { outcome: { status: "rejected", reason }, entry: current };
@@ -134,17 +134,17 @@ export function replayResponse(copy: KeyedCopy, recorded: Uint8Array, current: E
 }
 
 /**
- * Returns the error for a copy that may or may not be a repeat.
+ * Returns the error for a send that may or may not be a repeat.
  *
  * @param now this node's time, in milliseconds since the Unix epoch
  */
 export function refusalOf(
   key: string,
-  copy: KeyedCopy,
+  send: KeyedCopy,
   { kind }: ReceiptLookup,
   now: number,
 ): DndError {
-  const leadMs = timeOf(copy.idempotencyKey) - now;
+  const leadMs = timeOf(send.idempotencyKey) - now;
   if (kind === "out-of-window" && !isWithinWindow(leadMs)) {
     return outOfWindowError(key, "idempotency key", leadMs);
   }

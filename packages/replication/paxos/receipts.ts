@@ -1,29 +1,29 @@
 // Receipts let a client send one update to several nodes, and have it applied at most once
 // (Liskov, Shrira and Wroclawski, "Efficient At-Most-Once Messages Based on Synchronized Clocks",
-// 1991). Each sending is a *copy*, and all copies carry the same idempotency key.
+// 1991). Each request is a *send*, and all sends carry the same idempotency key.
 //
 // A proposal lists the key's recent idempotency keys, each with its response. Every proposal takes
 // that list over from the highest accepted one, even if an unconditional write has overruled its
-// entry. Consensus thus decides a change and its receipt together, and a copy that finds its
+// entry. Consensus thus decides a change and its receipt together, and a send that finds its
 // receipt gets the recorded response instead of being evaluated.
 //
 // The list is bounded, and disappears with the register, so a missing receipt proves nothing by
-// itself. An idempotency key therefore contains a time. A copy without a receipt is refused unless
+// itself. An idempotency key therefore contains a time. A send without a receipt is refused unless
 // it is younger than every receipt that may have been forgotten, which a *watermark* records. A
 // wrong clock thus causes refusals, and never a duplicate.
 //
 // A busy key forgets a receipt sooner than a client gives up on a hung node. A forgotten receipt
 // therefore leaves a *trace*, which is a part of its idempotency key. That is too little to answer
-// a repeat, but its absence shows that no copy was evaluated, so the watermark need not refuse it.
+// a repeat, but its absence shows that no send was evaluated, so the watermark need not refuse it.
 //
 // Every round stores the list again, so a client should acknowledge the responses that it has, as
 // in RIFL (Lee et al., SOSP 2015). It does that by using each *lane* for one update at a time: a
-// receipt replaces the earlier ones of its lane, and refuses their late copies in their place. Once
+// receipt replaces the earlier ones of its lane, and refuses their late sends in their place. Once
 // it is forgotten, its trace and the watermarks do that, because its time is later than theirs.
 // The long list that other clients leave is compressed.
 //
-// A client may mark one copy as its *first*. That copy cannot have left a receipt itself, so only
-// the forgotten receipts of unmarked copies count against it. A busy key, which forgets receipts
+// A client may mark one send as its *first*. That send cannot have left a receipt itself, so only
+// the forgotten receipts of unmarked sends count against it. A busy key, which forgets receipts
 // within milliseconds, then refuses nothing as long as no call has to be repeated.
 import { constants, deflateRawSync, inflateRawSync } from "node:zlib";
 import { DEFAULT_TIMEOUT_MS, LANE_MARK, MAX_TAG_AGE_MS, MAX_TAG_LEAD_MS } from "@dnd/api";
@@ -52,8 +52,8 @@ const LANE_MARK_BYTES = Buffer.from(LANE_MARK, "hex");
 
 type Receipt = Messages["Receipt"];
 
-/** One copy of an update. */
-export interface Copy {
+/** One send of an update. */
+export interface Send {
   /** The 16 bytes of the UUID. */
   idempotencyKey: Uint8Array;
   isFirst: boolean;
@@ -66,7 +66,7 @@ export type ReceiptLookup =
   | { kind: "out-of-window" }
   /** The client has gone on to a later update in the same lane. */
   | { kind: "acknowledged" }
-  /** Another copy may have left a receipt that is no longer listed. */
+  /** Another send may have left a receipt that is no longer listed. */
   | { kind: "forgotten" };
 
 /** The receipts of a key during one round. Times are in milliseconds since the Unix epoch. */
@@ -83,11 +83,11 @@ export class Receipts {
     this.#state = decodeReceipts(encoded, ballotTime);
   }
 
-  lookUp({ idempotencyKey, isFirst }: Copy): ReceiptLookup {
+  lookUp({ idempotencyKey, isFirst }: Send): ReceiptLookup {
     const { receipts, watermark, unmarkedWatermark } = this.#state;
     const time = timeOf(idempotencyKey);
 
-    // Check the time before the list. The receipts of an older copy may have expired with their
+    // Check the time before the list. The receipts of an older send may have expired with their
     // register, and a replica that was down can then bring back one that was never decided.
     const leadMs = time - this.#ballotTime;
     if (!isWithinWindow(leadMs)) {
@@ -113,12 +113,12 @@ export class Receipts {
       : { kind: "forgotten" };
   }
 
-  /** Adds the receipt of a copy that {@linkcode lookUp} has found new. */
-  add({ idempotencyKey, isFirst }: Copy, response: Uint8Array): void {
+  /** Adds the receipt of a send that {@linkcode lookUp} has found new. */
+  add({ idempotencyKey, isFirst }: Send, response: Uint8Array): void {
     const state = this.#state;
     if (hasLane(idempotencyKey)) {
-      // The receipt of a first copy cannot replace an unmarked one. When it is forgotten, it does
-      // not raise the watermark that refuses the late first copy of that update.
+      // The receipt of a first send cannot replace an unmarked one. When it is forgotten, it does
+      // not raise the watermark that refuses the late first send of that update.
       state.receipts = state.receipts.filter(
         (earlier) =>
           !haveSameEnd(earlier.idempotencyKey, idempotencyKey) || (isFirst && !earlier.isFirst),
@@ -134,8 +134,8 @@ export class Receipts {
   encode(maxCount: number = MAX_RECEIPTS): Uint8Array | undefined {
     const state = this.#state;
     const { receipts } = state;
-    // Do not count the receipts of this round. A large one would otherwise outdate the copies that
-    // were sent at the same moment, and have only just missed it.
+    // Do not count the receipts of this round. A large one would otherwise outdate the sends that
+    // began at the same moment, and have only just missed it.
     const inherited = receipts.filter((receipt) => !this.#added.has(receipt));
     const forgottenCount = Math.max(
       inherited.length - Math.min(maxCount, countThatFit(inherited)),

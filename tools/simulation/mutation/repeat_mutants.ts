@@ -171,8 +171,8 @@ export const REPEAT_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "repeats: a first copy leaves no receipt although its run goes on": {
     file: "replication/atomic/recorded_response.ts",
-    original: "(!copy.isFirst || copy.isFollowed)",
-    replacement: "!copy.isFirst",
+    original: "(!send.isFirst || send.isFollowed)",
+    replacement: "!send.isFirst",
     caughtBy: "followed-first-copy",
   },
   "repeats: a first copy leaves no receipt although another run follows": {

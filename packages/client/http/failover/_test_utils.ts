@@ -169,7 +169,7 @@ export class FakeCluster {
   #run(operation: WireOperation, { attempt }: FakeRequest): WireResult {
     const { idempotencyKey } = operation;
     const result = this.#receipts.get(idempotencyKey) ?? this.#apply(operation);
-    // A first copy that changes nothing leaves no receipt.
+    // A first send that changes nothing leaves no receipt.
     if (idempotencyKey !== undefined && (attempt !== 1 || result.code === undefined)) {
       this.#receipts.set(idempotencyKey, result);
     }

@@ -43,11 +43,11 @@ export interface Carrier {
   onAbandoned(hasTimedOut: boolean): void;
 }
 
-interface CopyFacts extends Pick<Situation, "isFirst" | "mayFindMajority"> {
+interface SendFacts extends Pick<Situation, "isFirst" | "mayFindMajority"> {
   mayBeResend: boolean;
 }
 
-/** One call, and what its copies have shown so far. */
+/** One call, and what its sends have shown so far. */
 export class Call<Description extends CallDescription = CallDescription> {
   readonly description: Description;
   readonly limit: TimeLimit;
@@ -57,7 +57,7 @@ export class Call<Description extends CallDescription = CallDescription> {
   tag: RepeatTag | undefined;
   /** Replaces the tag if no node has a majority (tags.ts). */
   spare: { tag: RepeatTag | undefined } | undefined;
-  /** The copies that have not been answered. */
+  /** The sends that have not been answered. */
   openCount = 0;
   /** The most informative error so far. */
   error: DndError | undefined;
@@ -65,11 +65,11 @@ export class Call<Description extends CallDescription = CallDescription> {
   state: "repeatable" | "awaiting-earlier" | "fallback" | "settled" = "repeatable";
   /** Whether the answer that has ended the call is degraded. That may be an absent key's error. */
   isDegraded = false;
-  /** The effect of the copies that have failed. */
+  /** The effect of the sends that have failed. */
   #outcome: WriteOutcome = "not-applied";
-  /** Whether a failed copy may have been the runtime's resend of one that has taken effect. */
+  /** Whether a failed send may have been the runtime's resend of one that has taken effect. */
   #mayHaveTwin = false;
-  /** Whether the spare tag has replaced one whose copies may take effect too. */
+  /** Whether the spare tag has replaced one whose sends may take effect too. */
   #hasTwoTags = false;
   /** The error that has ended the call, if its caller may want to repeat it. */
   #retryableError: DndError | undefined;
@@ -96,7 +96,7 @@ export class Call<Description extends CallDescription = CallDescription> {
     return this.description.kind !== "read";
   }
 
-  /** Whether any copy is unanswered, or has failed without showing that it had no effect. */
+  /** Whether any send is unanswered, or has failed without showing that it had no effect. */
   get isInDoubt(): boolean {
     // Nothing can keep the runtime from resending an import, so that is still retried if it fails.
     const hasTwin = this.#mayHaveTwin && this.description.kind !== "once";
@@ -107,7 +107,7 @@ export class Call<Description extends CallDescription = CallDescription> {
     return this.state === "repeatable" && this.isWrite && this.description.kind !== "once";
   }
 
-  /** Whether a copy may be sent while another is open. */
+  /** Whether a send may begin while another is open. */
   get mayHedge(): boolean {
     return this.state === "repeatable" && (!this.isWrite || this.tag !== undefined);
   }
@@ -120,35 +120,35 @@ export class Call<Description extends CallDescription = CallDescription> {
     }) as Promise<T>;
   }
 
-  /** Acts on the answer to a copy, which the caller has already subtracted from `openCount`. */
-  receive(answer: Answer, copy: CopyFacts): Decision {
+  /** Acts on the answer to a send, which the caller has already subtracted from `openCount`. */
+  receive(answer: Answer, send: SendFacts): Decision {
     const { error, isDegraded = false } = answer;
     if (this.isWrite && error?.outcome !== "not-applied") {
       this.#outcome = this.#outcome === "partial" ? "partial" : (error?.outcome ?? "unknown");
     }
-    // Any other error, such as an invalid key, would have been the answer to both sendings.
+    // Any other error, such as an invalid key, would have been the answer to both sends.
     const isCircumstantial = error !== undefined && (isTransient(error) || isRefusedTag(error));
-    this.#mayHaveTwin ||= this.isWrite && copy.mayBeResend && isCircumstantial;
+    this.#mayHaveTwin ||= this.isWrite && send.mayBeResend && isCircumstantial;
 
     const { level, ifOverwritten } = this.description;
     const writeMode = this.tag === undefined ? "untagged" : "tagged";
     const decision = decide(answer, {
       mode: this.isWrite ? writeMode : "read",
-      isFirst: copy.isFirst,
+      isFirst: send.isFirst,
       isInDoubt: this.isInDoubt,
       isLevelOne: isLevelOne(level),
-      mayFindMajority: copy.mayFindMajority,
+      mayFindMajority: send.mayFindMajority,
       hasSpareTag: this.spare !== undefined,
     });
 
     if (error?.code === "superseded" && !isDegraded) {
-      // The majority has a newer version, so a degraded copy of this write will not last.
+      // The majority has a newer version, so a degraded send of this write will not last.
       this.#degradedAnswer = undefined;
     }
     if (decision === "settle") {
       this.#accept(answer);
     } else if (decision === "seek-majority") {
-      // A refusal is not kept, because it depends on the other copies. The node is asked again.
+      // A refusal is not kept, because it depends on the other sends. The node is asked again.
       this.#degradedAnswer ??= isCircumstantial ? undefined : answer;
     } else if (decision === "overwritten") {
       this.isDegraded = isDegraded;
@@ -198,14 +198,14 @@ export class Call<Description extends CallDescription = CallDescription> {
       this.#settle(this.#resolve, result);
     } else {
       this.isDegraded = answer.isDegraded === true && !isTransient(answer.error);
-      // The state of the key, such as a failed precondition, holds whatever became of other copies.
+      // The state of the key, such as a failed precondition, holds whatever became of other sends.
       this.fail(answer.error, this.tag === undefined ? this.#combinedOutcome : "not-applied");
     }
   }
 
   /**
    * Ends the call with an error, unless it has a degraded answer. The outcome defaults to what
-   * holds for all copies.
+   * holds for all sends.
    */
   fail(error: DndError, outcome: WriteOutcome = this.#combinedOutcome): void {
     this.settleForLess();
@@ -217,7 +217,7 @@ export class Call<Description extends CallDescription = CallDescription> {
     this.#settle(this.#reject, errorOfCall(error, action, this.isWrite ? outcome : undefined));
   }
 
-  /** Fails a call without an open copy if another copy would do harm. */
+  /** Fails a call without an open send if another send would do harm. */
   failIfPointless(): void {
     const { previous, error, limit } = this;
     const cause = previous && previous.#retryableError;

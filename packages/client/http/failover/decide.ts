@@ -1,8 +1,8 @@
-// What the answer to one copy means for its call, without timers or I/O. An error describes only
-// that copy: another may still take effect, or may have done so without an answer.
+// What the answer to one send means for its call, without timers or I/O. An error describes only
+// that send: another may still take effect, or may have done so without an answer.
 import type { DndError, DndErrorCode } from "@dnd/api";
 
-/** These report the state of a key. The receipt of a repeat makes them hold for all its copies. */
+/** These report the state of a key. The receipt of a repeat makes them hold for all its sends. */
 const STATE_CODES: readonly DndErrorCode[] = [
   "not-found",
   "precondition-failed",
@@ -25,9 +25,9 @@ export interface Situation {
    * - `untagged`: the write is sent again only if it is known not to have been applied.
    */
   mode: "read" | "tagged" | "untagged";
-  /** Whether the copy was marked as the first, and so may have left no receipt. */
+  /** Whether the send was marked as the first, and so may have left no receipt. */
   isFirst: boolean;
-  /** Whether any copy is unanswered, or has failed without showing that it had no effect. */
+  /** Whether any send is unanswered, or has failed without showing that it had no effect. */
   isInDoubt: boolean;
   /** Whether the call has asked for the level `one`. */
   isLevelOne: boolean;
@@ -46,11 +46,11 @@ export type Decision =
   | "seek-majority"
   /** The answer does not count, although the node works. */
   | "ask-again"
-  /** No copy can take effect, so the write is sent once more, without its tag. */
+  /** No send can take effect, so the write is sent once more, without its tag. */
   | "fall-back"
-  /** A repeat cannot tell what has happened, so only an earlier copy can end the call. */
+  /** A repeat cannot tell what has happened, so only an earlier send can end the call. */
   | "await-earlier"
-  /** The write has lost to a newer one, whether or not a copy was applied before. */
+  /** The write has lost to a newer one, whether or not a send was applied before. */
   | "overwritten";
 
 export function decide(answer: Answer, situation: Situation): Decision {
@@ -63,7 +63,7 @@ export function decide(answer: Answer, situation: Situation): Decision {
   }
 
   if (error === undefined || STATE_CODES.includes(error.code)) {
-    // A first copy that changes nothing leaves no receipt, so another copy could still be applied.
+    // A first send that changes nothing leaves no receipt, so another send could still be applied.
     const isUnchanged = error !== undefined || answer.isUnchanged === true;
     return mode === "tagged" && isFirst && isUnchanged && isInDoubt ? "ask-again" : "settle";
   }
@@ -80,7 +80,7 @@ export function decide(answer: Answer, situation: Situation): Decision {
       return "await-earlier";
     }
     if (isFirst) {
-      // A node also refuses a first copy that finds the version of a later copy of the same write.
+      // A node also refuses a first send that finds the version of a later send of the same write.
       return "ask-again";
     }
     // The newer write may have ended before this one began, because a timestamp can lag. Reporting
@@ -118,7 +118,7 @@ export function moreInformative(earlier: DndError | undefined, later: DndError):
 /** A node's own answer describes the cluster, while a failed connection concerns only one node. */
 function rankOf(error: DndError): number {
   const { code } = error;
-  // A refused tag is not the cause of a failure. That is whatever happened to the earlier copy.
+  // A refused tag is not the cause of a failure. That is whatever happened to the earlier send.
   if (isRefusedTag(error)) {
     return 0;
   }

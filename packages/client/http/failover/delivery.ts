@@ -1,11 +1,11 @@
-// Gets the calls of one request answered, by sending *copies* of it (Dean and Barroso, "The Tail at
+// Gets the calls of one request answered, in one or more *sends* (Dean and Barroso, "The Tail at
 // Scale", 2013). The whole of failover is:
 //
 // 1. A call that fails, or has no response after the hedge delay, goes to the next node as well.
-// 2. The first final answer wins, and a tag keeps the other copies of a write from counting.
-// 3. If a later copy wins, the client leaves the earlier nodes, and repeats their pending calls.
+// 2. The first final answer wins, and a tag keeps the other sends of a write from counting.
+// 3. If a later send wins, the client leaves the earlier nodes, and repeats their pending calls.
 // 4. Only one of a node's requests is hedged in each delay, which grows with the latency. If a
-//    request is too costly or unsafe to copy, a small read is hedged as its *stand-in*.
+//    request is too costly or unsafe to repeat, a small read is hedged as its *stand-in*.
 // 5. The client returns to a node once that has passed its health checks (ejections.ts).
 // 6. A degraded answer counts as a failure, unless no node has a majority (majority_search.ts).
 //
@@ -14,7 +14,7 @@
 import { DndError, TIMEOUT_ADVICE } from "@dnd/api";
 import { Backoff, clearTimeout, Deadline, performance, setImmediate, setTimeout } from "@dnd/async";
 import type { ClusterClock } from "../cluster_clock.ts";
-import { copyError } from "../request_errors.ts";
+import { sendError } from "../request_errors.ts";
 import type { Call, Carrier } from "./call.ts";
 import { type Answer, isTransient } from "./decide.ts";
 import type { Endpoint, Transfer } from "./endpoint.ts";
@@ -34,13 +34,13 @@ const SILENCE_RATIO = 3;
 /** How long a silent node may still answer. For some writes, nothing else can tell the outcome. */
 const LAST_CHANCE_MS = 2_000;
 
-/** The reasons for aborting a copy. After a timeout, idle connections are distrusted as well. */
+/** The reasons for aborting a send. After a timeout, idle connections are distrusted as well. */
 const NOT_NEEDED = new Error("The response is no longer needed");
 const TIMED_OUT = new DndError("timeout", "The call has timed out");
 
 const DEGRADED = new DndError("unavailable", "no node with a majority has answered", { status: 0 });
 
-export interface Copy<C extends Call = Call> extends Transfer {
+export interface Send<C extends Call = Call> extends Transfer {
   readonly endpoint: Endpoint;
   readonly calls: readonly C[];
   /** The parameter `attempt`, if the nodes need it. */
@@ -57,11 +57,11 @@ export interface Copy<C extends Call = Call> extends Transfer {
 
 export interface DeliveryPlan<C extends Call> {
   calls: readonly C[];
-  /** Sends a copy, and returns an answer for each of its calls. */
-  send(copy: Copy<C>): Promise<Answer[]>;
+  /** Makes the request, and returns an answer for each of its calls. */
+  transmit(send: Send<C>): Promise<Answer[]>;
   /** Requests of one group take about the same time, and share a hedge delay. */
   group: string;
-  /** Whether a copy costs a node little. */
+  /** Whether a send costs a node little. */
   isCheap: boolean;
   /** Hedges a small read that starts at an endpoint, to find out whether that is silent. */
   sendStandIn?: ((endpoint: Endpoint) => void) | undefined;
@@ -75,7 +75,7 @@ export interface DeliveryContext {
   nodes: NodeSelector;
   clock: ClusterClock;
   delay: HedgeDelay;
-  /** Whether the runtime may send a copy twice. */
+  /** Whether the runtime may make a send twice. */
   mayResend: boolean;
   /** Resolves when the clock has a new sample, or the time is up. */
   syncClock(timeoutMs: number): Promise<void>;
@@ -85,13 +85,13 @@ export class Delivery<C extends Call> implements Carrier {
   readonly #plan: DeliveryPlan<C>;
   readonly #context: DeliveryContext;
   readonly #onEnd: () => void;
-  /** The unanswered copies, the oldest first. */
-  #open: Copy<C>[] = [];
+  /** The unanswered sends, the oldest first. */
+  #open: Send<C>[] = [];
   #attempt = 0;
   /** The nodes that this rotation is done with. */
   #failures: Failure[] = [];
   #failedRotations = 0;
-  /** The nodes that have responded to a copy. */
+  /** The nodes that have responded to a send. */
   readonly #nodeIds = new Set<string>();
   #backoff: Backoff | undefined;
   #search: MajoritySearch | "not-begun" | "failed" = "not-begun";
@@ -139,7 +139,7 @@ export class Delivery<C extends Call> implements Carrier {
     return calls.find(({ isSettled }) => !isSettled) ?? (calls[0] as C);
   }
 
-  /** Sends the calls that have no open copy. */
+  /** Sends the calls that have no open send. */
   #advance(): void {
     this.#plan.calls.forEach((call) => call.failIfPointless());
     if (this.#endIfSettled() || this.#state === "paused") {
@@ -189,7 +189,7 @@ export class Delivery<C extends Call> implements Carrier {
     });
   }
 
-  #nextEndpoint(busy: readonly Copy[], failures = this.#failures): Endpoint | undefined {
+  #nextEndpoint(busy: readonly Send[], failures = this.#failures): Endpoint | undefined {
     const endpoints = busy.map(({ endpoint }) => endpoint);
     const { routing } = this.#plan;
     const search = typeof this.#search === "object" ? this.#search : undefined;
@@ -212,7 +212,7 @@ export class Delivery<C extends Call> implements Carrier {
     }
   }
 
-  /** Keeps a copy open on a node that may have a majority, or settles for the degraded answers. */
+  /** Keeps a send open on a node that may have a majority, or settles for the degraded answers. */
   #continueSearch(): void {
     const search = this.#search;
     if (
@@ -245,7 +245,7 @@ export class Delivery<C extends Call> implements Carrier {
 
   async #send(endpoint: Endpoint, calls: readonly C[]): Promise<void> {
     const delayMs = this.#context.delay.ms;
-    const copy: Copy<C> = {
+    const send: Send<C> = {
       endpoint,
       calls,
       attempt: this.#beginAttempt(calls),
@@ -256,39 +256,39 @@ export class Delivery<C extends Call> implements Carrier {
       isSilent: false,
       nodeId: undefined,
       isDegraded: false,
-      onSilence: () => this.#moveAway(copy),
+      onSilence: () => this.#moveAway(send),
     };
     calls.forEach((call) => call.openCount++);
-    endpoint.transfers.add(copy);
+    endpoint.transfers.add(send);
     if (!this.#isStandIn) {
       this.#context.delay.recordCalls(calls.length, { isHedge: this.#open.length > 0 });
     }
-    // A stand-in counts as a second copy. If it loses, all the calls of its node are repeated.
+    // A stand-in counts as a second send. If it loses, all the calls of its node are repeated.
     this.#hedgeAfter(delayMs * 2 ** (this.#open.length + (this.#isStandIn ? 1 : 0)));
-    this.#open.push(copy);
+    this.#open.push(send);
 
     let answers: Answer[];
     try {
-      answers = await copy.deadline.wait(this.#plan.send(copy));
+      answers = await send.deadline.wait(this.#plan.transmit(send));
     } catch (cause) {
-      const error = copyError(cause, { url: endpoint.url, isSilent: copy.deadline.hasExpired });
+      const error = sendError(cause, { url: endpoint.url, isSilent: send.deadline.hasExpired });
       answers = calls.map(() => ({ error }));
     }
-    if (copy.isDegraded) {
+    if (send.isDegraded) {
       answers.forEach((answer) => (answer.isDegraded = true));
     }
-    copy.deadline.release();
-    endpoint.transfers.delete(copy);
+    send.deadline.release();
+    endpoint.transfers.delete(send);
     if (this.#state !== "ended") {
-      this.#receive(copy, answers, delayMs);
+      this.#receive(send, answers, delayMs);
       this.#advance();
     }
   }
 
-  /** Tags the writes of a copy. Returns its number, unless that is of no use to the nodes. */
+  /** Tags the writes of a send. Returns its number, unless that is of no use to the nodes. */
   #beginAttempt(calls: readonly C[]): number | undefined {
     const { mayResend } = this.#context;
-    // If no earlier copy can take effect, start afresh. New tags are less likely to be refused.
+    // If no earlier send can take effect, start afresh. New tags are less likely to be refused.
     const isFirst = !calls.some(({ isInDoubt }) => isInDoubt);
     this.#attempt = isFirst ? 1 : this.#attempt + 1;
     for (const call of calls) {
@@ -300,28 +300,28 @@ export class Delivery<C extends Call> implements Carrier {
       }
     }
 
-    // A copy that may be resent must not claim to be the first, because the resend would too.
+    // A send that the runtime may repeat must not claim to be the first, because the resend would too.
     const isMarked = !mayResend && calls.some(({ tag }) => tag !== undefined);
     return !isFirst || isMarked ? this.#attempt : undefined;
   }
 
   /** Passes each answer to its call, and acts on what they show about the node. */
-  #receive(copy: Copy<C>, answers: readonly Answer[], delayMs: number): void {
-    const earlier = this.#open.slice(0, this.#open.indexOf(copy));
-    const wasLatestHedge = earlier.length > 0 && this.#open.at(-1) === copy;
-    this.#open = this.#open.filter((each) => each !== copy);
-    this.#context.nodes.recordResponder(copy.endpoint, copy.nodeId);
-    if (copy.nodeId !== undefined) {
-      this.#nodeIds.add(copy.nodeId);
+  #receive(send: Send<C>, answers: readonly Answer[], delayMs: number): void {
+    const earlier = this.#open.slice(0, this.#open.indexOf(send));
+    const wasLatestHedge = earlier.length > 0 && this.#open.at(-1) === send;
+    this.#open = this.#open.filter((each) => each !== send);
+    this.#context.nodes.recordResponder(send.endpoint, send.nodeId);
+    if (send.nodeId !== undefined) {
+      this.#nodeIds.add(send.nodeId);
     }
 
     const undecidedKeys = new Set<string | undefined>();
     let seeksMajority = false;
     let failure: DndError | undefined;
     let hasWon = false;
-    const isFirst = copy.attempt === 1;
+    const isFirst = send.attempt === 1;
     const mayBeResend = this.#context.mayResend;
-    for (const [position, call] of copy.calls.entries()) {
+    for (const [position, call] of send.calls.entries()) {
       call.openCount--;
       // Ignore a read that follows an undecided write of its key, which it has to see.
       const { key } = call.description;
@@ -339,7 +339,7 @@ export class Delivery<C extends Call> implements Carrier {
       hasWon ||= call.isSettled && !hasFailed && !isSecondBest;
       if (call.isSettled && (hasFailed || isSecondBest)) {
         // A write that cannot be repeated will not show whether another node does better.
-        this.#sendStandIns([copy]);
+        this.#sendStandIns([send]);
       } else if (call.isWrite && !call.isSettled) {
         undecidedKeys.add(key);
       }
@@ -347,21 +347,21 @@ export class Delivery<C extends Call> implements Carrier {
 
     this.#plan.calls.forEach((call) => call.failIfPointless());
 
-    if (copy.hasResponse && !copy.isSilent && !this.#isStandIn) {
+    if (send.hasResponse && !send.isSilent && !this.#isStandIn) {
       // Count the wait for an earlier node too, or the delay would never learn of slow responses,
       // and the client would flap. Behind a balancer, leaving one connection after another is fine.
-      const { sentAt } = earlier.find(({ endpoint }) => endpoint.url !== copy.endpoint.url) ?? copy;
+      const { sentAt } = earlier.find(({ endpoint }) => endpoint.url !== send.endpoint.url) ?? send;
       this.#context.delay.addSample(performance.now() - sentAt, delayMs);
     }
     failure = seeksMajority ? DEGRADED : failure;
     const failures = this.#failures;
     this.#failures = hasWon ? [] : [...failures];
     if (failure !== undefined) {
-      this.#failures.push({ endpoint: copy.endpoint, error: failure });
+      this.#failures.push({ endpoint: send.endpoint, error: failure });
     }
 
     if (hasWon) {
-      this.#leaveLosers(copy, earlier, failures);
+      this.#leaveLosers(send, earlier, failures);
     } else if (wasLatestHedge && failure === undefined) {
       // The hedge was answered, but has decided no call, and so cannot show who is silent.
       this.#sendStandIns(earlier);
@@ -370,20 +370,20 @@ export class Delivery<C extends Call> implements Carrier {
       this.#repeatAt(this.#nextEndpoint(this.#open));
     }
     if (seeksMajority && this.#search === "not-begun") {
-      this.#beginSearch(copy.endpoint);
+      this.#beginSearch(send.endpoint);
     }
   }
 
-  #leaveLosers(winner: Copy<C>, earlier: readonly Copy<C>[], failures: readonly Failure[]): void {
+  #leaveLosers(winner: Send<C>, earlier: readonly Send<C>[], failures: readonly Failure[]): void {
     const { nodes, delay } = this.#context;
     const now = performance.now();
     const latencyMs = now - winner.sentAt;
 
-    // After a narrow or a slow win, the earlier node may only be overloaded, and copies of all its
+    // After a narrow or a slow win, the earlier node may only be overloaded, and repeats of all its
     // calls would add to that. The client still moves, to stay with its latest write.
     const isConclusive = this.#isStandIn || latencyMs < MIN_DELAY_MS;
-    const isSilent = ({ sentAt }: Copy) => isConclusive && now - sentAt > SILENCE_RATIO * latencyMs;
-    const overtaken = earlier.filter((copy) => isSilent(copy) || !this.#isStandIn);
+    const isSilent = ({ sentAt }: Send) => isConclusive && now - sentAt > SILENCE_RATIO * latencyMs;
+    const overtaken = earlier.filter((send) => isSilent(send) || !this.#isStandIn);
     if (overtaken.length < earlier.length) {
       // The stand-in was inconclusive. The next waits longer, or a distant node could never win.
       delay.addSample(latencyMs, delay.ms);
@@ -396,7 +396,7 @@ export class Delivery<C extends Call> implements Carrier {
     const failed = failures.filter(({ error }) => !isOneOfSeveral || error.status === 0);
 
     nodes.recordWin(winner.endpoint, [
-      ...overtaken.map((copy) => ({ endpoint: copy.endpoint, isSilent: isSilent(copy) })),
+      ...overtaken.map((send) => ({ endpoint: send.endpoint, isSilent: isSilent(send) })),
       ...failed.map(({ endpoint }) => ({ endpoint, isSilent: false })),
     ]);
     this.#sendStandIns(overtaken.filter(({ endpoint }) => endpoint.transfers.size > 1));
@@ -419,7 +419,7 @@ export class Delivery<C extends Call> implements Carrier {
 
     const needsSpare = (call: C) => call.spare !== undefined && !this.#mayFindMajority(call);
     if (this.#select(mayHedge).some(needsSpare)) {
-      // The open copies wait for a majority, which the spare tags do not need.
+      // The open sends wait for a majority, which the spare tags do not need.
       return this.#repeatAt(this.#nextEndpoint([], []));
     }
 
@@ -427,10 +427,10 @@ export class Delivery<C extends Call> implements Carrier {
     const { delay } = this.#context;
     const callCount = this.#select(mayHedge).length;
     const isCostly = overdue.isTransferring || !delay.canAfford(callCount);
-    // Without a stand-in, only a copy can show that the node is silent.
-    const mayCopy = isCheap && callCount > 0 && (!isCostly || sendStandIn === undefined);
+    // Without a stand-in, only a repeat can show that the node is silent.
+    const mayRepeat = isCheap && callCount > 0 && (!isCostly || sendStandIn === undefined);
     const endpoint = this.#nextEndpoint(this.#open);
-    if (!mayCopy || endpoint === undefined) {
+    if (!mayRepeat || endpoint === undefined) {
       this.#sendStandIns(this.#open);
       return this.#hedgeAfter(STAND_IN_INTERVAL_MS);
     }
@@ -450,24 +450,24 @@ export class Delivery<C extends Call> implements Carrier {
     }
   }
 
-  #sendStandIns(copies: readonly Copy[]): void {
+  #sendStandIns(sends: readonly Send[]): void {
     const { sendStandIn } = this.#plan;
-    for (const { endpoint } of copies.filter(({ isSilent }) => !isSilent)) {
+    for (const { endpoint } of sends.filter(({ isSilent }) => !isSilent)) {
       if (sendStandIn !== undefined && endpoint.takeTurn("stand-in", STAND_IN_INTERVAL_MS) === 0) {
         sendStandIn(endpoint);
       }
     }
   }
 
-  /** Repeats the calls of a copy whose node the client has found silent. */
-  #moveAway(copy: Copy<C>): void {
-    if (copy.isSilent || !this.#open.includes(copy) || this.#endIfSettled()) {
+  /** Repeats the calls of a send whose node the client has found silent. */
+  #moveAway(send: Send<C>): void {
+    if (send.isSilent || !this.#open.includes(send) || this.#endIfSettled()) {
       return;
     }
-    copy.isSilent = true;
+    send.isSilent = true;
     // A write that never had a tag may be long work, such as an import, and keeps all its time.
-    if (copy.calls.every((call) => call.mayHedge || call.state !== "repeatable")) {
-      copy.deadline.restart(LAST_CHANCE_MS);
+    if (send.calls.every((call) => call.mayHedge || call.state !== "repeatable")) {
+      send.deadline.restart(LAST_CHANCE_MS);
     }
 
     if (this.#open.every(({ isSilent }) => isSilent)) {

@@ -93,7 +93,7 @@ describe("Delivery", () => {
       });
     }
 
-    it("keeps the first copy open, and aborts the hedge if that loses", async () => {
+    it("keeps the first send open, and aborts the hedge if that loses", async () => {
       cluster.faults = { a: delay(300), b: hang };
 
       expect(await hostsOf(client.put("k", 1))).to.equal("a b");
@@ -106,7 +106,7 @@ describe("Delivery", () => {
       expect(await hostsOf(client.put("k", 1, { timeoutMs: 300 }))).to.equal("a b c");
     });
 
-    it("waits longer, and stays, after the first copy has won", async () => {
+    it("waits longer, and stays, after the first send has won", async () => {
       cluster.faults = everywhere(delay(300));
 
       expect(await hostsOf(client.put("k", 1))).to.equal("a b");
@@ -147,13 +147,13 @@ describe("Delivery", () => {
       expect(cluster.calls).to.have.length(40);
     });
 
-    it("sends no copy while a value is uploaded to a node that works", async () => {
+    it("does not hedge while a value is uploaded to a node that works", async () => {
       cluster.faults = { a: (serve, request) => delay(request.ops.length * 2_000)(serve, request) };
 
       expect(await hostsOf(client.put("k", "x".repeat(100_000)))).to.equal("a");
     });
 
-    it("sends no copy while a response is arriving", async () => {
+    it("does not hedge while a response is arriving", async () => {
       cluster.faults = {
         a(serve, { ops }) {
           const response = serve();
@@ -212,7 +212,7 @@ describe("Delivery", () => {
       expect(await hostsOf(client.put("k", "x".repeat(100_000), QUORUM))).to.equal("a");
     });
 
-    it("copies no large batch of a slow node, and still leaves a silent one", async () => {
+    it("repeats no large batch of a slow node, and still leaves a silent one", async () => {
       const putMany = () => Promise.all([...Array(100).keys()].map((n) => client.put(`k${n}`, n)));
 
       cluster.faults["a"] = (serve, request) => delay(request.ops.length * 10)(serve, request);
@@ -267,7 +267,7 @@ describe("Delivery", () => {
       ["is unanswered", hang, "unknown"],
       ["reached some replicas", partial, "partial"],
     ] as const) {
-      it(`reports ${outcome} if the first copy ${name}, and the others are refused`, async () => {
+      it(`reports ${outcome} if the first send ${name}, and the others are refused`, async () => {
         cluster.faults = { ...everywhere(refuse(NO_QUORUM)), a: fault };
 
         expect(await errorOf(client.put("k", 1, QUORUM))).to.include({
@@ -297,7 +297,7 @@ describe("Delivery", () => {
       }
     });
 
-    it("ignores a first copy's failed precondition once another copy has been sent", async () => {
+    it("ignores a first send's failed precondition once another send has begun", async () => {
       cluster.write("lock", 7);
       cluster.faults = { a: delay(0, 250), b: delay(200) };
       const other = connectTo(cluster, { urls: ["http://c"] });
@@ -318,7 +318,7 @@ describe("Delivery", () => {
       expect(cluster.calls.map(({ attempt }) => attempt)).to.deep.equal([1, 2]);
     });
 
-    it("lets the first copy end a call whose repeat was refused", async () => {
+    it("lets the first send end a call whose repeat was refused", async () => {
       cluster.faults = { a: delay(1_500), b: refuseTags };
 
       await run(client.increment("k"));
@@ -326,7 +326,7 @@ describe("Delivery", () => {
       expect(tags()).to.deep.equal([true, true]);
     });
 
-    it("gives a silent first copy two more seconds after a refused repeat", async () => {
+    it("gives a silent first send two more seconds after a refused repeat", async () => {
       cluster.faults = { a: hang, b: refuseTags };
       const startedAt = performance.now();
 
@@ -391,7 +391,7 @@ describe("Delivery", () => {
     });
 
     for (const w of ["one", undefined] as const) {
-      it(`returns the stored version if a copy is refused for its own twin, at w=${w}`, async () => {
+      it(`returns the stored version if a send is refused for its own twin, at w=${w}`, async () => {
         const refuseTwin: Fault = async (serve, { attempt }) => {
           await sleep(300);
           return serve(() => (attempt === 1 ? refusal("superseded") : undefined));

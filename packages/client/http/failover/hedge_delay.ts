@@ -13,7 +13,7 @@ const INITIAL_DELAY_MS = 200;
 const DECAY_MS = 5_000;
 const MAX_DECAY_PER_SAMPLE = 0.25;
 
-/** Hedges may copy this share of the calls, and a burst of this many (as in gRPC's throttling). */
+/** Hedges may repeat this share of the calls, and a burst of this many (as in gRPC's throttling). */
 const CREDIT_PER_CALL = 0.01;
 const MAX_CREDIT = 32;
 
@@ -39,7 +39,7 @@ export class HedgeDelay {
     return callCount <= this.#credit;
   }
 
-  /** Records calls that are sent, either beside an open copy or not. */
+  /** Records calls that are sent, either beside an open send or not. */
   recordCalls(count: number, { isHedge }: { isHedge: boolean }): void {
     const change = isHedge ? -count : count * CREDIT_PER_CALL;
     this.#credit = Math.max(0, Math.min(this.#credit + change, MAX_CREDIT));

@@ -6,24 +6,24 @@
 // that a slow majority still wins, and a silent node delays the call only once. The check does not
 // ask for a majority, because a node that lacks one for most keys can have one for this request.
 //
-// The nodes behind a single URL cannot be checked in advance. There, the channels that have a copy
+// The nodes behind a single URL cannot be checked in advance. There, the channels that have a send
 // are checked, and the search goes on for as long as any of them passes.
 import { clearTimeout, performance, setImmediate, setTimeout } from "@dnd/async";
 import type { Endpoint } from "./endpoint.ts";
 import type { NodeSelector } from "./node_selector.ts";
 
-/** How long a node has to answer its copy or its health check. */
+/** How long a node has to answer its send or its health check. */
 const PATIENCE_MS = 1_000;
 
-/** A check gets this long even if the copies were sent well before the search began. */
+/** A check gets this long even if the sends began well before the search began. */
 const MIN_CHECK_MS = 250;
 
 interface SearchOptions {
-  /** When the latest copy was sent, by the monotonic clock. */
+  /** When the latest send began, by the monotonic clock. */
   sentAt: number;
   /** The time that the request has left. */
   remainingMs: number;
-  /** Returns the endpoints that have an unanswered copy. */
+  /** Returns the endpoints that have an unanswered send. */
   pending: () => readonly Endpoint[];
   /** Called when only the nodes that have passed a check remain candidates. */
   onNarrowed: () => void;

@@ -163,7 +163,7 @@ export class NodeSelector {
     return (this.#bestOf(this.#endpoints, routing) as Endpoint).url;
   }
 
-  /** Returns the best node for a copy, or undefined if none is left in this rotation. */
+  /** Returns the best node for a send, or undefined if none is left in this rotation. */
   next({ failures = [], busy = [], routing, search }: Choice): Endpoint | undefined {
     const isUntried = (endpoint: Endpoint) =>
       !busy.includes(endpoint) &&
@@ -175,7 +175,7 @@ export class NodeSelector {
       return this.#otherChannels(failures, search?.nodeIds).find(isUntried);
     }
 
-    // If a node finds no quorum, the silent ones are the cause. A copy for them would only turn a
+    // If a node finds no quorum, the silent ones are the cause. A send for them would only turn a
     // prompt `not-applied` into a timeout with an unknown outcome.
     const lacksQuorum = failures.some(({ error }) => error.code === "quorum-unavailable");
     const isSilent = best !== undefined && this.#rankOf(best.url) === RANKS.silent;

@@ -72,7 +72,7 @@ describe("A write over fetch", () => {
     });
   }
 
-  it("marks no copy as the first", async () => {
+  it("marks no send as the first", async () => {
     await run(client.increment("k"));
 
     expect(cluster.calls.map(({ attempt }) => attempt)).to.deep.equal([undefined]);

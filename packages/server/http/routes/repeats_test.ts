@@ -72,7 +72,7 @@ describe("repeated writes over HTTP", () => {
     expect((await count()) - before).to.equal(2);
   });
 
-  it("does not let a late copy take a lock that its caller was refused", async () => {
+  it("does not let a late send take a lock that its caller was refused", async () => {
     await api.node.put("lock", "held");
     const headers = { ...keyed(), "if-none-match": "*" };
 
@@ -123,7 +123,7 @@ describe("repeated writes over HTTP", () => {
     expect(await patch()).to.deep.equal({ ...first, status: 204, text: "" });
   });
 
-  it("gives every copy of a write with a timestamp the same version and expiry", async () => {
+  it("gives every send of a write with a timestamp the same version and expiry", async () => {
     const line = `PUT /kv/stamped?ttl=1h&timestamp=${now()}`;
     const first = await send(line, {}, "1");
     const { expiresAt } = await api.node.increment("stamped");
@@ -132,7 +132,7 @@ describe("repeated writes over HTTP", () => {
     expect(await api.node.entry("stamped")).to.include({ value: 2, expiresAt });
   });
 
-  it("refuses a late copy of a write with a timestamp", async () => {
+  it("refuses a late send of a write with a timestamp", async () => {
     const timestamp = now() - 1_000_000;
     await api.node.put("order", "paid");
 
