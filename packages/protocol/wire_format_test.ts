@@ -208,8 +208,10 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
         },
       ],
       hasGap: true,
+      inSyncPartitions: Uint8Array.of(1),
+      startsEmpty: true,
     },
-    hex: "0a016510061a190a016b1201761a03612f6220012880d0eab6b73330013a01092001",
+    hex: "0a016510061a190a016b1201761a03612f6220012880d0eab6b73330013a010920012a01013001",
   },
   {
     name: "PaxosRequest",

@@ -4,6 +4,8 @@ import type { Entry } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import { ChangeFeed } from "./changes/change_feed.ts";
 import type { NodeContext } from "./context.ts";
+import { replicasAt } from "./coordinator/policy/choose.ts";
+import { read } from "./coordinator/read.ts";
 import { Gate, type GateOptions } from "./gate/gate.ts";
 import { StartupGate } from "./gate/startup_gate.ts";
 import type { ReplicationEmitter } from "./events.ts";
@@ -19,6 +21,7 @@ import type { Placement } from "./placement/placement.ts";
 import { InboundValues } from "./replica/inbound_values.ts";
 import { LocalReplica } from "./replica/local_replica.ts";
 import { Quarantine, type QuarantineOptions } from "./replica/quarantine.ts";
+import { toEntry } from "./replica/replica.ts";
 import { SnapshotSource } from "./replica/snapshot_source.ts";
 import { watchForDamage } from "./replica/suspect_values.ts";
 import type { PeerTransport } from "./rpc/transport.ts";
@@ -59,8 +62,10 @@ export function createComponents(
   const quarantine = new Quarantine({ map, placement }, events, options);
   const hints = new HintStore({ placement, events });
   const rpc = new PeerTable({ placement, transport, events, quarantine, hints, spansRegions });
-  const changeFeed = new ChangeFeed({ map, placement, rpc });
-  const publish = (entries: readonly Entry[]) => changeFeed.publish(entries);
+  const changeFeed: ChangeFeed = new ChangeFeed({ map, placement, rpc, events }, (key, signal) =>
+    readStored({ ...context, priority: "unpaced" }, key, signal),
+  );
+  const publish = changeFeed.publish.bind(changeFeed);
   const forward = (entry: Entry) => rpc.replicateAsync(entry);
   const replica = { map, pacer, tasks, placement, publish, forward };
   const reports = new ReportTable(placement.self.id);
@@ -82,6 +87,18 @@ export function createComponents(
   const heartbeats = new Heartbeats(context, reports, hintDelivery);
   const snapshots = new SnapshotSource(context);
   return { ...context, changeFeed, snapshots, hintDelivery, heartbeats };
+}
+
+/** Reads a key's entry or tombstone at `quorum`. This is no client's request, and skips the gate. */
+async function readStored(
+  context: NodeContext,
+  key: string,
+  signal: AbortSignal,
+): Promise<Entry | undefined> {
+  const replicas = replicasAt(context, { level: "quorum", signal });
+  const work = async () => (await read(replicas, [key], "value")[0])?.record;
+  const record = await context.quarantine.guard(work, { isReadOnly: true });
+  return record && toEntry(record);
 }
 
 /** Adds the components that work in the background, and starts them. */

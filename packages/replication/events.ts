@@ -1,5 +1,5 @@
 import type { EventEmitter } from "node:events";
-import type { RpcName } from "@dnd/protocol";
+import type { Entry, EntryHeader, RpcName } from "@dnd/protocol";
 import type { Peer } from "./peer.ts";
 
 /**
@@ -37,6 +37,8 @@ export interface ReplicationEvents {
       error: Error | undefined;
     },
   ];
+  /** A list shows a record on which the replicas have disagreed. It may be on only one of them. */
+  disputedListing: [record: Entry | EntryHeader];
   /** A limit has refused an RPC, or closed a connection to the peer port. */
   rejection: [reason: RejectionReason];
   /** A client request has failed with `quorum-unavailable`. */

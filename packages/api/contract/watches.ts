@@ -44,6 +44,25 @@ export function describeWatches(subject: () => KeyValue): void {
       assert.equal(change.type === "put" && change.value, "two");
     });
 
+    it("decodes the values of keys that updates have created", async () => {
+      const dnd = subject();
+      const { watchCursor } = await dnd.list({ watch: true });
+      const changes = dnd.watch({ prefix: "updated/", values: true, after: watchCursor });
+      await dnd.increment("updated/count");
+      const count = await nextChange(changes);
+      await dnd.patch("updated/user", { name: "Jack" });
+      const user = await nextChange(changes);
+      await changes.return?.();
+
+      assert.deepEqual(
+        [count, user].map((change) => change.type === "put" && [change.contentType, change.value]),
+        [
+          ["application/json", 1],
+          ["application/json", { name: "Jack" }],
+        ],
+      );
+    });
+
     it("starts with the current keys if asked to, and goes on with the changes", async () => {
       const dnd = subject();
       await dnd.batch(

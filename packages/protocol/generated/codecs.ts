@@ -8283,6 +8283,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             PollChangesResponse.prototype.sequence = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             PollChangesResponse.prototype.changes = $util.emptyArray;
             PollChangesResponse.prototype.hasGap = false;
+            PollChangesResponse.prototype.inSyncPartitions = $util.newBuffer([]);
+            PollChangesResponse.prototype.startsEmpty = false;
 
             PollChangesResponse.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -8300,6 +8302,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         $root.dnd.v1.Change.encode(message.changes[i], writer.uint32(26).fork(), _depth + 1).ldelim();
                 if (message.hasGap != null && $Object.hasOwnProperty.call(message, "hasGap") && message.hasGap !== false)
                     writer.uint32(32).bool(message.hasGap);
+                if (message.inSyncPartitions != null && $Object.hasOwnProperty.call(message, "inSyncPartitions") && message.inSyncPartitions.length)
+                    writer.uint32(42).bytes(message.inSyncPartitions);
+                if (message.startsEmpty != null && $Object.hasOwnProperty.call(message, "startsEmpty") && message.startsEmpty !== false)
+                    writer.uint32(48).bool(message.startsEmpty);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -8368,6 +8374,24 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 delete message.hasGap;
                             continue;
                         }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.bytes()).length)
+                                message.inSyncPartitions = value;
+                            else
+                                delete message.inSyncPartitions;
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.startsEmpty = value;
+                            else
+                                delete message.startsEmpty;
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -8421,6 +8445,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (object.hasGap != null)
                     if (object.hasGap)
                         message.hasGap = $Boolean(object.hasGap);
+                if (object.inSyncPartitions != null)
+                    if (object.inSyncPartitions.length)
+                        if (typeof object.inSyncPartitions === "string")
+                            $util.base64.decode(object.inSyncPartitions, message.inSyncPartitions = $util.newBuffer($util.base64.length(object.inSyncPartitions)), 0);
+                        else if (object.inSyncPartitions.length >= 0)
+                            message.inSyncPartitions = object.inSyncPartitions;
+                if (object.startsEmpty != null)
+                    if (object.startsEmpty)
+                        message.startsEmpty = $Boolean(object.startsEmpty);
                 return message;
             };
 
@@ -8442,6 +8475,14 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     } else
                         object.sequence = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
                     object.hasGap = false;
+                    if (options.bytes === $String)
+                        object.inSyncPartitions = "";
+                    else {
+                        object.inSyncPartitions = [];
+                        if (options.bytes !== $Array)
+                            object.inSyncPartitions = $util.newBuffer(object.inSyncPartitions);
+                    }
+                    object.startsEmpty = false;
                 }
                 if (message.epoch != null && $Object.hasOwnProperty.call(message, "epoch"))
                     object.epoch = message.epoch;
@@ -8459,6 +8500,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 }
                 if (message.hasGap != null && $Object.hasOwnProperty.call(message, "hasGap"))
                     object.hasGap = message.hasGap;
+                if (message.inSyncPartitions != null && $Object.hasOwnProperty.call(message, "inSyncPartitions"))
+                    object.inSyncPartitions = options.bytes === $String ? $util.base64.encode(message.inSyncPartitions, 0, message.inSyncPartitions.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.inSyncPartitions) : message.inSyncPartitions;
+                if (message.startsEmpty != null && $Object.hasOwnProperty.call(message, "startsEmpty"))
+                    object.startsEmpty = message.startsEmpty;
                 return object;
             };
 

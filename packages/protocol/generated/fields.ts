@@ -44,7 +44,7 @@ export const FIELD_TYPES: Record<string, Record<string, string>> = {
   CountRequest: { prefix: "string", buckets: "uint32[]", after: "string", excludedKeys: "string[]", priority: "string" },
   CountResponse: { keyCount: "uint32", expiringCount: "uint32", nextCursor: "string", status: "ReplicaStatus", laggingPartitions: "bytes" },
   PollChangesRequest: { epoch: "string", afterSequence: "uint64", subscribedMs: "uint64" },
-  PollChangesResponse: { epoch: "string", sequence: "uint64", changes: "Change[]", hasGap: "bool" },
+  PollChangesResponse: { epoch: "string", sequence: "uint64", changes: "Change[]", hasGap: "bool", inSyncPartitions: "bytes", startsEmpty: "bool" },
   Change: { key: "string", version: "string", contentType: "string", size: "uint32", expiresAt: "uint64", type: "enum", value: "bytes" },
   PaxosRequest: { messages: "PaxosMessage[]", repairedAt: "uint64" },
   PaxosResponse: { votes: "Vote[]", status: "ReplicaStatus" },

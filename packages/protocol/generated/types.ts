@@ -2751,6 +2751,12 @@ export declare namespace dnd {
 
             /** The receiver has already discarded some of the changes that the caller asked for. */
             hasGap: boolean;
+
+            /** The partitions for which the receiver also reports repairs, as in ReplicaStatus. */
+            inSyncPartitions: Uint8Array;
+
+            /** The receiver's store was empty before the first of these changes. */
+            startsEmpty: boolean;
         }
 
         namespace PollChangesResponse {
@@ -2775,6 +2781,12 @@ export declare namespace dnd {
 
                 /** The receiver has already discarded some of the changes that the caller asked for. */
                 hasGap?: boolean;
+
+                /** The partitions for which the receiver also reports repairs, as in ReplicaStatus. */
+                inSyncPartitions?: Uint8Array;
+
+                /** The receiver's store was empty before the first of these changes. */
+                startsEmpty?: boolean;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2822,7 +2834,7 @@ export declare namespace dnd {
             /** The key that changed. */
             key: string;
 
-            /** The version of the entry. */
+            /** The version of the entry, as the receiver stores it. See Entry.version. */
             version: string;
 
             /** The media type of the value. Empty means application/json. */
@@ -2849,7 +2861,7 @@ export declare namespace dnd {
                 /** The key that changed. */
                 key?: string;
 
-                /** The version of the entry. */
+                /** The version of the entry, as the receiver stores it. See Entry.version. */
                 version?: string;
 
                 /** The media type of the value. Empty means application/json. */

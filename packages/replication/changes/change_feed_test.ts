@@ -1,11 +1,11 @@
 import { once } from "node:events";
 import { mock } from "node:test";
-import { DndError } from "@dnd/api";
 import { sleep } from "@dnd/async";
 import { ChangeType, type Entry } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import { StaticCluster, type TestNode, textEntry, textOf, until } from "../_test_utils.ts";
+import { promiseKey } from "../paxos/registers.ts";
 
 describe("ChangeFeed", () => {
   let cluster: StaticCluster;
@@ -28,7 +28,7 @@ describe("ChangeFeed", () => {
   afterEach(() => cluster[Symbol.asyncDispose]());
 
   const store = async ({ map, changeFeed }: TestNode, entry: Entry) =>
-    changeFeed.publish(await map.merge([entry]));
+    changeFeed.publish(await map.merge([entry]), "write");
   const put = (node: TestNode, key: string) =>
     store(node, createEntry(textEntry(key, "value"), node.map.clock.now()));
   const untilEmitted = (key: string) => until(`${key} is emitted`, () => changedKeys.includes(key));
@@ -110,31 +110,26 @@ describe("ChangeFeed", () => {
     expect(gapCount).to.equal(1);
   });
 
-  it("reports a gap if a peer timed out and then has an unknown epoch", async () => {
-    cluster.network.intercept = () => {
-      cluster.network.intercept = () => {};
-      throw new DndError("timeout", "Timed out");
-    };
+  it("reports a gap if a store is damaged", async () => {
     await watcher.changeFeed.subscribe();
+    peer.map.emit("corruption", 0);
 
     await until("a gap is reported", () => gapCount === 1);
   });
 
-  it("reports a gap if a peer has stored writes before it could first be polled", async () => {
-    cluster.stop(peer);
-    await sleep(10);
+  it("emits no internal key", async () => {
     await watcher.changeFeed.subscribe();
-    await put(peer, "behind a partition");
-    await sleep(1_000);
-    cluster.network.update(peer.id, { isAlive: true });
+    const register = { ...createEntry(textEntry("k", ""), Date.now()), key: promiseKey("k") };
+    watcher.changeFeed.publish([register], "repair");
+    await put(watcher, "last");
 
-    await until("a gap is reported", () => gapCount === 1);
+    expect(changedKeys).to.deep.equal(["last"]);
   });
 
   it("counts a delete as settled once its tombstones may have been purged", async () => {
     await watcher.changeFeed.subscribe();
     const deleteOnPeer = (key: string, ageMs: number) =>
-      peer.changeFeed.publish([createEntry({ key }, peer.map.clock.now() - ageMs)]);
+      peer.changeFeed.publish([createEntry({ key }, peer.map.clock.now() - ageMs)], "write");
     deleteOnPeer("purged", 2 * 3_600_000);
     deleteOnPeer("recent", 0);
     await untilEmitted("recent");
@@ -156,6 +151,8 @@ describe("ChangeFeed", () => {
 
   it("fetches a changed entry from a peer if the local replica lacks it", async () => {
     const entry = await peer.map.set("k", "value");
-    expect(textOf(await watcher.changeFeed.fetchEntry(entry))).to.equal("value");
+    expect(
+      textOf(await watcher.changeFeed.fetchEntry({ key: "k", storedVersion: entry.version })),
+    ).to.equal("value");
   });
 });

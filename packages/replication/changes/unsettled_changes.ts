@@ -4,13 +4,15 @@
 // *unsettled*, and a watch that continues a list must replay it.
 import type { ConsistencyLevel } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
-import { type ChangeMessage, ChangeType, partitionOf } from "@dnd/protocol";
+import { ChangeType, partitionOf } from "@dnd/protocol";
 import { versionTime } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import { majorityOf, needsQuorum } from "../coordinator/policy/levels.ts";
 import { gatherResponses } from "../peers/gather_responses.ts";
 import type { Placement } from "../placement/placement.ts";
-import { type KeyRecord, toClientEntry } from "../replica/replica.ts";
+import type { KeyRecord } from "../replica/replica.ts";
+import type { TrackedChange } from "./change_tracker.ts";
+import { includesChange, type KeyChange } from "./key_change.ts";
 
 /** How long the replicas get to confirm a change. Without that, it is merely replayed. */
 const CONFIRMATION_TIMEOUT_MS = 100;
@@ -20,22 +22,18 @@ const MAX_WRITE_DELAY_MS = 60_000;
 
 type Context = Pick<NodeContext, "map" | "placement" | "rpc">;
 
-export interface HeldChange {
-  change: ChangeMessage;
-  /** The members that are known to have stored it, or a newer version. */
-  holderIds: Set<string>;
-}
+type HeldChange = Pick<TrackedChange, "change" | "holderIds">;
 
 /** Returns those of the changes that a list at a level could miss if it started now. */
 export async function findUnsettled(
   context: Context,
   changes: readonly HeldChange[],
   level: ConsistencyLevel,
-): Promise<ChangeMessage[]> {
+): Promise<KeyChange[]> {
   const isUnsettled = (held: HeldChange) => !isSettled(context.placement, held, level);
   const candidates = changes.filter(isUnsettled);
   if (candidates.length > 0) {
-    // Ask the replicas, because their reports may be on the way, and a repair causes none.
+    // Ask the replicas, because their reports may be on the way.
     const lookups = candidates.map((held) => findHolders(context, held, level));
     await resultWithin(Promise.all(lookups), CONFIRMATION_TIMEOUT_MS);
   }
@@ -71,7 +69,7 @@ async function findHolders(
   const mayBePurged =
     type !== ChangeType.put && map.clock.now() - versionTime(version) > MAX_WRITE_DELAY_MS;
   const check = (memberId: string, record: KeyRecord | undefined) => {
-    if (record === undefined ? mayBePurged : toClientEntry(record).version >= version) {
+    if (record === undefined ? mayBePurged : includesChange(record, change)) {
       holderIds.add(memberId);
     }
   };

@@ -18,8 +18,8 @@ export interface ReplicaContext extends WorkContext {
   readonly placement: Placement;
   /** The priority of the operation that this node is coordinating. Default: `client`. */
   readonly priority?: Priority;
-  /** Tells watchers of the client writes that this node has stored. */
-  readonly publish: (entries: readonly Entry[]) => void;
+  /** Tells watchers of the entries that have changed the local store. */
+  readonly publish: (entries: readonly Entry[], origin: "write" | "repair") => void;
   /** Passes a stored entry on to the live replicas of its partition, without waiting. */
   readonly forward: (entry: Entry) => void;
 }

@@ -28,7 +28,7 @@ interface MergeResult {
  * Stores entries from a coordinator or another replica. If the disk refuses some of them, their
  * partitions start to lag, because other replicas may have stored them.
  *
- * @param origin only a `write` is published, and dropped by a draining partition
+ * @param origin only a `write` is dropped by a draining partition
  * @throws {DndError} if the entries are invalid, or the store fails
  */
 export async function mergeWhatFits(
@@ -56,9 +56,7 @@ export async function mergeWhatFits(
     if (refused.length > 0) {
       placement.markMissed(refused);
     }
-    if (origin === "write") {
-      publish(changed);
-    }
+    publish(changed, origin);
     return { stored, refused, unreadable, dropped };
   } catch (error) {
     if (isDiskError(error)) {

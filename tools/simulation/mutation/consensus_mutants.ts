@@ -394,9 +394,9 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "invisible-registers",
   },
   "consensus: the change feed shows a ballot": {
-    file: "replication/changes/change_feed.ts",
-    original: "toChange(toClientEntry(entry))",
-    replacement: "toChange(entry)",
+    file: "replication/changes/key_change.ts",
+    original: "withoutBallot(report.version)",
+    replacement: "report.version",
     caughtBy: "invisible-registers",
   },
   "consensus: registers count as keys": {

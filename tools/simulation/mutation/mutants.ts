@@ -21,6 +21,7 @@ import { QUORUM_MUTANTS } from "./quorum_mutants.ts";
 import { READ_MUTANTS } from "./read_mutants.ts";
 import { REPEAT_MUTANTS } from "./repeat_mutants.ts";
 import { STORAGE_MUTANTS } from "./storage_mutants.ts";
+import { WATCH_MUTANTS } from "./watch_mutants.ts";
 
 /** All mutants, keyed by the faulty behaviour that they introduce. */
 export const MUTANTS: Readonly<Record<string, Mutant>> = {
@@ -487,6 +488,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   ...FILE_COPY_MUTANTS,
   ...HORIZON_MUTANTS,
   ...STORAGE_MUTANTS,
+  ...WATCH_MUTANTS,
   ...CACHE_MUTANTS,
   ...DAMAGE_MUTANTS,
   ...PREFER_QUORUM_MUTANTS,

@@ -255,8 +255,8 @@ export const REPEAT_MUTANTS: Readonly<Record<string, Mutant>> = {
   // Watchers
   "repeats: watchers see a round that only leaves a receipt": {
     file: "replication/replica/write.ts",
-    original: "publish(changed);",
-    replacement: "publish(stored);",
+    original: "publish(changed, origin);",
+    replacement: "publish(stored, origin);",
     caughtBy: "watched-receipts",
   },
   "repeats: watchers see a receipt on an absent key as a delete": {

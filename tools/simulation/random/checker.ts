@@ -6,6 +6,7 @@ import { assertBecomesHealthy } from "../cluster/health.ts";
 import { skipHours } from "../cluster/hours.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { assertRegistersDisappear } from "../cluster/registers.ts";
+import type { Watcher } from "../cluster/watcher.ts";
 import { Race } from "../history/race.ts";
 import { invariant } from "../invariant_violation.ts";
 import { pick } from "../prng.ts";
@@ -80,11 +81,11 @@ export class Checker {
   /**
    * Checks that the cluster becomes healthy, and that its replicas converge and have lost no
    * acknowledged write, that the registers of consensus disappear, and that the quorum operations
-   * are linearizable. All nodes must be up.
+   * are linearizable. It also checks the watchers' copies, and stops them. All nodes must be up.
    *
    * @throws {InvariantViolation}
    */
-  async verify(): Promise<void> {
+  async verify(watchers: readonly Watcher[] = []): Promise<void> {
     await assertBecomesHealthy(this.#cluster.nodes, { timeoutMs: CONVERGENCE_TIMEOUT_MS });
     await this.#verifyConvergence();
 
@@ -96,6 +97,13 @@ export class Checker {
     this.#plainEntries.forEach((entry) => keepNewest(newestEntries, entry));
     for (const entry of newestEntries.values()) {
       await this.#verifyDurability(entry);
+    }
+
+    for (const watcher of watchers) {
+      if (this.#cluster.nodes.includes(watcher.node)) {
+        await watcher.verify();
+      }
+      watcher.stop();
     }
 
     // This finishes the abandoned proposals, whose effects the final reads then include. It

@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { SimulatedCluster } from "../cluster/cluster.ts";
 import { randomGroup } from "../cluster/groups.ts";
 import type { CopyMethod } from "../cluster/snapshots.ts";
+import { Watcher } from "../cluster/watcher.ts";
 import { chance, pick, randomInt } from "../prng.ts";
 import { inVirtualTime, MINUTE_MS, pickSetting, SECOND_MS, sleep } from "../virtual_time.ts";
 import { Checker } from "./checker.ts";
@@ -88,12 +89,17 @@ export function randomRun(seed: number, copyMethod: CopyMethod = "keys"): Promis
       await workload.createPermanentKeys();
     }
 
+    // The last watcher starts in the middle of the faults.
+    const watchers = [0, 0, randomInt(FAULT_PHASE_MS)].map(async (delayMs) => {
+      await sleep(delayMs);
+      return Watcher.start(pick(cluster.nodes));
+    });
     const clients = Array.from({ length: CLIENT_COUNT }, () => workload.runClient(FAULT_PHASE_MS));
     await Promise.all([nemesis.run(FAULT_PHASE_MS), ...clients]);
 
     await nemesis.recover();
     await workload.writeHotKeyUntilRebalanced();
-    await checker.verify();
+    await checker.verify(await Promise.all(watchers));
     await cluster.close();
 
     return {

@@ -155,7 +155,7 @@ export const CONSENSUS_SCENARIOS: readonly Scenario[] = [
         const records = [
           await replicator.coordinator.execute({ op: "get", key: KEY }),
           await replicator.coordinator.execute({ op: "get", key: KEY }, { r: "quorum" }),
-          await replicator.changeFeed.fetchEntry(entry),
+          await replicator.changeFeed.fetchEntry({ key: KEY, storedVersion: entry.version }),
           ...(await replicator.status.inspectKey(KEY)).map((report) =>
             "header" in report ? report.header : undefined,
           ),

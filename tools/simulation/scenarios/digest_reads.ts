@@ -30,7 +30,8 @@ export const DIGEST_READ_SCENARIOS: readonly Scenario[] = [
       await assertCopies(cluster, 0, assertQuorumReads(replica, entry));
       await assertCopies(cluster, 1, assertQuorumReads(outsider, entry));
       await assertCopies(cluster, 1, assertReads(outsider, entry));
-      await assertCopies(cluster, 1, outsider.replicator.changeFeed.fetchEntry(entry));
+      const change = { key: entry.key, storedVersion: entry.version };
+      await assertCopies(cluster, 1, outsider.replicator.changeFeed.fetchEntry(change));
       for (const includeType of [false, true]) {
         await assertCopies(
           cluster,

@@ -44,6 +44,7 @@ import { STORAGE_SCENARIOS } from "./storage.ts";
 import { TOMBSTONE_TRANSFER_SCENARIOS } from "./tombstone_transfers.ts";
 import { UNREADABLE_KEY_SCENARIOS } from "./unreadable_keys.ts";
 import { UPDATE_SCENARIOS } from "./updates.ts";
+import { WATCH_SCENARIOS } from "./watches.ts";
 import { WITHDRAWAL_SCENARIOS } from "./withdrawal.ts";
 
 const TOPIC_SCENARIOS: readonly Scenario[] = [
@@ -77,6 +78,7 @@ const TOPIC_SCENARIOS: readonly Scenario[] = [
   ...HORIZON_SCENARIOS,
   ...QUARANTINE_SCENARIOS,
   ...WITHDRAWAL_SCENARIOS,
+  ...WATCH_SCENARIOS,
   ...ANTI_ENTROPY_SCENARIOS,
   ...HEARTBEAT_SCENARIOS,
   ...DIGEST_READ_SCENARIOS,

@@ -256,6 +256,9 @@ async function readNewest(
 ): Promise<{ entry: ListedEntry | undefined; isDegraded: boolean }> {
   const options = { detail: includeValues ? "value" : "type", repairsDeletes } as const;
   const { record, isDegraded } = await readDisputed(context, key, consistency, options);
+  if (record !== undefined) {
+    context.events.emit("disputedListing", record);
+  }
   const entry = record && {
     ...toClientEntry(record),
     size: valueSizeOf(record),

@@ -8,10 +8,21 @@
 // An event id is `<epoch>-<position>`. Every start of a node has a new epoch, because each node
 // numbers the changes in the order in which it happens to receive them.
 import { randomBytes } from "node:crypto";
-import { DndError, type Item, type ListOptions, WATCH_HEARTBEAT_INTERVAL_MS } from "@dnd/api";
+import {
+  contentTypeOf,
+  DndError,
+  type Item,
+  type ListOptions,
+  WATCH_HEARTBEAT_INTERVAL_MS,
+} from "@dnd/api";
 import { clearInterval, Semaphore, setInterval, sleepInBackground } from "@dnd/async";
-import { type ChangeMessage, ChangeType } from "@dnd/protocol";
-import { type ChangeFeed, ClientRequest, type RequestCoordinator } from "@dnd/replication";
+import { ChangeType } from "@dnd/protocol";
+import {
+  type ChangeFeed,
+  ClientRequest,
+  type KeyChange,
+  type RequestCoordinator,
+} from "@dnd/replication";
 import { versionTime } from "@dnd/store/replica";
 import { EventCache } from "./event_cache.ts";
 import { RunQueue } from "./run_queue.ts";
@@ -126,8 +137,8 @@ export class ChangeLog {
   }
 
   /**
-   * Resets the watchers once a list is no longer degraded. A degraded one may have lacked older
-   * writes, which this node gets by anti-entropy, and which no event reports.
+   * Resets the watchers once a list is no longer degraded. A degraded one may have lacked writes
+   * that the feed has emitted before, and so does not emit again.
    */
   resetAfterOutage(): void {
     if (!this.#awaitsEndOfOutage) {
@@ -285,7 +296,7 @@ export class ChangeLog {
     }
   }
 
-  #append(changes: readonly ChangeMessage[]): void {
+  #append(changes: readonly KeyChange[]): void {
     for (const change of changes) {
       // An id holds the position after its event, which is where a watcher resumes.
       const event = toKeyEvent(change, this.#formatId(this.#end + 1));
@@ -346,18 +357,20 @@ function sizeOf({ item, value }: KeyEvent): number {
   return EVENT_OVERHEAD_BYTES + textBytes + (value?.length ?? 0);
 }
 
-function toKeyEvent(change: ChangeMessage, id: string): KeyEvent {
-  const { key, version, contentType, size, expiresAt, value } = change;
+function toKeyEvent(change: KeyChange, id: string): KeyEvent {
+  const { key, version, storedVersion, size, expiresAt, value } = change;
+  // A report leaves the default media type empty.
+  const contentType = contentTypeOf({ contentType: change.contentType || undefined });
   const modifiedAt = Math.floor(versionTime(version));
 
   const item: Item = { key, version, contentType, size, modifiedAt };
   if (expiresAt !== undefined) {
     item.expiresAt = expiresAt;
   }
-  return { type: eventTypeOf(change), id, item, value };
+  return { type: eventTypeOf(change), id, item, storedVersion, value };
 }
 
-function eventTypeOf({ type }: ChangeMessage): KeyEvent["type"] {
+function eventTypeOf({ type }: KeyChange): KeyEvent["type"] {
   switch (type) {
     case ChangeType.put:
       return "put";

@@ -3,7 +3,7 @@ import { setImmediate } from "node:timers/promises";
 import type { DndError } from "@dnd/api";
 import { type ChangeMessage, ChangeType } from "@dnd/protocol";
 import type { ChangeFeed, RequestCoordinator } from "@dnd/replication";
-import { nextVersion } from "@dnd/store/replica";
+import { derivedVersion, markDegraded, nextVersion, withoutBallot } from "@dnd/store/replica";
 import { expect } from "chai";
 import { ChangeLog, MAX_WATCHERS } from "./change_log.ts";
 import { type WatcherEvent, type WatcherOptions, watchEvents } from "./watch.ts";
@@ -25,7 +25,7 @@ describe("ChangeLog", () => {
       findUnsettled: () => Promise.resolve([]),
       fetchEntry({ key }: ChangeMessage) {
         fetchCount++;
-        return Promise.resolve({ key, version, value: LARGE_VALUE });
+        return Promise.resolve({ key, version, storedVersion: version, value: LARGE_VALUE });
       },
     });
     changes = new ChangeLog(feed as unknown as ChangeFeed, {} as RequestCoordinator);
@@ -33,7 +33,14 @@ describe("ChangeLog", () => {
   afterEach(() => changes.close());
 
   function put(key: string, count = 1): void {
-    const change = { type: ChangeType.put, key, version, contentType: "a/b", size: 2000 };
+    const change = {
+      type: ChangeType.put,
+      key,
+      version,
+      storedVersion: version,
+      contentType: "a/b",
+      size: 2000,
+    };
     feed.emit("change", new Array(count).fill(change));
   }
 
@@ -47,6 +54,23 @@ describe("ChangeLog", () => {
     const { event } = (await watch.next()).value as WatcherEvent;
     return "item" in event ? event.item.key : event.type;
   }
+
+  it("delivers an update with a lower version after it has fetched a degraded write", async () => {
+    const degraded = markDegraded(nextVersion(Date.now() + 1));
+    const update = derivedVersion(Date.now() + 1_000, version);
+    const fetched = [degraded, update].map((storedVersion) => {
+      return { key: "k", version: withoutBallot(storedVersion), storedVersion, value: LARGE_VALUE };
+    });
+    Object.assign(feed, { fetchEntry: () => Promise.resolve(fetched.shift()) });
+    const watch = await startWatch({ values: true });
+
+    put("k");
+    await watch.next();
+    const change = { type: ChangeType.put, key: "k", contentType: "a/b", size: 2000 };
+    feed.emit("change", [{ ...change, version: update, storedVersion: update }]);
+
+    expect((await watch.next()).value).to.have.nested.property("event.item.version", update);
+  });
 
   it("does not reset a watcher when only unrelated events are dropped", async () => {
     const watch = await startWatch({ prefix: "quiet/" });

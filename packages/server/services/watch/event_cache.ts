@@ -110,10 +110,11 @@ export class EventCache {
     this.#bytes = 0;
   }
 
-  async #fetch({ id, item }: KeyEvent, shared: SharedEvent): Promise<void> {
+  async #fetch({ id, item, storedVersion }: KeyEvent, shared: SharedEvent): Promise<void> {
     const isWanted = [...shared.holders].some(({ signal }) => signal?.aborted !== true);
     // A failed fetch is reported to the watchers as a reset.
-    const entry = isWanted ? await this.#feed.fetchEntry(item).catch(() => undefined) : undefined;
+    const change = { key: item.key, storedVersion };
+    const entry = isWanted ? await this.#feed.fetchEntry(change).catch(() => undefined) : undefined;
 
     if (entry === undefined) {
       const reason = `the value of ${JSON.stringify(item.key)} is unavailable`;
@@ -127,7 +128,13 @@ export class EventCache {
     }
 
     if (entry.value !== undefined) {
-      shared.delivery = { type: "put", id, item: toItem(entry), value: entry.value };
+      shared.delivery = {
+        type: "put",
+        id,
+        item: toItem(entry),
+        storedVersion: entry.storedVersion,
+        value: entry.value,
+      };
     }
     this.#charge(shared, OVERHEAD_BYTES + (entry.value?.length ?? 0));
   }

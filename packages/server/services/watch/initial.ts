@@ -6,17 +6,19 @@
 import { type ConsistencyLevel, DndError } from "@dnd/api";
 import { sleep } from "@dnd/async";
 import { ClientRequest } from "@dnd/replication";
+import { compareVersions, versionTime } from "@dnd/store/replica";
 import type { Core } from "../../core/core.ts";
 import { toItem } from "../item.ts";
 import { type EntryPage, listPage, MAX_PAGE_SIZE } from "../list.ts";
 import type { ChangeLog } from "./change_log.ts";
 import { type WatcherEvent, watchEvents, type WatcherOptions } from "./watch.ts";
+import type { KeyEvent } from "./watch_event.ts";
 
 /**
  * The id of every event before `synced`. No change log knows it, so a watcher that resumes from it
  * is reset, and does not go on with a part of the keys.
  */
-const UNSYNCED_ID = "unsynced";
+export const UNSYNCED_ID = "unsynced";
 
 const RETRY_DELAY_MS = 500;
 
@@ -70,10 +72,14 @@ async function* listAndWatch(
           yield { event: { ...event, id: UNSYNCED_ID } };
           break;
         }
-        const listed = "item" in event ? listedVersions.get(event.item.key) : undefined;
-        if (listed === undefined || !isCoveredBy(listed, event)) {
-          yield next;
+        if ("item" in event) {
+          if (isCoveredBy(listedVersions.get(event.item.key), event)) {
+            continue;
+          }
+          // The watcher no longer has the listed version, so no further event may be skipped.
+          listedVersions.delete(event.item.key);
         }
+        yield next;
       }
     } finally {
       await events.return();
@@ -84,17 +90,29 @@ async function* listAndWatch(
 
 /**
  * Returns the node's level, but never `one`. A single replica may have missed writes, as after its
- * restart, and since no event reports a repair, the watcher would never get them.
+ * restart, and `synced` would then come too early.
  */
 function listLevelOf({ replicator }: Core): ConsistencyLevel {
   const { defaultLevel } = replicator.coordinator;
   return defaultLevel === "one" ? "prefer-quorum" : defaultLevel;
 }
 
-/** Whether a listed version is as new as an event. An expiry has the version of its put. */
-function isCoveredBy(listedVersion: string, event: WatcherEvent["event"]): boolean {
-  const version = "item" in event ? event.item.version : "";
-  return event.type === "put" ? version <= listedVersion : version < listedVersion;
+/**
+ * Whether a listed version is certainly as new as an event. An expiry has the version of its put.
+ * A list does not show whether a write was degraded, so any later event may supersede it. Nor does
+ * it show ballots, so an event must be compared both with its ballot or mark, and without.
+ */
+export function isCoveredBy(
+  listed: string | undefined,
+  { type, item, storedVersion }: KeyEvent,
+): boolean {
+  if (listed === undefined || listed === item.version) {
+    return listed !== undefined && type === "put";
+  }
+  const isSuperseded = [item.version, storedVersion].some(
+    (version) => compareVersions(listed, version) > 0,
+  );
+  return isSuperseded && versionTime(item.version) <= versionTime(listed);
 }
 
 /** Yields a put for each selected key, and records the recent ones in `listedVersions`. */
@@ -130,7 +148,8 @@ async function* listCurrent(
         if (item.modifiedAt >= recentSince && listedVersions.size < RECENT_WRITES.count) {
           listedVersions.set(item.key, item.version);
         }
-        yield { event: { type: "put", id: UNSYNCED_ID, item, value: entry.value } };
+        const { version: storedVersion, value } = entry;
+        yield { event: { type: "put", id: UNSYNCED_ID, item, storedVersion, value } };
       }
     } finally {
       release();

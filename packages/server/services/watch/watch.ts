@@ -1,6 +1,7 @@
 import { checkPrefix, WATCH_HEARTBEAT_INTERVAL_MS } from "@dnd/api";
 import type { WatchOptions } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
+import { compareVersions, withoutBallot } from "@dnd/store/replica";
 import type { ChangeLog, HeartbeatEvent } from "./change_log.ts";
 import type { WatchEvent } from "./watch_event.ts";
 import type { EventHolder, SharedEvent } from "./event_cache.ts";
@@ -39,7 +40,7 @@ export async function* watchEvents(
   checkPrefix(options.key, "key");
   // Embedded watchers may share one options object, but each needs its own identity.
   const holder: EventHolder = { ...options };
-  /** For each key, the newer version that was delivered before its own event arrived. */
+  /** For each key, the newer, whole version that was delivered before its own event arrived. */
   const versionsAhead = new Map<string, string>();
   let lastId = "";
 
@@ -55,13 +56,14 @@ export async function* watchEvents(
     }
 
     // Skip events that an earlier delivery has superseded or already covered.
-    const { type, id, item } = event;
-    const deliveredVersion = versionsAhead.get(item.key);
-    if (deliveredVersion !== undefined && item.version < deliveredVersion) {
+    const { type, id, item, storedVersion } = event;
+    const delivered = versionsAhead.get(item.key) ?? "";
+    const isDelivered = item.version === withoutBallot(delivered);
+    if (!isDelivered && compareVersions(delivered, storedVersion) > 0) {
       continue;
     }
     versionsAhead.delete(item.key);
-    if (type === "put" && item.version === deliveredVersion) {
+    if (type === "put" && isDelivered) {
       continue;
     }
 
@@ -92,7 +94,7 @@ export async function* watchEvents(
       if (delivery.type === "reset") {
         versionsAhead.clear();
       } else if (delivery.item.version !== item.version) {
-        versionsAhead.set(item.key, delivery.item.version);
+        versionsAhead.set(item.key, delivery.storedVersion);
       }
 
       const maxKeysAhead = Math.min(MAX_KEYS_AHEAD, MAX_TOTAL_KEYS_AHEAD / changes.watcherCount);

@@ -5,6 +5,8 @@ export interface KeyEvent {
   type: "put" | "delete" | "expire";
   id: string;
   item: Item;
+  /** The whole version, which orders the events of a key. Clients do not see it. */
+  storedVersion: string;
   /** The value of a put. The change feed includes small values only. */
   value?: Uint8Array | undefined;
 }
