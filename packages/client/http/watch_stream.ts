@@ -116,8 +116,9 @@ export class WatchStream {
 
     // A node that is cut off misses the changes of the majority. The check moves the client to a
     // node that has one, if there is any, and the watch follows at the next pulse.
-    if (isCutOff === true && !this.#hasOneUrl) {
-      if (this.#transport.nodes.preferredUrl() === stream.endpoint.url) {
+    // Behind a single URL, it tries other channels, which a proxy may send to other nodes.
+    if (isCutOff === true) {
+      if (this.#transport.nodes.next({}) === stream.endpoint) {
         this.#check(stream.endpoint, "cutOff");
       } else {
         this.#abandon(stream);

@@ -40,6 +40,25 @@ function useSurvivor(options: NodeOptions = {}): { node: DndNode } {
   return fixture;
 }
 
+/** Opens a watch. The returned function reads until a text or the end, and returns what was new. */
+async function openWatch({ httpAddress }: DndNode, headers: Record<string, string>) {
+  const signal = AbortSignal.timeout(TEST_TIMEOUT_MS);
+  const { body } = await fetch(`http://${httpAddress}/watch`, { headers, signal });
+  const reader = body?.pipeThrough(new TextDecoderStream()).getReader();
+
+  return async (until?: string) => {
+    let text = "";
+    while (until === undefined || !text.includes(until)) {
+      const chunk = await reader?.read();
+      if (chunk?.value === undefined) {
+        break;
+      }
+      text += chunk.value;
+    }
+    return text;
+  };
+}
+
 describe("A node without a majority", function () {
   this.timeout(TEST_TIMEOUT_MS);
   const reported: DegradedAnswer[] = [];
@@ -91,6 +110,24 @@ describe("A node without a majority", function () {
       expect(response.headers.get("Access-Control-Expose-Headers")).to.include("Dnd-Degraded");
     });
   }
+
+  it("makes an EventSource reconnect without a loss, and tells other watchers", async () => {
+    const { node } = fixture;
+    const accept = "text/event-stream";
+    const readEventSource = await openWatch(node, { accept });
+    const readCurl = await openWatch(node, {});
+
+    const [, id = ""] = /event: cut-off\nid: (.*)\ndata/.exec(await readEventSource()) ?? [];
+    expect(id).to.match(/-cut-off-1$/);
+    expect(await readCurl("event: cut-off")).to.include("event: cut-off");
+    await node.delete("watched", { w: "one" });
+
+    const readResumed = await openWatch(node, { accept, "last-event-id": id });
+    expect(await readResumed("watched"))
+      .to.include("event: delete")
+      .and.not.include("reset");
+    expect(await readCurl("watched")).to.include("event: delete");
+  });
 
   it("lets no cache keep a degraded answer, also after a revalidation", async () => {
     const url = `http://${fixture.node.httpAddress}/kv/k`;

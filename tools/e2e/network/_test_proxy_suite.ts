@@ -2,8 +2,11 @@
 // with the ones that people write without reading it.
 import { execFile } from "node:child_process";
 import { once } from "node:events";
+import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { promisify } from "node:util";
 import { keyValueContract } from "@dnd/api/contract";
 import { type Client, createClient } from "@dnd/client";
@@ -57,6 +60,24 @@ async function curl({ address }: Proxy, path: string, ...args: string[]): Promis
   const options = ["-sSk", "--path-as-is", "--noproxy", "*", "-w", " %{http_code}"];
   const target = ["--connect-to", `::${address}`, `https://${HOST_NAME}/dnd${path}`];
   return (await promisify(execFile)("curl", [...options, ...target, ...args])).stdout;
+}
+
+/** Starts two members with data directories, so that each needs the other for a majority. */
+async function startPair() {
+  const directory = await mkdtemp(join(tmpdir(), "dnd-proxy-"));
+  const lone = await createNode({ dataDir: join(directory, "lone"), profile: "local", http: {} });
+  const seeds = [lone.gossipAddress];
+  const peer = await createNode({ dataDir: join(directory, "peer"), profile: "local", seeds });
+  await peer.ready();
+  const close = async () => {
+    await Promise.all([lone.close(), peer.close()]);
+    await rm(directory, { recursive: true });
+  };
+  return { lone, peer, [Symbol.asyncDispose]: close };
+}
+
+function keyOf({ value }: IteratorResult<object, void>): unknown {
+  return value !== undefined && "key" in value ? value.key : undefined;
 }
 
 function withRoundRobin(config: string): string {
@@ -248,6 +269,44 @@ export function describeProxy(program: ProxyProgram): void {
         }
 
         expect(received.slice(0, 6).join()).to.equal("PUT,DELETE,POST,PATCH,GET,GET");
+      });
+
+      it("moves watches away from a node that has lost its majority", async () => {
+        await using pair = await startPair();
+        const { lone, peer } = pair;
+        const addresses = [lone, node(), node()].map(({ httpAddress }) => String(httpAddress));
+        await using balancer = new Proxy();
+        await balancer.start(program, documentedConfig(program, addresses));
+        const urls = [`https://${balancer.address}/dnd`];
+        const [loneKey, otherKey] = ["moved/from", "moved/to"];
+        await Promise.all([lone.put(loneKey, 1), node().put(otherKey, 1)]);
+
+        // The proxy chooses a node for each client, so try until it has chosen the right one.
+        const watchLoneNode = async () => {
+          while (true) {
+            const dnd = createClient({ urls, timeoutMs: DEADLINE_MS, ca: CA });
+            const changes = dnd.watch({ prefix: "moved/", initial: true });
+            if (keyOf(await changes.next()) === loneKey) {
+              return { changes, [Symbol.asyncDispose]: () => dnd.close() };
+            }
+            await dnd.close();
+          }
+        };
+        await using watcher = await watchLoneNode();
+        await peer.close();
+        while (keyOf(await watcher.changes.next()) !== otherKey) {
+          // `synced` and `reset` come first.
+        }
+
+        // An EventSource keeps its address, but reconnects with the id that the node has given it.
+        for (const client of ["a", "b", "c", "d", "e", "f"]) {
+          const headers = ["-H", `Dnd-Client: ${client}`, "-H", "Last-Event-ID: 0-0-cut-off-1"];
+          let response = "";
+          for (let count = 0; count < 50 && !response.includes(otherKey); count++) {
+            response = await curl(balancer, "/kv?prefix=moved/", ...headers);
+          }
+          expect(response).to.include(otherKey);
+        }
       });
 
       it("serves quorum requests and watches with round robin, and survives a node", async () => {

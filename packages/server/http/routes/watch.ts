@@ -6,12 +6,13 @@ import type { WatchEvent } from "../../services/watch/watch_event.ts";
 import { requireCluster } from "../../services/execute.ts";
 import { stringifyWithValue } from "../../services/embedded_json.ts";
 import { toWireItem } from "../../services/item.ts";
-import { watchFromPresent } from "../../services/watch/initial.ts";
+import { UNSYNCED_ID, watchFromPresent } from "../../services/watch/initial.ts";
 import type { WatcherOptions } from "../../services/watch/watch.ts";
 import type { ApiContext } from "../api_context.ts";
-import { RECONNECT_DELAY_MS } from "../event_source.ts";
+import { isFromEventSource, RECONNECT_DELAY_MS } from "../event_source.ts";
 import { defineRoute, type Route } from "../route.ts";
 import { booleanParam, prefixParam, rawParam } from "../schemas.ts";
+import { CutOffMonitor, splitAttempt, withAttempt } from "./watch_cut_off.ts";
 import { WatchPulse } from "./watch_pulse.ts";
 
 const watchQuerySchema = z.strictObject({
@@ -44,8 +45,22 @@ const watchHeadersSchema = z.object({
     .describe("Overrides `after`. An EventSource sends it when it reconnects"),
 });
 
+interface StreamState {
+  /** Further fields for the first block. */
+  readonly firstFields: string;
+  /**
+   * Whether the first id must come with an event. Some libraries, such as `eventsource` 4, ignore an
+   * id without data, and would resume from the present after an early disconnection.
+   */
+  readonly needsFirstEvent: boolean;
+  lastId?: string;
+  /** Set once the stream is being ended because this node is cut off. */
+  leaveAttempt?: number;
+}
+
 export function watchRoute(api: ApiContext): Route {
-  const pulse = new WatchPulse(api.core);
+  const monitor = new CutOffMonitor(api.core);
+  const pulse = new WatchPulse(monitor);
 
   return defineRoute({
     operationId: "watchChanges",
@@ -58,6 +73,9 @@ export function watchRoute(api: ApiContext): Route {
       "`reason`, means that changes may have been missed: without `initial`, the client should " +
       "list the keys again. The data of `synced` has `degraded: true` if the keys came from less " +
       "than a majority; a `reset` then follows once that is back. " +
+      "A node that lacks a majority sends the event `cut-off`. It then ends the stream if the " +
+      "request accepts `text/event-stream`, so that the client can reconnect to another node. " +
+      "Such a request also gets its first id in an event `heartbeat`. " +
       "A client that reads too slowly is disconnected, and can resume after its last event. " +
       "A node that is not ready, or has too many watchers, ends the stream of an EventSource at " +
       "once, so that it reconnects.",
@@ -72,10 +90,10 @@ export function watchRoute(api: ApiContext): Route {
     async handle(ctx, { query, headers }) {
       await requireCluster(api.core);
 
-      const disconnected = new AbortController();
-      ctx.res.on("close", () => disconnected.abort());
+      const ended = new AbortController();
+      ctx.res.on("close", () => ended.abort());
       if (ctx.socket.destroyed) {
-        disconnected.abort();
+        ended.abort();
       }
 
       const hasPulse = ctx.get("accept") === WATCH_PULSE.accept && !ctx.socket.destroyed;
@@ -83,11 +101,34 @@ export function watchRoute(api: ApiContext): Route {
         pulse.add(ctx.res);
       }
 
+      const { id: after, attempt } = splitAttempt(headers["last-event-id"] ?? query.after);
+      const isEventSource = isFromEventSource(ctx.req);
+      const stream: StreamState = {
+        firstFields: hasPulse ? pulse.fields : "",
+        needsFirstEvent: isEventSource && after === undefined && !query.initial,
+      };
+      const leave = (nextAttempt: number) => {
+        // A watcher that left during its list would have to start that again, and might never end.
+        if (stream.lastId === undefined || stream.lastId === UNSYNCED_ID) {
+          return;
+        }
+        if (hasPulse || isEventSource) {
+          stream.leaveAttempt = nextAttempt;
+          ended.abort();
+        } else if (!ctx.res.writableEnded) {
+          // A client such as curl would not reconnect.
+          ctx.res.write(formatSignal("cut-off"));
+        }
+      };
+      if (!ended.signal.aborted) {
+        ended.signal.addEventListener("abort", monitor.add(attempt, leave));
+      }
+
       ctx.set("Content-Type", "text/event-stream");
-      return eventStream(api, hasPulse ? pulse.fields : "", {
+      return eventStream(api, stream, {
         ...query,
-        after: headers["last-event-id"] ?? query.after,
-        signal: disconnected.signal,
+        after,
+        signal: ended.signal,
         onTooSlow: () => ctx.res.destroy(),
       });
     },
@@ -96,25 +137,37 @@ export function watchRoute(api: ApiContext): Route {
 
 async function* eventStream(
   { core, changes }: ApiContext,
-  firstFields: string,
+  stream: StreamState,
   options: WatcherOptions & { raw: boolean; initial: boolean },
 ): AsyncGenerator<string | Buffer, void> {
-  let comment = `: dnd\nretry: ${RECONNECT_DELAY_MS}\n${firstFields}`;
-  let lastId: string | undefined;
+  let comment = `: dnd\nretry: ${RECONNECT_DELAY_MS}\n${stream.firstFields}`;
 
   for await (const { event, shared } of watchFromPresent(core, changes, options)) {
     if (event.type === "heartbeat") {
       // A heartbeat lets both sides detect a dead connection. Its id lets a watcher resume even if
       // it has received no event yet, or if its last event has long left the change log.
-      yield event.id === lastId ? `${comment}\n` : `${comment}id: ${event.id}\n\n`;
+      if (stream.lastId === undefined && stream.needsFirstEvent) {
+        yield comment + formatSignal("heartbeat", event.id);
+      } else {
+        yield event.id === stream.lastId ? `${comment}\n` : `${comment}id: ${event.id}\n\n`;
+      }
       comment = ":\n";
     } else if (shared === undefined || options.raw) {
       yield formatEvent(event, options.raw);
     } else {
       yield changes.cache.encodeOnce(shared, () => Buffer.from(formatEvent(event)));
     }
-    lastId = event.id;
+    stream.lastId = event.id;
   }
+
+  if (stream.leaveAttempt !== undefined && stream.lastId !== undefined) {
+    yield formatSignal("cut-off", withAttempt(stream.lastId, stream.leaveAttempt));
+  }
+}
+
+/** Formats an event about the stream itself. An `EventSource` ignores it without a listener. */
+function formatSignal(type: "heartbeat" | "cut-off", id?: string): string {
+  return `event: ${type}\n${id === undefined ? "" : `id: ${id}\n`}data: {}\n\n`;
 }
 
 function formatEvent(event: WatchEvent, raw = false): string {

@@ -2,29 +2,25 @@
 // notices within a second that its node hangs, or is cut off from the other nodes.
 import type { ServerResponse } from "node:http";
 import { WATCH_PULSE } from "@dnd/api";
-import { performance, setTimeout } from "@dnd/async";
-import type { Core } from "../../core/core.ts";
+import { setTimeout } from "@dnd/async";
+import type { CutOffMonitor } from "./watch_cut_off.ts";
 
 /** With many streams, the interval grows, so that the pulses take a small share of the CPU. */
 const MAX_PULSES_PER_SECOND = 2_000;
 
-const READINESS_INTERVAL_MS = 1_000;
-
 /** Writes a pulse to each of its streams, between their events. */
 export class WatchPulse {
-  readonly #core: Pick<Core, "readiness">;
+  readonly #monitor: CutOffMonitor;
   readonly #streams = new Set<ServerResponse>();
   #isRunning = false;
-  #isCutOff = false;
-  #checkedAt = -Infinity;
 
-  constructor(core: Pick<Core, "readiness">) {
-    this.#core = core;
+  constructor(monitor: CutOffMonitor) {
+    this.#monitor = monitor;
   }
 
   /** The fields of a pulse: the time until the next one, and whether this node lacks a majority. */
   get fields(): string {
-    const cutOff = this.#isCutOff ? `${WATCH_PULSE.cutOffField}: true\n` : "";
+    const cutOff = this.#monitor.isCutOff ? `${WATCH_PULSE.cutOffField}: true\n` : "";
     return `${WATCH_PULSE.intervalField}: ${this.#intervalMs}\n${cutOff}`;
   }
 
@@ -46,8 +42,6 @@ export class WatchPulse {
     this.#isRunning = this.#streams.size > 0;
     if (this.#isRunning) {
       setTimeout(() => this.#beat(), this.#intervalMs).unref();
-    } else {
-      this.#isCutOff = false;
     }
   }
 
@@ -60,15 +54,5 @@ export class WatchPulse {
       }
     }
     this.#schedule();
-
-    if (performance.now() - this.#checkedAt >= READINESS_INTERVAL_MS) {
-      this.#checkedAt = performance.now();
-      this.#core.readiness({ quorum: true }).then(
-        ({ issues = [] }) =>
-          (this.#isCutOff = issues.some(({ code }) => code === "quorum-unavailable")),
-        // A node that cannot tell is closing, which ends its streams.
-        () => undefined,
-      );
-    }
   }
 }

@@ -43,6 +43,22 @@ describe("GET /watch", () => {
     expect(preamble).to.have.property("id");
   });
 
+  it("gives an EventSource its first id with data, without which some ignore it", async () => {
+    const headers = { accept: "text/event-stream" };
+    const events = watch("prefix=early/", headers);
+    const { id = "", ...first } = await nextEvent(events);
+    await events.return();
+    await api.node.put("early/1", 1);
+
+    const resumed = watch("prefix=early/", { ...headers, "last-event-id": id });
+    await resumed.next();
+    const put = await nextEvent(resumed);
+    await resumed.return();
+
+    expect(first).to.include({ event: "heartbeat", data: "{}" });
+    expect(parseData(put)).to.include({ key: "early/1" });
+  });
+
   it("tells proxies not to buffer or compress the stream", async () => {
     const { headers, body } = await fetch(`http://${api.address}/watch`);
     await body?.cancel();
