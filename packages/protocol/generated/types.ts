@@ -52,9 +52,10 @@ export declare namespace dnd {
             expiresAt: (number|null);
 
             /**
-             * The tombstone is collected one hour after `expires_at` instead of seven days. A writer may set
-             * this only if no older value could reappear: the entry replaced nothing, or replaced an entry
-             * that had this flag and expired no later.
+             * The grace period of the tombstone is one hour instead of seven days. It counts from
+             * `received_at`, or else `expires_at`, and is rounded up to a full hour. A writer may set this only
+             * if the entry replaces nothing that it has seen, or an entry that had this flag and expired no
+             * later. A replica clears the flag if that does not hold for the entry that it has itself.
              */
             shortTombstone: boolean;
 
@@ -95,9 +96,10 @@ export declare namespace dnd {
                 expiresAt?: (number|null);
 
                 /**
-                 * The tombstone is collected one hour after `expires_at` instead of seven days. A writer may set
-                 * this only if no older value could reappear: the entry replaced nothing, or replaced an entry
-                 * that had this flag and expired no later.
+                 * The grace period of the tombstone is one hour instead of seven days. It counts from
+                 * `received_at`, or else `expires_at`, and is rounded up to a full hour. A writer may set this only
+                 * if the entry replaces nothing that it has seen, or an entry that had this flag and expired no
+                 * later. A replica clears the flag if that does not hold for the entry that it has itself.
                  */
                 shortTombstone?: boolean;
 

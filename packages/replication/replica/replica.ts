@@ -105,7 +105,10 @@ export function replicaStatus(
   return { inSyncPartitions: inSync.toBytes(), routingDigest: routingTable.digest };
 }
 
-/** Returns a record as clients see it. Every record that leaves the replicator passes here. */
+/**
+ * Returns a record as clients see it, without the ballot in its version. Peers get the whole
+ * version. Lists, receipts and the input of a change function call `withoutBallot` themselves.
+ */
 export function toClientEntry<T extends { version: string }>(record: T): T {
   const version = withoutBallot(record.version);
   return version === record.version ? record : { ...record, version };

@@ -6,9 +6,11 @@
 // absent for longer can resurrect deleted values. A replication layer can end the grace early, by
 // naming a *purge horizon*: a time before which all deletes have reached all replicas.
 //
-// Keeping a week of tombstones for every expired session or cache entry would cost more than the
-// live data. An entry that does not have to suppress any older value is therefore marked
-// `shortTombstone`, and is purged an hour after it expires.
+// Keeping a week of tombstones for every expired cache entry would cost more than the live data. An
+// entry with a TTL may therefore be marked `shortTombstone`, if it outlives whatever its writer has
+// seen it replace. It is purged at the first full hour that is at least an hour after its expiry.
+// A replica that has an older value with a longer life removes the mark. Degraded writes never set
+// it, and of the atomic updates only an increment at `w=one` does.
 import type { Entry, EntryHeader } from "@dnd/protocol";
 import { AGREEMENT_MS, type Clock, RESOLUTION_MS } from "./clock.ts";
 import { hasValue, tombstoneOf } from "./header.ts";
