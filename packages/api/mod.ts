@@ -173,6 +173,7 @@ export {
   readEtag,
   type WireEncoding,
   type WireGrants,
+  type WireDeleteProgress,
   type WireItem,
   type WireOperation,
   type WirePartitions,

@@ -84,16 +84,21 @@ describe("Client", () => {
 
   it("reports an unknown outcome when a prefix delete fails halfway", async () => {
     const { node, client } = fixture;
-    const items = ["k1", "k2"].map((key) => ({ key, etag: '"1"', modified: new Date() }));
-    node.respond((_, response) => sendJson(response, { items }), { method: "GET" });
-    const results = [{ status: 503, code: "not-ready", outcome: "not-applied" }, { status: 204 }];
-    // A repeat contains only the failed operation.
-    const answer = () => ({ results: node.requests.length > 2 ? results.slice(0, 1) : results });
-    node.respond((_, response) => sendJson(response, answer()), { method: "POST" });
+    const problem = { status: 503, code: "not-ready", detail: "Paused", outcome: "unknown" };
+    node.respond((_, response) => sendJson(response, { deleted: 1, error: problem }));
 
     const error = await rejectionOf(client.deletePrefix("k"));
 
     expect(error).to.include({ code: "not-ready", outcome: "unknown" });
+  });
+
+  it("does not take a truncated prefix delete for a success", async () => {
+    const { node, client } = fixture;
+    node.respond((_, response) => sendJson(response, { deleted: 1000 }));
+
+    const error = await rejectionOf(client.deletePrefix("k"));
+
+    expect(error).to.include({ code: "invalid-response", outcome: "unknown" });
   });
 
   it("does not mistake another server's 404 for an absent key", async () => {

@@ -82,8 +82,10 @@ export class MemoryKeyspace implements Keyspace {
     yield (await this.scan({ prefix })).keys.filter((key) => key.includes(substring));
   }
 
-  async deleteAll(keys: string[], { onDeleted }: Flush): Promise<void> {
-    for (const key of keys) {
+  async deletePrefix(prefix: string, { except, beforePage, onDeleted }: Flush): Promise<void> {
+    const { keys } = await this.scan({ prefix });
+    for (const key of keys.filter((each) => except?.has(each) !== true)) {
+      beforePage?.();
       onDeleted(Number(await this.delete(key)));
     }
   }

@@ -39,7 +39,7 @@ class Fixture {
       modify: unused,
       scan: unused,
       scanAll: () => expect.fail(),
-      deleteAll: unused,
+      deletePrefix: unused,
       count: unused,
     };
 

@@ -17,7 +17,7 @@ import {
   type Step,
 } from "./commands/command.ts";
 import { typeOf } from "./commands/types.ts";
-import type { KeyCount, Keyspace, Reserve } from "./host.ts";
+import type { Flush, KeyCount, Keyspace, Reserve } from "./host.ts";
 import { intersect } from "./permissions.ts";
 import type { Progress } from "./progress.ts";
 import type { Reply } from "./reply.ts";
@@ -107,20 +107,23 @@ export class DatabaseView {
     // A repeated flush deletes only what its transaction has written, and gets no further record.
     const record = prefixes.length > 0 ? plan.startRecord?.(prefixes) : undefined;
     record?.onDeleted(ownReplies.filter((reply) => reply === 1).length);
+    const flush: Flush = {
+      except: this.#ownKeys,
+      beforePage() {
+        plan.checkPermissions?.();
+        onWrite();
+      },
+      onDeleted: (count) => record?.onDeleted(count),
+      receivedAt,
+      startedAt,
+      hasHungUp,
+    };
 
     try {
       plan.checkPermissions?.();
       for (const prefix of prefixes) {
         this.#ranges.forEach((range) => (range.otherCount = undefined));
-        for await (const keys of keyspace.scanAll({ prefix, substring: "", purpose: "flush" })) {
-          plan.checkPermissions?.();
-          const others = this.#withoutOwn(keys);
-          if (others.length > 0) {
-            onWrite();
-            const onDeleted = (count: number) => record?.onDeleted(count);
-            await keyspace.deleteAll(others, { onDeleted, receivedAt, startedAt, hasHungUp });
-          }
-        }
+        await keyspace.deletePrefix(prefix, flush);
         this.#rangeOf(prefix).isFlushed = true;
       }
     } catch (error) {
@@ -166,7 +169,7 @@ export class DatabaseView {
       },
       async *scanAll(wanted, substring) {
         for (const prefix of intersect([wanted], prefixes)) {
-          const pages = keyspace.scanAll({ prefix, substring, purpose: "scan" }, signal);
+          const pages = keyspace.scanAll({ prefix, substring }, signal);
           for await (const keys of pages) {
             yield toPage(keys);
           }

@@ -30,8 +30,6 @@ export interface FullScan {
   prefix: string;
   /** The store may leave out the keys that do not contain this text. */
   substring: string;
-  /** What the keys are listed for, to show the progress. */
-  purpose: "scan" | "flush";
 }
 
 export interface KeySelection {
@@ -64,8 +62,12 @@ export interface Requester {
   isAbandoned?: (() => boolean) | undefined;
 }
 
-/** The flush to which a page of deletes belongs. */
+/** The flush that deletes a prefix. */
 export interface Flush extends Pick<Requester, "receivedAt"> {
+  /** Keys to leave alone. Default: none. */
+  except?: ReadonlySet<string> | undefined;
+  /** Call this before deleting each page of keys. If it throws, stop, and reject with its error. */
+  beforePage?: (() => void) | undefined;
   /** Whether the client may have given up. The flush goes on, but should spare newer keys then. */
   hasHungUp?: (() => boolean) | undefined;
   /** When the earlier commands of its connection had ended, by `performance.now()`. */
@@ -119,10 +121,10 @@ export interface Keyspace {
   modify<T>(key: string, change: ChangeFunction<T>, hints?: ChangeHints): Promise<T>;
   /** Lists a page of keys. A key that exists throughout a scan is on one of its pages. */
   scan(request: KeyScan, signal?: AbortSignal): Promise<ScanPage>;
-  /** Lists all pages of keys. Like `deleteAll` and `count`, it is long work, and may be paced. */
+  /** Lists all pages of keys. Like the two methods below, it is long work, and may be paced. */
   scanAll(request: FullScan, signal?: AbortSignal): AsyncIterable<string[]>;
-  /** Deletes a page of keys. Even after a failure, it settles only once no delete is running. */
-  deleteAll(keys: string[], flush: Flush): Promise<void>;
+  /** Deletes the keys with a prefix. Even a failure is reported only once no delete is running. */
+  deletePrefix(prefix: string, flush: Flush): Promise<void>;
   /** Counts the selected keys. */
   count(selection: KeySelection, signal?: AbortSignal): Promise<KeyCount>;
 }

@@ -17,7 +17,12 @@
  *   get: async (key) => values.get(key),
  *   put: async (key, value) => void values.set(key, value),
  *   delete: async (key) => values.delete(key),
- *   deleteAll: async (keys) => keys.forEach((key) => values.delete(key)),
+ *   async deletePrefix(prefix, { except, beforePage }) {
+ *     beforePage?.();
+ *     for (const key of keysOf(prefix).filter((each) => !except?.has(each))) {
+ *       values.delete(key);
+ *     }
+ *   },
  *   scan: async ({ prefix }) => ({ keys: keysOf(prefix) }),
  *   async *scanAll({ prefix }) {
  *     yield keysOf(prefix);

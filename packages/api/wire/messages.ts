@@ -77,6 +77,16 @@ export interface WireResult extends Partial<WireItem> {
   contended?: true;
 }
 
+/** One line of the response to `DELETE /kv` with `progress`. The last has `done` or `error`. */
+export interface WireDeleteProgress {
+  /** The number of keys deleted so far. */
+  deleted: number;
+  done?: boolean;
+  error?: { code: DndErrorCode; detail: string; status: number; outcome?: WriteOutcome };
+  /** Whether the node is only stopping or overloaded, and no delete is in doubt. */
+  resumable?: boolean;
+}
+
 /**
  * Extracts the version from an entity tag, which a compressing proxy may have marked as weak.
  *

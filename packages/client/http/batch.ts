@@ -18,7 +18,6 @@ import { Semaphore } from "@dnd/async";
 import { Call } from "./failover/call.ts";
 import { type KeyCall, operationCall } from "./key_call.ts";
 import { reportIfDegraded, sendKeyCalls } from "./key_request.ts";
-import type { BulkOptions } from "./request.ts";
 import { TimeLimit } from "./time_limit.ts";
 import type { Transport } from "./transport.ts";
 
@@ -36,11 +35,6 @@ const BYTES_PER_UNIT = 1_024;
 
 const windowsByTransport = new WeakMap<Transport, Map<string, Semaphore>>();
 
-interface Options extends BatchOptions, BulkOptions {
-  /** Sends the writes without tags. Default: only if the batch would need too many phases. */
-  isSentOnce?: boolean;
-}
-
 /**
  * Sends `POST /batch`. A failed operation is reported in its result.
  *
@@ -49,15 +43,14 @@ interface Options extends BatchOptions, BulkOptions {
 export async function sendBatch(
   transport: Transport,
   operations: readonly WireOperation[],
-  options: Options = {},
+  options: BatchOptions = {},
 ): Promise<WireResult[]> {
-  const { r, w, signal, headers, timeoutMs = transport.defaultTimeoutMs } = options;
+  const { r, w, signal, timeoutMs = transport.defaultTimeoutMs } = options;
   checkLevel(r);
   checkLevel(w);
 
   const phaseNumbers = assignPhases(operations);
-  const { isSentOnce = operations.length > MAX_OPERATIONS || phaseNumbers.includes(MAX_PHASES) } =
-    options;
+  const isSentOnce = operations.length > MAX_OPERATIONS || phaseNumbers.includes(MAX_PHASES);
   const limit = new TimeLimit({ ...options, timeoutMs }, transport.closing);
   const phases: Call<KeyCall>[][] = [];
   const latestByKey = new Map<string, Call>();
@@ -82,7 +75,7 @@ export async function sendBatch(
 
   const sendPhases = async () => {
     for (const phase of phases) {
-      sendKeyCalls(transport, phase, { r, w, headers, group, onBatchResponse });
+      sendKeyCalls(transport, phase, { r, w, group, onBatchResponse });
       const [first] = await Promise.all(phase.map(async (call) => outcomes.get(call)));
       // A batch that was refused as a whole must not be applied in part.
       if (!isAnswered && first instanceof DndError) {
@@ -150,11 +143,4 @@ function toFailedResult({ op }: WireOperation, error: DndError): WireResult {
   return op === "get"
     ? { status, code, detail }
     : { status, code, detail, outcome, acked, required };
-}
-
-/** Throws the error that a failed operation's result describes. */
-export function throwIfFailed(result: WireResult): void {
-  if (result.code !== undefined) {
-    throw new DndError(result.code, result.detail ?? "", result);
-  }
 }

@@ -25,7 +25,8 @@ import {
   patchCall,
   putCall,
 } from "./key_call.ts";
-import { deletePrefix, listAllPages, listPage } from "./list.ts";
+import { listAllPages, listPage } from "./list.ts";
+import { deletePrefix } from "./prefix_delete.ts";
 import type { Transport } from "./transport.ts";
 import { watchChanges } from "./watch.ts";
 

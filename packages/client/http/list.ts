@@ -1,24 +1,17 @@
 import {
-  BulkWrite,
   checkLevel,
   checkPrefix,
-  type DeletePrefixOptions,
   type EntriesOptions,
-  invalidArgument,
   type ListOptions,
-  PACED_PRIORITY,
-  PACED_TIMEOUT_MS,
   type Page,
-  type WireOperation,
 } from "@dnd/api";
-import { sendBatch, throwIfFailed } from "./batch.ts";
 import { nodeTimeout } from "./consistency.ts";
 import { decodePage } from "./decode.ts";
 import { withQuery } from "./paths.ts";
-import { type BulkOptions, bulkOptions } from "./request.ts";
+import type { BulkOptions } from "./request.ts";
 import type { Transport } from "./transport.ts";
 
-/** The largest page that a node returns, and also the largest batch that it accepts. */
+/** The largest page that a node returns. */
 const MAX_PAGE_SIZE = 1000;
 
 /** Fetches one page from `GET /kv`. */
@@ -66,7 +59,7 @@ function rangeQuery({ start, end, reverse }: ListOptions) {
 /** Fetches every page of a listing, each one only when the consumer asks for it. */
 export async function* listAllPages<T>(
   transport: Transport,
-  options: EntriesOptions & BulkOptions,
+  options: EntriesOptions,
 ): AsyncGenerator<Page<T>, void> {
   let cursor: string | undefined;
 
@@ -75,42 +68,4 @@ export async function* listAllPages<T>(
     yield page;
     cursor = page.cursor;
   } while (cursor !== undefined);
-}
-
-/** Deletes the keys with a prefix one page at a time, so that no request outlasts its timeout. */
-export async function deletePrefix(
-  transport: Transport,
-  prefix: string,
-  options: DeletePrefixOptions = {},
-): Promise<number> {
-  // An undefined prefix from an untyped caller would otherwise delete every key.
-  if (typeof prefix !== "string" || prefix === "") {
-    throw invalidArgument("Cannot delete by prefix: the prefix must be a non-empty string");
-  }
-  // A degraded list could miss keys, which would survive a delete that has reported success.
-  const { w: level = transport.defaultLevel } = options;
-  const w = level === undefined || level === "prefer-quorum" ? "quorum" : level;
-  checkLevel(w);
-
-  const bulkWrite = new BulkWrite();
-  const stepOptions = { ...options, ...bulkOptions(options), w };
-  const { timeoutMs = Math.max(transport.defaultTimeoutMs, PACED_TIMEOUT_MS) } = options;
-  const batchOptions = { ...stepOptions, timeoutMs, headers: { priority: PACED_PRIORITY } };
-  let deletedCount = 0;
-
-  try {
-    for await (const page of listAllPages(transport, { ...stepOptions, prefix, r: w })) {
-      const deletes = page.items.map(({ key }): WireOperation => ({ op: "delete", key }));
-      const results = await sendBatch(transport, deletes, { ...batchOptions, isSentOnce: true });
-      bulkWrite.record(results);
-      results.forEach(throwIfFailed);
-
-      deletedCount += results.filter(({ existed }) => existed === true).length;
-      options.onProgress?.(deletedCount);
-    }
-  } catch (error) {
-    throw bulkWrite.wrapError(error);
-  }
-
-  return deletedCount;
 }

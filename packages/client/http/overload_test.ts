@@ -70,7 +70,10 @@ describe("a client of an overloaded node", () => {
   });
 
   it("waits beyond its default timeout in a prefix delete", async () => {
-    const { client } = scriptedClient([rejection("0.3"), nodeResponse({ items: [] })], 200);
+    const { client } = scriptedClient(
+      [rejection("0.3"), nodeResponse({ deleted: 0, done: true })],
+      200,
+    );
 
     expect(await client.deletePrefix("a")).to.equal(0);
   });

@@ -30,7 +30,7 @@ export interface ApiRequest extends RequestMessage, CallOptions {
 const BULK_OVERLOAD_TIMEOUT_MS = 300_000;
 
 /** The options of one step of a long job. */
-export type BulkOptions = Pick<ApiRequest, "overloadTimeoutMs" | "headers">;
+export type BulkOptions = Pick<ApiRequest, "overloadTimeoutMs">;
 
 /** Makes a long job wait for an overloaded cluster, unless its caller has set a timeout. */
 export function bulkOptions({ timeoutMs }: CallOptions): BulkOptions {

@@ -135,8 +135,7 @@ export class ScriptStore {
   }
 
   async flush(onDeleted: (count: number) => void): Promise<void> {
-    const buckets = Array.from({ length: BUCKET_COUNT }, (_, index) => SCRIPTS_PREFIX + index);
-    await this.#keyspace.deleteAll(buckets, { onDeleted });
+    await this.#keyspace.deletePrefix(SCRIPTS_PREFIX, { onDeleted });
     this.#cache.clear();
   }
 

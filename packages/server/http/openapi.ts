@@ -193,7 +193,7 @@ function buildResponses(route: Route, components: Components): JsonObject {
 }
 
 function buildResponse(response: RouteResponse, components: Components): JsonObject {
-  const { description, contentType, schema } = response;
+  const { description, contentType, streamType, schema } = response;
   const headers = buildHeaders({ ...response.headers, ...COMMON_RESPONSE_HEADERS });
   if (contentType === undefined) {
     return { description, headers };
@@ -202,7 +202,8 @@ function buildResponse(response: RouteResponse, components: Components): JsonObj
   const media = { schema: schema ? toJsonSchema(schema, components) : anyBodySchema(contentType) };
   const isDecodable = isJsonType(contentType) || contentType.startsWith("text/");
   const bytes = isDecodable ? {} : { [BINARY_TYPE]: { schema: BINARY_SCHEMA } };
-  return { description, headers, content: { ...bytes, [contentType]: media } };
+  const stream = streamType === undefined ? {} : { [streamType]: media };
+  return { description, headers, content: { ...bytes, [contentType]: media, ...stream } };
 }
 
 /** Returns the schema that allows every body of a media type. */

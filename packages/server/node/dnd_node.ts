@@ -34,7 +34,8 @@ import { execute, requestFor, requireCluster, withDeadline } from "../services/e
 import { explainKey } from "../services/explain.ts";
 import { describeHistory } from "../services/history.ts";
 import { toDecodedItem } from "../services/item.ts";
-import { deletePrefix, listPage, scanEntries } from "../services/list.ts";
+import { listPage, scanEntries } from "../services/list.ts";
+import { deletePrefix, finishDelete } from "../services/prefix_delete.ts";
 import { describeRing, updateRing } from "../services/ring.ts";
 import type { ChangeLog } from "../services/watch/change_log.ts";
 import { describeTop } from "../services/top.ts";
@@ -236,7 +237,10 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   /** Deletes all keys with a prefix. `timeoutMs` applies to each batch of up to 1,000 keys. */
   deletePrefix(prefix: string, options?: client.DeletePrefixOptions): Promise<number> {
     const deletion = this.#gate.run(() =>
-      deletePrefix(this.#core, prefix, { ...options, caller: EMBEDDED_CALLER }),
+      finishDelete(
+        deletePrefix(this.#core, prefix, { ...options, caller: EMBEDDED_CALLER }),
+        options?.onProgress,
+      ),
     );
     return this.#calls.record(deletion, {
       signal: options?.signal,

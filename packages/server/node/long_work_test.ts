@@ -1,7 +1,6 @@
 import { mock } from "node:test";
 import { Pacer, TaskList } from "@dnd/async";
 import { createClient } from "@dnd/client";
-import { RequestCoordinator } from "@dnd/replication";
 import { expect } from "chai";
 import { generateKeys, TEST_TIMEOUT_MS } from "../_test_utils.ts";
 import { openSocket } from "../http/_test_utils.ts";
@@ -74,16 +73,12 @@ describe("long work for a client", function () {
     });
   }
 
-  it("takes only the lists of a remote client's prefix delete for requests", async () => {
+  it("does not take a remote client's prefix delete for requests", async () => {
     const requests = mock.method(Pacer.prototype, "recordRequest").mock;
-    const lists = mock.method(RequestCoordinator.prototype, "list").mock;
-    const standIns = mock.method(RequestCoordinator.prototype, "readHeader").mock;
     await using client = createClient({ urls: [`http://${node.httpAddress}`] });
 
     expect(await client.deletePrefix("redis/", { w: "all" })).to.equal(LINES.length);
-    // There are two pages, but on a busy machine the client hedges.
-    const readCount = lists.callCount() + standIns.callCount();
-    expect(requests.callCount()).to.be.within(2, 5 * readCount);
+    expect(requests.callCount()).to.equal(0);
   });
 
   it("yields to an ordinary write on each of its replicas", async () => {

@@ -9,6 +9,7 @@
 // KEYS, DBSIZE and FLUSHDB are paced instead. They join no queue, and may wait for any time.
 import {
   type ChangeFunction,
+  DndError,
   kindOf,
   MAX_KEY_BYTES,
   PACED_TIMEOUT_MS,
@@ -42,16 +43,18 @@ import type {
   ScanPage,
   ValueHeader,
 } from "@dnd/resp";
-import { detachedClient, runBulkBatch } from "../services/bulk_batch.ts";
+import { detachedClient } from "../services/bulk_batch.ts";
 import { toDndError } from "../services/errors.ts";
 import { execute } from "../services/execute.ts";
 import { scanEntries } from "../services/list.ts";
+import { deletePages, finishDelete } from "../services/prefix_delete.ts";
 import type { RedisContext } from "./context.ts";
 
 const PAGE_KEYS = 1000;
 
 /** Bounds the memory of long work, which an idle node's pacer does not. */
 const MAX_CONCURRENT_PAGES = 4;
+const MAX_CONCURRENT_FLUSHES = 4;
 
 /** Listing a key costs about as much as counting this many index rows, and more with its size. */
 const ROWS_PER_LISTED_KEY = 10;
@@ -76,6 +79,7 @@ export class ReplicatedKeyspace implements Keyspace {
   readonly #context: RedisContext;
   readonly #level: "quorum" | "one";
   readonly #pages = new Semaphore(MAX_CONCURRENT_PAGES);
+  readonly #flushes = new Semaphore(MAX_CONCURRENT_FLUSHES);
   /** One count already keeps every replica busy. */
   readonly #counts = new Semaphore(1);
   readonly #waitingCounts = new Map<string, SharedCount>();
@@ -146,18 +150,12 @@ export class ReplicatedKeyspace implements Keyspace {
   }
 
   async *scanAll(
-    { prefix, substring, purpose }: FullScan,
+    { prefix, substring }: FullScan,
     clientSignal?: AbortSignal,
   ): AsyncGenerator<string[], void> {
     const { tasks, replicator } = this.#context.core;
-    const query = {
-      prefix,
-      substring,
-      position: 0,
-      count: PAGE_KEYS,
-      repairsDeletes: purpose === "flush",
-    };
-    const task = tasks.start(purpose, PARTITION_COUNT);
+    const query = { prefix, substring, position: 0, count: PAGE_KEYS };
+    const task = tasks.start("scan", PARTITION_COUNT);
 
     try {
       while (true) {
@@ -176,16 +174,14 @@ export class ReplicatedKeyspace implements Keyspace {
     }
   }
 
-  async deleteAll(keys: string[], flush: Flush): Promise<void> {
-    const { onDeleted, receivedAt, startedAt, hasHungUp } = flush;
+  async deletePrefix(prefix: string, { startedAt, hasHungUp, ...flush }: Flush): Promise<void> {
     const client = detachedClient(() => hasHungUp?.() === true, startedAt);
-    const deletes = keys.map((key): Operation => ({ op: "delete", key }));
-    const results = await this.#pages.run(() =>
-      runBulkBatch(this.#context.core, deletes, { w: this.#level, onDeleted, client, receivedAt }),
-    );
-    const failure = results.find(({ error }) => error !== undefined)?.error;
-    if (failure !== undefined) {
-      throw failure;
+    const options = { ...flush, kind: "flush", w: this.#level, client } as const;
+    try {
+      await this.#flushes.run(() => finishDelete(deletePages(this.#context.core, prefix, options)));
+    } catch (error) {
+      // `beforePage` throws a Redis error, which must reach the client as it is.
+      throw error instanceof DndError ? this.#report(error) : error;
     }
   }
 

@@ -71,7 +71,7 @@ describe("The record of a bulk delete", function () {
         const client = createClient({ urls: [url] });
         await client.deletePrefix(PREFIX).finally(() => client.close());
       },
-      /batch of a prefix delete of <redis\/0\/sess:> from 127\.0\.0\.1:\d+ deleted 2 keys/,
+      /A prefix delete of <redis\/0\/sess:#\w+> from 127\.0\.0\.1:\d+ deleted 2 keys/,
     ],
     [
       "an embedded node",

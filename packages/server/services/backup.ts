@@ -27,7 +27,7 @@ import { toDndError } from "./errors.ts";
 import { requestFor, requireCluster } from "./execute.ts";
 import { exportEntrySchema, parseImportLine } from "./import_line.ts";
 import { toItem } from "./item.ts";
-import { scanAsTask } from "./list.ts";
+import { scanToEnd } from "./list.ts";
 
 /**
  * A batch of large values ends at this size, before it has the lines of a whole slice. Its copies
@@ -57,11 +57,13 @@ export async function* exportLines(
 ): AsyncGenerator<ExportLine, void> {
   checkLevel(options.r);
   const r = strictLevel(options.r);
+  const task = core.tasks.start("export", 0);
 
   try {
-    const pages = scanAsTask(core, prefix, { ...options, kind: "export", r, values: true });
+    const pages = scanToEnd(core, prefix, task, { ...options, r, values: true });
     for await (const entries of pages) {
       yield* await core.pacer.run(async () => entries.map(toExportLine), options);
+      task.advance(entries.length);
     }
     // `dnd ls --values` also exports at `one`, and must not hide that the backups have stopped.
     if (prefix === "" && needsQuorum(r)) {
@@ -75,6 +77,8 @@ export async function* exportLines(
       throw new DndError("quorum-unavailable", message, { cause });
     }
     throw cause;
+  } finally {
+    task.end();
   }
 }
 

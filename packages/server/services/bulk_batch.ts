@@ -62,7 +62,7 @@ export async function runBulkBatch(
 }
 
 /**
- * Runs and records one page of a prefix delete that a client library drives. The request does not
+ * Runs and records one page of a prefix delete that a client drives. The request does not
  * name the prefix, so the record has the namespaces of the keys.
  */
 export async function runDeleteBatch(

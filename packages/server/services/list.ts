@@ -4,30 +4,25 @@
 // A page is filled from one or more fetches, each a page of the coordinator. When a fetch ends
 // inside a common prefix, the next one starts after all keys that share that prefix.
 import {
-  BulkWrite,
   type CallOptions,
   checkLevel,
   type ConsistencyLevel,
   type Degradable,
-  type DeletePrefixOptions,
   DndError,
   invalidArgument,
   type ListOptions,
   PACED_TIMEOUT_MS,
 } from "@dnd/api";
-import { performance, type Priority } from "@dnd/async";
+import { performance, type Priority, type Task } from "@dnd/async";
 import {
   ClientRequest,
   commonPrefixOf,
   type ListedEntry,
   type NetworkClient,
-  type Operation,
   strictLevel,
 } from "@dnd/replication";
 import { versionTime } from "@dnd/store/replica";
 import type { Core } from "../core/core.ts";
-import { startBulkDelete } from "./audit.ts";
-import { type Origin, runBulkBatch } from "./bulk_batch.ts";
 import { withTimeoutAdvice } from "./errors.ts";
 import { withClientErrors } from "./execute.ts";
 import {
@@ -55,9 +50,10 @@ const FILLING_SHARE_OF_TIMEOUT = 0.2;
 const MAX_GROWTH_FACTOR = 2;
 const GROWTH_MARGIN_KEYS = 10_000;
 
-const REMEDIES_FOR_GROWTH = {
+const REMEDIES_FOR_GROWTH: Record<string, string> = {
   export: "Read the export faster, export the other prefixes separately, or pause the writer",
   delete: "Stop the writer, and delete again",
+  flush: "Stop the writer, and flush again",
 };
 
 type PageQuery = Omit<ListOptions, keyof CallOptions> & { request: ClientRequest };
@@ -128,7 +124,7 @@ async function fillPage(
     signal.throwIfAborted();
     checkConnected(request.client);
     const size = { limit: limit - pageSize(page), maxBytes: MAX_RETURNED_BYTES - valueBytes };
-    // The client library builds its prefix delete on these pages.
+    // The caller may delete the listed keys, and must not miss one that is only partly deleted.
     const fetch = { ...range, ...size, delimiter, includeValues: values, r, repairsDeletes: true };
     const { entries, nextCursor } = await replicator.coordinator.list(fetch, request);
 
@@ -189,6 +185,8 @@ function pageSize({ entries, prefixes }: EntryPage): number {
 interface ScanOptions extends CallOptions, Omit<RangeOptions, "prefix" | "delimiter"> {
   client?: NetworkClient | undefined;
   values?: boolean;
+  /** The most entries in a chunk. */
+  limit?: number;
   r?: ConsistencyLevel;
   repairsDeletes?: boolean;
   priority?: Priority;
@@ -204,7 +202,7 @@ export async function* scanEntries(
   options: ScanOptions = {},
 ): AsyncGenerator<Pick<EntryPage, "entries" | "degraded">, void> {
   const { values = false, r, repairsDeletes, priority, client, timeoutMs, signal } = options;
-  const size = { limit: MAX_PAGE_SIZE, maxBytes: MAX_RETURNED_BYTES };
+  const size = { limit: options.limit ?? MAX_PAGE_SIZE, maxBytes: MAX_RETURNED_BYTES };
   const query = {
     ...toListRange({ ...options, prefix }),
     ...size,
@@ -232,105 +230,49 @@ export async function* scanEntries(
 }
 
 /**
- * Like {@linkcode scanEntries}, as paced work with a task. It never degrades, because its caller
- * relies on getting every key. `timeoutMs` defaults to 30 s.
+ * Like {@linkcode scanEntries}, as paced work. It never degrades, because its caller relies on
+ * getting every key. It sets the total of the task, which the caller advances. `timeoutMs` defaults
+ * to 30 s.
  *
  * @throws {DndError} `timeout` if keys are added ahead of the scan so fast that it may never end
  */
-export async function* scanAsTask(
+export async function* scanToEnd(
   core: Core,
   prefix: string,
-  { kind, timeoutMs = PACED_TIMEOUT_MS, ...options }: ScanOptions & { kind: "export" | "delete" },
+  task: Task,
+  { timeoutMs = PACED_TIMEOUT_MS, ...options }: ScanOptions,
 ): AsyncGenerator<ListedEntry[], void> {
-  const task = core.tasks.start(kind, 0);
+  const r = strictLevel(options.r);
+  const chunks = scanEntries(core, prefix, { ...options, r, timeoutMs, priority: "paced" });
   const startedAt = core.map.clock.now();
   let chunkCount = 0;
+  let listedCount = 0;
   let estimatedCount = 0;
   let olderCount = 0;
-  try {
-    for await (const { entries } of scanEntries(core, prefix, {
-      ...options,
-      r: strictLevel(options.r),
-      timeoutMs,
-      priority: "paced",
-    })) {
-      // An estimate costs more than a small prefix does. If it fails, the older keys replace it.
-      if (++chunkCount === 2) {
-        core.replicator.coordinator.estimateCount(prefix).then(
-          (count) => (estimatedCount = count),
-          () => undefined,
-        );
-      }
 
-      // The estimate comes from a local sample, which can miss a prefix entirely. Also expect every
-      // key from before the start, so that only new writes can make the scan fail.
-      olderCount += entries.filter(({ version }) => versionTime(version) <= startedAt).length;
-      const expectedCount = Math.max(estimatedCount, olderCount);
-      if (task.done > MAX_GROWTH_FACTOR * expectedCount + GROWTH_MARGIN_KEYS) {
-        throw new DndError(
-          "timeout",
-          `Cannot finish the ${kind}: keys are written faster than it advances. It expected about ` +
-            `${expectedCount} keys, and has not ended after ${task.done}. ${REMEDIES_FOR_GROWTH[kind]}`,
-        );
-      }
-
-      task.total = Math.max(estimatedCount, task.done + entries.length);
-      yield entries;
-      task.advance(entries.length);
+  for await (const { entries } of chunks) {
+    // An estimate costs more than a small prefix does. If it fails, the older keys replace it.
+    if (++chunkCount === 2) {
+      core.replicator.coordinator.estimateCount(prefix).then(
+        (count) => (estimatedCount = count),
+        () => undefined,
+      );
     }
-  } finally {
-    task.end();
-  }
-}
 
-/**
- * Deletes all keys with a prefix, one batch at a time. `timeoutMs` applies to each batch.
- *
- * @returns the number of deleted keys
- * @throws {DndError} `invalid-argument` if the prefix is empty, or the error of a failed delete
- */
-export async function deletePrefix(
-  core: Core,
-  prefix: string,
-  { caller, ...options }: DeletePrefixOptions & Origin & { caller: string },
-): Promise<number> {
-  // A JavaScript caller may pass undefined by mistake, which must not delete every key.
-  if (typeof prefix !== "string" || prefix === "") {
-    throw invalidArgument("Cannot delete by prefix: the prefix must not be empty");
-  }
-  checkLevel(options.w);
-
-  // A weaker list could miss keys that were written at this level, and they would survive.
-  const listOptions = { ...options, r: options.w, repairsDeletes: true };
-  const bulkWrite = new BulkWrite();
-  const record = startBulkDelete(core, {
-    operation: "A prefix delete",
-    prefixes: [prefix],
-    caller,
-  });
-  let deletedCount = 0;
-  const onDeleted = (count: number) => {
-    deletedCount += count;
-    record.onDeleted(count);
-  };
-
-  try {
-    for await (const entries of scanAsTask(core, prefix, { ...listOptions, kind: "delete" })) {
-      const deletes = entries.map(({ key }): Operation => ({ op: "delete", key }));
-      const results = await runBulkBatch(core, deletes, { ...options, onDeleted });
-      bulkWrite.record(results.map(({ error }) => error));
-
-      for (const { error } of results) {
-        if (error !== undefined) {
-          throw error;
-        }
-      }
-      options.onProgress?.(deletedCount);
+    // The estimate comes from a local sample, which can miss a prefix entirely. Also expect every
+    // key from before the start, so that only new writes can make the scan fail.
+    olderCount += entries.filter(({ version }) => versionTime(version) <= startedAt).length;
+    const expectedCount = Math.max(estimatedCount, olderCount);
+    if (listedCount > MAX_GROWTH_FACTOR * expectedCount + GROWTH_MARGIN_KEYS) {
+      throw new DndError(
+        "timeout",
+        `Cannot finish the ${task.kind}: keys are written faster than it advances. It expected about ` +
+          `${expectedCount} keys, and has not ended after ${listedCount}. ${REMEDIES_FOR_GROWTH[task.kind]}`,
+      );
     }
-  } catch (error) {
-    record.end("failed");
-    throw bulkWrite.wrapError(error);
+
+    listedCount += entries.length;
+    task.total = Math.max(estimatedCount, listedCount);
+    yield entries;
   }
-  record.end("completed");
-  return deletedCount;
 }

@@ -328,7 +328,8 @@ describe("MajoritySearch", () => {
     await connect({ consistency: "prefer-quorum" });
 
     await run(client.update("k", () => 1));
-    await run(client.deletePrefix("k"));
+    // These nodes answer only the read that precedes the delete.
+    await run(client.deletePrefix("k").catch(() => undefined));
 
     const reads = cluster.requests.filter(
       ({ method, path }) => method === "GET" && /kv/.test(path),

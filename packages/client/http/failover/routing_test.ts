@@ -135,7 +135,7 @@ describe("A client with several URLs", () => {
     ["an update at one", () => client.update(B, () => 1, { w: "one" }), "a1 b1", "r=quorum w=one"],
     ["list", () => client.list({ prefix: B }), "a1", "r=quorum"],
     ["entries", () => client.entries().next(), "a1", "r=quorum"],
-    ["deletePrefix", () => client.deletePrefix(B), "a1", "r=quorum"],
+    ["deletePrefix", () => client.deletePrefix(B), "a1", "r=quorum w=quorum"],
     ["batch", () => client.batch([{ op: "delete", key: B }]), "a1", "w=quorum r=quorum"],
   ];
   for (const [name, call, host, levels] of CALLS) {

@@ -1,12 +1,18 @@
 // `/kv`: operations on all keys that share a prefix.
+import { DndError, hasCode, PACED_TIMEOUT_MS, type WireDeleteProgress } from "@dnd/api";
+import { resultWithin } from "@dnd/async";
 import { z } from "zod";
 import { callerOf } from "../../services/audit.ts";
 import { detachedClient } from "../../services/bulk_batch.ts";
 import { RawJson, stringifyWithValue } from "../../services/embedded_json.ts";
+import { toDndError } from "../../services/errors.ts";
 import { toItem, toWireItem } from "../../services/item.ts";
-import { deletePrefix, listPage } from "../../services/list.ts";
+import { listPage } from "../../services/list.ts";
 import { CURSOR_PATTERN } from "../../services/list_range.ts";
+import { deletePrefix, finishDelete } from "../../services/prefix_delete.ts";
 import type { ApiContext } from "../api_context.ts";
+import { problemSchema, toProblem } from "../problem.ts";
+import type { RequestContext } from "../request_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
   booleanParam,
@@ -21,6 +27,11 @@ import {
   timeoutParam,
   writeConsistencyParam,
 } from "../schemas.ts";
+
+const NDJSON = "application/x-ndjson";
+
+/** A prefix delete with `progress` is never silent for more than this share of its timeout. */
+const HEARTBEAT_SHARE_OF_TIMEOUT = 1 / 3;
 
 const listQuerySchema = z.strictObject({
   prefix: prefixParam,
@@ -68,10 +79,21 @@ const deleteQuerySchema = z.strictObject({
   w: writeConsistencyParam.describe(
     "Consistency level: how many replicas must list the keys, and persist each delete. Default: quorum",
   ),
+  progress: booleanParam
+    .default(false)
+    .describe("Stream the progress, and stop if the client disconnects. Default: false"),
   timeout: timeoutParam,
 });
 
-const deleteResultSchema = z.strictObject({ deleted: z.int().describe("Number of keys deleted") });
+const deleteResultSchema = z.strictObject({
+  deleted: z.int().describe("Number of keys deleted"),
+  done: z.boolean().optional().describe("With `progress`: marks the last line of a success"),
+  error: problemSchema.optional().describe("With `progress`: marks the last line of a failure"),
+  resumable: z
+    .boolean()
+    .optional()
+    .describe("With `error`: the node is stopping or overloaded, and no delete is in doubt"),
+});
 
 nameSchemas({ Page: pageSchema, DeletePrefixResult: deleteResultSchema });
 
@@ -126,7 +148,7 @@ function stringifyPage(page: z.output<typeof pageSchema>): string {
   return JSON.stringify({ ...page, items: [] }).replace('"items":[]', () => `"items":[${items}]`);
 }
 
-export function deletePrefixRoute({ core }: ApiContext): Route {
+export function deletePrefixRoute({ core, gate }: ApiContext): Route {
   return defineRoute({
     operationId: "deletePrefix",
     method: "delete",
@@ -134,21 +156,86 @@ export function deletePrefixRoute({ core }: ApiContext): Route {
     summary: "Delete keys by prefix",
     description:
       "Deletes the keys in batches, with `timeout` applying to each batch. The operation is not " +
-      "atomic: after an error, some of the keys may already be deleted.",
+      "atomic: after an error, some of the keys may already be deleted. With `progress`, the " +
+      "response has one JSON object per line, after each batch, and blank lines while it waits.",
     op: "deletePrefix",
     role: "write",
     scope: { keysOf: ({ prefix }) => prefix },
     query: deleteQuerySchema,
-    responses: { 200: jsonResponse("The keys were deleted", deleteResultSchema) },
+    responses: {
+      200: { ...jsonResponse("The keys were deleted", deleteResultSchema), streamType: NDJSON },
+    },
     async handle(ctx, { query, request }) {
-      const origin = {
-        client: detachedClient(() => request.isAbandoned),
+      const { prefix, w, timeout: timeoutMs = PACED_TIMEOUT_MS } = query;
+      const client = detachedClient(() => request.isAbandoned);
+      const options = {
+        w,
+        timeoutMs,
+        signal: ctx.state.revocation.signal,
+        client,
         receivedAt: request.receivedAt,
+        caller: callerOf(ctx.socket),
       };
-      const options = { w: query.w, timeoutMs: query.timeout, signal: ctx.state.revocation.signal };
-      const caller = callerOf(ctx.socket);
-      const deleted = await deletePrefix(core, query.prefix, { ...options, ...origin, caller });
-      ctx.body = { deleted } satisfies z.output<typeof deleteResultSchema>;
+
+      if (query.progress) {
+        const pages = deletePrefix(core, prefix, {
+          ...options,
+          client: { ...client, hasLeft: () => request.isAbandoned },
+          // A node that is stopping would wait for the delete, which another node can finish.
+          beforePage: () => gate.closing.throwIfAborted(),
+        });
+        ctx.type = NDJSON;
+        return streamProgress(ctx, pages, timeoutMs * HEARTBEAT_SHARE_OF_TIMEOUT);
+      }
+      ctx.body = { deleted: await finishDelete(deletePrefix(core, prefix, options)) };
+      return undefined;
     },
   });
+}
+
+/** Yields the lines of a prefix delete. */
+async function* streamProgress(
+  ctx: RequestContext,
+  pages: AsyncGenerator<number, void>,
+  heartbeatMs: number,
+): AsyncGenerator<string, void> {
+  let deleted = 0;
+  const line = (end?: Partial<WireDeleteProgress>) => `${JSON.stringify({ deleted, ...end })}\n`;
+
+  try {
+    while (true) {
+      const next = pages.next();
+      const settled = Promise.allSettled([next]);
+      while ((await resultWithin(settled, heartbeatMs)) === undefined) {
+        yield "\n";
+      }
+
+      const page = await next;
+      if (page.done === true) {
+        yield line({ done: true });
+        return;
+      }
+      deleted = page.value;
+      yield line();
+    }
+  } catch (thrown) {
+    if (!ctx.writable) {
+      // The delete has ended because its client has left, which is no failure of the node.
+      return;
+    }
+    if (ctx.headerSent) {
+      const error = toDndError(thrown);
+      const problem = toProblem(error, { isWrite: true }) as WireDeleteProgress["error"];
+      yield line({ error: problem, resumable: isResumable(error) });
+    }
+    throw thrown;
+  } finally {
+    await pages.return();
+  }
+}
+
+function isResumable(error: DndError): boolean {
+  // Once keys have been deleted, the error of the failed step is the cause.
+  const step = error.outcome === "unknown" && error.cause instanceof DndError ? error.cause : error;
+  return hasCode(step, "closed", "too-many-requests") && step.outcome === "not-applied";
 }
