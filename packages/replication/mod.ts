@@ -75,7 +75,8 @@ export {
 } from "./gate/client_request.ts";
 export { needsQuorum, strictLevel } from "./coordinator/policy/levels.ts";
 export type { CountRequest } from "./coordinator/ranges/count.ts";
-export { partitionAt, type ScanResult } from "./coordinator/ranges/scan.ts";
+export type { ScanResult } from "./coordinator/ranges/scan.ts";
+export { partitionAt } from "./replica/scan_page.ts";
 export {
   checkOperation,
   checkValueSize,

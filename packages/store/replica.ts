@@ -68,3 +68,4 @@ export type { CompleteDigests } from "./storage/digests.ts";
 export { AFTER_ALL_KEYS, rowWritesFor } from "./storage/row_layout.ts";
 export { diskFullError } from "./store_error.ts";
 export { assertInvariant, INVARIANT_CHANNEL } from "./model/invariant.ts";
+export type { PrefixKeys } from "./storage/prefix_cache.ts";

@@ -1,5 +1,5 @@
 import { mock } from "node:test";
-import { internalKey, partitionOf } from "@dnd/protocol";
+import { internalKey, partitionOf, positionOf } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import { MemoryLevel } from "memory-level";
@@ -77,6 +77,37 @@ describe("A small page of a scan", () => {
   });
 });
 
+describe("The pages of a scan", () => {
+  afterEach(() => mock.reset());
+
+  it("read a small prefix once, and still see the writes between them", async () => {
+    await using cluster = await StaticCluster.create(1);
+    const { map } = cluster.node(0);
+    const keys = numbered("small/", 500);
+    const value = new Uint8Array(1);
+    await map.merge(
+      [...keys, ...numbered("other/", 10_000)].map((key) =>
+        createEntry({ key, value }, Date.now()),
+      ),
+    );
+    const pageAt = (position: number) =>
+      scanLocal(cluster.node(0), { prefix: "small/", count: 50, position });
+
+    const read = countReads();
+    const first = await pageAt(0);
+    const [deleted = "", ...unlisted] = keys.filter((key) => !first.keys.includes(key));
+    const added = numbered("small/new/", 20).filter((key) => positionOf(key) >= first.end);
+    await Promise.all([map.delete(deleted), ...added.map((key) => map.set(key, value))]);
+
+    const later: string[] = [];
+    for (let page = first; page.end < END_POSITION; later.push(...page.keys)) {
+      page = await pageAt(page.end);
+    }
+    expect(later.sort()).to.deep.equal([...unlisted, ...added].sort());
+    expect(read.rows).to.be.below(3 * keys.length);
+  });
+});
+
 describe("Reads among many tombstones and registers", () => {
   let cluster: StaticCluster;
   let read: { rows: number; bytes: number };
@@ -111,7 +142,7 @@ describe("Reads among many tombstones and registers", () => {
 
     it(`a ${priority} scan reads small values instead of the index`, async () => {
       expect(await scanAll("small/")).to.deep.equal(SMALL);
-      expect(read.rows).to.be.within(SMALL.length, INDEX_ROWS / 4);
+      expect(read.rows).to.be.below(INDEX_ROWS / 4);
     });
 
     it(`a ${priority} scan reads the index once instead of large values`, async () => {

@@ -3,14 +3,20 @@
 //
 // - Walk the index, which is in bucket order, and skip the keys with other prefixes. This reads no
 //   values, and suits a prefix that has a large share of the rows, or large values.
-// - Read the whole prefix in key order, and keep the keys with the lowest positions. This suits a
-//   small prefix, however many other keys, tombstones and registers there are.
+// - Read the whole prefix in key order, once: the store keeps its keys up to date in memory for the
+//   later pages. This suits a small prefix, however many other keys and tombstones there are.
 //
-// A page starts with the walk, whose rows tell how large the prefix is.
+// A page whose prefix is not in memory starts with the walk, whose rows tell how large it is.
 import type { Priority } from "@dnd/async";
-import { BUCKET_COUNT, bucketOf, POSITIONS_PER_BUCKET, positionOf } from "@dnd/protocol";
-import type { VersionedMap } from "@dnd/store";
-import { isLive } from "@dnd/store/replica";
+import {
+  BUCKET_COUNT,
+  bucketOf,
+  BUCKETS_PER_PARTITION,
+  PARTITION_COUNT,
+  POSITIONS_PER_BUCKET,
+  positionOf,
+} from "@dnd/protocol";
+import { isLive, type PrefixKeys } from "@dnd/store/replica";
 import type { PartitionSet } from "../placement/partition_set.ts";
 import { INDEX_ROWS_PER_SLICE, PrefixSample, walkIndex } from "./index_walk.ts";
 import { MAX_PAGE_ENTRIES, MAX_SCANNED_BYTES, MAX_SCANNED_ENTRIES } from "./list_page.ts";
@@ -18,6 +24,11 @@ import { inTurn, type ReplicaContext, trackCoverage } from "./replica.ts";
 
 /** The position after that of every key. */
 export const END_POSITION: number = BUCKET_COUNT * POSITIONS_PER_BUCKET;
+
+const POSITIONS_PER_PARTITION = BUCKETS_PER_PARTITION * POSITIONS_PER_BUCKET;
+
+/** Reading a prefix serves all later pages, so it may cost as much as the walks of this many. */
+const PAGES_PER_PREFIX_READ = 4;
 
 /** The size of a prefix is estimated from at least this many index rows. */
 const MIN_SAMPLE_ROWS = 300;
@@ -37,8 +48,6 @@ export interface ScanRequest {
   substring?: string | undefined;
   /** A `paced` page may wait 2 s on each node. Default: `client`. */
   priority?: Priority | undefined;
-  /** Above `one`, omits a deleted key only once a quorum has the delete. Default: false. */
-  repairsDeletes?: boolean | undefined;
 }
 
 /** The live keys from the requested position (inclusive) to `end` (exclusive). */
@@ -52,9 +61,33 @@ export interface ReplicaPage extends KeyRange {
   covered: PartitionSet;
 }
 
+/** Returns the partition of a scan's position, which shows how far the scan has come. */
+export function partitionAt(position: number): number {
+  return Math.floor(position / POSITIONS_PER_PARTITION);
+}
+
 /** The number of keys on a full page. */
 export function pageLimit(count: number): number {
   return Math.min(Math.max(1, Math.ceil(count)), MAX_PAGE_ENTRIES);
+}
+
+/** A key on a page. Its position costs a SHA-256, so it is computed only if the bucket ties. */
+interface FoundKey {
+  key: string;
+  bucketStart: number;
+  position?: number;
+}
+
+function exactPosition(found: FoundKey): number {
+  return (found.position ??= positionOf(found.key));
+}
+
+function isBefore(found: FoundKey, position: number): boolean {
+  const { bucketStart } = found;
+  return (
+    bucketStart + POSITIONS_PER_BUCKET <= position ||
+    (bucketStart < position && exactPosition(found) < position)
+  );
 }
 
 /** Collects the keys with the lowest positions from keys that arrive in any order. */
@@ -63,7 +96,7 @@ export class PageBuilder {
   readonly #limit: number;
   readonly #substring: string;
   #end: number;
-  #found: { key: string; position: number }[] = [];
+  #found: FoundKey[] = [];
 
   constructor({ position, count, substring = "" }: ScanRequest, end: number = END_POSITION) {
     this.#start = position;
@@ -82,15 +115,9 @@ export class PageBuilder {
       return;
     }
 
-    // Check the bucket first. It is much cheaper than the position, and rules out most keys.
-    const bucketStart = bucketOf(key) * POSITIONS_PER_BUCKET;
-    if (bucketStart >= this.#end || bucketStart + POSITIONS_PER_BUCKET <= this.#start) {
-      return;
-    }
-
-    const position = positionOf(key);
-    if (position >= this.#start && position < this.#end) {
-      this.#found.push({ key, position });
+    const found = { key, bucketStart: bucketOf(key) * POSITIONS_PER_BUCKET };
+    if (!isBefore(found, this.#start) && isBefore(found, this.#end)) {
+      this.#found.push(found);
     }
     if (this.#found.length > 2 * this.#limit) {
       this.#trim();
@@ -109,11 +136,16 @@ export class PageBuilder {
    * position stay together, because the next page could not start between them.
    */
   #trim(): void {
-    const sorted = this.#found.sort((a, b) => a.position - b.position);
-    const last = sorted[this.#limit - 1]?.position ?? Infinity;
-    const firstDropped = sorted.find(({ position }) => position > last);
-    this.#end = Math.min(this.#end, firstDropped?.position ?? Infinity);
-    this.#found = sorted.filter(({ position }) => position < this.#end);
+    const sorted = this.#found.sort(
+      (a, b) => a.bucketStart - b.bucketStart || exactPosition(a) - exactPosition(b),
+    );
+    const last = sorted[this.#limit - 1];
+    const firstDropped =
+      last && sorted.slice(this.#limit).find((each) => exactPosition(each) > exactPosition(last));
+    if (firstDropped !== undefined) {
+      this.#end = Math.min(this.#end, exactPosition(firstDropped));
+    }
+    this.#found = sorted.filter((each) => isBefore(each, this.#end));
   }
 }
 
@@ -129,9 +161,14 @@ export async function scanLocal(
 
 async function readPage(context: ReplicaContext, request: ScanRequest): Promise<KeyRange> {
   const { map } = context;
+  const now = map.clock.now();
+  const cached = map.prefixCache.get(request.prefix);
+  if (cached !== undefined) {
+    return pageOf(cached, request, now);
+  }
+
   const page = new PageBuilder(request);
   const sample = new PrefixSample(map, request.prefix);
-  const now = map.clock.now();
   const firstBucket = Math.floor(request.position / POSITIONS_PER_BUCKET);
   let bucket = firstBucket;
   let maxRows = request.priority === "paced" ? INDEX_ROWS_PER_SLICE : MAX_SCANNED_ENTRIES;
@@ -153,12 +190,19 @@ async function readPage(context: ReplicaContext, request: ScanRequest): Promise<
 
     const { rowCount, estimatedKeys, estimatedBytes } = sample;
     const rowsToFill = (page.missingKeys * map.recordCount) / Math.max(estimatedKeys, 1);
-    const rowsToWalk = Math.min(rowsToFill, map.recordCount - rowCount, MAX_SCANNED_ENTRIES);
+    const rowsToWalk = Math.min(
+      PAGES_PER_PREFIX_READ * rowsToFill,
+      map.recordCount - rowCount,
+      MAX_SCANNED_ENTRIES,
+    );
     const isPrefixCheaper = costInRows(estimatedKeys, estimatedBytes) < rowsToWalk;
     if (mayReadPrefix && rowCount >= MIN_SAMPLE_ROWS && isPrefixCheaper) {
-      const range = await readPrefix(map, request, rowsToWalk);
-      if (range !== undefined) {
-        return range;
+      const keys = await map.prefixCache.load(request.prefix, {
+        isTooCostly: (valueCount, bytes) => costInRows(valueCount, bytes) > rowsToWalk,
+        keepAbove: pageLimit(request.count),
+      });
+      if (keys !== undefined) {
+        return pageOf(keys, request, now);
       }
       // The prefix was larger than estimated, so continue the walk, with the highest row limit.
       // Each later page may repeat the wasted read, and longer pages make that rarer.
@@ -177,26 +221,14 @@ function costInRows(valueCount: number, bytes: number): number {
   return valueCount + bytes / BYTES_PER_ROW;
 }
 
-/**
- * Builds the page by reading the whole prefix in key order. Returns undefined as soon as that has
- * cost more than walking `rowsToWalk` index rows.
- */
-async function readPrefix(
-  map: VersionedMap,
-  request: ScanRequest,
-  rowsToWalk: number,
-): Promise<KeyRange | undefined> {
+function pageOf(keys: PrefixKeys, request: ScanRequest, now: number): KeyRange {
   const page = new PageBuilder(request);
-  let entries = 0;
-  let bytes = 0;
-
-  for await (const { key, value } of map.entries({ prefix: request.prefix, snapshot: false })) {
-    entries++;
-    bytes += value.length;
-    if (costInRows(entries, bytes) > rowsToWalk) {
-      return undefined;
+  for (let partition = partitionAt(request.position); partition < PARTITION_COUNT; partition++) {
+    const liveKeys = keys.liveKeysOf(partition, now);
+    if (liveKeys.length > 0 && page.missingKeys === 0) {
+      return page.finish(partition * POSITIONS_PER_PARTITION);
     }
-    page.add(key);
+    liveKeys.forEach((key) => page.add(key));
   }
   return page.finish();
 }

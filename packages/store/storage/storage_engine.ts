@@ -4,6 +4,7 @@
 //     GroupCommit          the write path, which also updates the KeyCounter and the DigestTracker
 //     RecordCache          the records in memory, shared by both paths
 //     CacheLoader          fills that cache in the background
+//     PrefixCache          the keys of recently scanned prefixes
 //     IndexScanner         scans that prove which keys are absent, for that cache and for commits
 //     GarbageCollector     expiry and tombstone purging
 //     Scrubber             the background search for corruption
@@ -38,6 +39,7 @@ import { IndexScanner } from "./index_scanner.ts";
 import { KeyCounter } from "./key_counter.ts";
 import { repairKey } from "./key_repair.ts";
 import type { BackgroundTask, MapEvents } from "./map_events.ts";
+import { PrefixCache } from "./prefix_cache.ts";
 import { RecordReader } from "./record_reader.ts";
 import { mismatchedPartitions, RowCheck } from "./row_check.ts";
 import type { KeyChange } from "./row_layout.ts";
@@ -69,6 +71,7 @@ export class StorageEngine {
   readonly snapshots: Snapshots;
   readonly cache: RecordCache;
   readonly cacheLoader: CacheLoader;
+  readonly prefixCache: PrefixCache;
   /** Receives each commit's changes. A change that bypasses this advances the digests' epoch. */
   onWritten: ((changes: KeyChange[]) => void) | undefined;
   readonly #index: IndexLookup;
@@ -141,6 +144,7 @@ export class StorageEngine {
       onMismatch: (partitions) => this.#reportIndexMismatch(partitions),
     });
     this.#index = new IndexLookup(database, { scanner, digestTracker: this.digestTracker });
+    this.prefixCache = new PrefixCache(this.reader, this.digestTracker);
 
     this.writer = new GroupCommit(database, {
       pacer: work.pacer,
@@ -156,6 +160,7 @@ export class StorageEngine {
       },
       onWritten: (changes) => {
         scanner.recordChanges(changes);
+        this.prefixCache.recordChanges(changes);
         this.#scrubber.recordChanges(changes);
         this.onWritten?.(changes);
       },
@@ -249,6 +254,7 @@ export class StorageEngine {
 
     this.#maintenanceTimer = setInterval(() => {
       this.cache.sampleReads();
+      this.prefixCache.evict();
       this.digestTracker.retry();
       this.#startJob("recovery", () => this.#runTask("recovery", () => this.#checkRecentWrites()));
       this.#startJob("snapshots", () =>

@@ -365,12 +365,6 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "found.repair()",
     caughtBy: "list-after-partial-delete",
   },
-  "prefix delete: FLUSHDB skips a partial delete": {
-    file: "replication/coordinator/ranges/scan.ts",
-    original: "repairsDeletes: request.repairsDeletes",
-    replacement: "repairsDeletes: false",
-    caughtBy: "scan-after-partial-delete",
-  },
   "count: a caught-up replica is not preferred": {
     file: "replication/coordinator/ranges/count.ts",
     original: " || rankOf(a) - rankOf(b)",

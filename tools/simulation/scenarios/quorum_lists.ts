@@ -131,18 +131,6 @@ export const QUORUM_LIST_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
-    id: "scan-after-partial-delete",
-    title: "completes a partial delete before the scan of FLUSHDB omits its key",
-    size: 2,
-    async run(cluster, [node, peer]) {
-      await deleteOnOneReplica(cluster, node);
-
-      const request = { prefix: "", position: 0, count: 1000, repairsDeletes: true };
-      await node.replicator.coordinator.scan(request, { r: "quorum" });
-      invariant(peer.map.size === 0, "The peer still has the value");
-    },
-  },
-  {
     id: "count-through-outdated-replica",
     title: "refuses a count on an isolated node, and counts on the replicas that are caught up",
     size: 3,

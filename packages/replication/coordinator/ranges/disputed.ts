@@ -17,7 +17,7 @@ export async function readDisputed(
   context: NodeContext,
   key: string,
   consistency: Consistency,
-  { detail, repairsDeletes }: { detail: ReadDetail; repairsDeletes: boolean | undefined },
+  { detail, repairsDeletes }: { detail: ReadDetail; repairsDeletes?: boolean | undefined },
 ): Promise<Pick<Found, "record" | "isDegraded">> {
   const isAbsent = ({ record }: Found) => !isLive(record, context.map.clock.now());
   let found = await (replicasAt(context, consistency).lookUp([key], detail)[0] as Promise<Found>);

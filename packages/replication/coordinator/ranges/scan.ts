@@ -7,7 +7,7 @@
 // does, then so does the one with the newest version. Only the keys on which they disagree are read
 // again, so pages need neither versions nor tombstones.
 import { DndError, isWellFormed, MAX_KEY_BYTES } from "@dnd/api";
-import { BUCKETS_PER_PARTITION, partitionOf, POSITIONS_PER_BUCKET } from "@dnd/protocol";
+import { partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../../context.ts";
 import type { Peer } from "../../peer.ts";
 import { inSyncPartitionsOf } from "../../peers/remote_replica.ts";
@@ -16,6 +16,7 @@ import {
   END_POSITION,
   PageBuilder,
   pageLimit,
+  partitionAt,
   type ReplicaPage,
   scanLocal,
   type ScanRequest,
@@ -23,8 +24,6 @@ import {
 import type { Consistency } from "../policy/levels.ts";
 import { cover } from "./cover.ts";
 import { readDisputed } from "./disputed.ts";
-
-const POSITIONS_PER_PARTITION = BUCKETS_PER_PARTITION * POSITIONS_PER_BUCKET;
 
 /**
  * A store is *sparse* if it has more index rows per value than this, as after many deletes. A small
@@ -79,11 +78,10 @@ export async function scan(
 
   let { isDegraded } = coverage;
   const absent = new Set<string>();
-  const options = { detail: "header", repairsDeletes: request.repairsDeletes } as const;
   const reads = candidates.keys
     .filter((key) => listings.get(key) !== coverage.pagesOf(partitionOf(key)).length)
     .map(async (key) => {
-      const newest = await readDisputed(context, key, consistency, options);
+      const newest = await readDisputed(context, key, consistency, { detail: "header" });
       isDegraded ||= newest.isDegraded;
       if (newest.record === undefined) {
         absent.add(key);
@@ -105,8 +103,8 @@ function toPageRequest({ map }: NodeContext, request: ScanRequest): ScanRequest 
     throw new DndError("invalid-argument", `Cannot scan: expected ${expected}`);
   }
 
-  // Use the largest page size in a sparse store. To avoid walking the tombstones, a replica reads
-  // all values of the prefix for every page, which would be too slow with many small pages.
+  // Use the largest page size in a sparse store. For a small page, a replica would rather walk the
+  // index than read the prefix, and the whole scan would then meet every tombstone.
   const isSparse = map.recordCount > SPARSE_ROWS_PER_VALUE * Math.max(map.size, MAX_PAGE_ENTRIES);
   const limit = isSparse ? MAX_PAGE_ENTRIES : pageLimit(count);
   return { ...request, position: Math.max(0, position), count: limit };
@@ -119,9 +117,4 @@ async function scanRemote(
 ): Promise<ReplicaPage> {
   const response = await rpc.to(peer).call("Scan", request);
   return { keys: response.keys, end: response.end, covered: inSyncPartitionsOf(response) };
-}
-
-/** Returns the partition of a scan's position, which shows how far the scan has come. */
-export function partitionAt(position: number): number {
-  return Math.floor(position / POSITIONS_PER_PARTITION);
 }
