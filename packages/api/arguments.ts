@@ -2,7 +2,7 @@
 // the same calls with the same codes.
 import { DndError, invalidArgument } from "./errors.ts";
 import { MAX_KEY_BYTES } from "./limits.ts";
-import type { ConsistencyLevel, Increment, Preconditions } from "./options.ts";
+import type { ConsistencyLevel, Increment, PreconditionOptions, Preconditions } from "./options.ts";
 import { isWellFormed } from "./value/codec.ts";
 
 /** The consistency levels that have a name, from the weakest to the strongest. */
@@ -54,6 +54,15 @@ export function checkLevel(level: ConsistencyLevel = "one"): void {
     const remedy = `use ${LEVEL_NAMES.join(", ")}, or an integer from 1 to ${MAX_LEVEL}`;
     throw invalidArgument(`Cannot use the consistency level ${String(level)}: ${remedy}`);
   }
+}
+
+/** Replaces `ifMatch: null` by `ifNoneMatch: "*"`, which implies any other `ifNoneMatch`. */
+export function normalizePreconditions<T extends object>(
+  options: T & PreconditionOptions,
+): T & Preconditions {
+  return options.ifMatch === null
+    ? { ...options, ifMatch: undefined, ifNoneMatch: "*" }
+    : (options as T & Preconditions);
 }
 
 /**

@@ -9,7 +9,7 @@ import type {
   ListOptions,
   LockOptions,
   PatchOptions,
-  Preconditions,
+  PreconditionOptions,
   PutOptions,
   ReadOptions,
   TouchOptions,
@@ -69,7 +69,7 @@ export interface KeyValue {
 
   /**
    * Atomically applies a JSON Merge Patch (RFC 7396): objects are merged, `null` removes a field,
-   * and anything else replaces it. Creates an absent key, unless `ifMatch` is given.
+   * and anything else replaces it. Creates an absent key, unless `ifMatch` requires one.
    *
    * @param patch any JSON value, or a `Uint8Array` of JSON text, whose numbers are kept exactly
    * @throws {DndError} `wrong-type` if the stored value is not JSON, `value-too-large`
@@ -169,28 +169,28 @@ interface BatchGet {
   key: string;
 }
 
-interface BatchPut extends Preconditions, Pick<PutOptions, "contentType" | "ttlMs"> {
+interface BatchPut extends PreconditionOptions, Pick<PutOptions, "contentType" | "ttlMs"> {
   op: "put";
   key: string;
   value: unknown;
 }
 
-interface BatchTouch extends Preconditions, Pick<TouchOptions, "ttlMs"> {
+interface BatchTouch extends PreconditionOptions, Pick<TouchOptions, "ttlMs"> {
   op: "touch";
   key: string;
 }
 
-interface BatchDelete extends Preconditions {
+interface BatchDelete extends PreconditionOptions {
   op: "delete";
   key: string;
 }
 
-interface BatchIncrement extends Preconditions, Increment, Pick<IncrementOptions, "ttlMs"> {
+interface BatchIncrement extends PreconditionOptions, Increment, Pick<IncrementOptions, "ttlMs"> {
   op: "increment";
   key: string;
 }
 
-interface BatchPatch extends Preconditions, Pick<PatchOptions, "ttlMs"> {
+interface BatchPatch extends PreconditionOptions, Pick<PatchOptions, "ttlMs"> {
   op: "patch";
   key: string;
   /** The merge patch. */

@@ -24,7 +24,7 @@ const KEY_AND_VALUE = ["anything", "anything"] as const;
 
 const CALL = { timeoutMs: "a number", signal: "an AbortSignal" } as const;
 const TTL = { ttlMs: "a number" } as const;
-const CONDITIONS = { ifMatch: "a string", ifNoneMatch: "a string" } as const;
+const CONDITIONS = { ifMatch: "a version or null", ifNoneMatch: "a string" } as const;
 const INCREMENT = { by: "a number", min: "a number", max: "a number" } as const;
 const LEVELS = { r: "anything", w: "anything" } as const;
 const RANGE = { start: "a string", end: "a string", reverse: "a boolean" } as const;

@@ -64,6 +64,7 @@ export type {
   ListOptions,
   LockOptions,
   PatchOptions,
+  PreconditionOptions,
   Preconditions,
   PutOptions,
   ReadOptions,
@@ -123,6 +124,7 @@ export {
   checkPreconditions,
   checkPrefix,
   LEVEL_NAMES,
+  normalizePreconditions,
 } from "./arguments.ts";
 export {
   idempotencyKeyInLane,

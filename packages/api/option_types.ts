@@ -12,6 +12,7 @@ const TYPE_CHECKS: Record<TypeName, (value: unknown) => boolean> = {
   "a function": (value) => typeof value === "function",
   "a number": (value) => typeof value === "number" && !Number.isNaN(value),
   "a string": (value) => typeof value === "string",
+  "a version or null": (value) => typeof value === "string" || value === null,
   "a string or bytes": (value) => typeof value === "string" || isBytes(value),
   "an AbortSignal": (value) => hasProperty(value, "aborted"),
   "an array": Array.isArray,
@@ -28,6 +29,7 @@ export type TypeName =
   | "a function"
   | "a number"
   | "a string"
+  | "a version or null"
   | "a string or bytes"
   | "an AbortSignal"
   | "an array"
@@ -54,7 +56,7 @@ export function checkArgument(name: string, value: unknown, type: TypeName): voi
 
 /**
  * Checks that options are absent, or an object with only known names and the right types. An option
- * that is undefined counts as absent.
+ * that is undefined counts as absent, except for a version.
  *
  * @param owner what takes the options, such as `put()`
  * @throws {DndError} `invalid-argument`
@@ -73,6 +75,11 @@ export function checkOptions(owner: string, options: unknown, types: OptionTypes
   for (const name of Object.keys(options as object)) {
     const value = (options as Record<string, unknown>)[name];
     const type = Object.hasOwn(types, name) ? types[name] : undefined;
+    if (value === undefined && type === "a version or null") {
+      // `entry?.version` is undefined for an absent key, and must not remove the precondition.
+      const remedy = `Use "entry?.version ?? null" for a key that may be absent, or omit ${name}`;
+      throw invalidArgument(`Invalid ${name} of ${owner}: it is undefined. ${remedy}`);
+    }
     if (value === undefined) {
       continue;
     }

@@ -35,15 +35,23 @@ export interface ReadOptions extends CallOptions {
  * Makes a write conditional. If a condition does not hold, the write fails with the code
  * `precondition-failed`. Only one of two competing writes succeeds.
  */
-export interface Preconditions {
-  /** Writes only if the key has this version. With `*`, writes only if the key exists. */
-  ifMatch?: string;
+export interface PreconditionOptions {
+  /**
+   * Writes only if the key has this version. With `*`, writes only if the key exists, and with
+   * `null` only if it is absent, so `entry?.version ?? null` fits any entry. `undefined` is refused.
+   */
+  ifMatch?: string | null;
   /** Writes only if the key does not have this version. With `*`, only if the key is absent. */
   ifNoneMatch?: string;
 }
 
+/** Preconditions as nodes evaluate them, with `ifNoneMatch: "*"` in place of `ifMatch: null`. */
+export interface Preconditions extends PreconditionOptions {
+  ifMatch?: string;
+}
+
 /** Options for `delete()`, shared by the other single-key writes. */
-export interface WriteOptions extends CallOptions, Preconditions {
+export interface WriteOptions extends CallOptions, PreconditionOptions {
   /**
    * How many replicas must have the write on disk before the call resolves. An atomic update,
    * which is a write that depends on the current value, needs at least a majority at every level.

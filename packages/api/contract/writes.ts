@@ -1,6 +1,24 @@
 import assert from "node:assert/strict";
+import { DndError } from "../errors.ts";
 import type { KeyValue } from "../key_value.ts";
+import type { PreconditionOptions } from "../options.ts";
 import { assertRejectsWith } from "./assertions.ts";
+
+type Write = (dnd: KeyValue, key: string, options: PreconditionOptions) => Promise<unknown>;
+
+const CONDITIONAL_WRITES: Record<string, Write> = {
+  "a put": (dnd, key, options) => dnd.put(key, 1, options),
+  "a delete": (dnd, key, options) => dnd.delete(key, options),
+  "a touch": (dnd, key, options) => dnd.touch(key, options),
+  "an increment": (dnd, key, options) => dnd.increment(key, options),
+  "a patch": (dnd, key, options) => dnd.patch(key, {}, options),
+  "a put in a batch": async (dnd, key, options) => {
+    const [result] = await dnd.batch([{ op: "put", key, value: 1, ...options }]);
+    if (result?.error !== undefined) {
+      throw new DndError(result.error.code, result.error.detail);
+    }
+  },
+};
 
 /** Registers the tests of what a write returns. */
 export function describeWrites(subject: () => KeyValue): void {
@@ -54,6 +72,25 @@ export function describeConditionalWrites(subject: () => KeyValue): void {
 
       await assertRejectsWith(dnd.put(key, 2, { ifNoneMatch: "*" }), "precondition-failed");
     });
+
+    for (const [name, write] of Object.entries(CONDITIONAL_WRITES)) {
+      it(`applies ${name} with \`ifMatch: null\` only while the key is absent`, async () => {
+        const dnd = subject();
+        const key = `conditional/null/${name}`;
+
+        await write(dnd, key, { ifMatch: null });
+        await dnd.put(key, 5);
+
+        await assertRejectsWith(write(dnd, key, { ifMatch: null }), "precondition-failed");
+        assert.equal(await dnd.get(key), 5);
+      });
+
+      it(`refuses ${name} with an \`ifMatch\` that is undefined`, async () => {
+        const writing = write(subject(), "conditional/undefined", { ifMatch: undefined });
+
+        await assertRejectsWith(writing, "invalid-argument");
+      });
+    }
 
     it("replaces the version that `ifMatch` names", async () => {
       const dnd = subject();

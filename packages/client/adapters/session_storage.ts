@@ -69,7 +69,7 @@ export class SessionStorage {
       await this.#client.put(this.#key(id), JSON.stringify(session), {
         ...this.#writeOptions(ttlMs),
         contentType: "application/json",
-        ifMatch: isConditional ? "*" : undefined,
+        ...(isConditional && { ifMatch: "*" }),
       });
     } catch (error) {
       // The session has ended, as it would have if the logout had come just after this save.

@@ -6,6 +6,7 @@ import {
   encodePatch,
   encodeValue,
   formatDuration,
+  normalizePreconditions,
   type WireOperation,
 } from "@dnd/api";
 
@@ -24,7 +25,7 @@ export function encodeOperation(operation: BatchOperation): WireOperation {
   // A delete has no TTL. If a caller passes one anyway, the node refuses it.
   const { ttlMs } = operation as { ttlMs?: number };
   const ttl = ttlMs === undefined ? undefined : formatDuration(ttlMs);
-  const { ifMatch, ifNoneMatch } = operation;
+  const { ifMatch, ifNoneMatch } = normalizePreconditions(operation);
   const write = { op, key, ifMatch, ifNoneMatch, ttl };
   if (operation.op === "increment") {
     // Check the numbers here, because JSON would turn NaN into null before the node sees it.

@@ -20,13 +20,13 @@ import {
   OPERATIONS,
   type OperationWith,
   type PatchOptions,
+  type Preconditions,
   type PutOptions,
   type ReadOptions,
   type UpdateResult,
   type WireOperation,
   type WireResult,
   writeEtag,
-  type WriteOptions,
 } from "@dnd/api";
 import {
   decodeEntry,
@@ -70,7 +70,7 @@ interface Route<T> extends RequestMessage {
 }
 
 /** The options of any call, with the client's default timeout filled in. */
-type Options = ReadOptions & PutOptions & { timeoutMs: number };
+type Options = ReadOptions & PutOptions & Preconditions & { timeoutMs: number };
 
 /** Reads a key. If that is absent, the call may also fail with `not-found`. */
 export function getCall<T>(key: string, options: Options): KeyCall<Item<T> | undefined> {
@@ -247,7 +247,7 @@ function formatTtl({ ttlMs }: PutOptions): string | undefined {
   return ttlMs === undefined ? undefined : formatDuration(ttlMs);
 }
 
-function preconditionHeaders({ ifMatch, ifNoneMatch }: WriteOptions): Record<string, string> {
+function preconditionHeaders({ ifMatch, ifNoneMatch }: Preconditions): Record<string, string> {
   checkPreconditions({ ifMatch, ifNoneMatch });
   const headers: Record<string, string> = {};
   if (ifMatch !== undefined) {

@@ -5,6 +5,7 @@ import {
   hasCode,
   type KeyValue,
   type ListOptions,
+  normalizePreconditions,
   type Page,
   type PatchOptions,
   type PutOptions,
@@ -60,7 +61,7 @@ function createMethods(transport: Transport, batcher: AutoBatcher): Omit<KeyValu
   function withDefaults<Options extends BatchOptions>(options: Options, ...levels: ("r" | "w")[]) {
     // A spread with an added property would give each call a hidden class of its own in V8.
     const timeoutMs = options.timeoutMs ?? transport.defaultTimeoutMs;
-    const complete = Object.assign({}, options, { timeoutMs });
+    const complete = Object.assign({}, normalizePreconditions(options), { timeoutMs });
     for (const level of levels) {
       if (complete[level] === undefined) {
         complete[level] = transport.defaultLevel;

@@ -1,4 +1,4 @@
-import type { PutOptions } from "@dnd/api";
+import type { Preconditions, PutOptions } from "@dnd/api";
 import { Deadline, sleep } from "@dnd/async";
 import { decode, type Entry, partitionOf } from "@dnd/protocol";
 import { Clock, nextVersion } from "@dnd/store/replica";
@@ -44,7 +44,11 @@ async function increment(node: TestNode, options: ExecuteOptions = {}): Promise<
   return Number(textOf(entry));
 }
 
-function replace(node: TestNode, text: string, options: ExecuteOptions & PutOptions) {
+function replace(
+  node: TestNode,
+  text: string,
+  options: ExecuteOptions & PutOptions & Preconditions,
+) {
   const operation = { ...options, op: "put", ...textEntry("k", text) } as const;
   return applyOperation(node, operation, { w: "quorum", ...patiently(), ...options });
 }

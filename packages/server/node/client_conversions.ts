@@ -1,7 +1,13 @@
 // The services work on encoded entries, and `KeyValue` on decoded values. These conversions make an
 // embedded node return exactly what the HTTP client returns.
 import type * as client from "@dnd/api";
-import { encodePatch, encodeValue, invalidArgument, JSON_TYPE } from "@dnd/api";
+import {
+  encodePatch,
+  encodeValue,
+  invalidArgument,
+  JSON_TYPE,
+  normalizePreconditions,
+} from "@dnd/api";
 import type { ListedEntry, Operation, WriteAck } from "@dnd/replication";
 import type { OperationResult } from "../services/batch.ts";
 import type { WatchEvent } from "../services/watch/watch_event.ts";
@@ -48,7 +54,8 @@ export function toListedItem<T>(
   return values ? toDecodedItem<T>(entry, { raw }) : (toItem(entry) as client.Item<T>);
 }
 
-export function toOperation(operation: client.BatchOperation): Operation {
+export function toOperation(given: client.BatchOperation): Operation {
+  const operation = normalizePreconditions(given);
   // `modify` is an internal operation, which an untyped caller could still pass. Its result would
   // bypass the limit on the size of a batch's response.
   if ((operation as Operation).op === "modify") {

@@ -7,6 +7,7 @@ import {
   encodeValue,
   guardMethods,
   hasCode,
+  normalizePreconditions,
 } from "@dnd/api";
 import { Semaphore } from "@dnd/async";
 import { acquireLock, type LockTarget, runUpdate } from "@dnd/locking";
@@ -119,7 +120,10 @@ export class DndNode implements client.KeyValue, client.AdminApi {
       return withDegraded(toWriteResult(result), request);
     },
     delete: async (key, options = {}) => {
-      const { result, request } = await this.#execute({ ...options, op: "delete", key }, options);
+      const { result, request } = await this.#execute(
+        { ...normalizePreconditions(options), op: "delete", key },
+        options,
+      );
       return withDegraded({ ...toWriteResult(result), existed: result.existed }, request);
     },
   };
@@ -179,7 +183,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   ): Promise<client.WriteResult | undefined> {
     try {
       const { result } = await this.#gate.run(() =>
-        this.#execute({ ...options, op: "touch", key }, options),
+        this.#execute({ ...normalizePreconditions(options), op: "touch", key }, options),
       );
       return toWriteResult(result);
     } catch (error) {
@@ -195,7 +199,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     options: client.IncrementOptions = {},
   ): Promise<client.UpdateResult<number>> {
     const { result } = await this.#gate.run(() =>
-      this.#execute({ ...options, op: "increment", key }, options),
+      this.#execute({ ...normalizePreconditions(options), op: "increment", key }, options),
     );
     return toUpdateResult(result);
   }
@@ -207,7 +211,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   ): Promise<client.UpdateResult<T>> {
     const value = encodePatch(patch);
     const { result } = await this.#gate.run(() =>
-      this.#execute({ ...options, op: "patch", key, value }, options),
+      this.#execute({ ...normalizePreconditions(options), op: "patch", key, value }, options),
     );
     return toUpdateResult(result, options);
   }
@@ -494,6 +498,9 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     options: client.PutOptions & { keepTtl?: boolean },
   ): Promise<Answer<WriteAck>> {
     const content = encodeValue(value, options.contentType);
-    return this.#execute({ ...options, op: "put", key, ...content }, options);
+    return this.#execute(
+      { ...normalizePreconditions(options), op: "put", key, ...content },
+      options,
+    );
   }
 }

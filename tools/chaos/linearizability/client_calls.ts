@@ -157,16 +157,16 @@ function callMethod(
   level: "quorum" | undefined,
 ): Promise<{ version: string; value?: Json; degraded?: true } | undefined> {
   const { key } = operation;
+  const { ifMatch, ifNoneMatch } = operation.op === "get" ? {} : operation;
+  const conditions = { ifNoneMatch, ...(ifMatch !== undefined && { ifMatch }) };
 
   switch (operation.op) {
     case "get":
       return client.entry<Json>(key, { r: level });
-    case "put": {
-      const { value, ifMatch, ifNoneMatch } = operation;
-      return client.put(key, value, { w: level, ifMatch, ifNoneMatch });
-    }
+    case "put":
+      return client.put(key, operation.value, { w: level, ...conditions });
     case "delete":
-      return client.delete(key, { w: level, ifMatch: operation.ifMatch });
+      return client.delete(key, { w: level, ...conditions });
     case "increment":
       return client.increment(key, { w: level, by: operation.by });
     case "patch":

@@ -149,6 +149,7 @@ export function toBatchOperation({
 }: Invocation): BatchOperation {
   const value: Json | undefined =
     isDocument && operand !== undefined ? { [operand]: true } : operand;
+  const condition = ifMatch === undefined ? {} : { ifMatch };
 
   switch (type) {
     case "get":
@@ -162,10 +163,10 @@ export function toBatchOperation({
       return { op: "put", key, value, ifNoneMatch: "*" };
     case "put":
     case "compare-and-set":
-      return { op: "put", key, value, ifMatch };
+      return { op: "put", key, value, ...condition };
     case "delete":
     case "compare-and-delete":
-      return { op: "delete", key, ifMatch };
+      return { op: "delete", key, ...condition };
   }
 }
 

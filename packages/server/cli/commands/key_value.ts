@@ -156,7 +156,11 @@ function parseVersion(text: string): string {
 }
 
 function toWriteOptions({ ttl, consistency, ifMatch, ifAbsent }: WriteFlags): TouchOptions {
-  return { ttlMs: ttl, w: consistency, ifMatch, ifNoneMatch: ifAbsent === true ? "*" : undefined };
+  const options = { ttlMs: ttl, w: consistency };
+  if (ifAbsent === true) {
+    return { ...options, ifMatch: null };
+  }
+  return ifMatch === undefined ? options : { ...options, ifMatch };
 }
 
 async function get(key: string, flags: KeyFlags): Promise<void> {

@@ -12,7 +12,9 @@ import {
   MAX_KEY_BYTES,
   type OperationName,
   MAX_VALUE_BYTES_HEADER,
+  normalizePreconditions,
   PACED_PRIORITY,
+  type Preconditions,
   type StoredValue,
   TEXT_TYPE,
   type WireResult,
@@ -63,7 +65,13 @@ const MAX_BUFFERED_VALUE_BYTES = 4 * 1024 * 1024;
 const DEFAULT_CONTENT_TYPE = { json: JSON_TYPE, utf8: TEXT_TYPE, base64: BINARY_TYPE };
 
 const safeguardFields = {
-  ifMatch: z.string().optional().describe("Like If-Match, but without quotes: a version or `*`"),
+  ifMatch: z
+    .string()
+    .nullable()
+    .optional()
+    .describe(
+      "Like If-Match, but without quotes: a version, `*`, or null if the key must be absent",
+    ),
   ifNoneMatch: z.string().optional().describe("Like If-None-Match, but without quotes"),
   idempotencyKey: idempotencyKeyField,
 };
@@ -129,7 +137,7 @@ const operationSchema = z.discriminatedUnion("op", [
   touchSchema,
 ]);
 
-type WireOperation = z.output<typeof operationSchema>;
+type WireOperation = z.output<typeof operationSchema> & Preconditions;
 
 // This fails to compile if an operation is missing from the schema.
 true satisfies OperationName extends WireOperation["op"] ? true : false;
@@ -209,7 +217,8 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
         z.strictObject({ results: z.array(resultSchema) }),
       ),
     },
-    async handle(ctx, { query: { r, w }, body: { ops }, bytes, tryReserve, ...input }) {
+    async handle(ctx, { query: { r, w }, body, bytes, tryReserve, ...input }) {
+      const ops = body.ops.map(normalizePreconditions<z.output<typeof operationSchema>>);
       const isReadOnly = ops.every((operation) => kindOf(operation) === "read");
       const authorize = access.authorizeOperations(ctx, isReadOnly ? "read" : "write");
 
@@ -274,7 +283,7 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
 
 function isUnconditionalDelete(
   operation: WireOperation,
-): operation is z.output<typeof deleteSchema> {
+): operation is WireOperation & { op: "delete" } {
   return (
     operation.op === "delete" && kindOf(operation) === "write" && operation.timestamp === undefined
   );

@@ -19,6 +19,14 @@ describe("POST /batch", () => {
     expect(result).to.include({ status: 200, acked: 1, required: 1, replicas: 1 });
   });
 
+  it("takes `ifMatch: null` to mean that the key must be absent", async () => {
+    const create = { op: "put", key: "created", value: 1, ifMatch: null };
+
+    const results = await postBatch([create, create]);
+
+    expect(results.map(({ status }) => status)).to.deep.equal([200, 412]);
+  });
+
   it("stores and returns the numbers of embedded JSON as they are written", async () => {
     await api.request("POST /batch", {
       body: '{"ops":[{"op":"put","key":"price","value":[1.10,2.0]}]}',
