@@ -89,7 +89,7 @@ export function createComponents(
   return { ...context, changeFeed, snapshots, hintDelivery, heartbeats };
 }
 
-/** Reads a key's entry or tombstone at `quorum`. This is no client's request, and skips the gate. */
+/** Reads a key's entry or tombstone at `quorum`. It is background work, and skips the gate. */
 async function readStored(
   context: NodeContext,
   key: string,

@@ -30,7 +30,7 @@ const MAX_HINTS = 5_000;
 const MAX_CONCURRENT_READS = 8;
 const CHECK_INTERVAL_MS = 100;
 
-/** How long a change may await the other replicas' reports before its key is read, or read again. */
+/** How long a change awaits the other replicas' reports before its key is read, or read again. */
 const READ_DELAY_MS = 1_000;
 
 /** How long a change that quorum reads miss may take to reach a majority after all. */

@@ -68,6 +68,7 @@ export const WATCH_SCENARIOS: Scenario[] = [
       await sendReplicate(first, [createEntry({ key: KEY }, Date.now())]);
       await sendReplicate(second, [(await first.map.reader.read(KEY, "entry")) as Entry]);
       blockRepairs(cluster);
+      await sleep(SECOND_MS);
       await fill(cluster.nodes, 10_100);
 
       invariant(late.disk.versionOf(KEY) === undefined, "The delete has reached the late replica");

@@ -49,8 +49,8 @@ interface StreamState {
   /** Further fields for the first block. */
   readonly firstFields: string;
   /**
-   * Whether the first id must come with an event. Some libraries, such as `eventsource` 4, ignore an
-   * id without data, and would resume from the present after an early disconnection.
+   * Whether the first id must come with an event. Some libraries, such as `eventsource` 4, ignore
+   * an id without data, and would resume from the present after an early disconnection.
    */
   readonly needsFirstEvent: boolean;
   lastId?: string;

@@ -2,8 +2,9 @@
 // open stream on it. So the node ends such a stream, and its client reconnects, perhaps to another
 // node. If it comes back to this one, as when no node has a majority, it resumes without a loss.
 //
-// The stream's last event id gets the suffix `-cut-off-<attempt>`. That tells a proxy without health
-// checks to choose another node, and the next node how long to keep the stream if it is cut off too.
+// The stream's last event id gets the suffix `-cut-off-<attempt>`. That tells a proxy without
+// health checks to choose another node. If that node is cut off too, the number tells it how long
+// to keep the stream.
 import { performance, sleepInBackground } from "@dnd/async";
 import type { Core } from "../../core/core.ts";
 
