@@ -3,8 +3,9 @@ import { readFile } from "node:fs/promises";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
 import { decodeText, invalidArgument } from "@dnd/api";
 import { Keyring, type Messages } from "@dnd/protocol";
-import type { NodeSettings } from "../options.ts";
+import type { Logger, NodeSettings } from "../options.ts";
 import { ClientCa } from "./client_ca.ts";
+import { loadLocalKey, needsLocalKey } from "./local_key.ts";
 import { Tokens } from "./tokens.ts";
 
 /** How often open connections are checked for client certificates that have expired. */
@@ -41,7 +42,7 @@ export class Credentials {
    *
    * @throws {DndError} `invalid-argument` for an unusable file
    */
-  static async load(settings: NodeSettings): Promise<Credentials> {
+  static async load(settings: NodeSettings, logger?: Logger): Promise<Credentials> {
     const credentials = new Credentials(settings);
     await credentials.reload();
 
@@ -51,6 +52,9 @@ export class Credentials {
       throw invalidArgument(
         `The token file ${settings.tokenFile} has no tokens: add "<role> <token>"`,
       );
+    }
+    if (needsLocalKey(settings)) {
+      credentials.keyring = await loadLocalKey(logger);
     }
     return credentials;
   }
@@ -84,7 +88,9 @@ export class Credentials {
   }
 
   async #reloadKeys(): Promise<void> {
-    this.keyring = await loadFile("key", this.#settings.keyFile, (text) => Keyring.parse(text));
+    const keyring = await loadFile("key", this.#settings.keyFile, (text) => Keyring.parse(text));
+    // Without a key file, keep the local key.
+    this.keyring = keyring ?? this.keyring;
   }
 
   async #reloadTokens(): Promise<void> {

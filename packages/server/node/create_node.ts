@@ -55,7 +55,7 @@ export async function createNode(options: NodeOptions = {}): Promise<DndNode> {
   const settings = resolveNodeOptions(options);
   await checkSeeds(settings.seeds, settings.address);
 
-  const credentials = await Credentials.load(settings);
+  const credentials = await Credentials.load(settings, options.logger);
   for (const warning of await findLocalExposure(settings)) {
     options.logger?.warn({}, warning);
   }

@@ -7,13 +7,13 @@ import type { NodeSettings } from "../options.ts";
 
 /** Returns a warning for each way in which a local user could avoid authentication. */
 export async function findLocalExposure(settings: NodeSettings): Promise<string[]> {
-  const { tokenFile, tlsClientCa, tlsKey, keyFile, dataDir } = settings;
+  const { tokenFile, tlsClientCa, tlsKey, keyFile, dataDir, insecure } = settings;
   const warnings: string[] = [];
 
-  if ((tokenFile ?? tlsClientCa) !== undefined && keyFile === undefined) {
+  if ((tokenFile ?? tlsClientCa) !== undefined && keyFile === undefined && insecure) {
     warnings.push(
-      "clients must authenticate, but any local user can read and write all data through the " +
-        "peer port. Set --key-file, even on a single node",
+      "clients must authenticate, but with --insecure, whoever reaches the peer port can read " +
+        "and write all data. Set --key-file",
     );
   }
   for (const path of [tokenFile, keyFile, tlsKey, dataDir && storePath(dataDir)]) {

@@ -11,9 +11,12 @@ describe("findLocalExposure", () => {
   const warningsFor = (options: NodeOptions) =>
     findLocalExposure(resolveNodeOptions({ ephemeral: options.dataDir === undefined, ...options }));
 
-  it("warns of tokens without a cluster key", async () => {
-    expect(String(await warningsFor({ tokenFile: "tokens" }))).to.include("--key-file");
-    expect(await warningsFor({ tokenFile: "tokens", keyFile: "keys" })).to.deep.equal([]);
+  it("warns of tokens with an insecure peer port", async () => {
+    const options = { tokenFile: "tokens", insecure: true };
+
+    expect(String(await warningsFor(options))).to.include("--key-file");
+    expect(await warningsFor({ ...options, keyFile: "keys" })).to.deep.equal([]);
+    expect(await warningsFor({ tokenFile: "tokens" })).to.deep.equal([]);
   });
 
   it("warns of a secret that all users can read", async () => {

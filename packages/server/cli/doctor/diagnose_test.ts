@@ -80,7 +80,7 @@ describe("diagnose()", () => {
       await writeFile(keyFile, key);
       await writeFile(tokenFile, `admin ${generateKey()}`);
 
-      plainNode = await createNode({ ephemeral: true, http: {}, tokenFile });
+      plainNode = await createNode({ ephemeral: true, http: {}, tokenFile, insecure: true });
       encryptedNode = await createNode({ ephemeral: true, http: {}, tokenFile, keyFile });
     });
 

@@ -26,7 +26,8 @@ const NO_HANDSHAKE =
 const KEY_MISMATCHES: Record<KeyMismatch, string> = {
   "other-key": "The node uses a different key. Give both sides the same --key-file",
   unencrypted: "The node has no keys. Omit --key-file, or start the node with it",
-  encrypted: "The node requires encryption. Pass its keys with --key-file",
+  encrypted:
+    "The node requires encryption. Pass its keys with --key-file, or ~/.dnd.key if it has none",
 };
 
 /** Checks that the node at `address` (`host:port`) would accept RPCs from this machine. */

@@ -1,5 +1,6 @@
 // Adapts gossip's view of the cluster to what replication needs.
 import { isIP } from "node:net";
+import process from "node:process";
 import { isDeepStrictEqual } from "node:util";
 import { invalidArgument, type Issue } from "@dnd/api";
 import { lacksNameServer } from "@dnd/async";
@@ -13,7 +14,8 @@ import {
 } from "@dnd/gossip";
 import { type Peer, type Replicator, supportsWebSockets } from "@dnd/replication";
 import type { VersionedMap } from "@dnd/store";
-import type { Logger } from "../../options.ts";
+import { needsLocalKey } from "../../access/local_key.ts";
+import type { Logger, NodeSettings } from "../../options.ts";
 import type { StartupContext } from "../startup/startup_context.ts";
 import { foreignClusterIssue } from "./cluster_id.ts";
 import type { Founding } from "./founding.ts";
@@ -198,19 +200,28 @@ export function createLastReplicaGuard(
   };
 }
 
-/** @throws {DndError} `invalid-argument` if a node on Bun has seeds or peers, given or saved */
+/**
+ * @throws {DndError} `invalid-argument` if a node has seeds or peers, given or saved, and runs on
+ *   Bun, or on Deno with the local key
+ */
 export function checkRuntimeSupportsPeers(
-  seeds: readonly string[],
+  settings: NodeSettings,
   saved: SavedMembership | undefined,
 ): void {
   const departedIds = saved && departedIdsOf(saved);
   const peer = saved?.members.find(({ update }) => departedIds?.has(update.id) !== true);
-  const address = seeds[0] ?? saved?.seeds[0] ?? peer?.update.address;
+  const address = settings.seeds[0] ?? saved?.seeds[0] ?? peer?.update.address;
 
   if (address !== undefined && !supportsWebSockets()) {
     throw invalidArgument(
       `Cannot form a cluster with ${address} on Bun, which supports only a single node without ` +
         "seeds. Run this node on Node.js",
+    );
+  }
+  if (address !== undefined && "deno" in process.versions && needsLocalKey(settings)) {
+    throw invalidArgument(
+      `Cannot form a cluster with ${address} on Deno, which cannot keep other users away from ` +
+        "the peer port. Run this node on Node.js, or accept the risk with --insecure",
     );
   }
 }

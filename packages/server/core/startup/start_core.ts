@@ -54,7 +54,7 @@ export async function startCore(
 
   try {
     const savedState = (await directory?.readNodeState(cluster)) ?? newNodeState(cluster);
-    checkRuntimeSupportsPeers(settings.seeds, savedState.membership);
+    checkRuntimeSupportsPeers(settings, savedState.membership);
     const state = await moveToCluster(savedState, { settings, directory, credentials, logger });
     const work = { pacer: new Pacer(), tasks: new TaskList() };
     const context = {
