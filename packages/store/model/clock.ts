@@ -152,6 +152,11 @@ export class Clock extends IsolatingEmitter<ClockEvents> {
     return !this.#isTrusted && this.#peerIds?.size !== 0 && this.#verdict.supporterCount < 2;
   }
 
+  /** Whether there are no other members, so that nothing can ever check the local clock. */
+  get isStandalone(): boolean {
+    return !this.#isTrusted && this.#peerIds?.size === 0;
+  }
+
   /** How far the local clock is ahead of the members' median, or 0 if that is within a second. */
   get skewMs(): number {
     this.#read();

@@ -161,11 +161,39 @@ describe("Clock", () => {
       await assert.rejects(map.set("long", "replaced", ifAbsent), { code: "precondition-failed" });
     });
 
-    it("discards them once the step has lasted an hour", async () => {
-      elapsedMs += HOUR_MS;
-      await map.collectGarbage();
+    describe("once the step has lasted an hour", () => {
+      beforeEach(async () => {
+        for (let half = 0; half < 2; half++) {
+          elapsedMs += HOUR_MS / 2;
+          await map.collectGarbage();
+        }
+      });
 
-      expect(map.size).to.equal(0);
+      it("discards them only after running for their TTL", async () => {
+        elapsedMs += DAY_MS - HOUR_MS;
+        await map.collectGarbage();
+        expect(map.size).to.equal(1);
+
+        elapsedMs += HOUR_MS;
+        await map.collectGarbage();
+        expect(map.size).to.equal(0);
+      });
+
+      it("discards them when a peer confirms the time", async () => {
+        expect(map.size).to.equal(1);
+
+        meet([2 * DAY_MS]);
+        await map.collectGarbage();
+        expect(map.size).to.equal(0);
+      });
+
+      it("discards a later value on time", async () => {
+        await map.set("later", "value", { ttlMs: 1_000 });
+        elapsedMs += 1_000;
+        await map.collectGarbage();
+
+        expect(map.size).to.equal(1);
+      });
     });
   });
 });

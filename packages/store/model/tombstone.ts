@@ -56,6 +56,19 @@ export function isLive(record: Entry | EntryHeader | undefined, now: number): bo
   return record !== undefined && hasValue(applyExpiry(record, now));
 }
 
+/**
+ * Whether a value may only seem to have expired, because a standalone clock started or jumped past
+ * its expiry. Such a clock cannot tell a day of downtime from being a day ahead. The expiry is
+ * certain once the clock has run for the value's whole TTL since.
+ */
+export function mayBeUnexpired({ version, expiresAt }: EntryHeader, clock: Clock): boolean {
+  const { isStandalone, settledAt = 0 } = clock;
+  if (!isStandalone || expiresAt === undefined || expiresAt > settledAt) {
+    return false;
+  }
+  return clock.confirmed() - settledAt < expiresAt - versionTime(version);
+}
+
 /** Whether a value was discarded before its time, by a replica whose confirmed time was wrong. */
 export function hasExpiredEarly(record: Entry | EntryHeader, clock: Clock): boolean {
   return !hasValue(record) && isClearlyAhead(record.expiresAt ?? 0, clock);

@@ -8,12 +8,21 @@
 // beside expiry, throttled to a fixed rate.
 //
 // Both steps are irreversible, so they go by the confirmed time (see `model/clock.ts`).
+//
+// A standalone node confirms its own time, so it *keeps* the values that expired while it was down,
+// until that is certain (`mayBeUnexpired`). They are hidden, and return if the clock is set back.
 import { SLICE_ENTRIES, type Task, Throttle, type WorkContext } from "@dnd/async";
 import type { EntryHeader } from "@dnd/protocol";
 import type { Database, Row, RowRange } from "../database.ts";
 import type { Clock } from "../model/clock.ts";
 import { hasValue, tombstoneOf } from "../model/header.ts";
-import { HOUR_MS, isBehindHorizon, isDueForGc, TOMBSTONE_GRACE_MS } from "../model/tombstone.ts";
+import {
+  HOUR_MS,
+  isBehindHorizon,
+  isDueForGc,
+  mayBeUnexpired,
+  TOMBSTONE_GRACE_MS,
+} from "../model/tombstone.ts";
 import type { DigestTracker } from "./digest_tracker.ts";
 import type { GroupCommit } from "./group_commit.ts";
 import { dueTimeOf, gcRange, isMarkedAsTombstone, keyOfRow } from "./row_layout.ts";
@@ -36,6 +45,9 @@ const LOOKAHEAD_MS = 10_000;
 
 /** The time over which a large purge is spread while the node is serving requests. */
 const PURGE_TIME_MS = 20 * 60_000;
+
+/** Kept values are checked again whenever the clock's running time has grown by this factor. */
+const RECHECK_BACKOFF = 4;
 
 /** An expiry of fewer keys is routine, and is not shown as a task. */
 const MIN_TASK_KEYS = 1_000;
@@ -65,6 +77,11 @@ export class GarbageCollector {
   #hasCommitted = true;
   #mustRestart = false;
   #purgesOverdue = false;
+  #isShortLived = false;
+  /** Whether values that may be unexpired are kept, as of the latest `expire`. */
+  #mayKeepValues = true;
+  /** When to check the kept values again. Undefined if there are none. */
+  #recheckAt: number | undefined;
 
   constructor(options: GarbageCollectorOptions) {
     this.#options = options;
@@ -82,6 +99,11 @@ export class GarbageCollector {
     this.#purgedHorizon = 0;
   }
 
+  /** Keeps no expired values, because this map may never run for long enough to discard them. */
+  expectShortLife(): void {
+    this.#isShortLived = true;
+  }
+
   /** Makes later purges remove only long overdue tombstones, but without `PURGE_DELAY_MS`. */
   allowPurgeOfOverdue(): void {
     this.#purgesOverdue = true;
@@ -92,14 +114,19 @@ export class GarbageCollector {
   async expire(): Promise<void> {
     const { database, writer, clock } = this.#options;
 
-    // On a full disk, expire values even though the time is unconfirmed. Clients cannot see expired
+    // On a full disk, expire values even though the time is in doubt. Clients cannot see expired
     // keys and so would not delete them, and the disk would stay full.
-    const mustFreeSpace = !clock.isConfirmed && (await database.isFull());
+    const hasDoubt = !clock.isConfirmed || this.#recheckAt !== undefined;
+    const mustFreeSpace = hasDoubt && (await database.isFull());
     const confirmedTime = clock.confirmed();
     const upTo = mustFreeSpace ? clock.earliest() : confirmedTime;
 
-    if (this.#mustRestart) {
+    this.#mayKeepValues = clock.isStandalone && !this.#isShortLived && !mustFreeSpace;
+    const isRecheckDue =
+      this.#recheckAt !== undefined && (upTo >= this.#recheckAt || !this.#mayKeepValues);
+    if (this.#mustRestart || isRecheckDue) {
       this.#mustRestart = false;
+      this.#recheckAt = undefined;
       this.#collectedUpTo = 0;
       this.#hasCommitted = true;
     }
@@ -295,6 +322,11 @@ export class GarbageCollector {
       return { action: "skip" };
     }
     if (hasValue(current)) {
+      if (this.#mayKeepValues && mayBeUnexpired(current, this.#options.clock)) {
+        const { settledAt = 0 } = this.#options.clock;
+        this.#recheckAt = settledAt + RECHECK_BACKOFF * (confirmedTime - settledAt);
+        return { action: "skip" };
+      }
       if (isBehindHorizon(current, this.#purgedHorizon)) {
         // This value expired before the horizon, so its tombstone falls into an hour that has been
         // purged already. Make the next purge revisit those hours, or the tombstone would stay for

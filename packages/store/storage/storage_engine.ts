@@ -249,6 +249,7 @@ export class StorageEngine {
    */
   startMaintenance({ mayBeShortLived }: { mayBeShortLived: boolean }): void {
     if (mayBeShortLived) {
+      this.#garbageCollector.expectShortLife();
       this.#firstPass = this.#runFirstPass();
     }
 

@@ -114,6 +114,12 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "clock.earliest()",
     caughtBy: "unconfirmed-expiry",
   },
+  "a standalone node discards the values that expired while it was down": {
+    file: "store/storage/garbage_collector.ts",
+    original: "this.#mayKeepValues && mayBeUnexpired(current, this.#options.clock)",
+    replacement: "false",
+    caughtBy: "standalone-starts-1d-ahead",
+  },
   "an update goes by the faster of two clocks": {
     file: "store/model/tombstone.ts",
     original: "predatesDoubt ? clock.confirmed() : clock.earliest()",

@@ -4,7 +4,7 @@ import { passHours } from "../cluster/hours.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS, sleep, YEAR_MS } from "../virtual_time.ts";
-import { assertQuorumReads, assertReads, assertStored } from "./assertions.ts";
+import { assertFails, assertQuorumReads, assertReads, assertStored } from "./assertions.ts";
 import { KEY, keyRankedFirstOn, put, rankNodes, textEntry, VALUE } from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
 
@@ -124,6 +124,34 @@ export const CLOCK_SCENARIOS: readonly Scenario[] = [
       assertStored([wrong], { key: KEY, value: VALUE });
     },
   },
+  ...[DAY_MS, YEAR_MS].map((offsetMs): Scenario => ({
+    id: `standalone-starts-${offsetMs / DAY_MS}d-ahead`,
+    title: `of one node keeps its values while its clock is ${offsetMs / DAY_MS} d ahead`,
+    size: 1,
+    async run(_cluster, [node]) {
+      const entry = await put(node, { key: KEY, ttlMs: 12 * HOUR_MS });
+      const counter = new Counter(`${KEY}/counter`);
+      await counter.assertIncrements([node]);
+
+      // The second start must not take the time of the first for a fact.
+      for (let start = 0; start < 2; start++) {
+        await restartWithOffset(node, offsetMs);
+        await assertFails(
+          node.replicator.coordinator.execute({ op: "touch", key: KEY }),
+          "not-found",
+        );
+        await assertFails(put(node, { key: KEY, ifMatch: entry.version }), "precondition-failed");
+        await sleep(20 * SECOND_MS);
+      }
+      await restartWithOffset(node, 0);
+      await counter.assertIncrements([node]);
+
+      await restartWithOffset(node, offsetMs);
+      await passHours(3);
+      await restartWithOffset(node, 0);
+      await assertQuorumReads(node, entry);
+    },
+  })),
   {
     // Neither can outvote the other, so an update goes by the slower clock.
     id: "two-clocks-disagree",
