@@ -5,6 +5,8 @@ export interface PlacementMember {
   readonly weight?: number | undefined;
   /** Its failure domain. The replicas of a partition go to different zones where possible. */
   readonly zone?: string | undefined;
+  /** Its machine. As far as the zones allow, the replicas of a partition go to different hosts. */
+  readonly host?: string | undefined;
   /** Its replica group, whose members are assigned the same partitions. Default: its id. */
   readonly group?: string | undefined;
 }

@@ -252,7 +252,8 @@ export const optionsSchema = z.strictObject({
   machine: stringMatching(/^[!-~]{1,253}$/, "a host name of up to 253 characters")
     .optional()
     .meta({
-      description: "Machine on which the node's container runs, to warn if it has most replicas",
+      description:
+        "Machine on which the node's container runs; replicas are spread across machines",
       placeholder: "name",
     }),
   weight: weight.default(1).meta({

@@ -131,7 +131,7 @@ groups:
           summary: "The machine of {{ $labels.instance }} has most replicas of some keys"
           description: >-
             If that machine fails, quorum requests for those keys fail. `dnd status` names the
-            machine and its members. Move one of them, or set zones.
+            machine and its members. Move one of them, or correct their zones.
           runbook_url: http://dnd:6080/docs/monitoring.md#dndsharedhost
 
       - alert: DndPeersUnreachable

@@ -35,8 +35,8 @@ export interface PreferenceListOptions<T extends PlacementMember> {
 
 /**
  * Returns the members that a partition is assigned to, in their order of preference. They are
- * spread over zones first, and taken from as few groups as that allows. The list is shorter
- * than the replication factor if there are too few members.
+ * spread over zones first, then over hosts, and taken from as few groups as that allows. The list
+ * is shorter than the replication factor if there are too few members.
  *
  * @param partition 0 to 1,023
  * @example
@@ -55,16 +55,21 @@ export function preferenceList<T extends PlacementMember>(
   const candidates = scoreMembers(partition, members);
   const chosen: ScoredMember<T>[] = [];
   const replicasByZone = new Map<string | undefined, number>();
-  // Count a member without a zone as a zone of its own.
+  const replicasByHost = new Map<string | undefined, number>();
+  // Count a member without a zone as a zone of its own, and likewise for hosts.
   const zoneUse = ({ member: { zone } }: ScoredMember) =>
     zone === undefined ? 0 : (replicasByZone.get(zone) ?? 0);
-  const byZoneUse = (a: ScoredMember, b: ScoredMember) => zoneUse(a) - zoneUse(b) || byScore(a, b);
+  const hostUse = ({ member: { host } }: ScoredMember) =>
+    host === undefined ? 0 : (replicasByHost.get(host) ?? 0);
+  const byUse = (a: ScoredMember, b: ScoredMember) =>
+    zoneUse(a) - zoneUse(b) || hostUse(a) - hostUse(b) || byScore(a, b);
 
   // Pick the best candidate repeatedly, which is much cheaper than sorting all members.
   while (chosen.length < replicaCount && candidates.length > 0) {
-    const best = candidates.reduce((a, b) => (byZoneUse(a, b) < 0 ? a : b));
+    const best = candidates.reduce((a, b) => (byUse(a, b) < 0 ? a : b));
     candidates.splice(candidates.indexOf(best), 1);
     replicasByZone.set(best.member.zone, zoneUse(best) + 1);
+    replicasByHost.set(best.member.host, hostUse(best) + 1);
     chosen.push(best);
   }
 

@@ -380,7 +380,7 @@ export class Placement {
   #newAssignment(): Assignment {
     const peers = this.peers
       .filter(({ isLeaving }) => isLeaving !== true)
-      .map(({ id, zone, group, weight }) => ({ id, zone, group, weight }));
+      .map(({ id, zone, host, group, weight }) => ({ id, zone, host, group, weight }));
     const members = this.#isLeaving ? peers : [this.self, ...peers];
     return { members, replicationFactor: this.replicationFactor, preferenceLists: [] };
   }

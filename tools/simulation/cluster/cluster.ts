@@ -17,6 +17,8 @@ export interface ClusterOptions {
   clockOffsetsMs?: readonly number[] | undefined;
   /** The zone of each initial node. Default: none. */
   zones?: readonly string[] | undefined;
+  /** The machine of each initial node. Default: one of its own. */
+  hosts?: readonly string[] | undefined;
   /** The replica group of each initial node. Default: none. */
   groups?: readonly (string | undefined)[] | undefined;
   /** How long a member may be down before it is replaced. Default: it is never replaced. */
@@ -34,6 +36,7 @@ export interface ClusterOptions {
 interface AddNodeOptions {
   clockOffsetMs?: number | undefined;
   zone?: string | undefined;
+  host?: string | undefined;
   group?: string | undefined;
 }
 
@@ -49,7 +52,7 @@ export class SimulatedCluster {
   #nextNodeNumber = 0;
 
   constructor(options: ClusterOptions) {
-    const { size, clockOffsetsMs = [], zones = [], groups = [] } = options;
+    const { size, clockOffsetsMs = [], zones = [], hosts = [], groups = [] } = options;
     this.#options = options;
     this.network = new SimulatedNetwork((id) => this.#nodes.find((node) => node.id === id));
     this.#membership = new SimulatedMembership(this.network, () => this.#nodes);
@@ -58,6 +61,7 @@ export class SimulatedCluster {
       this.addNode({
         clockOffsetMs: clockOffsetsMs[index],
         zone: zones[index],
+        host: hosts[index],
         group: groups[index],
       });
     }
@@ -72,7 +76,7 @@ export class SimulatedCluster {
   }
 
   /** Adds an empty node. It joins once it is running, and reaches a member among its seeds. */
-  addNode({ clockOffsetMs = 0, zone, group }: AddNodeOptions = {}): SimulatedNode {
+  addNode({ clockOffsetMs = 0, zone, host, group }: AddNodeOptions = {}): SimulatedNode {
     const isFounder = this.#nextNodeNumber === 0;
     const node: SimulatedNode = new SimulatedNode(`node${this.#nextNodeNumber++}`, {
       network: this.network,
@@ -83,6 +87,7 @@ export class SimulatedCluster {
       maxReceipts: this.#options.maxReceipts,
       clockOffsetMs,
       zone,
+      host,
       group,
       onReplace: (id) => this.replacedIds.add(id),
       onPurge: (header) => assertSafeToPurge(node, header, this.#nodes),

@@ -20,8 +20,8 @@ export class SimulatedMembership {
   readonly #unreachableSince = new Map<string, number>();
   /** The links whose observer has heard the peer announce its shutdown, and nothing since. */
   readonly #stoppedLinks = new Set<string>();
-  /** The zone of every node that has ever been a member. */
-  readonly #zones = new Map<string, string | undefined>();
+  /** The zone and the host of every node that has ever been a member. */
+  readonly #locations = new Map<string, Pick<SimulatedNode, "zone" | "host">>();
   readonly #timer = setInterval(() => this.#tick(), GOSSIP_INTERVAL_MS);
   #tickCount = 0;
 
@@ -32,7 +32,7 @@ export class SimulatedMembership {
 
   /** Lets a starting node join, and learn the members. If no seed responds, each tick retries. */
   async contactSeeds(node: SimulatedNode): Promise<void> {
-    this.#zones.set(node.id, node.zone);
+    this.#locations.set(node.id, { zone: node.zone, host: node.host });
     if (node.hasClusterId) {
       return;
     }
@@ -121,7 +121,7 @@ export class SimulatedMembership {
       id,
       address: id,
       name: this.#nodes().find((peer) => peer.id === id)?.name ?? id,
-      zone: this.#zones.get(id),
+      ...this.#locations.get(id),
       group: node.members.groupOf(id),
       isAlive: this.#appearsAlive(node.id, id),
       isStopped: this.#stoppedLinks.has(linkKey(node.id, id)),

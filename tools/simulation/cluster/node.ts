@@ -21,6 +21,7 @@ interface NodeOptions {
   /** How far the node's clock is ahead of the virtual time. */
   clockOffsetMs: number;
   zone: string | undefined;
+  host: string | undefined;
   group: string | undefined;
   /** How long a member may be down before this node replaces it. Undefined for never. */
   replaceAfterMs: number | undefined;
@@ -50,6 +51,7 @@ interface Process extends WorkContext {
 export class SimulatedNode {
   readonly id: string;
   readonly zone: string | undefined;
+  readonly host: string | undefined;
   /** Its replica group. A change takes effect at the next start. */
   group: string | undefined;
   /** The name that its peers see. Default: its id. */
@@ -94,6 +96,7 @@ export class SimulatedNode {
   constructor(id: string, options: NodeOptions) {
     this.id = id;
     this.zone = options.zone;
+    this.host = options.host;
     this.group = options.group;
     this.clockOffsetMs = options.clockOffsetMs;
     this.#options = options;
@@ -185,7 +188,7 @@ export class SimulatedNode {
     const replicator = new Replicator({
       ...work,
       map,
-      self: { id: this.id, zone: this.zone, group: this.group },
+      self: { id: this.id, zone: this.zone, host: this.host, group: this.group },
       replicationFactor,
       replacement:
         replaceAfterMs === undefined ? undefined : { afterMs: replaceAfterMs, removeMember },

@@ -4,9 +4,15 @@ import type { Mutant } from "./mutant.ts";
 export const GROUP_MUTANTS: Record<string, Mutant> = {
   "groups: a node ignores the groups of its peers": {
     file: "replication/placement/placement.ts",
-    original: "=> ({ id, zone, group, weight })",
-    replacement: "=> ({ id, zone, weight })",
+    original: "=> ({ id, zone, host, group, weight })",
+    replacement: "=> ({ id, zone, host, weight })",
     caughtBy: "group-crashes",
+  },
+  "placement ignores the hosts": {
+    file: "replication/placement/consistent_hashing.ts",
+    original: "hostUse(a) - hostUse(b) ||",
+    replacement: "",
+    caughtBy: "lost-host",
   },
   "groups: a transfer ignores the replicas of other groups that are down": {
     file: "replication/rebalance/attempt.ts",

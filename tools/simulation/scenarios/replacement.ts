@@ -138,6 +138,22 @@ export const REPLACEMENT_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    id: "lost-host",
+    title: "keeps a quorum of every key when one of three machines fails, without zones",
+    size: 6,
+    hosts: ["a", "b", "c", "a", "b", "c"],
+    ...SELF_HEALING,
+    async run(cluster, [coordinator]) {
+      const dataset = new Dataset();
+      await dataset.assertUpdates(coordinator);
+
+      for (const node of cluster.nodes.filter(({ host }) => host === "c")) {
+        node.crash();
+      }
+      await dataset.assertUpdates(coordinator);
+    },
+  },
+  {
     // The side with two zones has a majority of every partition, but not of the members.
     id: "even-split",
     title: "replaces no node while neither side of a network partition has a majority",

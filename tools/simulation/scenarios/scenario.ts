@@ -29,6 +29,8 @@ export interface Scenario {
   replicationFactor?: ReplicationFactor;
   /** The zone of each initial node. Default: none. */
   zones?: readonly string[];
+  /** The machine of each initial node. Default: one of its own. */
+  hosts?: readonly string[];
   /** The replica group of each initial node. Default: none. */
   groups?: readonly string[];
   /** How long a member may be down before it is replaced. Default: it is never replaced. */

@@ -21,7 +21,7 @@ import { foreignClusterIssue } from "./cluster_id.ts";
 import type { Founding } from "./founding.ts";
 import { checkGroups } from "./groups.ts";
 import { readMetadata } from "./metadata.ts";
-import { checkSharedHost, type HostedPeer } from "./shared_host.ts";
+import { checkSharedHost } from "./shared_host.ts";
 
 /**
  * The members with which this node replicates. The replicator and the RPC server start before
@@ -34,8 +34,8 @@ export class NodeMembership {
   #gossip: GossipNode | undefined;
   #founding: Founding | undefined;
   #replicator: Replicator | undefined;
-  #self: HostedPeer | undefined;
-  #peers: HostedPeer[] = [];
+  #self: Peer | undefined;
+  #peers: Peer[] = [];
 
   /** What the previous run knew. It applies until gossip is connected. */
   #saved: { clusterId: string | undefined; departedIds: Set<string> } | undefined;
@@ -84,6 +84,11 @@ export class NodeMembership {
     return this.#peers;
   }
 
+  /** This node's host, as its peers see it. Undefined until gossip is connected. */
+  get host(): string | undefined {
+    return this.#self?.host;
+  }
+
   /** All members, including this node and dead ephemeral ones. Empty until gossip is connected. */
   get members(): GossipMember[] {
     return this.#gossip?.members() ?? [];
@@ -115,7 +120,7 @@ export class NodeMembership {
   /** Starts to follow gossip, and notifies the replicator of every change. */
   connect(gossip: GossipNode, replicator: Replicator, founding: Founding): void {
     const currentPeers = () => gossip.members().filter(isPeer).map(toPeer);
-    const refresh = (peers: HostedPeer[]) => {
+    const refresh = (peers: Peer[]) => {
       const self = gossip.members().find((member) => member.self);
       this.#self = self && toPeer(self);
       this.#peers = peers;
@@ -242,7 +247,7 @@ function isPeer({ self, state, ephemeral }: GossipMember | DepartedMember): bool
   return !self && !hasDeparted(state) && !hasLostData;
 }
 
-function toPeer(member: GossipMember): HostedPeer {
+function toPeer(member: GossipMember): Peer {
   const { zone, group, weight, host, leaving } = readMetadata(member);
 
   return {
@@ -252,7 +257,8 @@ function toPeer(member: GossipMember): HostedPeer {
     zone,
     group,
     weight,
-    host,
+    // Advertised addresses are canonical and always have a port, so hosts compare as text.
+    host: host ?? member.address.slice(0, member.address.lastIndexOf(":")),
     isAlive: member.state === "alive" || member.state === "suspect",
     isStopped: member.state === "stopped",
     isStalled: member.stalled,

@@ -1,6 +1,6 @@
-// Placement spreads replicas over zones, and knows nothing about machines. If several nodes run on
-// one machine without a common zone, that machine can have most replicas of a partition, although
-// the cluster looks as if it could lose any member.
+// Placement spreads replicas over zones, and then over hosts. One host can still have most replicas
+// of a partition, if the other hosts have too few nodes, or if its nodes are in different zones.
+// The cluster then only looks as if it could lose any machine.
 //
 // A *host* is the machine that a node names with `--machine`, or else its advertised address
 // without the port. The check uses the assignment rather than the current replicas, so that its
@@ -16,24 +16,19 @@ import type { Membership, Peer } from "@dnd/replication";
  */
 const MIN_HOSTS = 3;
 
-export interface HostedPeer extends Peer {
-  /** Equal for the members that name the same machine. */
-  readonly host?: string | undefined;
-}
-
 /** Returns an issue if this node's host is assigned most of the replicas of some partition. */
 export function checkSharedHost(
-  self: HostedPeer & { machine?: string | undefined },
-  peers: readonly HostedPeer[],
+  self: Peer & { machine?: string | undefined },
+  peers: readonly Peer[],
   assignment: Pick<Membership, "preferenceList" | "replicationFactor">,
 ): Issue[] {
-  const host = hostOf(self);
+  const { host } = self;
   // A member at this node's own address is no neighbour, but a predecessor that has lost its disk.
-  const isStaying = ({ isLeaving, address }: HostedPeer) =>
+  const isStaying = ({ isLeaving, address }: Peer) =>
     isLeaving !== true && address !== self.address;
   const members = [self, ...peers.filter(isStaying)];
-  const localIds = new Set(members.filter((each) => hostOf(each) === host).map(({ id }) => id));
-  const hostCount = new Set(members.map(hostOf)).size;
+  const localIds = new Set(members.filter((each) => each.host === host).map(({ id }) => id));
+  const hostCount = new Set(members.map((each) => each.host)).size;
   const isDeliberate = self.machine === undefined && hostCount < MIN_HOSTS;
   if (localIds.size === 1 || isDeliberate || assignment.replicationFactor === undefined) {
     return [];
@@ -59,7 +54,7 @@ export function checkSharedHost(
   const remedy =
     self.machine === undefined
       ? describeRemedy(replicaCount, members)
-      : "Move a node to another machine, or spread the replicas over three machines with zones";
+      : "Run nodes on at least three machines, and give the nodes of a machine the same zone";
   const message =
     `The host ${self.machine ?? host} has a majority of the replicas of ${affectedCount} of ` +
     `${PARTITION_COUNT} partitions, which lose their quorum if it fails. ${remedy}`;
@@ -67,9 +62,9 @@ export function checkSharedHost(
 }
 
 /** Replicas are spread evenly over the zones, as far as each zone has nodes for its part. */
-function describeRemedy(replicaCount: number, members: readonly HostedPeer[]): string {
+function describeRemedy(replicaCount: number, members: readonly Peer[]): string {
   const maxPerHost = Math.floor(replicaCount / 2);
-  const hosts = members.map(hostOf);
+  const hosts = members.map(({ host }) => host);
   let safeReplicaCount = 0;
   for (const host of new Set(hosts)) {
     safeReplicaCount += Math.min(maxPerHost, hosts.filter((each) => each === host).length);
@@ -79,9 +74,4 @@ function describeRemedy(replicaCount: number, members: readonly HostedPeer[]): s
     return "Restart all nodes, one at a time, each with the name of its host as --zone";
   }
   return `With ${replicaCount} replicas, add nodes on other hosts, and give each host its own --zone`;
-}
-
-/** Advertised addresses are canonical and always have a port, so hosts compare as text. */
-function hostOf({ host, address }: HostedPeer): string {
-  return host ?? address.slice(0, address.lastIndexOf(":"));
 }

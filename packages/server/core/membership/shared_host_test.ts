@@ -1,9 +1,11 @@
+import process from "node:process";
 import type { Issue } from "@dnd/api";
 import { type Peer, preferenceList } from "@dnd/replication";
 import { expect } from "chai";
 import { eventually, TEST_TIMEOUT_MS } from "../../_test_utils.ts";
 import { runDnd } from "../../cli/_test_utils.ts";
 import { createNode } from "../../node/create_node.ts";
+import type { NodeOptions } from "../../options.ts";
 import { checkSharedHost } from "./shared_host.ts";
 
 interface Layout {
@@ -21,6 +23,7 @@ function issuesOf({ hosts, zones, replicas = 3, leavingHost, isIpv6 }: Layout): 
   const nodes = [...hosts].map((host, index): Peer => ({
     id: `db${index}`,
     address: `${isIpv6 ? `[fd00::${host}]` : `10.0.0.${host}`}:${5000 + index}`,
+    host: isIpv6 ? `[fd00::${host}]` : `10.0.0.${host}`,
     zone: zones?.[index],
     isAlive: true,
     isLeaving: host === leavingHost,
@@ -42,6 +45,12 @@ describe("checkSharedHost", () => {
     "a node that has its host to itself": { hosts: "1223" },
     "a zone for each host": { hosts: "111222333", zones: "aaabbbccc" },
     "three zones of several hosts": { hosts: "112345", zones: "aaabbc" },
+    "no zones": { hosts: "1123" },
+    "a zone for each node": { hosts: "1123", zones: "abcd" },
+    "one zone for all hosts": { hosts: "1123", zones: "aaaa" },
+    "two zones for three hosts": { hosts: "1123", zones: "aabb" },
+    "five replicas on three hosts": { hosts: "111222333", replicas: 5 },
+    "two replicas": { hosts: "1123", replicas: 2 },
     "a single replica": { hosts: "1123", replicas: 1 },
     "two of five replicas on a host": { hosts: "112233", replicas: 5 },
     "five replicas in three zones": { hosts: "111222333", zones: "aaabbbccc", replicas: 5 },
@@ -53,12 +62,8 @@ describe("checkSharedHost", () => {
   }
 
   const needZones: Record<string, Layout> = {
-    "no zones": { hosts: "1123" },
-    "a zone for each node": { hosts: "1123", zones: "abcd" },
-    "one zone for all hosts": { hosts: "1123", zones: "aaaa" },
-    "two zones for three hosts": { hosts: "1123", zones: "aabb" },
-    "five replicas on three hosts": { hosts: "111222333", replicas: 5 },
-    "both of two replicas on a host": { hosts: "1123", replicas: 2 },
+    "a host in two of three zones": { hosts: "1123", zones: "abcc" },
+    "a host in both of two zones": { hosts: "1123", zones: "abbb", replicas: 2 },
   };
   for (const [name, layout] of Object.entries(needZones)) {
     it(`reports ${name}, with a remedy that works`, () => {
@@ -79,6 +84,38 @@ describe("checkSharedHost", () => {
 
     expect(issue?.message).to.include("[fd00::1] ").and.to.include("1024 of 1024");
   });
+});
+
+describe("Four nodes on three hosts, without zones", function () {
+  this.timeout(TEST_TIMEOUT_MS);
+
+  // Only Linux answers on all of 127.0.0.0/8.
+  const hostOptions: Record<string, (host: string) => NodeOptions> = {
+    machines: (host) => ({ machine: `machine${host}` }),
+    ...(process.platform === "linux" && { addresses: (host) => ({ address: `127.0.0.${host}` }) }),
+  };
+  for (const [name, optionsOf] of Object.entries(hostOptions)) {
+    it(`agree to keep the replicas of each partition on different ${name}`, async () => {
+      await using first = await createNode({ ephemeral: true, ...optionsOf("7") });
+      const join = (host: string) =>
+        createNode({ ephemeral: true, seeds: [first.gossipAddress], ...optionsOf(host) });
+      await using neighbor = await join("7");
+      await using second = await join("8");
+      await using third = await join("9");
+
+      await eventually(async () => {
+        for (const node of [first, neighbor, second, third]) {
+          const { members, owners } = await node.ring();
+          const onFirstHost = (index: number) =>
+            [first.id, neighbor.id].includes(members[index]?.id ?? "");
+          const counts = owners.map((replicas) => replicas.filter(onFirstHost).length);
+
+          expect(members).to.have.lengthOf(4);
+          expect([...new Set(counts)]).to.deep.equal([1]);
+        }
+      });
+    });
+  }
 });
 
 describe("Nodes that name their machines", function () {

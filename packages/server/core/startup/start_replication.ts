@@ -74,7 +74,16 @@ export async function startReplication(context: StartupContext): Promise<Replica
   const replicator = new Replicator({
     ...context.work,
     map,
-    self: { id, zone, group, weight },
+    self: {
+      id,
+      zone,
+      group,
+      weight,
+      // The host depends on the advertised address, which is known once the peer port is bound.
+      get host() {
+        return membership.host;
+      },
+    },
     replicationFactor: settings.replicas,
     isEphemeral: settings.ephemeral,
     peers: () => membership.peers,
