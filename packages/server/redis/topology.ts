@@ -1,7 +1,8 @@
 // What the Redis Cluster port tells its clients about the cluster. A node gossips the address of
 // that port for as long as it is fit to coordinate, and builds its slot map from the members that
 // do so and that it reaches. It pings its peers, and treats a silent one like one that drains (see
-// silent_peers.ts). All of this is advice, on which no quorum depends.
+// silent_peers.ts). All of this is advice, on which no quorum depends. A node that reaches no
+// quorum refuses commands with CLUSTERDOWN, so that its clients move to another node.
 import { isDeepStrictEqual } from "node:util";
 import { invalidArgument } from "@dnd/api";
 import { clearInterval, performance, setInterval, sleep } from "@dnd/async";
