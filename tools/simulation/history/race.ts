@@ -50,7 +50,7 @@ export class Race {
    * @throws {InvariantViolation} unless the history of every key is linearizable
    */
   async verify(node: SimulatedNode): Promise<void> {
-    await Promise.all([...this.#clients].map((client) => client.deliverLateCopies()));
+    await Promise.all([...this.#clients].map((client) => client.deliverLateSends()));
     await Promise.all(this.#histories.map((history) => history.verify(node)));
   }
 

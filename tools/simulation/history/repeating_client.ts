@@ -1,8 +1,8 @@
-// A client that sends a write to further nodes until one of them has a final answer. Each sending
-// is a *copy*, and the copies of a call carry the same *tag*: an idempotency key or a timestamp.
+// A client that sends a write to further nodes until one of them has a final answer. Each request
+// is a *send*, and the sends of a call carry the same *tag*: an idempotency key or a timestamp.
 //
 // It has the rules on which "exactly once" depends, and none of those by which a real client picks
-// a node or limits its load. The caller decides where each copy goes, and how late it is. Where a
+// a node or limits its load. The caller decides where each send goes, and how late it is. Where a
 // real client would settle for a degraded result, as with a spare tag, the outcome here is unknown.
 import { DndError, idempotencyKeyInLane, kindOf, MAX_TAG_LEAD_MS, type RepeatTag } from "@dnd/api";
 import type { WriteAck, WriteOperation } from "@dnd/replication";
@@ -11,22 +11,22 @@ import type { SimulatedNode } from "../cluster/node.ts";
 import { chance, pick, randomInt } from "../prng.ts";
 import { MINUTE_MS, requestWithin, SECOND_MS, sleep } from "../virtual_time.ts";
 
-const MAX_COPIES_PER_TAG = 5;
+const MAX_SENDS_PER_TAG = 5;
 const MAX_TAGS_PER_CALL = 3;
 const RESEND_CHANCE = 1 / 4;
 
-/** How long a call still waits for its open copies after one has been refused. */
+/** How long a call still waits for its open sends after one has been refused. */
 const WAIT_AFTER_REFUSAL_MS = 2 * SECOND_MS;
 
 /** The errors that the state of the key causes. */
 const STATE_ERRORS = ["precondition-failed", "not-found", "wrong-type", "overflow", "out-of-range"];
 
-/** The limits of a random delay: a slow node, a paused one, and a copy beyond the age limit. */
+/** The limits of a random delay: a slow node, a paused one, and a send beyond the age limit. */
 const DELAY_LIMITS_MS = [300, 300, 2 * SECOND_MS, 20 * SECOND_MS, 5 * MINUTE_MS];
 
 export type RepeatableWrite = Exclude<WriteOperation, { op: "modify" }>;
 
-/** The way of one copy. A delay of `Infinity` loses the message. */
+/** The way of one send. A delay of `Infinity` loses the message. */
 export interface Route {
   node: SimulatedNode;
   /** Default: 0. */
@@ -41,11 +41,11 @@ interface ClientOptions {
   clockErrorMs?: number;
   /** Default: 100 ms. */
   hedgeDelayMs?: number;
-  /** Whether it tells the nodes which copy is the first. Default: true. */
+  /** Whether it tells the nodes which send is the first. Default: true. */
   countsAttempts?: boolean;
   /**
-   * Whether it uses `fetch`, which may send a copy twice and report only the second answer. Every
-   * write then gets an idempotency key, and no copy is marked as the first. Default: false.
+   * Whether it uses `fetch`, which may make a send twice and report only the second answer. Every
+   * write then gets an idempotency key, and no send is marked as the first. Default: false.
    */
   mayResend?: boolean;
   /** Whether a later idempotency key acknowledges those of ended calls. Default: false. */
@@ -60,7 +60,7 @@ interface Lane {
 
 interface WriteOptions {
   w: "quorum" | undefined;
-  /** Applies to the call, and to each copy from its arrival. Default: 10 s. */
+  /** Applies to the call, and to each send from its arrival. Default: 10 s. */
   timeoutMs?: number | undefined;
 }
 
@@ -73,9 +73,9 @@ interface Call {
   lanes: Lane[];
 }
 
-/** What the client knows about one copy, or about all copies with one tag. */
+/** What the client knows about one send, or about all sends with one tag. */
 type Answer =
-  /** `unchanged` is a first copy's report that it has changed nothing, and left no receipt. */
+  /** `unchanged` is a first send's report that it has changed nothing, and left no receipt. */
   | { kind: "final" | "unchanged"; result: WriteAck | DndError }
   /** Neither has had an effect. `refused` stands for `outdated` and `superseded`. */
   | { kind: "refused" | "not-applied"; result: DndError }
@@ -83,7 +83,7 @@ type Answer =
 
 export class RepeatingClient {
   readonly #options: ClientOptions;
-  /** For each copy that is on its way to a node, the function that delivers it. */
+  /** For each send that is on its way to a node, the function that delivers it. */
   readonly #inTransit = new Set<() => Promise<void>>();
   /** The nodes' time minus the virtual time. Undefined while they advise against tags. */
   #timeOffsetMs: number | undefined;
@@ -94,18 +94,18 @@ export class RepeatingClient {
     this.#options = options;
   }
 
-  /** @throws {DndError} whose outcome is `not-applied` only if no copy can have an effect */
+  /** @throws {DndError} whose outcome is `not-applied` only if no send can have an effect */
   async write(
     operation: RepeatableWrite,
     { w, timeoutMs = 10 * SECOND_MS }: WriteOptions,
   ): Promise<WriteAck> {
     const call: Call = { operation, w, timeoutMs, endsAt: Date.now() + timeoutMs, lanes: [] };
 
-    // While no copy can have had an effect, start over with a new tag and a new first copy.
-    let answer = await this.#sendCopies(call);
+    // While no send can have had an effect, start over with a new tag and a new first send.
+    let answer = await this.#sendWithTag(call);
     for (let count = 1; count < MAX_TAGS_PER_CALL; count++) {
       if (answer.kind === "not-applied" && Date.now() < call.endsAt) {
-        answer = await this.#sendCopies(call);
+        answer = await this.#sendWithTag(call);
       }
     }
     if (answer.kind === "refused") {
@@ -115,7 +115,7 @@ export class RepeatingClient {
     this.#freeLanes.push(...call.lanes);
 
     if (!("result" in answer)) {
-      throw new DndError("timeout", "No copy has a final answer", { outcome: "unknown" });
+      throw new DndError("timeout", "No send has a final answer", { outcome: "unknown" });
     }
     if (answer.result instanceof DndError) {
       throw answer.result;
@@ -123,13 +123,13 @@ export class RepeatingClient {
     return answer.result;
   }
 
-  /** Delivers the copies that are late or lost, and waits until the nodes have executed them. */
-  async deliverLateCopies(): Promise<void> {
+  /** Delivers the sends that are late or lost, and waits until the nodes have executed them. */
+  async deliverLateSends(): Promise<void> {
     await Promise.all([...this.#inTransit].map((deliver) => deliver()));
   }
 
-  /** Sends copies with one new tag, until their answers decide the call or its time is up. */
-  async #sendCopies(call: Call): Promise<Answer> {
+  /** Makes sends with one new tag, until their answers decide the call or its time is up. */
+  async #sendWithTag(call: Call): Promise<Answer> {
     const {
       nextRoute,
       hedgeDelayMs = 100,
@@ -143,21 +143,21 @@ export class RepeatingClient {
     }
 
     const tagged = { ...call, operation: { ...call.operation, ...tag } };
-    const marksFirstCopy = countsAttempts && !mayResend;
+    const marksFirstSend = countsAttempts && !mayResend;
     const answers: Answer[] = [];
     let { endsAt } = call;
     let hedgeAt = 0;
     let onAnswer = () => {};
 
     while (true) {
-      // A marked first copy may have been superseded by its own twin, which another copy can show.
+      // A marked first send may have been superseded by its own twin, which another send can show.
       const isRefused = answers.some(
         (answer, index) =>
           answer.kind === "refused" &&
-          !(index === 0 && marksFirstCopy && answer.result.code === "superseded"),
+          !(index === 0 && marksFirstSend && answer.result.code === "superseded"),
       );
       const isWaiting = answers.some(({ kind }) => kind === "open");
-      const maySend = !isRefused && answers.length < MAX_COPIES_PER_TAG;
+      const maySend = !isRefused && answers.length < MAX_SENDS_PER_TAG;
       if (isRefused) {
         endsAt = Math.min(endsAt, Date.now() + WAIT_AFTER_REFUSAL_MS);
       }
@@ -189,7 +189,7 @@ export class RepeatingClient {
     }
   }
 
-  /** Sends the only copy of a write that a second one could apply again. */
+  /** Makes the only send of a write that a second one could apply again. */
   #sendWithoutTag(call: Call, route: Route): Promise<Answer> {
     const timeout = sleep(call.endsAt - Date.now()).then((): Answer => ({ kind: "unknown" }));
     return Promise.race([this.#send(call, route), timeout]);
@@ -207,7 +207,7 @@ export class RepeatingClient {
     return new Promise((resolve) => {
       const deliver = async () => {
         if (this.#inTransit.delete(deliver)) {
-          const answer = await executeCopy(node, call, attempt);
+          const answer = await executeSend(node, call, attempt);
           runAfter(responseDelayMs, () => resolve(answer));
         }
       };
@@ -245,7 +245,7 @@ export class RepeatingClient {
   }
 }
 
-/** Returns a client with random habits and a clock that may be wrong, whose copies may be late. */
+/** Returns a client with random habits and a clock that may be wrong, whose sends may be late. */
 export function randomClient(nodes: () => readonly SimulatedNode[]): RepeatingClient {
   const randomDelayMs = () => randomInt(chance(1 / 5) ? pick(DELAY_LIMITS_MS) : 3);
   return new RepeatingClient({
@@ -275,18 +275,18 @@ export function randomLaneId(): string {
     .padStart(14, "0");
 }
 
-/** Returns what the answers to the copies with one tag prove, or undefined if nothing yet. */
+/** Returns what the answers to the sends with one tag prove, or undefined if nothing yet. */
 function verdictOf(answers: readonly Answer[], mayResend: boolean): Answer | undefined {
   const find = (wanted: Answer["kind"]) => answers.find(({ kind }) => kind === wanted);
   const mayHaveEffect = mayResend || (find("open") ?? find("unknown")) !== undefined;
   if (mayHaveEffect) {
-    // Every other answer describes only its own copy, and may be due to the effect of another.
+    // Every other answer describes only its own send, and may be due to the effect of another.
     return find("final");
   }
   return find("final") ?? find("unchanged") ?? find("refused") ?? find("not-applied");
 }
 
-async function executeCopy(
+async function executeSend(
   node: SimulatedNode,
   { operation, w, timeoutMs }: Call,
   attempt: number | undefined,
