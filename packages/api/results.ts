@@ -61,7 +61,7 @@ export interface Lock {
 /** A key with its metadata and, if requested, its value. */
 export interface Item<T = unknown> extends Degradable {
   key: string;
-  /** Versions of a key compare as strings, and the greatest one wins. */
+  /** A key's versions grow as strings, except where an update overrules a degraded write. */
   version: string;
   contentType: string;
   /** The size of the stored value in bytes. */

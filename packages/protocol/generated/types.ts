@@ -31,8 +31,8 @@ export declare namespace dnd {
             key: string;
 
             /**
-             * Orders the writes of the key: the greater string wins. A version has 19, 38 or 57 base-36
-             * digits; see "Versions" in SPEC.md.
+             * Orders the writes of the key. A version has 19, 38 or 57 base-36 digits; see "Versions" in
+             * SPEC.md for their order.
              */
             version: string;
 
@@ -75,8 +75,8 @@ export declare namespace dnd {
                 key?: string;
 
                 /**
-                 * Orders the writes of the key: the greater string wins. A version has 19, 38 or 57 base-36
-                 * digits; see "Versions" in SPEC.md.
+                 * Orders the writes of the key. A version has 19, 38 or 57 base-36 digits; see "Versions" in
+                 * SPEC.md for their order.
                  */
                 version?: string;
 
@@ -203,7 +203,7 @@ export declare namespace dnd {
         }
 
         /**
-         * A batch of entries. The receiver keeps each entry whose version is greater than the one it has,
+         * A batch of entries. The receiver keeps each entry whose version wins over the one it has,
          * so updates can be reordered and repeated.
          */
         class Update {

@@ -6,6 +6,7 @@ import {
   assertInvariant,
   ballotOf,
   type Clock,
+  compareVersions,
   derivedVersion,
   isLive,
   RESOLUTION_MS,
@@ -77,7 +78,10 @@ export function evaluateAll(
   { receipts, stopsAtChange = false }: EvaluateOptions = {},
 ): Evaluated {
   let entry = underBallot(current ?? { key, version: absentVersion(clock) }, ballot);
-  assertInvariant(entry.version >= (current?.version ?? ""), "a ballot never lowers a version");
+  assertInvariant(
+    compareVersions(entry.version, current?.version ?? "") >= 0,
+    "a ballot never lowers a version",
+  );
   let replaced = current;
   let processedBytes = 0;
   let elapsedMs = 0;

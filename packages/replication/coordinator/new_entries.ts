@@ -4,10 +4,17 @@
 // A client that wants to repeat a write fixes its version with a timestamp. Every sending then
 // creates the same entry. One that finds a newer unconditional write is refused, and never gets a
 // greater version: another sending may have been applied before that write, which this one would
-// undo.
+// undo. A degraded write is also refused if it finds a later update, to which it would lose.
 import { DndError } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
-import { type Clock, createEntry, firstStamp, restartGraceIfLate } from "@dnd/store/replica";
+import {
+  type Clock,
+  compareVersions,
+  createEntry,
+  firstStamp,
+  type NewEntryOptions,
+  restartGraceIfLate,
+} from "@dnd/store/replica";
 import { isWithinWindow } from "../paxos/receipts.ts";
 import type { KeyRecord } from "../replica/replica.ts";
 import { firstVersion } from "./absent_key.ts";
@@ -40,11 +47,12 @@ export type NextEntries =
 
 /** @throws {DndError} `outdated` if a timestamp is not recent */
 export function entriesAfter(found: Found, run: WriteRun, ticket: WriteTicket): NextEntries {
+  const { isDegraded } = found;
   const entries: Entry[] = [];
   for (const operation of run) {
     checkTimestamp(ticket.clock, operation);
     const replaces = entries.at(-1) ?? found.record;
-    const entry = entryFor(operation, ticket.issuedAt, replaces);
+    const entry = entryFor(operation, ticket.issuedAt, { replaces, isDegraded });
     if (operation.timestamp === undefined) {
       if (found.isFromQuorum && replaces === undefined) {
         entry.version = firstVersion(ticket.clock, ticket.issuedAt);
@@ -77,16 +85,16 @@ function checkTimestamp(clock: Clock, { key, timestamp }: UnconditionalWrite): v
 function entryFor(
   operation: UnconditionalWrite,
   requestedAt: number,
-  replaces: KeyRecord | undefined,
+  lookup: Pick<NewEntryOptions, "replaces" | "isDegraded">,
 ): Entry {
   const { key, timestamp } = operation;
   // Store a value that has already expired as a delete. The grace period of its tombstone would
   // otherwise start at the expiry time, and could end before the other replicas have received it.
   if (operation.op === "delete" || (operation.absoluteExpiry ?? Infinity) <= requestedAt) {
-    return createEntry({ key }, requestedAt, { replaces, timestamp });
+    return createEntry({ key }, requestedAt, { ...lookup, timestamp });
   }
   const { ttlMs, absoluteExpiry: expiresAt } = operation;
-  return createEntry(operation, requestedAt, { ttlMs, expiresAt, replaces, timestamp });
+  return createEntry(operation, requestedAt, { ttlMs, expiresAt, timestamp, ...lookup });
 }
 
 /** Keeps the tombstone of an entry that may reach few replicas from being purged too early. */
@@ -108,12 +116,11 @@ function compareTimestamps(
   attempt: number | undefined,
 ): NextEntries {
   const { key, version } = entries.at(-1) as Entry;
-  const storedStamp = firstStamp(stored.version);
-  const isRepeat = storedStamp === version;
+  const isRepeat = firstStamp(stored.version) === firstStamp(version);
 
   // A repeat goes on, because the earlier sending may have reached too few replicas. A first
   // attempt has no earlier one, so the same version may be another client's, and updated since.
-  if (storedStamp > version || (isRepeat && attempt === 1)) {
+  if (isRepeat ? attempt === 1 : compareVersions(stored.version, version) > 0) {
     const message =
       `Cannot write ${JSON.stringify(key)}: it has a newer version than the timestamp. If the ` +
       "write was sent before, it may have been applied then. Otherwise send it without one";

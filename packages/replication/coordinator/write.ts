@@ -5,6 +5,7 @@
 // network is therefore still the same, old write when it arrives.
 import { DndError } from "@dnd/api";
 import { isLive } from "@dnd/store/replica";
+import { toClientEntry } from "../replica/replica.ts";
 import { entriesAfter, type WriteRun, type WriteTicket } from "./new_entries.ts";
 import type { RunResult, WriteAck } from "./operation.ts";
 import type { Acks, Found, Replicas } from "./replicas.ts";
@@ -39,7 +40,7 @@ export function write(
     const now = ticket.clock.now();
     const results = next.entries.map((entry, at) => {
       const existed = isLive(at === 0 ? found.record : next.entries[at - 1], now);
-      const value = { entry, existed, acked, required, replicas: count };
+      const value = { entry: toClientEntry(entry), existed, acked, required, replicas: count };
       return { status: "fulfilled", value } as const;
     });
     const repeatCount = next.kind === "repeat" ? run.length : 0;

@@ -6,6 +6,7 @@ import {
   applyExpiry,
   assertInvariant,
   isDueForGc,
+  isMarkedDegraded,
   supersedes,
   versionTime,
 } from "@dnd/store/replica";
@@ -65,9 +66,13 @@ export function findCurrentState(
   const isPurged =
     newest === undefined ||
     isDueForGc(applyExpiry(newest, confirmedTime), confirmedTime, purgeHorizon);
-  const hasLostBase = hasStoredBase && isPurged && versionTime(acceptedBallot) < expiryHorizon;
+  const hasExpired = versionTime(acceptedBallot) < expiryHorizon;
+  const hasLostBase = hasStoredBase && isPurged && hasExpired;
 
-  if (proposed !== undefined && !isCovered(proposed, newest)) {
+  const isOpen = (entry: Entry) =>
+    !isCovered(entry, newest) || (!hasExpired && overrulesDegradedWrite(entry, newest));
+
+  if (proposed !== undefined && isOpen(proposed)) {
     return hasLostBase
       ? { ...found, kind: "orphaned", hasStoredBase: false }
       : { ...found, kind: "unfinished", hasStoredBase, entry: proposed };
@@ -78,4 +83,14 @@ export function findCurrentState(
   return proposed?.version === newest.version
     ? { ...found, kind: "committed", hasStoredBase: hasStoredBase && !hasLostBase }
     : { ...found, kind: "written", hasStoredBase: true };
+}
+
+/**
+ * Whether a proposal must be finished although a degraded write covers it. Its proposer may be
+ * about to report it, and so may a repeat that finds its receipt. A round that built on the
+ * degraded write would then erase an acknowledged update. Once the ballot has expired, nobody can
+ * report the proposal any more, and finishing it would only undo the write, which may be a delete.
+ */
+function overrulesDegradedWrite(proposed: Entry, newest: Entry | undefined): boolean {
+  return newest !== undefined && isMarkedDegraded(newest.version) && supersedes(proposed, newest);
 }

@@ -2,6 +2,7 @@ import type { Entry } from "@dnd/protocol";
 import {
   ballotOf,
   derivedVersion,
+  markDegraded,
   nextVersion,
   TOMBSTONE_GRACE_MS,
   withBallot,
@@ -34,6 +35,7 @@ const oldUpdate = updatedAt(LONG_AGO + 1, write);
 const update = updatedAt(RECENTLY, write);
 const laterUpdate = updatedAt(NOW, write);
 const create = updatedAt(LONG_AGO + 3, laterWrite);
+const degradedWrite = { ...laterWrite, version: markDegraded(laterWrite.version) };
 const FROM_ABSENT = { hasStoredBase: false };
 
 const CASES: [situation: string, votes: ReturnType<typeof vote>[], Partial<CurrentState>][] = [
@@ -52,6 +54,21 @@ const CASES: [situation: string, votes: ReturnType<typeof vote>[], Partial<Curre
     "a write that supersedes the base of a proposal",
     [vote(laterWrite, update)],
     { kind: "written", entry: laterWrite },
+  ],
+  [
+    "a recent proposal that is later than a degraded write",
+    [vote(degradedWrite, update)],
+    { kind: "unfinished", entry: update },
+  ],
+  [
+    "an expired proposal that is later than a degraded write",
+    [vote(degradedWrite, updatedAt(LONG_AGO + 3, write))],
+    { kind: "written", entry: degradedWrite },
+  ],
+  [
+    "a recent proposal that only restates what a degraded write has replaced",
+    [vote(degradedWrite, { ...write, version: withBallot(write.version, nextVersion(NOW)) })],
+    { kind: "written", entry: degradedWrite },
   ],
   [
     "a later update without a register, after a proposal",

@@ -82,6 +82,9 @@ export function expiryHorizonAt(confirmedTime: number): number {
  * Whether a committed entry includes or has overruled a proposed state. Comparing versions is not
  * enough: competing proposals for an absent key each invent their own first stamp, so the one that
  * lost may have the greater version. The entry's higher ballot then shows that it has won.
+ *
+ * This compares strings, unlike `compareVersions`, so a degraded write covers a later proposal too.
+ * Otherwise the sweep would finish an abandoned proposal, and could restore a deleted value.
  */
 export function isCovered(proposed: KeyVersion, committed: KeyVersion | undefined): boolean {
   const version = committed?.version ?? "";

@@ -17,6 +17,7 @@ import {
   type RpcRequest,
   type RpcResponse,
 } from "@dnd/protocol";
+import { compareVersions } from "@dnd/store/replica";
 import type { CallOptions } from "../link/link.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import { unreadableError } from "../replica/read.ts";
@@ -125,7 +126,7 @@ export class ReadQueue {
     for (const { key, detail, knownVersion } of lookups) {
       if (detail !== "value") {
         keys[detail].add(key);
-      } else if (knownVersion <= (versionByKey.get(key) ?? knownVersion)) {
+      } else if (compareVersions(knownVersion, versionByKey.get(key) ?? knownVersion) <= 0) {
         versionByKey.set(key, knownVersion);
       }
     }

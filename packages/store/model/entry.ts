@@ -16,6 +16,8 @@ import {
   compareVersions,
   firstStamp,
   isMarkedDegraded,
+  lastStamp,
+  markDegraded,
   nextVersion,
   versionAt,
   withoutBallot,
@@ -41,6 +43,11 @@ export interface NewEntryOptions {
    * supersede `replaces`.
    */
   timestamp?: number | undefined;
+  /**
+   * Whether `replaces` was looked up on less than a majority. The version is then marked, so that
+   * the entry loses to every later update. Default: false.
+   */
+  isDegraded?: boolean;
 }
 
 /**
@@ -52,7 +59,7 @@ export interface NewEntryOptions {
 export function createEntry(
   content: Omit<Entry, "version">,
   requestedAt: number,
-  { ttlMs, expiresAt, replaces, timestamp }: NewEntryOptions = {},
+  { ttlMs, expiresAt, replaces, timestamp, isDegraded = false }: NewEntryOptions = {},
 ): Entry {
   const { key, value, contentType } = content;
   checkContent(content);
@@ -62,10 +69,13 @@ export function createEntry(
     expiresAt = Math.ceil((timestamp === undefined ? requestedAt : timestamp / 1000) + ttlMs);
   }
 
-  const version =
+  // A marked version competes with the last stamp of an update, so it must exceed that one too.
+  const replacedVersion = replaces && isDegraded ? lastStamp(replaces.version) : replaces?.version;
+  const stamp =
     timestamp === undefined
-      ? nextVersion(requestedAt, replaces?.version)
+      ? nextVersion(requestedAt, replacedVersion)
       : versionAt(timestamp, hashOfWrite(timestamp, { key, value, contentType, expiresAt }));
+  const version = isDegraded ? markDegraded(stamp) : stamp;
   if (expiresAt === undefined) {
     return { key, version, value, contentType };
   }

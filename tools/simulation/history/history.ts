@@ -15,7 +15,8 @@ export type Write = Exclude<Operation, { kind: "read" | "modify" }>;
 
 /**
  * Sends operations on one key, which starts out absent, and records their outcomes. A degraded read
- * is left out, and a degraded write counts like one that has timed out. Nothing else is excused.
+ * is left out, and a degraded write counts like one that has timed out, which a running update may
+ * discard. Nothing else is excused.
  */
 export class History {
   readonly key: string;
@@ -40,9 +41,11 @@ export class History {
   async call(node: SimulatedNode, operation: Operation, timeoutMs?: number): Promise<Outcome> {
     const { replicator } = node;
     const request = timeoutMs === undefined ? new ClientRequest() : requestWithin(timeoutMs);
+    const level = this.#chooseLevel();
     const call = this.#begin(operation);
+    call.mayDegrade = level === undefined;
 
-    const [result] = await Promise.allSettled([this.#send(replicator, operation, request)]);
+    const [result] = await Promise.allSettled([this.#send(replicator, operation, level, request)]);
     if (result.status === "rejected") {
       assertNoProgrammingError(result.reason);
     }
@@ -112,10 +115,10 @@ export class History {
   async #send(
     { coordinator }: Replicator,
     operation: Operation,
+    level: "quorum" | undefined,
     request: ClientRequest,
   ): Promise<Entry | number | undefined> {
     const { key } = this;
-    const level = this.#chooseLevel();
     const options = { r: level, w: level, request };
 
     switch (operation.kind) {

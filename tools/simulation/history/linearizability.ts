@@ -4,6 +4,9 @@
 //
 // The specification includes versions: every write has a greater version than the one before it.
 // A call whose outcome is unknown may take effect at any time after it began, or never.
+//
+// A degraded write is such a call, with one more freedom. An update that was already running when
+// the write took effect may have missed it, and then discards it, even if a read has returned it.
 
 /** A request of a client. A write without a value is a delete. */
 export type Operation =
@@ -31,6 +34,8 @@ export interface Call {
   /** Positions in one sequence of all beginnings and ends. */
   start: number;
   end: number;
+  /** Whether the call has named no level. Default: false. */
+  mayDegrade?: boolean;
 }
 
 interface State {
@@ -41,17 +46,28 @@ interface State {
   isVersionHidden: boolean;
 }
 
+/** A state that only degraded writes have replaced. */
+interface Overwritten {
+  state: State;
+  /** The updates that began before this position may still build on the state. */
+  until: number;
+}
+
 /** Whether the calls are linearizable on a key that is absent at first. */
 export function isLinearizable(calls: readonly Call[]): boolean {
   const visited = new Set<string>();
 
-  const search = (remaining: readonly Call[], state: State): boolean => {
+  const search = (
+    remaining: readonly Call[],
+    state: State,
+    overwritten: Overwritten[],
+  ): boolean => {
     const completed = remaining.filter(({ outcome }) => outcome.status !== "unknown");
     if (completed.length === 0) {
       return true;
     }
 
-    const position = JSON.stringify([remaining.map(({ start }) => start), state]);
+    const position = JSON.stringify([remaining.map(({ start }) => start), state, overwritten]);
     if (visited.has(position)) {
       return false;
     }
@@ -59,8 +75,27 @@ export function isLinearizable(calls: readonly Call[]): boolean {
 
     const firstEnd = Math.min(...completed.map(({ end }) => end));
     return remaining.some((call, index) => {
-      const next = call.start < firstEnd ? step(state, call) : undefined;
-      return next !== undefined && search(remaining.toSpliced(index, 1), next);
+      if (call.start >= firstEnd) {
+        return false;
+      }
+      const continuesFrom = (base: State, stillOverwritten: Overwritten[]) => {
+        const next = step(base, call);
+        return next !== undefined && search(remaining.toSpliced(index, 1), next, stillOverwritten);
+      };
+
+      if (isUnconditionalWrite(call.operation)) {
+        const isDegraded = call.mayDegrade === true && call.outcome.status === "unknown";
+        return continuesFrom(state, isDegraded ? [...overwritten, { state, until: firstEnd }] : []);
+      }
+      return (
+        continuesFrom(state, changes(state, call.operation) ? [] : overwritten) ||
+        overwritten.some(
+          (old) =>
+            call.start < old.until &&
+            changes(old.state, call.operation) &&
+            continuesFrom(old.state, []),
+        )
+      );
     });
   };
 
@@ -68,7 +103,7 @@ export function isLinearizable(calls: readonly Call[]): boolean {
   const withStatus = (...statuses: Outcome["status"][]) =>
     calls.filter(({ outcome }) => statuses.includes(outcome.status));
   const initial = { value: undefined, version: "", isVersionHidden: false };
-  return search([...withStatus("ok", "refused"), ...withStatus("unknown")], initial);
+  return search([...withStatus("ok", "refused"), ...withStatus("unknown")], initial, []);
 }
 
 /** Returns the state after a call, or undefined if the call cannot take effect in this state. */
@@ -98,6 +133,16 @@ function step(state: State, { operation, outcome }: Call): State | undefined {
   const isNewVersion = operation.kind !== "read" || state.isVersionHidden;
   const isExpected = isNewVersion ? version > state.version : version === state.version;
   return isExpected ? { value, version, isVersionHidden: false } : undefined;
+}
+
+function isUnconditionalWrite(operation: Operation): boolean {
+  return operation.kind === "write" && (operation.ifMatch ?? operation.ifNoneMatch) === undefined;
+}
+
+function changes(state: State, operation: Operation): boolean {
+  const isRead =
+    operation.kind === "read" || (operation.kind === "modify" && operation.effect === "none");
+  return !isRead && !isRefused(state, operation);
 }
 
 function isRefused({ value, version, isVersionHidden }: State, operation: Operation): boolean {

@@ -46,6 +46,20 @@ describe("isLinearizable", () => {
     expect(sequential([INCREMENT, UNKNOWN], [READ, ok(2, "a")])).to.equal(false);
   });
 
+  it("lets an update discard a degraded write that was read, but only if it began before", () => {
+    const check = (updateStart: number, mayDegrade: boolean) =>
+      isLinearizable([
+        { operation: { kind: "write", value: 7 }, outcome: UNKNOWN, start: 0, end: 1, mayDegrade },
+        { operation: READ, outcome: ok(7, "b"), start: 3, end: 4 },
+        { operation: INCREMENT, outcome: ok(1, "a"), start: updateStart, end: 6 },
+        { operation: READ, outcome: ok(1, "a"), start: 7, end: 8 },
+      ]);
+
+    expect(check(2, true)).to.equal(true);
+    expect(check(5, true)).to.equal(false);
+    expect(check(2, false)).to.equal(false);
+  });
+
   it("requires a change function to see the latest value", () => {
     const take: Operation = { kind: "modify", effect: "delete" };
     const found: Outcome = { status: "ok", value: 1 };

@@ -136,7 +136,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a proposal is adopted although a later write covers it": {
     file: "replication/paxos/current_state.ts",
-    original: " && !isCovered(proposed, newest)",
+    original: " && isOpen(proposed)",
     replacement: "",
     caughtBy: "contention",
   },

@@ -191,15 +191,15 @@ export const REPEAT_MUTANTS: Readonly<Record<string, Mutant>> = {
   // Timestamps
   "repeats: a node raises the version of a superseded copy": {
     file: "replication/coordinator/new_entries.ts",
-    original: "const entry = entryFor(operation, ticket.issuedAt, replaces);",
+    original: "const entry = entryFor(operation, ticket.issuedAt, { replaces, isDegraded });",
     replacement:
-      "let entry = entryFor(operation, ticket.issuedAt, replaces); if (replaces && firstStamp(replaces.version) > entry.version) { entry = entryFor({ ...operation, timestamp: undefined }, ticket.issuedAt, replaces); }",
+      "let entry = entryFor(operation, ticket.issuedAt, { replaces, isDegraded }); if (replaces && firstStamp(replaces.version) > entry.version) { entry = entryFor({ ...operation, timestamp: undefined }, ticket.issuedAt, { replaces, isDegraded }); }",
     caughtBy: "late-put",
   },
   "repeats: a superseded copy is acknowledged": {
     file: "replication/coordinator/new_entries.ts",
-    original: "storedStamp > version ||",
-    replacement: "",
+    original: "compareVersions(stored.version, version) > 0",
+    replacement: "false",
     caughtBy: "late-put",
   },
   "repeats: an update of a put supersedes its repeat": {
@@ -210,8 +210,8 @@ export const REPEAT_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "repeats: a first copy takes another client's version for its own": {
     file: "replication/coordinator/new_entries.ts",
-    original: "(isRepeat && attempt === 1)",
-    replacement: "false",
+    original: "isRepeat ? attempt === 1",
+    replacement: "isRepeat ? false",
     caughtBy: "late-put",
   },
   "repeats: a repeat that finds its version is not replicated": {

@@ -2,7 +2,7 @@
 // only in what they do when none can form.
 import { DndError, hasCode } from "@dnd/api";
 import { type Entry, partitionOf } from "@dnd/protocol";
-import { hasValue, supersedes } from "@dnd/store/replica";
+import { compareVersions, hasValue, supersedes } from "@dnd/store/replica";
 import type { NodeContext } from "../../context.ts";
 import type { ReadResponse } from "../../replica/replica.ts";
 import type { Acks, Found, LookupDetail, Reach } from "../replicas.ts";
@@ -182,7 +182,7 @@ async function requireOlder(
 ): Promise<ReadResponse> {
   const response = await request;
   const { record } = response;
-  if (record !== undefined && hasValue(record) && record.version >= version) {
+  if (record !== undefined && hasValue(record) && compareVersions(record.version, version) >= 0) {
     throw new DndError("storage-full", "has a value for which the other disks are too full");
   }
   return response;
