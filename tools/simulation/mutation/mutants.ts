@@ -8,6 +8,7 @@ import { BACKUP_MUTANTS } from "./backup_mutants.ts";
 import { CACHE_MUTANTS } from "./cache_mutants.ts";
 import { CONSENSUS_MUTANTS } from "./consensus_mutants.ts";
 import { DAMAGE_MUTANTS } from "./damage_mutants.ts";
+import { DEGRADED_ORDER_MUTANTS } from "./degraded_order_mutants.ts";
 import { FILE_COPY_MUTANTS } from "./file_copy_mutants.ts";
 import { FOUNDING_MUTANTS } from "./founding_mutants.ts";
 import { GROUP_MUTANTS } from "./group_mutants.ts";
@@ -492,6 +493,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   ...CACHE_MUTANTS,
   ...DAMAGE_MUTANTS,
   ...PREFER_QUORUM_MUTANTS,
+  ...DEGRADED_ORDER_MUTANTS,
   ...QUORUM_MUTANTS,
   ...READ_MUTANTS,
   ...LONG_WORK_MUTANTS,

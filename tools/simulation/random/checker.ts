@@ -11,6 +11,7 @@ import { Race } from "../history/race.ts";
 import { invariant } from "../invariant_violation.ts";
 import { pick } from "../prng.ts";
 import { MINUTE_MS, SECOND_MS, waitUntil } from "../virtual_time.ts";
+import { OutageCounters } from "./outage_counters.ts";
 
 const CONVERGENCE_TIMEOUT_MS = 5 * MINUTE_MS;
 const ALL_PARTITIONS = Array.from({ length: PARTITION_COUNT }, (_, partition) => partition);
@@ -26,6 +27,7 @@ interface DiskLoss {
 export class Checker {
   /** The quorum operations whose histories must be linearizable. */
   readonly race: Race = new Race();
+  readonly outageCounters: OutageCounters;
   readonly #cluster: SimulatedCluster;
   /** The newest entry or tombstone of each key that a quorum has acknowledged. */
   readonly #quorumEntries = new Map<string, Entry>();
@@ -38,6 +40,7 @@ export class Checker {
 
   constructor(cluster: SimulatedCluster) {
     this.#cluster = cluster;
+    this.outageCounters = new OutageCounters(cluster);
   }
 
   get acknowledgedWrites(): number {
@@ -111,6 +114,7 @@ export class Checker {
     this.#cluster.network.links.heal();
     await assertRegistersDisappear(this.#cluster);
     await this.race.verify(pick(this.#cluster.nodes));
+    await this.outageCounters.verify(pick(this.#cluster.nodes));
   }
 
   async #verifyConvergence(): Promise<void> {

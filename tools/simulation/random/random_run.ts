@@ -25,6 +25,8 @@ export interface RunSummary {
   acknowledgedWrites: number;
   /** How many quorum operations with a definite result were checked for linearizability. */
   linearizedOperations: number;
+  /** How many acknowledged updates had to outlast an older degraded write. */
+  updatesAfterDegradedWrites: number;
   /** How many members automatic re-replication removed. */
   replacedMembers: number;
   installedSnapshots: number;
@@ -69,7 +71,9 @@ export function randomRun(seed: number, copyMethod: CopyMethod = "keys"): Promis
     });
 
     const traffic = createHash("sha1");
-    cluster.network.onResponse = ({ name, body }, response) => {
+    cluster.network.onResponse = (rpc, response) => {
+      checker.outageCounters.observe(rpc);
+      const { name, body } = rpc;
       // Hash only the size of a snapshot's messages, which contain its random id and the store's.
       for (const message of [body, response]) {
         traffic.update(name.endsWith("Snapshot") ? String(message.length) : message);
@@ -105,6 +109,7 @@ export function randomRun(seed: number, copyMethod: CopyMethod = "keys"): Promis
     return {
       acknowledgedWrites: checker.acknowledgedWrites,
       linearizedOperations: checker.race.count("ok") + checker.race.count("refused"),
+      updatesAfterDegradedWrites: checker.outageCounters.updateCount,
       replacedMembers: cluster.replacedIds.size,
       installedSnapshots: cluster.installedSnapshots,
       durationMs: Date.now() - startedAt,

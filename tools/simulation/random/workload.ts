@@ -6,6 +6,7 @@
 //                  those that are not degraded are linearizable
 //     session/*    touched and saved concurrently: a read-modify-write never undoes a later write
 //     expiring/*   counters whose TTL outlasts the run: no clock makes them start over
+//     outage/*     written once, and then incremented: a degraded write erases no later update
 //
 // Half of the writes of race/* and expiring/* come from clients that repeat them on other nodes.
 import type { RequestCoordinator, ScanRequest } from "@dnd/replication";
@@ -111,6 +112,8 @@ export class Workload {
       await this.#raceQuorumOperations(node);
     } else if (chance(1 / 50)) {
       await (chance(1 / 2) ? this.#list(node) : this.#scan());
+    } else if (chance(1 / 10)) {
+      await this.#checker.outageCounters.write(node);
     } else if (chance(1 / 8)) {
       await this.#raceSession();
     } else if (this.#hasCreatedPermanentKeys && chance(1 / 8)) {

@@ -7,6 +7,7 @@ import { CLOCK_SCENARIOS } from "./clocks.ts";
 import { CONSENSUS_SCENARIOS } from "./consensus.ts";
 import { CONSISTENCY_SCENARIOS } from "./consistency.ts";
 import { DATA_LOSS_SCENARIOS } from "./data_loss.ts";
+import { DEGRADED_ORDER_SCENARIOS } from "./degraded_order.ts";
 import { DIGEST_READ_SCENARIOS } from "./digest_reads.ts";
 import { FAILING_LINK_SCENARIOS } from "./failing_links.ts";
 import { FAILING_READ_SCENARIOS } from "./failing_reads.ts";
@@ -60,6 +61,7 @@ const TOPIC_SCENARIOS: readonly Scenario[] = [
   ...OVERDUE_WRITE_SCENARIOS,
   ...FOUNDING_SCENARIOS,
   ...PREFER_QUORUM_SCENARIOS,
+  ...DEGRADED_ORDER_SCENARIOS,
   ...STARTUP_SCENARIOS,
   ...REBALANCING_SCENARIOS,
   ...HANDOFF_QUORUM_SCENARIOS,
