@@ -129,6 +129,7 @@ export interface DndErrorOptions {
   outcome?: WriteOutcome;
   acked?: number;
   required?: number;
+  index?: number | undefined;
   requestId?: string;
   retryAfterMs?: number;
   peer?: { cluster: string; nodeId: string };
@@ -159,6 +160,8 @@ export class DndError extends Error {
   readonly acked: number | undefined;
   /** For a `partial` write, the number of acknowledgements that its consistency level requires. */
   readonly required: number | undefined;
+  /** For a failed transaction, the position of the operation that has failed, from 0. */
+  readonly index: number | undefined;
   /** Identifies the request in the node's log. */
   readonly requestId: string | undefined;
   /** How long the node asks the caller to wait before retrying, in milliseconds. */
@@ -187,6 +190,7 @@ export class DndError extends Error {
     this.outcome = options.outcome ?? implied.outcome;
     this.acked = options.acked;
     this.required = options.required;
+    this.index = options.index;
     this.requestId = options.requestId;
     this.retryAfterMs = options.retryAfterMs ?? implied.retryAfterMs;
     this.peer = options.peer;

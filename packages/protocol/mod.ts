@@ -25,19 +25,29 @@ export {
   MAX_DATAGRAM_BYTES,
 } from "./datagram.ts";
 export { ChangeType, MemberState } from "./enums.ts";
-export { internalKey, isInternalKey, ownerOf } from "./internal_key.ts";
+export {
+  ballotOfRecord,
+  internalKey,
+  isInternalKey,
+  isRecordKey,
+  ownerOf,
+  recordKey,
+} from "./internal_key.ts";
 export { KEY_BYTES, Keyring, type Psk } from "./keyring.ts";
 export type {
   Ack,
   Attempt,
   ChangeMessage,
+  Decision,
   Entry,
   EntryHeader,
   Invitation,
+  KeyLock,
   KeyVersion,
   ListedEntry,
   ListVersionsRequest,
   ListVersionsResponse,
+  Lock,
   MemberUpdate,
   MessageInput,
   MessageName,

@@ -3,7 +3,7 @@
 // protocol revision.
 import { hash } from "node:crypto";
 import { BUCKETS_PER_PARTITION, hashKey, PARTITION_COUNT } from "@dnd/api";
-import { ownerOf } from "./internal_key.ts";
+import { isRecordKey, ownerOf, partitionOfRecord } from "./internal_key.ts";
 
 export { BUCKETS_PER_PARTITION, PARTITION_COUNT };
 
@@ -19,11 +19,15 @@ const latest = { key: "", bucket: 0 };
 /**
  * Returns the bucket of a key, from 0 to 65,535, as {@linkcode hashKey} computes it. Buckets are
  * numbered across all partitions, so partition `p` has buckets `64p` to `64p + 63`. An internal key
- * is in the bucket of its owner.
+ * is in the bucket of its owner, and a record in the partition that it names.
  */
 export function bucketOf(key: string): number {
   if (key !== latest.key) {
-    latest.bucket = hashKey(ownerOf(key));
+    const owner = ownerOf(key);
+    latest.bucket = isRecordKey(owner)
+      ? (partitionOfRecord(owner) % PARTITION_COUNT) * BUCKETS_PER_PARTITION +
+        (hashKey(owner) % BUCKETS_PER_PARTITION)
+      : hashKey(owner);
     latest.key = key;
   }
   return latest.bucket;

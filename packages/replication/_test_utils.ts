@@ -21,11 +21,7 @@ import { Gate } from "./gate/gate.ts";
 import { StartupGate } from "./gate/startup_gate.ts";
 import type { ExecuteOptions } from "./request_coordinator.ts";
 import type { Consistency } from "./coordinator/policy/levels.ts";
-import {
-  soleResult,
-  type WriteAck,
-  type WriteOperation,
-} from "./coordinator/operation.ts";
+import { soleResult, type WriteAck, type WriteOperation } from "./coordinator/operation.ts";
 import { write } from "./coordinator/write.ts";
 import type { ReplicationEmitter } from "./events.ts";
 import { createRpcHandler } from "./handlers.ts";
@@ -214,6 +210,7 @@ export class StaticCluster {
     const components = createComponents(placement, events, { ...work, map, transport });
     const node = { id, level, ...components, gate: gateOf(components) };
     node.gate.startup.close();
+    await node.locks.load();
 
     const localStatus = async () => ({
       inSyncPartitions: placement.states.inSync.toBytes(),
@@ -501,7 +498,10 @@ export function briefly(): TimeLimit {
 }
 
 /** The consistency of one operation, for the functions below the coordinator. */
-export function at(level: ConsistencyLevel, { signal }: { signal: AbortSignal } = patiently()): Consistency {
+export function at(
+  level: ConsistencyLevel,
+  { signal }: { signal: AbortSignal } = patiently(),
+): Consistency {
   return { level, signal };
 }
 

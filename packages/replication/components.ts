@@ -2,10 +2,13 @@
 import type { WorkContext } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
+import { LockWatchdog } from "./atomic/transaction/lock_watchdog.ts";
+import { RecordSettler } from "./atomic/transaction/settler.ts";
 import { ChangeFeed } from "./changes/change_feed.ts";
 import type { NodeContext } from "./context.ts";
 import { replicasAt } from "./coordinator/policy/choose.ts";
 import { read } from "./coordinator/read.ts";
+import { Strict } from "./coordinator/policy/strict.ts";
 import { Gate, type GateOptions } from "./gate/gate.ts";
 import { StartupGate } from "./gate/startup_gate.ts";
 import type { ReplicationEmitter } from "./events.ts";
@@ -20,6 +23,7 @@ import { ReportTable } from "./peers/report_table.ts";
 import type { Placement } from "./placement/placement.ts";
 import { InboundValues } from "./replica/inbound_values.ts";
 import { LocalReplica } from "./replica/local_replica.ts";
+import { LockTable } from "./replica/lock_table.ts";
 import { Quarantine, type QuarantineOptions } from "./replica/quarantine.ts";
 import { toEntry } from "./replica/replica.ts";
 import { SnapshotSource } from "./replica/snapshot_source.ts";
@@ -50,6 +54,7 @@ export interface RunningComponents extends NodeComponents {
   readonly clockSync: ClockSync;
   readonly maintenance: MaintenanceLoop;
   readonly gate: Gate;
+  readonly lockWatchdog: LockWatchdog;
 }
 
 /** Creates the components that serve requests and RPCs. It starts no background work. */
@@ -67,10 +72,14 @@ export function createComponents(
   );
   const publish = changeFeed.publish.bind(changeFeed);
   const forward = (entry: Entry) => rpc.replicateAsync(entry);
-  const replica = { map, pacer, tasks, placement, publish, forward };
+  const replica = { locks: new LockTable(map), map, pacer, tasks, placement, publish, forward };
   const reports = new ReportTable(placement.self.id);
   const pauses = new PauseDetector(options);
-  const context = {
+  const settler = new RecordSettler(map.clock, events, (signal) =>
+    new Strict(context, { level: "quorum", signal, awaitsOwnVote: true }).ignoringLocks(),
+  );
+  const context: NodeContext = {
+    settler,
     ...replica,
     localReplica: new LocalReplica(replica),
     inbound: new InboundValues(map),
@@ -125,5 +134,11 @@ export function startComponents(
     hasCaughtUp: () => maintenance.hasCaughtUp,
     isClockSettled: () => clockSync.isSettled,
   });
-  return { ...context, clockSync, maintenance, gate: new Gate(context, startupGate, options) };
+  return {
+    ...context,
+    clockSync,
+    maintenance,
+    lockWatchdog: new LockWatchdog(context),
+    gate: new Gate(context, startupGate, options),
+  };
 }

@@ -1,6 +1,7 @@
 import type { ReplicationEmitter } from "./events.ts";
 import type { HintStore } from "./hints/hint_store.ts";
 import type { PauseDetector } from "./link/pause_detector.ts";
+import type { Settler } from "./paxos/transaction.ts";
 import type { PeerTable } from "./peers/peer_table.ts";
 import type { RemoteReplica } from "./peers/remote_replica.ts";
 import type { ReportTable } from "./peers/report_table.ts";
@@ -18,6 +19,7 @@ export interface NodeContext extends ReplicaContext {
   readonly reports: ReportTable;
   readonly hints: HintStore;
   readonly events: ReplicationEmitter;
+  readonly settler: Settler;
   readonly pauses: PauseDetector;
   readonly maxReceipts?: number | undefined;
 }

@@ -49,6 +49,12 @@ export interface ReplicationEvents {
   repeat: [count: number];
   /** A delayed write was refused, because it would have undone a newer one. */
   overdueWrite: [];
+  /** A transaction that this node has coordinated has changed its keys. */
+  transactionCommit: [];
+  /** An attempt of a transaction has started again, because of another node. */
+  transactionConflict: [];
+  /** This node has finished or aborted a transaction in place of its coordinator. */
+  transactionSettled: [outcome: "committed" | "aborted"];
   /** A quorum read has found outdated replicas, and is repairing them. */
   readRepair: [];
   /** Hints have been sent to their peer, or were given up and left to anti-entropy. */

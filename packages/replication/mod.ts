@@ -56,6 +56,11 @@
  */
 export type { ChangeFunction, StoredValue } from "@dnd/api";
 export type { ListedEntry } from "@dnd/protocol";
+export type {
+  TransactionOperation,
+  TransactionOptions,
+  TransactionResult,
+} from "./atomic/transaction/transact.ts";
 export type { BackupSync } from "./anti_entropy/backup_sync.ts";
 export type { ChangeFeed } from "./changes/change_feed.ts";
 export type { KeyChange } from "./changes/key_change.ts";

@@ -113,6 +113,7 @@ export class Replicator {
     const { gate, clockSync, heartbeats, rpc, maintenance, hintDelivery } = this.#components;
     gate.startup.close();
     this.#components.pauses.stop();
+    this.#components.lockWatchdog.close();
     for (const component of [clockSync, heartbeats, this.changeFeed, rpc]) {
       component.close();
     }

@@ -10,6 +10,14 @@ import {
 } from "@dnd/api";
 import { EwmaRate, performance } from "@dnd/async";
 import { type EntryHeader, partitionOf } from "@dnd/protocol";
+import {
+  checkTransaction,
+  isReadOnly,
+  transact,
+  type TransactionOperation,
+  type TransactionOptions,
+  type TransactionResult,
+} from "./atomic/transaction/transact.ts";
 import { update, type UpdateOptions } from "./atomic/update.ts";
 import type { NodeContext } from "./context.ts";
 import type { WriteRun } from "./coordinator/new_entries.ts";
@@ -34,7 +42,7 @@ import { write } from "./coordinator/write.ts";
 import { paceWrites } from "./gate/bulk_writes.ts";
 import { ClientRequest } from "./gate/client_request.ts";
 import type { Gate, KeySet, SetWork } from "./gate/gate.ts";
-import { divideIntoSets } from "./gate/key_sets.ts";
+import { divideIntoSets, MAX_SET_KEYS } from "./gate/key_sets.ts";
 import type { KeyCount } from "./replica/count_page.ts";
 import { estimateCount } from "./replica/index_walk.ts";
 import type { ListRequest, ListResult } from "./replica/list_page.ts";
@@ -128,6 +136,42 @@ export class RequestCoordinator {
       set.runs.forEach((run, at) => results.set(run, ended[at] as Promise<RunResult<unknown>>));
     }
     return runs.map((run) => results.get(run) as Promise<RunResult<ResultOf<T>>>);
+  }
+
+  /**
+   * Executes operations on any keys in order, and all or none of them. Transactions are strictly
+   * serializable with each other and with all other operations, and need a majority of the replicas
+   * of each key.
+   *
+   * @returns the result of each operation
+   * @throws {DndError} the error of the first operation that is invalid or fails, with its `index`;
+   *   or as {@linkcode execute}
+   */
+  async transact(
+    operations: readonly TransactionOperation[],
+    options: TransactionOptions & Pick<ExecuteOptions, "request"> = {},
+  ): Promise<TransactionResult[]> {
+    const { request = new ClientRequest() } = options;
+    checkLevel(options.w);
+    checkTransaction(operations, options);
+    const [first] = operations;
+    if (first === undefined) {
+      return [];
+    }
+
+    // It passes the gate as a run on its first key.
+    const context = this.#begin(request);
+    const set: KeySet = {
+      kind: isReadOnly(operations) ? "read" : "update",
+      level: "quorum",
+      bytes: 0,
+      keyCount: Math.min(operations.length, MAX_SET_KEYS),
+      runs: [[{ op: "get", key: first.key }]],
+    };
+    const [answer] = this.#runEach(request, set, (_runs, ticket) => [
+      transact(context, operations, ticket, options),
+    ]);
+    return soleResult((await answer)?.results ?? []);
   }
 
   /**

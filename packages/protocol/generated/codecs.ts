@@ -3935,6 +3935,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 this.drainingPartitions = [];
                 this.refusedEntries = [];
                 this.unreadableEntries = [];
+                this.pending = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -3946,6 +3947,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ReplicateResponse.prototype.refusedEntries = $util.emptyArray;
             ReplicateResponse.prototype.backgroundShare = 0;
             ReplicateResponse.prototype.unreadableEntries = $util.emptyArray;
+            ReplicateResponse.prototype.pending = $util.emptyArray;
 
             let $oneOfFields;
 
@@ -3972,6 +3974,9 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(33).double(message.backgroundShare);
                 if (message.unreadableEntries != null && message.unreadableEntries.length)
                     writer.uint32(42).uint32s(message.unreadableEntries);
+                if (message.pending != null && message.pending.length)
+                    for (let i = 0; i < message.pending.length; ++i)
+                        $root.dnd.v1.KeyLock.encode(message.pending[i], writer.uint32(50).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -4063,6 +4068,14 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.unreadableEntries.push(reader.uint32());
                             continue;
                         }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.pending && message.pending.length))
+                                message.pending = [];
+                            message.pending.push($root.dnd.v1.KeyLock.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -4119,6 +4132,16 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let i = 0; i < object.unreadableEntries.length; ++i)
                         message.unreadableEntries[i] = object.unreadableEntries[i] >>> 0;
                 }
+                if (object.pending) {
+                    if (!$Array.isArray(object.pending))
+                        throw $TypeError(".dnd.v1.ReplicateResponse.pending: array expected");
+                    message.pending = $Array(object.pending.length);
+                    for (let i = 0; i < object.pending.length; ++i) {
+                        if (!$util.isObject(object.pending[i]))
+                            throw $TypeError(".dnd.v1.ReplicateResponse.pending: object expected");
+                        message.pending[i] = $root.dnd.v1.KeyLock.fromObject(object.pending[i], _depth + 1);
+                    }
+                }
                 return message;
             };
 
@@ -4134,6 +4157,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.drainingPartitions = [];
                     object.refusedEntries = [];
                     object.unreadableEntries = [];
+                    object.pending = [];
                 }
                 if (options.defaults)
                     object.backgroundShare = 0;
@@ -4155,6 +4179,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.unreadableEntries = $Array(message.unreadableEntries.length);
                     for (let j = 0; j < message.unreadableEntries.length; ++j)
                         object.unreadableEntries[j] = message.unreadableEntries[j];
+                }
+                if (message.pending && message.pending.length) {
+                    object.pending = $Array(message.pending.length);
+                    for (let j = 0; j < message.pending.length; ++j)
+                        object.pending[j] = $root.dnd.v1.KeyLock.toObject(message.pending[j], options, _depth + 1);
                 }
                 return object;
             };
@@ -5126,6 +5155,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 this.headers = [];
                 this.unreadableKeys = [];
                 this.absentKeys = [];
+                this.pending = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -5138,6 +5168,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ReadResponse.prototype.headers = $util.emptyArray;
             ReadResponse.prototype.unreadableKeys = $util.emptyArray;
             ReadResponse.prototype.absentKeys = $util.emptyArray;
+            ReadResponse.prototype.pending = $util.emptyArray;
 
             let $oneOfFields;
 
@@ -5171,6 +5202,9 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (message.absentKeys != null && message.absentKeys.length)
                     for (let i = 0; i < message.absentKeys.length; ++i)
                         writer.uint32(50).string(message.absentKeys[i]);
+                if (message.pending != null && message.pending.length)
+                    for (let i = 0; i < message.pending.length; ++i)
+                        $root.dnd.v1.KeyLock.encode(message.pending[i], writer.uint32(58).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -5251,6 +5285,14 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.absentKeys.push(reader.stringVerify());
                             continue;
                         }
+                    case 7: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.pending && message.pending.length))
+                                message.pending = [];
+                            message.pending.push($root.dnd.v1.KeyLock.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -5324,6 +5366,16 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let i = 0; i < object.absentKeys.length; ++i)
                         message.absentKeys[i] = $String(object.absentKeys[i]);
                 }
+                if (object.pending) {
+                    if (!$Array.isArray(object.pending))
+                        throw $TypeError(".dnd.v1.ReadResponse.pending: array expected");
+                    message.pending = $Array(object.pending.length);
+                    for (let i = 0; i < object.pending.length; ++i) {
+                        if (!$util.isObject(object.pending[i]))
+                            throw $TypeError(".dnd.v1.ReadResponse.pending: object expected");
+                        message.pending[i] = $root.dnd.v1.KeyLock.fromObject(object.pending[i], _depth + 1);
+                    }
+                }
                 return message;
             };
 
@@ -5341,6 +5393,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.headers = [];
                     object.unreadableKeys = [];
                     object.absentKeys = [];
+                    object.pending = [];
                 }
                 if (message.entries && message.entries.length) {
                     object.entries = $Array(message.entries.length);
@@ -5368,6 +5421,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.absentKeys = $Array(message.absentKeys.length);
                     for (let j = 0; j < message.absentKeys.length; ++j)
                         object.absentKeys[j] = message.absentKeys[j];
+                }
+                if (message.pending && message.pending.length) {
+                    object.pending = $Array(message.pending.length);
+                    for (let j = 0; j < message.pending.length; ++j)
+                        object.pending[j] = $root.dnd.v1.KeyLock.toObject(message.pending[j], options, _depth + 1);
                 }
                 return object;
             };
@@ -9299,6 +9357,9 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             Proposal.prototype.attempts = $util.emptyArray;
             Proposal.prototype.hasStoredBase = null;
             Proposal.prototype.receipts = null;
+            Proposal.prototype.lock = null;
+            Proposal.prototype.unlockedVersion = null;
+            Proposal.prototype.decision = null;
 
             let $oneOfFields;
 
@@ -9320,6 +9381,24 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 set: $util.oneOfSetter($oneOfFields)
             });
 
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Proposal.prototype, "_lock", {
+                get: $util.oneOfGetter($oneOfFields = ["lock"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Proposal.prototype, "_unlockedVersion", {
+                get: $util.oneOfGetter($oneOfFields = ["unlockedVersion"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Proposal.prototype, "_decision", {
+                get: $util.oneOfGetter($oneOfFields = ["decision"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
             Proposal.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -9336,6 +9415,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(24).bool(message.hasStoredBase);
                 if (message.receipts != null && $Object.hasOwnProperty.call(message, "receipts"))
                     writer.uint32(34).bytes(message.receipts);
+                if (message.lock != null && $Object.hasOwnProperty.call(message, "lock"))
+                    $root.dnd.v1.Lock.encode(message.lock, writer.uint32(42).fork(), _depth + 1).ldelim();
+                if (message.unlockedVersion != null && $Object.hasOwnProperty.call(message, "unlockedVersion"))
+                    writer.uint32(50).string(message.unlockedVersion);
+                if (message.decision != null && $Object.hasOwnProperty.call(message, "decision"))
+                    writer.uint32(58).bytes(message.decision);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -9398,6 +9483,27 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._receipts = "receipts";
                             continue;
                         }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            message.lock = $root.dnd.v1.Lock.decode(reader, reader.size(), $undefined, _depth + 1, message.lock);
+                            message._lock = "lock";
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            message.unlockedVersion = reader.stringVerify();
+                            message._unlockedVersion = "unlockedVersion";
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 2)
+                                break;
+                            message.decision = reader.bytes();
+                            message._decision = "decision";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -9447,6 +9553,18 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         $util.base64.decode(object.receipts, message.receipts = $util.newBuffer($util.base64.length(object.receipts)), 0);
                     else if (object.receipts.length >= 0)
                         message.receipts = object.receipts;
+                if (object.lock != null) {
+                    if (!$util.isObject(object.lock))
+                        throw $TypeError(".dnd.v1.Proposal.lock: object expected");
+                    message.lock = $root.dnd.v1.Lock.fromObject(object.lock, _depth + 1);
+                }
+                if (object.unlockedVersion != null)
+                    message.unlockedVersion = $String(object.unlockedVersion);
+                if (object.decision != null)
+                    if (typeof object.decision === "string")
+                        $util.base64.decode(object.decision, message.decision = $util.newBuffer($util.base64.length(object.decision)), 0);
+                    else if (object.decision.length >= 0)
+                        message.decision = object.decision;
                 return message;
             };
 
@@ -9471,6 +9589,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.hasStoredBase = message.hasStoredBase;
                 if (message.receipts != null && $Object.hasOwnProperty.call(message, "receipts"))
                     object.receipts = options.bytes === $String ? $util.base64.encode(message.receipts, 0, message.receipts.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.receipts) : message.receipts;
+                if (message.lock != null && $Object.hasOwnProperty.call(message, "lock"))
+                    object.lock = $root.dnd.v1.Lock.toObject(message.lock, options, _depth + 1);
+                if (message.unlockedVersion != null && $Object.hasOwnProperty.call(message, "unlockedVersion"))
+                    object.unlockedVersion = message.unlockedVersion;
+                if (message.decision != null && $Object.hasOwnProperty.call(message, "decision"))
+                    object.decision = options.bytes === $String ? $util.base64.encode(message.decision, 0, message.decision.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.decision) : message.decision;
                 return object;
             };
 
@@ -9479,6 +9603,602 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             };
 
             return Proposal;
+        })();
+
+        v1.Lock = (function() {
+
+            const Lock = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            Lock.prototype.record = "";
+            Lock.prototype.base = "";
+            Lock.prototype.patienceMs = 0;
+
+            Lock.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.record != null && $Object.hasOwnProperty.call(message, "record") && message.record !== "")
+                    writer.uint32(10).string(message.record);
+                if (message.base != null && $Object.hasOwnProperty.call(message, "base") && message.base !== "")
+                    writer.uint32(18).string(message.base);
+                if (message.patienceMs != null && $Object.hasOwnProperty.call(message, "patienceMs") && message.patienceMs !== 0)
+                    writer.uint32(24).uint32(message.patienceMs);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            Lock.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.Lock();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.record = value;
+                            else
+                                delete message.record;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.base = value;
+                            else
+                                delete message.base;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.patienceMs = value;
+                            else
+                                delete message.patienceMs;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            Lock.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.Lock)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.Lock: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.Lock();
+                if (object.record != null)
+                    if (typeof object.record !== "string" || object.record.length)
+                        message.record = $String(object.record);
+                if (object.base != null)
+                    if (typeof object.base !== "string" || object.base.length)
+                        message.base = $String(object.base);
+                if (object.patienceMs != null)
+                    if ($Number(object.patienceMs) !== 0)
+                        message.patienceMs = object.patienceMs >>> 0;
+                return message;
+            };
+
+            Lock.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults) {
+                    object.record = "";
+                    object.base = "";
+                    object.patienceMs = 0;
+                }
+                if (message.record != null && $Object.hasOwnProperty.call(message, "record"))
+                    object.record = message.record;
+                if (message.base != null && $Object.hasOwnProperty.call(message, "base"))
+                    object.base = message.base;
+                if (message.patienceMs != null && $Object.hasOwnProperty.call(message, "patienceMs"))
+                    object.patienceMs = message.patienceMs;
+                return object;
+            };
+
+            Lock.prototype.toJSON = function() {
+                return Lock.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return Lock;
+        })();
+
+        v1.KeyLock = (function() {
+
+            const KeyLock = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            KeyLock.prototype.key = "";
+            KeyLock.prototype.lock = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(KeyLock.prototype, "_lock", {
+                get: $util.oneOfGetter($oneOfFields = ["lock"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            KeyLock.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.key != null && $Object.hasOwnProperty.call(message, "key") && message.key !== "")
+                    writer.uint32(10).string(message.key);
+                if (message.lock != null && $Object.hasOwnProperty.call(message, "lock"))
+                    $root.dnd.v1.Lock.encode(message.lock, writer.uint32(18).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            KeyLock.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.KeyLock();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.key = value;
+                            else
+                                delete message.key;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            message.lock = $root.dnd.v1.Lock.decode(reader, reader.size(), $undefined, _depth + 1, message.lock);
+                            message._lock = "lock";
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            KeyLock.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.KeyLock)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.KeyLock: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.KeyLock();
+                if (object.key != null)
+                    if (typeof object.key !== "string" || object.key.length)
+                        message.key = $String(object.key);
+                if (object.lock != null) {
+                    if (!$util.isObject(object.lock))
+                        throw $TypeError(".dnd.v1.KeyLock.lock: object expected");
+                    message.lock = $root.dnd.v1.Lock.fromObject(object.lock, _depth + 1);
+                }
+                return message;
+            };
+
+            KeyLock.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults)
+                    object.key = "";
+                if (message.key != null && $Object.hasOwnProperty.call(message, "key"))
+                    object.key = message.key;
+                if (message.lock != null && $Object.hasOwnProperty.call(message, "lock"))
+                    object.lock = $root.dnd.v1.Lock.toObject(message.lock, options, _depth + 1);
+                return object;
+            };
+
+            KeyLock.prototype.toJSON = function() {
+                return KeyLock.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return KeyLock;
+        })();
+
+        v1.Decision = (function() {
+
+            const Decision = function (properties) {
+                this.keys = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            Decision.prototype.keys = $util.emptyArray;
+
+            Decision.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.keys != null && message.keys.length)
+                    for (let i = 0; i < message.keys.length; ++i)
+                        $root.dnd.v1.KeyDecision.encode(message.keys[i], writer.uint32(10).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            Decision.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.Decision();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.keys && message.keys.length))
+                                message.keys = [];
+                            message.keys.push($root.dnd.v1.KeyDecision.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            Decision.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.Decision)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.Decision: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.Decision();
+                if (object.keys) {
+                    if (!$Array.isArray(object.keys))
+                        throw $TypeError(".dnd.v1.Decision.keys: array expected");
+                    message.keys = $Array(object.keys.length);
+                    for (let i = 0; i < object.keys.length; ++i) {
+                        if (!$util.isObject(object.keys[i]))
+                            throw $TypeError(".dnd.v1.Decision.keys: object expected");
+                        message.keys[i] = $root.dnd.v1.KeyDecision.fromObject(object.keys[i], _depth + 1);
+                    }
+                }
+                return message;
+            };
+
+            Decision.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults)
+                    object.keys = [];
+                if (message.keys && message.keys.length) {
+                    object.keys = $Array(message.keys.length);
+                    for (let j = 0; j < message.keys.length; ++j)
+                        object.keys[j] = $root.dnd.v1.KeyDecision.toObject(message.keys[j], options, _depth + 1);
+                }
+                return object;
+            };
+
+            Decision.prototype.toJSON = function() {
+                return Decision.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return Decision;
+        })();
+
+        v1.KeyDecision = (function() {
+
+            const KeyDecision = function (properties) {
+                this.receipts = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            KeyDecision.prototype.key = "";
+            KeyDecision.prototype.entry = null;
+            KeyDecision.prototype.receipts = $util.emptyArray;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(KeyDecision.prototype, "_entry", {
+                get: $util.oneOfGetter($oneOfFields = ["entry"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            KeyDecision.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.key != null && $Object.hasOwnProperty.call(message, "key") && message.key !== "")
+                    writer.uint32(10).string(message.key);
+                if (message.entry != null && $Object.hasOwnProperty.call(message, "entry"))
+                    $root.dnd.v1.Entry.encode(message.entry, writer.uint32(18).fork(), _depth + 1).ldelim();
+                if (message.receipts != null && message.receipts.length)
+                    for (let i = 0; i < message.receipts.length; ++i)
+                        $root.dnd.v1.Receipt.encode(message.receipts[i], writer.uint32(26).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            KeyDecision.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.KeyDecision();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.key = value;
+                            else
+                                delete message.key;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            message.entry = $root.dnd.v1.Entry.decode(reader, reader.size(), $undefined, _depth + 1, message.entry);
+                            message._entry = "entry";
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.receipts && message.receipts.length))
+                                message.receipts = [];
+                            message.receipts.push($root.dnd.v1.Receipt.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            KeyDecision.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.KeyDecision)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.KeyDecision: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.KeyDecision();
+                if (object.key != null)
+                    if (typeof object.key !== "string" || object.key.length)
+                        message.key = $String(object.key);
+                if (object.entry != null) {
+                    if (!$util.isObject(object.entry))
+                        throw $TypeError(".dnd.v1.KeyDecision.entry: object expected");
+                    message.entry = $root.dnd.v1.Entry.fromObject(object.entry, _depth + 1);
+                }
+                if (object.receipts) {
+                    if (!$Array.isArray(object.receipts))
+                        throw $TypeError(".dnd.v1.KeyDecision.receipts: array expected");
+                    message.receipts = $Array(object.receipts.length);
+                    for (let i = 0; i < object.receipts.length; ++i) {
+                        if (!$util.isObject(object.receipts[i]))
+                            throw $TypeError(".dnd.v1.KeyDecision.receipts: object expected");
+                        message.receipts[i] = $root.dnd.v1.Receipt.fromObject(object.receipts[i], _depth + 1);
+                    }
+                }
+                return message;
+            };
+
+            KeyDecision.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults)
+                    object.receipts = [];
+                if (options.defaults)
+                    object.key = "";
+                if (message.key != null && $Object.hasOwnProperty.call(message, "key"))
+                    object.key = message.key;
+                if (message.entry != null && $Object.hasOwnProperty.call(message, "entry"))
+                    object.entry = $root.dnd.v1.Entry.toObject(message.entry, options, _depth + 1);
+                if (message.receipts && message.receipts.length) {
+                    object.receipts = $Array(message.receipts.length);
+                    for (let j = 0; j < message.receipts.length; ++j)
+                        object.receipts[j] = $root.dnd.v1.Receipt.toObject(message.receipts[j], options, _depth + 1);
+                }
+                return object;
+            };
+
+            KeyDecision.prototype.toJSON = function() {
+                return KeyDecision.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return KeyDecision;
         })();
 
         v1.Receipts = (function() {
@@ -9938,6 +10658,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
         v1.RecordedResponse = (function() {
 
             const RecordedResponse = function (properties) {
+                this.steps = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -9952,6 +10673,9 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             RecordedResponse.prototype.errorCode = "";
             RecordedResponse.prototype.errorReason = "";
             RecordedResponse.prototype.operationHash = $util.newBuffer([]);
+            RecordedResponse.prototype.steps = $util.emptyArray;
+            RecordedResponse.prototype.contentType = null;
+            RecordedResponse.prototype.errorIndex = null;
 
             let $oneOfFields;
 
@@ -9964,6 +10688,18 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(RecordedResponse.prototype, "_expiresAt", {
                 get: $util.oneOfGetter($oneOfFields = ["expiresAt"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(RecordedResponse.prototype, "_contentType", {
+                get: $util.oneOfGetter($oneOfFields = ["contentType"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(RecordedResponse.prototype, "_errorIndex", {
+                get: $util.oneOfGetter($oneOfFields = ["errorIndex"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -9990,6 +10726,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(58).string(message.errorReason);
                 if (message.operationHash != null && $Object.hasOwnProperty.call(message, "operationHash") && message.operationHash.length)
                     writer.uint32(66).bytes(message.operationHash);
+                if (message.steps != null && message.steps.length)
+                    for (let i = 0; i < message.steps.length; ++i)
+                        $root.dnd.v1.RecordedResponse.encode(message.steps[i], writer.uint32(74).fork(), _depth + 1).ldelim();
+                if (message.contentType != null && $Object.hasOwnProperty.call(message, "contentType"))
+                    writer.uint32(82).string(message.contentType);
+                if (message.errorIndex != null && $Object.hasOwnProperty.call(message, "errorIndex"))
+                    writer.uint32(88).uint32(message.errorIndex);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -10091,6 +10834,28 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 delete message.operationHash;
                             continue;
                         }
+                    case 9: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.steps && message.steps.length))
+                                message.steps = [];
+                            message.steps.push($root.dnd.v1.RecordedResponse.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 10: {
+                            if (wireType !== 2)
+                                break;
+                            message.contentType = reader.stringVerify();
+                            message._contentType = "contentType";
+                            continue;
+                        }
+                    case 11: {
+                            if (wireType !== 0)
+                                break;
+                            message.errorIndex = reader.uint32();
+                            message._errorIndex = "errorIndex";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -10153,6 +10918,20 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             $util.base64.decode(object.operationHash, message.operationHash = $util.newBuffer($util.base64.length(object.operationHash)), 0);
                         else if (object.operationHash.length >= 0)
                             message.operationHash = object.operationHash;
+                if (object.steps) {
+                    if (!$Array.isArray(object.steps))
+                        throw $TypeError(".dnd.v1.RecordedResponse.steps: array expected");
+                    message.steps = $Array(object.steps.length);
+                    for (let i = 0; i < object.steps.length; ++i) {
+                        if (!$util.isObject(object.steps[i]))
+                            throw $TypeError(".dnd.v1.RecordedResponse.steps: object expected");
+                        message.steps[i] = $root.dnd.v1.RecordedResponse.fromObject(object.steps[i], _depth + 1);
+                    }
+                }
+                if (object.contentType != null)
+                    message.contentType = $String(object.contentType);
+                if (object.errorIndex != null)
+                    message.errorIndex = object.errorIndex >>> 0;
                 return message;
             };
 
@@ -10164,6 +10943,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let object = {};
+                if (options.arrays || options.defaults)
+                    object.steps = [];
                 if (options.defaults) {
                     object.fingerprint = 0;
                     object.version = "";
@@ -10199,6 +10980,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.errorReason = message.errorReason;
                 if (message.operationHash != null && $Object.hasOwnProperty.call(message, "operationHash"))
                     object.operationHash = options.bytes === $String ? $util.base64.encode(message.operationHash, 0, message.operationHash.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.operationHash) : message.operationHash;
+                if (message.steps && message.steps.length) {
+                    object.steps = $Array(message.steps.length);
+                    for (let j = 0; j < message.steps.length; ++j)
+                        object.steps[j] = $root.dnd.v1.RecordedResponse.toObject(message.steps[j], options, _depth + 1);
+                }
+                if (message.contentType != null && $Object.hasOwnProperty.call(message, "contentType"))
+                    object.contentType = message.contentType;
+                if (message.errorIndex != null && $Object.hasOwnProperty.call(message, "errorIndex"))
+                    object.errorIndex = message.errorIndex;
                 return object;
             };
 

@@ -1404,6 +1404,9 @@ export declare namespace dnd {
 
             /** Those of `refused_entries` whose keys the receiver cannot read. The others found its disk full. */
             unreadableEntries: number[];
+
+            /** The keys that are pending once the entries are stored. */
+            pending: dnd.v1.KeyLock[];
         }
 
         namespace ReplicateResponse {
@@ -1428,6 +1431,9 @@ export declare namespace dnd {
 
                 /** Those of `refused_entries` whose keys the receiver cannot read. The others found its disk full. */
                 unreadableEntries?: number[];
+
+                /** The keys that are pending once the entries are stored. */
+                pending?: dnd.v1.KeyLock.$Properties[];
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1764,6 +1770,9 @@ export declare namespace dnd {
              * if its partition is in `status.in_sync_partitions`.
              */
             absentKeys: string[];
+
+            /** The keys that are pending once their records have been read. */
+            pending: dnd.v1.KeyLock[];
         }
 
         namespace ReadResponse {
@@ -1794,6 +1803,9 @@ export declare namespace dnd {
                  * if its partition is in `status.in_sync_partitions`.
                  */
                 absentKeys?: string[];
+
+                /** The keys that are pending once their records have been read. */
+                pending?: dnd.v1.KeyLock.$Properties[];
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -3001,7 +3013,7 @@ export declare namespace dnd {
             /** The key whose next state is being decided. */
             key: string;
 
-            /** A unique stamp: a version of 19 digits. */
+            /** A unique stamp: a version of 19 digits. An unlock has the ballot of its lock twice. */
             ballot: string;
 
             /** Present in an Accept, and absent in a Prepare. */
@@ -3019,7 +3031,7 @@ export declare namespace dnd {
                 /** The key whose next state is being decided. */
                 key?: string;
 
-                /** A unique stamp: a version of 19 digits. */
+                /** A unique stamp: a version of 19 digits. An unlock has the ballot of its lock twice. */
                 ballot?: string;
 
                 /** Present in an Accept, and absent in a Prepare. */
@@ -3055,7 +3067,7 @@ export declare namespace dnd {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** The entry or tombstone to commit. Its version contains the ballot. */
+            /** The entry or tombstone to commit. Its version contains the ballot. Absent in a lock or unlock. */
             entry: (dnd.v1.Entry|null);
 
             /** For each member, its latest recent attempt whose operations this state includes. */
@@ -3066,6 +3078,15 @@ export declare namespace dnd {
 
             /** An encoded Receipts message, which only proposers need to decode. */
             receipts: (Uint8Array|null);
+
+            /** Makes this proposal the lock of a transaction. */
+            lock: (dnd.v1.Lock|null);
+
+            /** In an unlock: the version that a majority has of the key, if it has one. */
+            unlockedVersion: (string|null);
+
+            /** On the record of a transaction: an encoded Decision. Absent if the transaction is aborted. */
+            decision: (Uint8Array|null);
         }
 
         namespace Proposal {
@@ -3073,7 +3094,7 @@ export declare namespace dnd {
             /** Properties of a Proposal. */
             interface $Properties {
 
-                /** The entry or tombstone to commit. Its version contains the ballot. */
+                /** The entry or tombstone to commit. Its version contains the ballot. Absent in a lock or unlock. */
                 entry?: (dnd.v1.Entry.$Properties|null);
 
                 /** For each member, its latest recent attempt whose operations this state includes. */
@@ -3085,12 +3106,207 @@ export declare namespace dnd {
                 /** An encoded Receipts message, which only proposers need to decode. */
                 receipts?: (Uint8Array|null);
 
+                /** Makes this proposal the lock of a transaction. */
+                lock?: (dnd.v1.Lock.$Properties|null);
+
+                /** In an unlock: the version that a majority has of the key, if it has one. */
+                unlockedVersion?: (string|null);
+
+                /** On the record of a transaction: an encoded Decision. Absent if the transaction is aborted. */
+                decision?: (Uint8Array|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a Proposal. */
             type $Shape = dnd.v1.Proposal.$Properties;
+        }
+
+        /**
+         * Properties of a Lock.
+         * @deprecated Use dnd.v1.Lock.$Properties instead.
+         */
+        interface ILock extends dnd.v1.Lock.$Properties {
+        }
+
+        /** A transaction's hold on one key. */
+        class Lock {
+
+            /**
+             * Constructs a new Lock.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.Lock.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The key on which the transaction's outcome is decided. */
+            record: string;
+
+            /** The version that the key had before it was locked, or empty. */
+            base: string;
+
+            /** For how long after the record's ballot others should let the coordinator go on. */
+            patienceMs: number;
+        }
+
+        namespace Lock {
+
+            /** Properties of a Lock. */
+            interface $Properties {
+
+                /** The key on which the transaction's outcome is decided. */
+                record?: string;
+
+                /** The version that the key had before it was locked, or empty. */
+                base?: string;
+
+                /** For how long after the record's ballot others should let the coordinator go on. */
+                patienceMs?: number;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a Lock. */
+            type $Shape = dnd.v1.Lock.$Properties;
+        }
+
+        /**
+         * Properties of a KeyLock.
+         * @deprecated Use dnd.v1.KeyLock.$Properties instead.
+         */
+        interface IKeyLock extends dnd.v1.KeyLock.$Properties {
+        }
+
+        /** A key that is pending: the replica has a lock on it, and an entry that is newer than the base. */
+        class KeyLock {
+
+            /**
+             * Constructs a new KeyLock.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.KeyLock.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The key. */
+            key: string;
+
+            /** The lock, whose transaction the caller must settle before it responds. */
+            lock: (dnd.v1.Lock|null);
+        }
+
+        namespace KeyLock {
+
+            /** Properties of a KeyLock. */
+            interface $Properties {
+
+                /** The key. */
+                key?: string;
+
+                /** The lock, whose transaction the caller must settle before it responds. */
+                lock?: (dnd.v1.Lock.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a KeyLock. */
+            type $Shape = dnd.v1.KeyLock.$Properties;
+        }
+
+        /**
+         * Properties of a Decision.
+         * @deprecated Use dnd.v1.Decision.$Properties instead.
+         */
+        interface IDecision extends dnd.v1.Decision.$Properties {
+        }
+
+        /** What a transaction commits. */
+        class Decision {
+
+            /**
+             * Constructs a new Decision.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.Decision.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The keys that get an entry or a receipt. */
+            keys: dnd.v1.KeyDecision[];
+        }
+
+        namespace Decision {
+
+            /** Properties of a Decision. */
+            interface $Properties {
+
+                /** The keys that get an entry or a receipt. */
+                keys?: dnd.v1.KeyDecision.$Properties[];
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a Decision. */
+            type $Shape = dnd.v1.Decision.$Properties;
+        }
+
+        /**
+         * Properties of a KeyDecision.
+         * @deprecated Use dnd.v1.KeyDecision.$Properties instead.
+         */
+        interface IKeyDecision extends dnd.v1.KeyDecision.$Properties {
+        }
+
+        /** What a transaction commits to one key. */
+        class KeyDecision {
+
+            /**
+             * Constructs a new KeyDecision.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.KeyDecision.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The key. */
+            key: string;
+
+            /** Its new entry or tombstone, if it has one. */
+            entry: (dnd.v1.Entry|null);
+
+            /** The receipts to add to those of its lock. */
+            receipts: dnd.v1.Receipt[];
+        }
+
+        namespace KeyDecision {
+
+            /** Properties of a KeyDecision. */
+            interface $Properties {
+
+                /** The key. */
+                key?: string;
+
+                /** Its new entry or tombstone, if it has one. */
+                entry?: (dnd.v1.Entry.$Properties|null);
+
+                /** The receipts to add to those of its lock. */
+                receipts?: dnd.v1.Receipt.$Properties[];
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a KeyDecision. */
+            type $Shape = dnd.v1.KeyDecision.$Properties;
         }
 
         /**
@@ -3255,6 +3471,15 @@ export declare namespace dnd {
 
             /** The first 8 bytes of a SHA-256 of the operation. A repeat with another hash is refused. */
             operationHash: Uint8Array;
+
+            /** For a transaction that has succeeded: the result of each operation. */
+            steps: dnd.v1.RecordedResponse[];
+
+            /** For a step: the content type of `value`. */
+            contentType: (string|null);
+
+            /** For a transaction that has failed: the position of the operation, from 0. */
+            errorIndex: (number|null);
         }
 
         namespace RecordedResponse {
@@ -3285,6 +3510,15 @@ export declare namespace dnd {
 
                 /** The first 8 bytes of a SHA-256 of the operation. A repeat with another hash is refused. */
                 operationHash?: Uint8Array;
+
+                /** For a transaction that has succeeded: the result of each operation. */
+                steps?: dnd.v1.RecordedResponse.$Properties[];
+
+                /** For a step: the content type of `value`. */
+                contentType?: (string|null);
+
+                /** For a transaction that has failed: the position of the operation, from 0. */
+                errorIndex?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -3370,7 +3604,10 @@ export declare namespace dnd {
             /** For a Prepare: the proposal with the highest ballot, if there is one. */
             accepted: (dnd.v1.Proposal|null);
 
-            /** For a Prepare: the key's entry or tombstone, if there is one. */
+            /**
+             * For a Prepare: the key's entry or tombstone, if there is one. For a lock: the same, if that is
+             * newer than the base.
+             */
             entry: (dnd.v1.Entry|null);
 
             /** Set instead of the other fields if the acceptor abstains: the reason, for people. */
@@ -3406,7 +3643,10 @@ export declare namespace dnd {
                 /** For a Prepare: the proposal with the highest ballot, if there is one. */
                 accepted?: (dnd.v1.Proposal.$Properties|null);
 
-                /** For a Prepare: the key's entry or tombstone, if there is one. */
+                /**
+                 * For a Prepare: the key's entry or tombstone, if there is one. For a lock: the same, if that is
+                 * newer than the base.
+                 */
                 entry?: (dnd.v1.Entry.$Properties|null);
 
                 /** Set instead of the other fields if the acceptor abstains: the reason, for people. */

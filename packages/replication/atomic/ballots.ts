@@ -2,7 +2,7 @@
 import { performance, sleep } from "@dnd/async";
 import type { Vote } from "@dnd/protocol";
 import { type Clock, nextVersion } from "@dnd/store/replica";
-import { backoffAfter, highestStamp } from "../paxos/ballots.ts";
+import { type Backoff, backoffAfter, highestStamp } from "../paxos/ballots.ts";
 
 /** Chooses the ballots for one batch of updates, and backs off when one is outbid. */
 export class Ballots {
@@ -44,24 +44,50 @@ export class Ballots {
    */
   async backOffIfOutbid(votes: readonly Vote[]): Promise<boolean> {
     const highest = highestStamp(votes);
-    const roundMs = Math.max(1, performance.now() - this.#startedAt);
     if (highest <= this.#current) {
-      this.#prepareMs = roundMs;
+      this.#prepareMs = this.#roundMs;
       return false;
     }
+    await this.backOff(highest);
+    return true;
+  }
 
-    this.#highestSeen = highest;
-    const { leadMs, competitorMs, windowMs } = backoffAfter({
+  /** Waits after a round that a stamp has outbid. */
+  async backOff(highest: string): Promise<void> {
+    const { competitorMs, windowMs } = this.#recordConflict(highest);
+    await sleep(competitorMs + Math.random() * windowMs, this.#signal);
+    this.#onRetry?.();
+  }
+
+  /**
+   * Counts a round that has waited for a lock as a conflict. A series of transactions from another
+   * node would otherwise never let this proposer make a reservation.
+   */
+  recordWait(): void {
+    this.#recordConflict(this.#current);
+    this.#onRetry?.();
+  }
+
+  /** Makes the next ballot higher than a stamp. */
+  exceed(stamp: string): void {
+    this.#highestSeen = stamp;
+  }
+
+  get #roundMs(): number {
+    return Math.max(1, performance.now() - this.#startedAt);
+  }
+
+  #recordConflict(highest: string): Backoff {
+    this.exceed(highest);
+    const backoff = backoffAfter({
       highest,
       conflicts: ++this.#conflicts,
-      roundMs,
+      roundMs: this.#roundMs,
       prepareMs: this.#prepareMs,
       earliest: this.#clock.earliest(),
       latest: this.#clock.latest(),
     });
-    this.#leadMs = leadMs;
-    await sleep(competitorMs + Math.random() * windowMs, this.#signal);
-    this.#onRetry?.();
-    return true;
+    this.#leadMs = backoff.leadMs;
+    return backoff;
   }
 }

@@ -4,7 +4,7 @@ import { type Changed, DndError, type LikelyEffect, type StoredValue } from "@dn
 import type { Entry, KeyVersion } from "@dnd/protocol";
 import { checkContent, checkTtl, withoutBallot } from "@dnd/store/replica";
 import type { JsonDraft } from "./merge_patch.ts";
-import type { KeyedCopy } from "./recorded_response.ts";
+import type { KeyedSend } from "./recorded_response.ts";
 
 /** A key and the function to apply to it. */
 export interface UpdateRequest {
@@ -25,7 +25,7 @@ export interface UpdateRequest {
   /** Whether the result may be purged an hour after it expires. Default: false. */
   mayLeaveShortTombstone?: boolean;
   /** Set if the update has an idempotency key. */
-  copy?: KeyedCopy | undefined;
+  send?: KeyedSend | undefined;
   /** Default: the update is never too late. */
   guard?: UpdateGuard | undefined;
 }

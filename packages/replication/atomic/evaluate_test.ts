@@ -5,6 +5,7 @@ import { applyExpiry, Clock, createEntry, nextVersion } from "@dnd/store/replica
 import { expect } from "chai";
 import type { WriteOperation } from "../coordinator/operation.ts";
 import { evaluateAll } from "./evaluate.ts";
+import { KeyState } from "./key_state.ts";
 import { toUpdateRequest } from "./operations.ts";
 
 const TTL_MS = 80;
@@ -21,10 +22,11 @@ function observe(stored: Entry, wallClock: () => number): { now: number; isHeld:
   });
   const { key } = stored;
   const { signal } = new AbortController();
-  const command = { request: { key, change }, signal, wasProposed: false };
+  const command = { request: { key, change }, signal };
   const clock = new Clock({ wallClock, isTrusted: true });
 
-  evaluateAll(key, stored, [command], nextVersion(EXPIRES_AT), clock);
+  const state = new KeyState(key, stored, { ballot: nextVersion(EXPIRES_AT), clock });
+  evaluateAll(new Map([[key, state]]), [command]);
   return seen;
 }
 
@@ -55,16 +57,16 @@ describe("evaluateAll", () => {
       const commands = [patch('{"a":1}'), ...operations].map((operation) => ({
         request: toUpdateRequest(operation, 100),
         signal,
-        wasProposed: false,
       }));
       const clock = new Clock({ wallClock: () => EXPIRES_AT, isTrusted: true });
       const parses = mock.method(JSON, "parse").mock;
       const startedAt = performance.now();
       mock.method(performance, "now", () => startedAt + (parses.callCount() > 0 ? 100 : 0));
 
-      const { entry } = evaluateAll(key, undefined, commands, nextVersion(EXPIRES_AT), clock);
+      const state = new KeyState(key, undefined, { ballot: nextVersion(EXPIRES_AT), clock });
+      evaluateAll(new Map([[key, state]]), commands);
 
-      expect(String(entry.value)).to.equal(expected);
+      expect(String(state.finish().value)).to.equal(expected);
     });
   }
 

@@ -10,10 +10,11 @@ import {
   type Preconditions,
   type StoredValue,
 } from "@dnd/api";
-import { valueBytesOf, type WriteOperation } from "../coordinator/operation.ts";
+import { type Operation, valueBytesOf, type WriteOperation } from "../coordinator/operation.ts";
 import type { UpdateRequest } from "./change.ts";
 import type { JsonDraft } from "./merge_patch.ts";
 import { errorPrefix } from "./recorded_response.ts";
+import type { Step } from "./transaction/evaluate_steps.ts";
 
 /** A JSON number (RFC 8259, section 6), with optional whitespace around it. */
 const JSON_NUMBER = /^[ \t\r\n]*(-?)((?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)[ \t\r\n]*$/;
@@ -55,6 +56,26 @@ export function toUpdateRequest(operation: WriteOperation, maxValueBytes: number
     alwaysLeavesTombstone:
       op === "delete" && (operation.ifMatch ?? operation.ifNoneMatch) === undefined,
   };
+}
+
+/** Returns the step for an operation of a transaction. Its change reports like an update's. */
+export function toStep(
+  operation: Operation | ({ op: "check"; key: string } & Preconditions),
+  maxValueBytes: number,
+): Step {
+  const { op, key } = operation;
+  if (op !== "get" && op !== "check") {
+    const returnsValue = op === "increment" || op === "patch" ? "optional" : "no";
+    return { ...toUpdateRequest(operation, maxValueBytes), returnsValue };
+  }
+
+  const change = (current: StoredValue | undefined) => {
+    if (op === "check" && !meetsPreconditions(operation, current?.version)) {
+      throw new DndError("precondition-failed", `The check of ${JSON.stringify(key)} has failed`);
+    }
+    return { result: current !== undefined };
+  };
+  return { key, change, returnsValue: op === "get" ? "required" : "no" };
 }
 
 function likelyEffectOf(operation: WriteOperation): LikelyEffect | undefined {
@@ -104,7 +125,7 @@ function nextValue(
 
   const { value, contentType, keepTtl } = operation satisfies { op: "put" };
   const keptExpiry = keepTtl === true ? current?.expiresAt : undefined;
-  return { value, contentType, expiresAt: expiresAt ?? keptExpiry };
+  return { value, contentType, expiresAt: expiresAt ?? operation.absoluteExpiry ?? keptExpiry };
 }
 
 function incremented(

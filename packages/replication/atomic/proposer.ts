@@ -1,6 +1,7 @@
 // The proposer's I/O: rounds of Prepare, Accept and Commit. paxos/proposer.ts has the rules, and
 // the argument for them.
 import { DndError, hasCode } from "@dnd/api";
+import type { Vote } from "@dnd/protocol";
 import { type Clock, diskFullError, versionTime } from "@dnd/store/replica";
 import type { Acks, StrictReplicas } from "../coordinator/replicas.ts";
 import { type CurrentState, findCurrentState, type Times } from "../paxos/current_state.ts";
@@ -12,6 +13,7 @@ import {
   type Round,
 } from "../paxos/proposer.ts";
 import { Receipts } from "../paxos/receipts.ts";
+import type { Settler } from "../paxos/transaction.ts";
 import { Ballots } from "./ballots.ts";
 import {
   type Decided,
@@ -20,12 +22,15 @@ import {
   needsDecision,
   type PendingUpdate,
   reportsWrite,
+  type Results,
 } from "./evaluate.ts";
+import { KeyState } from "./key_state.ts";
+import { LockWaits } from "./lock_waits.ts";
 
 /** A key is contended if two nodes propose changes of it within this time. */
 const CONTENTION_WINDOW_MS = 250;
 
-type Results = Decided["results"];
+const NO_KEYS: ReadonlySet<string> = new Set();
 
 /** What a proposer knows of its own node. */
 export interface ProposerNode {
@@ -33,14 +38,17 @@ export interface ProposerNode {
   readonly clock: Clock;
   /** How many receipts a key keeps. Default: 1,000. */
   readonly maxReceipts?: number | undefined;
+  readonly settler: Settler;
   times(): Times;
 }
 
-interface ProposerOptions {
+export interface ProposerOptions {
   /** Ends the attempts. */
   signal: AbortSignal;
   /** Is called after each round that a competitor has outbid. */
   onRetry?: () => void;
+  /** Is called before each wait for the lock of a transaction. */
+  onLockWait?: () => void;
 }
 
 /**
@@ -54,6 +62,7 @@ export class Proposer {
   readonly #commands: readonly PendingUpdate[];
   readonly #signal: AbortSignal;
   readonly #ballots: Ballots;
+  readonly #lockWaits: LockWaits;
   readonly #ownAttempts = new Map<string, Results>();
   /** The results of each Accept that has been sent, and that no decision has superseded. */
   #proposed: Results[] = [];
@@ -63,7 +72,7 @@ export class Proposer {
     replicas: StrictReplicas,
     key: string,
     commands: readonly PendingUpdate[],
-    { signal, onRetry }: ProposerOptions,
+    { signal, onRetry, onLockWait }: ProposerOptions,
   ) {
     this.#node = node;
     this.#replicas = replicas;
@@ -71,6 +80,7 @@ export class Proposer {
     this.#commands = commands;
     this.#signal = signal;
     this.#ballots = new Ballots(node.clock, signal, onRetry);
+    this.#lockWaits = new LockWaits(node.settler, signal, onLockWait);
   }
 
   /** Whether a command may take effect although its caller gets an error now. */
@@ -88,7 +98,7 @@ export class Proposer {
         break;
       }
       const decided = await this.#run(round);
-      if (decided !== "outbid") {
+      if (decided !== "restart") {
         return decided;
       }
     }
@@ -98,26 +108,31 @@ export class Proposer {
   }
 
   /** One round of Paxos. */
-  async #run(round: Round<Results>): Promise<Decided | "outbid"> {
+  async #run(round: Round<Results>): Promise<Decided | "restart"> {
     const [replicas, key, { ballot }] = [this.#replicas, this.#key, round];
 
     // 1. Prepare.
     const votes = await replicas.poll({ key, ballot });
     if (await this.#ballots.backOffIfOutbid(votes)) {
-      return "outbid";
+      return "restart";
     }
-    const current = findCurrentState(votes, this.#node.times());
+    const current = await this.#findBase(ballot, votes);
+    if (current === "prepare-again") {
+      return "restart";
+    }
     const fullDisks = await this.#writeBackBase(current);
 
     // 2. Evaluate. Do not await anything between here and the Accept. A command could time out
     // meanwhile and be reported as `not-applied`, although its result is about to be proposed.
     const { entry, results, proposal } = this.#evaluate(round, current, fullDisks);
     const isContended = this.#ballots.wasOutbid || hasRecentRival(round, current);
+    const contendedKeys = isContended ? new Set([key]) : NO_KEYS;
+    const outcome = { committed: new Map([[key, entry]]), results, contendedKeys };
     if (proposal === undefined) {
       if (current.kind === "committed" && current.partialWrite !== undefined) {
         await replicas.writeBack(current.partialWrite);
       }
-      return { entry, results, acked: 0, isContended };
+      return { ...outcome, acked: 0 };
     }
     // Fail before the Accept if too many disks are full. The others would store the proposal, and a
     // round could finish it long after the client has seen the error.
@@ -133,13 +148,23 @@ export class Proposer {
       if (fullDisks !== undefined) {
         throw fullDisks;
       }
-      return "outbid";
+      return "restart";
     }
 
     // 4. Commit. This supersedes all other attempts, even those with a command that is now refused.
     this.#proposed = [results];
     const { acked } = await (replicas.store([entry])[0] as Promise<Acks>);
-    return { entry, results, acked, isContended };
+    return { ...outcome, acked };
+  }
+
+  /** Returns the state that the votes show, once any transaction that has locked it has ended. */
+  async #findBase(ballot: string, votes: readonly Vote[]): Promise<CurrentState | "prepare-again"> {
+    const found = findCurrentState(votes, this.#node.times());
+    const current = await this.#lockWaits.resolve(this.#key, ballot, found);
+    if (current === "prepare-again") {
+      this.#ballots.recordWait();
+    }
+    return current;
   }
 
   /**
@@ -170,9 +195,9 @@ export class Proposer {
     const earlierResults = adoptedResults(round, current);
     const pending = earlierResults === undefined ? this.#commands : [];
     const receipts = new Receipts(current.receipts, versionTime(ballot));
-    const { entry, results } = evaluateAll(this.#key, current.entry, pending, ballot, clock, {
-      receipts,
-    });
+    const state = new KeyState(this.#key, current.entry, { ballot, clock, receipts });
+    const results = evaluateAll(new Map([[this.#key, state]]), pending);
+    const entry = state.finish();
 
     // Go on without the write-back only for a delete, with which clients free space.
     const hasChanges = results.some(isApplied);

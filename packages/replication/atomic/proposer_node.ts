@@ -4,10 +4,16 @@ import { purgeHorizonOf } from "../replica/replica.ts";
 import type { ProposerNode } from "./proposer.ts";
 
 /** Narrows a node to what its proposers may know of it. */
-export function proposerNodeOf({ map, placement, maxReceipts }: NodeContext): ProposerNode {
+export function proposerNodeOf({
+  map,
+  placement,
+  settler,
+  maxReceipts,
+}: NodeContext): ProposerNode {
   return {
     selfId: placement.self.id,
     clock: map.clock,
+    settler,
     maxReceipts,
     times: () => ({
       confirmedTime: map.clock.confirmed(),

@@ -17,7 +17,14 @@ import { read } from "../coordinator/read.ts";
 import type { StrictReplicas } from "../coordinator/replicas.ts";
 import { isCovered, proposalIn, proposalKey } from "../paxos/registers.ts";
 import { toEntry } from "../replica/replica.ts";
-import { type Decided, evaluateAll, isApplied, type PendingUpdate } from "./evaluate.ts";
+import {
+  type Decided,
+  evaluateAll,
+  isApplied,
+  likelyEffectOf,
+  type PendingUpdate,
+} from "./evaluate.ts";
+import { KeyState } from "./key_state.ts";
 
 /**
  * Decides commands without a write, or resolves to undefined if they need a round.
@@ -35,7 +42,7 @@ export async function tryReadOnly(
     return record && toEntry(record);
   };
   const local = await replicas.peek(key);
-  if (local === undefined && commands.every(({ request }) => request.likelyEffect === "read")) {
+  if (local === undefined && commands.every(({ request }) => likelyEffectOf(request) === "read")) {
     // Without a local replica, this node cannot check for a pending proposal, so it answers only if
     // the value is live. Check that after the evaluation, during which the value may expire.
     const stored = await readQuorum();
@@ -63,12 +70,27 @@ function evaluateIfUnchanged(
   commands: readonly PendingUpdate[],
   clock: Clock,
 ): Decided | undefined {
-  // Make up a ballot, which `evaluateAll` requires. It is neither stored nor shown to clients.
-  const ballot = nextVersion(clock.earliest(), secondStamp(record?.version ?? ""));
-  const { entry, results } = evaluateAll(key, record, commands, ballot, clock, {
-    stopsAtChange: true,
-  });
-  return results.some(isApplied) ? undefined : { entry, results, acked: 0, isContended: false };
+  const states = statesOf([key], [record], clock);
+  const results = evaluateAll(states, commands, { stopsAtChange: true });
+  const committed = new Map([...states].map(([each, state]) => [each, state.finish()]));
+  return results.some(isApplied)
+    ? undefined
+    : { committed, results, acked: 0, contendedKeys: new Set() };
+}
+
+/** Returns states for an evaluation that stores nothing. Their ballots are made up, and not shown. */
+export function statesOf(
+  keys: readonly string[],
+  records: readonly (Entry | undefined)[],
+  clock: Clock,
+): Map<string, KeyState> {
+  return new Map(
+    keys.map((key, position) => {
+      const record = records[position];
+      const ballot = nextVersion(clock.earliest(), secondStamp(record?.version ?? ""));
+      return [key, new KeyState(key, record, { ballot, clock })];
+    }),
+  );
 }
 
 /** Whether a record is a value that may have expired by now, or the tombstone of one. */

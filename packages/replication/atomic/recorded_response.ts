@@ -20,7 +20,7 @@ const MAX_FIRST_SEND_AGE_MS = 3_000;
 const ERROR_PREFIX_PATTERN = /^Cannot update ".*": /s;
 
 /** A send of an update that has an idempotency key. */
-export interface KeyedCopy extends Send {
+export interface KeyedSend extends Send {
   /** Whether a later write of the key in the same request depends on this one's order. */
   isFollowed: boolean;
   /** A hash of the operation, which reveals an idempotency key that was used for another. */
@@ -34,34 +34,56 @@ interface Response {
   entry: Entry;
 }
 
-/**
- * Returns undefined for an operation without an idempotency key.
- *
- * @param request.arrivalTime in milliseconds since the Unix epoch
- */
-export function keyedCopyOf(
+interface Arrival {
+  attempt: number | undefined;
+  /** In milliseconds since the Unix epoch. */
+  arrivalTime: number;
+}
+
+type Fingerprinted = Exclude<WriteOperation, { op: "modify" }>;
+
+/** Returns undefined for an operation without an idempotency key. */
+export function keyedSendOf(
   operation: WriteOperation,
-  request: { attempt: number | undefined; arrivalTime: number; isFollowed: boolean },
-): KeyedCopy | undefined {
+  request: Arrival & { isFollowed: boolean },
+): KeyedSend | undefined {
   if (operation.op === "modify" || operation.idempotencyKey === undefined) {
     return undefined;
   }
 
   const { returns } = OPERATIONS[operation.op];
+  const returnsValue = returns === "number" || returns === "document";
+  const fingerprint = fingerprintOf(operation);
+  return toSend(operation.idempotencyKey, request, { ...request, fingerprint, returnsValue });
+}
 
-  const idempotencyKey = Buffer.from(operation.idempotencyKey.replaceAll("-", ""), "hex");
-  const isRecent = request.arrivalTime - timeOf(idempotencyKey) < MAX_FIRST_SEND_AGE_MS;
-  return {
-    idempotencyKey,
-    isFirst: request.attempt === 1 && isRecent,
-    isFollowed: request.isFollowed,
-    fingerprint: fingerprintOf(operation),
-    returnsValue: returns === "number" || returns === "document",
-  };
+/** Like {@linkcode keyedSendOf}, for the operations of a transaction. */
+export function keyedSendOfAll(
+  operations: readonly { op: string; key: string }[],
+  idempotencyKey: string,
+  request: Arrival,
+): KeyedSend {
+  const hash = createHash("sha256");
+  for (const operation of operations) {
+    hash.update(JSON.stringify(operation.key)).update(fingerprintOf(operation as Fingerprinted));
+  }
+  const fingerprint = hash.digest().subarray(0, FINGERPRINT_BYTES);
+  return toSend(idempotencyKey, request, { isFollowed: false, fingerprint, returnsValue: false });
+}
+
+function toSend(
+  uuid: string,
+  { attempt, arrivalTime }: Arrival,
+  { isFollowed, fingerprint, returnsValue }: Omit<KeyedSend, keyof Send>,
+): KeyedSend {
+  const idempotencyKey = Buffer.from(uuid.replaceAll("-", ""), "hex");
+  const isRecent = arrivalTime - timeOf(idempotencyKey) < MAX_FIRST_SEND_AGE_MS;
+  const isFirst = attempt === 1 && isRecent;
+  return { idempotencyKey, isFirst, isFollowed, fingerprint, returnsValue };
 }
 
 /** Nodes of different releases must agree on this, so a new field counts only where it is used. */
-function fingerprintOf(operation: Exclude<WriteOperation, { op: "modify" }>): Buffer {
+function fingerprintOf(operation: Fingerprinted): Buffer {
   const { op, ttlMs, ifMatch, ifNoneMatch } = operation;
   const { by = 1, min, max } = op === "increment" ? operation : {};
   const fields: unknown[] = [op, op === "increment" ? by : undefined, ttlMs, ifMatch, ifNoneMatch];
@@ -84,11 +106,11 @@ function fingerprintOf(operation: Exclude<WriteOperation, { op: "modify" }>): Bu
  * a lock after its caller was told that it had not. A first send is exempt, because its client
  * ignores that answer once it has made another send. It cannot ignore the effect of a later write.
  */
-export function needsReceipt(send: KeyedCopy | undefined): boolean {
+export function needsReceipt(send: KeyedSend | undefined): boolean {
   return send !== undefined && (!send.isFirst || send.isFollowed);
 }
 
-export function recordResponse(send: KeyedCopy, { outcome, entry }: Response): Uint8Array {
+export function recordResponse(send: KeyedSend, { outcome, entry }: Response): Uint8Array {
   const { fingerprint: operationHash, returnsValue } = send;
   if (outcome.status === "rejected") {
     const { code = "internal", message } = outcome.reason as Partial<DndError>;
@@ -112,7 +134,7 @@ export function recordResponse(send: KeyedCopy, { outcome, entry }: Response): U
  * Returns the response that a receipt has recorded. Its entry lacks a value that was too large for
  * the receipt, unless that is still the key's current value.
  */
-export function replayResponse(send: KeyedCopy, recorded: Uint8Array, current: Entry): Response {
+export function replayResponse(send: KeyedSend, recorded: Uint8Array, current: Entry): Response {
   const { key } = current;
   const response = decode("RecordedResponse", recorded);
   const { operationHash, errorCode, errorReason, version, existed, expiresAt } = response;
@@ -140,7 +162,7 @@ export function replayResponse(send: KeyedCopy, recorded: Uint8Array, current: E
  */
 export function refusalOf(
   key: string,
-  send: KeyedCopy,
+  send: KeyedSend,
   { kind }: ReceiptLookup,
   now: number,
 ): DndError {

@@ -2,9 +2,10 @@
 //
 // An old proposal that the entry does not cover was left by a proposer that failed before its
 // commit. It may have been decided, so it is never dropped. A round without commands finishes it,
-// and a later sweep removes the registers of that round.
+// and a later sweep removes the registers of that round. The same round replaces a lock, and the
+// record of a transaction is settled instead.
 import { Semaphore, Throttle, withTimeout } from "@dnd/async";
-import { type Entry, ownerOf } from "@dnd/protocol";
+import { type Entry, isRecordKey, ownerOf } from "@dnd/protocol";
 import { versionTime } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import { Strict } from "../coordinator/policy/strict.ts";
@@ -111,7 +112,10 @@ export class RegisterSweeper {
 
   async #finish({ key, value }: Entry, signal: AbortSignal): Promise<void> {
     // Wait for this node's vote. A quorum without it might miss the proposal, and not finish it.
-    const finish = (signal: AbortSignal) => {
+    const finish = (signal: AbortSignal): Promise<unknown> => {
+      if (isRecordKey(ownerOf(key))) {
+        return this.#context.settler.settle(ownerOf(key), signal);
+      }
       const replicas = new Strict(this.#context, { level: "quorum", signal, awaitsOwnVote: true });
       const node = proposerNodeOf(this.#context);
       return new Proposer(node, replicas, ownerOf(key), [], { signal }).decide();

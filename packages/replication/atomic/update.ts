@@ -6,6 +6,7 @@
 import { type ConsistencyLevel, DndError, hasCode } from "@dnd/api";
 import { offAbort, onAbort } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
+import { assertInvariant } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import type { Run, RunResult, WriteAck, WriteOperation } from "../coordinator/operation.ts";
 import { needsQuorum, requiredResponses, strictLevel } from "../coordinator/policy/levels.ts";
@@ -13,15 +14,14 @@ import { awaitSecondClock } from "../coordinator/policy/lookup.ts";
 import { Strict } from "../coordinator/policy/strict.ts";
 import type { Acks } from "../coordinator/replicas.ts";
 import { toClientEntry } from "../replica/replica.ts";
-import type { UpdateGuard, UpdateRequest } from "./change.ts";
-import { type CommandResult, type Decided, reportsWrite } from "./evaluate.ts";
+import type { UpdateGuard } from "./change.ts";
+import { type Command, type Decided, reportsWrite } from "./evaluate.ts";
+import type { CommandResult } from "./key_state.ts";
 import { toUpdateRequest } from "./operations.ts";
-import { keyedCopyOf } from "./recorded_response.ts";
+import { keyedSendOf } from "./recorded_response.ts";
 
 /** The result of one update, and the commit that it was part of. */
-export interface CommittedResult extends CommandResult, Pick<Decided, "acked" | "isContended"> {
-  committed: Entry;
-}
+export type CommittedResult = CommandResult & Omit<Decided, "results">;
 
 /** What an update needs of the gate's ticket (gate/ticket.ts). */
 export interface UpdateTicket extends UpdateGuard {
@@ -31,7 +31,7 @@ export interface UpdateTicket extends UpdateGuard {
   /** When the request was received, in milliseconds since the Unix epoch. */
   readonly arrivalTime: number;
   /** @throws {DndError} with the outcome `unknown` if the update may still take effect */
-  submit(update: UpdateRequest, signal: AbortSignal): Promise<CommittedResult>;
+  submit(command: Command, signal: AbortSignal): Promise<CommittedResult>;
 }
 
 export interface UpdateOptions {
@@ -59,7 +59,8 @@ export async function update(
   const [{ key }] = run;
   const isLevelOne = w !== undefined && !needsQuorum(w);
   const level = isLevelOne ? "quorum" : strictLevel(w);
-  const required = await awaitReplicas(context, key, level, ticket.signal);
+  await awaitReplicas(context, [key], level, ticket.signal);
+  const required = requiredResponses(placement, level, partitionOf(key));
   let isContended = false;
   let repeatCount = 0;
 
@@ -67,7 +68,8 @@ export async function update(
   // requires more replicas, send the committed entry again and wait for that many. Updates from the
   // same round share that write.
   const confirmations = new Map<Entry, Promise<Acks>>();
-  const confirm = async (committed: Entry) => {
+  const confirm = async (committed: Entry | undefined) => {
+    assertInvariant(committed !== undefined, "a round that reports a write has committed its key");
     const replicas = new Strict(context, { level, signal: ticket.signal });
     const acks = confirmations.get(committed) ?? (replicas.store([committed])[0] as Promise<Acks>);
     confirmations.set(committed, acks);
@@ -77,7 +79,7 @@ export async function update(
   const apply: Apply = async (operation, position, signal) => {
     const request = toUpdateRequest(operation, maxValueBytes);
     request.guard = ticket;
-    request.copy = keyedCopyOf(operation, {
+    request.send = keyedSendOf(operation, {
       attempt,
       arrivalTime,
       isFollowed: position < run.length - 1 || options.isFollowed === true,
@@ -89,7 +91,7 @@ export async function update(
 
     const result = await ticket.submit(request, signal);
     const { status, outcome, entry } = result;
-    isContended ||= result.isContended;
+    isContended ||= result.contendedKeys.has(key);
     if (status === "refused") {
       const reason = (outcome as PromiseRejectedResult).reason as DndError;
       if (reason.code !== "outdated") {
@@ -101,7 +103,9 @@ export async function update(
 
     // An update that changed nothing, such as the delete of an absent key, has no write to confirm.
     const isConfirmed = !reportsWrite(result) || result.acked >= required;
-    const acked = isConfirmed ? Math.max(result.acked, required) : await confirm(result.committed);
+    const acked = isConfirmed
+      ? Math.max(result.acked, required)
+      : await confirm(result.committed.get(key));
 
     if (outcome.status === "rejected" || operation.op === "modify") {
       return outcome;
@@ -116,24 +120,24 @@ export async function update(
   return { results, isDegraded: false, isContended, repeatCount };
 }
 
-/** Waits until a round may begin, and returns how many replicas must store its result. */
-async function awaitReplicas(
+/** Waits until a round may begin. */
+export async function awaitReplicas(
   context: NodeContext,
-  key: string,
+  keys: readonly string[],
   level: ConsistencyLevel,
   signal: AbortSignal,
-): Promise<number> {
+): Promise<void> {
   const { map, placement } = context;
-  const required = requiredResponses(placement, level, partitionOf(key));
-  const majority = requiredResponses(placement, "quorum", partitionOf(key));
+  const exceedsMajority = (key: string) =>
+    requiredResponses(placement, level, partitionOf(key)) >
+    requiredResponses(placement, "quorum", partitionOf(key));
 
-  if (required > majority || map.clock.isAlone) {
+  if ((level !== "quorum" && keys.some(exceedsMajority)) || map.clock.isAlone) {
     // Query the replicas first, so that the update fails without any effect if too few are up.
-    await new Strict(context, { level, signal }).lookUp([key], "version")[0];
+    await Promise.all(new Strict(context, { level, signal }).lookUp(keys, "version"));
     // Wait for a peer's time. Ballots and TTLs depend on the clock, and this node's may be wrong.
     await awaitSecondClock(context, signal);
   }
-  return required;
 }
 
 /**

@@ -12,6 +12,7 @@ import { performance, resultWithin, Semaphore, withTimeout } from "@dnd/async";
 import {
   type Entry,
   isInternalKey,
+  isRecordKey,
   partitionOf,
   type PollChangesRequest,
   type PollChangesResponse,
@@ -103,7 +104,10 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
     }
 
     const reports = entries
-      .filter(({ key }) => !isInternalKey(key) && (origin === "write" || this.#isInSync(key)))
+      .filter(
+        ({ key }) =>
+          !isInternalKey(key) && !isRecordKey(key) && (origin === "write" || this.#isInSync(key)),
+      )
       .map(toReport);
     if (reports.length > 0) {
       this.#buffer.append(reports);

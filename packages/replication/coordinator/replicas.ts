@@ -5,6 +5,9 @@
 // policy/. It is chosen once for each request, by its consistency level, and the protocol sees only
 // this interface of it. The lint rules keep it so.
 //
+// A lookup or a write that meets a transaction in the middle of its commit waits for its end. The
+// policy does that too (policy/pending.ts), so the protocol sees every transaction whole.
+//
 // The unit is a set of keys, which share their messages and their timer. Each key still has a
 // promise of its own, so that one which needs a retry, a fetch or a repair delays no other.
 import type { Entry, PaxosMessage, Vote } from "@dnd/protocol";
@@ -69,6 +72,8 @@ export interface StrictReplicas extends Replicas {
    * @throws {DndError} `quorum-unavailable` or `storage-full`
    */
   writeBack(entry: Entry): Promise<unknown>;
+  /** Returns replicas whose lookups and writes do not wait for the transactions that they meet. */
+  ignoringLocks(): StrictReplicas;
   /** Whether the votes on a key leave a quorum of disks that may have space for a value. */
   hasSpace(key: string, votes: readonly Vote[]): boolean;
   /**

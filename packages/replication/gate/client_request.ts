@@ -59,6 +59,8 @@ export interface RequestTrace {
   recordQueuePosition?(position: number): void;
   /** Records that an update starts over, because its round has lost to another node's. */
   recordConflict?(): void;
+  /** Records that it waits for the lock of a transaction. */
+  recordLockWait?(): void;
   /** Records the size of a value that the request has sent, read or updated. */
   recordValue?(bytes: number): void;
 }

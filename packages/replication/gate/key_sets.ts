@@ -7,7 +7,7 @@ import { SMALL_VALUE_BYTES } from "../rpc/size_classes.ts";
 import type { KeySet } from "./gate.ts";
 
 /** A set waits until all of its keys have room, so a larger one would hold up other requests. */
-const MAX_SET_KEYS = 32;
+export const MAX_SET_KEYS = 32;
 
 /**
  * Reads, or small writes, form a set if their keys have the same replicas. A large value queues

@@ -3,7 +3,7 @@
 import { DndError } from "@dnd/api";
 import { nextPoll, performance } from "@dnd/async";
 import type { Clock } from "@dnd/store/replica";
-import type { UpdateRequest } from "../atomic/change.ts";
+import type { Command } from "../atomic/evaluate.ts";
 import type { CommittedResult, UpdateTicket } from "../atomic/update.ts";
 import type { NodeContext } from "../context.ts";
 import type { WriteRun, WriteTicket } from "../coordinator/new_entries.ts";
@@ -79,7 +79,7 @@ export class Ticket implements WriteTicket, UpdateTicket {
     return this.#issuer.overdue.refusalOf(this.#request, current);
   }
 
-  submit(update: UpdateRequest, signal: AbortSignal): Promise<CommittedResult> {
-    return this.#issuer.updates.submit(update, signal, this.#request);
+  submit(command: Command, signal: AbortSignal): Promise<CommittedResult> {
+    return this.#issuer.updates.submit(command, signal, this.#request);
   }
 }

@@ -2,25 +2,27 @@
 // fsync. A node has one round per key in progress, and the updates that arrive in the meantime form
 // the next. A hot key therefore costs a few rounds, however busy it is.
 //
+// A transaction waits in the queues of all its keys (key_queues.ts). The commands that share a key
+// share a round, which is a transaction itself if they have several keys together. A counter that
+// every transaction increments would otherwise limit them to one at a time.
+//
 // A batch is fixed before its first Prepare, and all of its results wait for its commit. Its
 // updates are thus concurrent, and no client can tell that the states between them were never
 // stored.
 import { DndError, hasCode } from "@dnd/api";
+import { DEFERRED, type ItemResult, offAbort, onAbort } from "@dnd/async";
 import {
-  batched,
-  type BatchQueue,
-  DEFERRED,
-  InFlightMap,
-  type ItemResult,
-  offAbort,
-  onAbort,
-} from "@dnd/async";
-import type { UpdateRequest } from "../atomic/change.ts";
-import type { Decided, PendingUpdate } from "../atomic/evaluate.ts";
+  type Command,
+  type Decided,
+  keysOf,
+  likelyEffectOf,
+  type PendingUpdate,
+} from "../atomic/evaluate.ts";
 import { Proposer, type ProposerNode } from "../atomic/proposer.ts";
 import { proposerNodeOf } from "../atomic/proposer_node.ts";
 import { tryReadOnly } from "../atomic/read_only_update.ts";
 import { needsReceipt } from "../atomic/recorded_response.ts";
+import { KeyError, TransactionCoordinator } from "../atomic/transaction/coordinator.ts";
 import type { CommittedResult } from "../atomic/update.ts";
 import type { NodeContext } from "../context.ts";
 import { One } from "../coordinator/policy/one.ts";
@@ -30,23 +32,15 @@ import { isBlocked } from "./blocked.ts";
 import type { Claim } from "./bulkhead.ts";
 import type { ClientRequest } from "./client_request.ts";
 import type { ConcurrencyLimits, RoundSize } from "./concurrency_limits.ts";
+import { KeyQueues, type QueuedItem } from "./key_queues.ts";
 
-/** More than a server buffers for all its clients, so that only an embedded caller can reach it. */
-const MAX_QUEUED_BYTES = 256 * 1024 * 1024;
-
-interface QueuedCommand extends PendingUpdate {
+interface QueuedCommand extends PendingUpdate, QueuedItem {
   /** Is asked whenever the update leaves a queue. */
   readonly clientRequest: ClientRequest;
   /** The proposer of its batch, once that has begun. */
-  proposer?: Proposer;
+  proposer?: Proposer | TransactionCoordinator;
   /** Fails the update while its batch carries on. */
   abandon(reason: unknown): void;
-}
-
-interface KeyQueue {
-  enqueue: BatchQueue<QueuedCommand, CommittedResult>;
-  /** The commands that are waiting or in progress. */
-  pendingCount: number;
 }
 
 type BatchResults = ItemResult<CommittedResult>[];
@@ -56,7 +50,7 @@ export class UpdateQueue {
   readonly #context: NodeContext;
   readonly #node: ProposerNode;
   readonly #limits: ConcurrencyLimits;
-  readonly #queues = new InFlightMap<string, KeyQueue>();
+  readonly #queues = new KeyQueues((commands: QueuedCommand[]) => this.#runBatch(commands));
 
   constructor(context: NodeContext, limits: ConcurrencyLimits) {
     this.#context = context;
@@ -66,22 +60,30 @@ export class UpdateQueue {
 
   /** @throws {DndError} with the outcome `unknown` if the update may still take effect */
   async submit(
-    request: UpdateRequest,
+    request: Command,
     signal: AbortSignal,
     clientRequest: ClientRequest,
   ): Promise<CommittedResult> {
-    const command: QueuedCommand = { request, signal, clientRequest, abandon: () => {} };
+    const keys = keysOf(request);
+    const bytes = request.inputBytes ?? 0;
+    const command: QueuedCommand = { request, keys, bytes, signal, clientRequest, abandon() {} };
+    const aheadCount = Math.max(...keys.map((key) => this.#queues.countOf(key)));
+    if (aheadCount > 0) {
+      clientRequest.trace?.recordQueuePosition?.(aheadCount);
+    }
 
     try {
       return await new Promise((resolve, reject) => {
         command.abandon = reject;
-        this.#enqueue(command).then(resolve, reject);
+        this.#queues.add(command).then(resolve, reject);
       });
     } catch (cause) {
       const isInDoubt = command.proposer?.mayTakeEffect(command) === true;
       const outcome = isInDoubt ? "unknown" : "not-applied";
       if (signal.aborted && cause === signal.reason) {
-        const message = `Cannot update ${JSON.stringify(request.key)}: timed out`;
+        const action =
+          "steps" in request ? "run the transaction" : `update ${JSON.stringify(keys[0])}`;
+        const message = `Cannot ${action}: timed out`;
         throw new DndError("timeout", message, { outcome });
       }
       const isRefusal = hasCode(cause, "too-many-requests") && !isInDoubt;
@@ -91,47 +93,19 @@ export class UpdateQueue {
     }
   }
 
-  async #enqueue(command: QueuedCommand): Promise<CommittedResult> {
-    const { key } = command.request;
-    const queue = this.#queues.get(key) ?? this.#createQueue(key);
-    if (queue.pendingCount > 0) {
-      command.clientRequest.trace?.recordQueuePosition?.(queue.pendingCount);
-    }
-    queue.pendingCount++;
-
-    try {
-      return await queue.enqueue(command, { signal: command.signal });
-    } finally {
-      if (--queue.pendingCount === 0) {
-        this.#queues.delete(key);
-      }
-    }
-  }
-
-  #createQueue(key: string): KeyQueue {
-    const enqueue = batched((commands: QueuedCommand[]) => this.#runBatch(key, commands), {
-      name: "the queue of the key",
-      sizeOf: ({ request }) => request.inputBytes ?? 0,
-      maxQueuedBytes: MAX_QUEUED_BYTES,
-    });
-    const queue: KeyQueue = { enqueue, pendingCount: 0 };
-    this.#queues.set(key, queue);
-    return queue;
-  }
-
-  #runBatch(key: string, commands: QueuedCommand[]): Promise<BatchResults> {
+  #runBatch(commands: QueuedCommand[]): Promise<BatchResults> {
     // If all commands share one abort signal, as is usual, reuse it. Creating one is expensive.
     const { signal } = commands[0] as QueuedCommand;
     return commands.every((command) => command.signal === signal)
-      ? this.#run(key, commands, signal)
-      : this.#runWhileAwaited(key, commands);
+      ? this.#run(commands, signal)
+      : this.#runWhileAwaited(commands);
   }
 
   /**
    * Runs a batch until it ends or all its commands have aborted. A command that aborts earlier
    * fails on its own.
    */
-  async #runWhileAwaited(key: string, commands: QueuedCommand[]): Promise<BatchResults> {
+  async #runWhileAwaited(commands: QueuedCommand[]): Promise<BatchResults> {
     const batch = new AbortController();
     const signals = new Set(commands.map(({ signal }) => signal));
     const handleAbort = () => {
@@ -145,32 +119,33 @@ export class UpdateQueue {
     signals.forEach((signal) => onAbort(signal, handleAbort));
 
     try {
-      return await this.#run(key, commands, batch.signal);
+      return await this.#run(commands, batch.signal);
     } finally {
       signals.forEach((signal) => offAbort(signal, handleAbort));
     }
   }
 
-  #run(key: string, commands: QueuedCommand[], signal: AbortSignal): Promise<BatchResults> {
+  #run(commands: QueuedCommand[], signal: AbortSignal): Promise<BatchResults> {
     const context = this.#context;
+    const keys = [...new Set(commands.flatMap((command) => command.keys))];
     const size: RoundSize = {
-      inputBytes: commands.map(({ request }) => request.inputBytes ?? 0),
-      documentCount: commands.filter(({ request }) => request.returnsDocument).length,
+      inputBytes: commands.map(({ bytes }) => bytes),
+      documentCount: commands.filter(
+        ({ request }) => "change" in request && request.returnsDocument,
+      ).length,
       // A replica needs the header for the round anyway, and then finds it in its cache. If the
       // lookup fails, assume a small value: the round reports the error if it persists.
       async measureValue() {
-        const [lookup] = new One(context, { level: "one", signal }).lookUp([key], "version");
-        const record = await lookup?.then(
-          (found) => found.record,
-          () => undefined,
-        );
-        return record === undefined ? 0 : valueSizeOf(record);
+        const lookups = new One(context, { level: "one", signal }).lookUp(keys, "version");
+        const found = await Promise.all(lookups).catch(() => []);
+        return found.reduce((sum, { record }) => sum + (record ? valueSizeOf(record) : 0), 0);
       },
     };
     const claim: Claim = {
       signal,
       inputBytes: size.inputBytes.reduce((sum, bytes) => sum + bytes, 0),
-      isBlocked: (stage) => isBlocked(context, key, { kind: "update", level: "quorum" }, stage),
+      isBlocked: (stage) =>
+        keys.some((key) => isBlocked(context, key, { kind: "update", level: "quorum" }, stage)),
       onOverload() {
         // The commands share one place in the queue, so give it up only if none of them wants it.
         const refusals = commands.map((command) => refusalOf(command, "shedIfRetryable"));
@@ -179,55 +154,77 @@ export class UpdateQueue {
         }
       },
     };
-    return this.#limits.runRound(size, () => this.#start(key, commands, signal), claim);
+    return this.#limits.runRound(size, () => this.#start(commands, signal), claim);
   }
 
   /** Decides the commands that their callers still want, now that their wait has ended. */
-  async #start(key: string, commands: QueuedCommand[], signal: AbortSignal): Promise<BatchResults> {
+  async #start(commands: QueuedCommand[], signal: AbortSignal): Promise<BatchResults> {
     const refusals = commands.map((command) => refusalOf(command, "start"));
     const wanted = commands.filter((_, position) => refusals[position] === undefined);
     if (wanted.length === 0) {
       return refusals as Error[];
     }
 
-    const {
-      entry: committed,
-      results,
-      acked,
-      isContended,
-    } = await this.#decide(key, wanted, signal);
-    for (const { clientRequest } of wanted) {
-      clientRequest.trace?.recordValue?.(committed.value?.length ?? 0);
-    }
-    const decided = results.map((result) =>
-      result.status === "deferred" ? DEFERRED : { committed, acked, isContended, ...result },
+    const results = await this.#decide(wanted, signal).then(
+      (decided) => resultsOf(wanted, decided),
+      (error: unknown) => failuresOf(wanted, error),
     );
-    return refusals.map((refusal) => refusal ?? (decided.shift() as BatchResults[number]));
+    return refusals.map((refusal) => refusal ?? (results.shift() as BatchResults[number]));
   }
 
-  async #decide(
-    key: string,
-    commands: readonly QueuedCommand[],
-    signal: AbortSignal,
-  ): Promise<Decided> {
+  async #decide(commands: readonly QueuedCommand[], signal: AbortSignal): Promise<Decided> {
     const replicas = new Strict(this.#context, { level: "quorum", signal });
+    const key = commands[0]?.keys[0] as string;
+    const hasOneKey = commands.every(({ keys }) => keys.length === 1 && keys[0] === key);
 
     // Try to decide the batch with a quorum read, which can neither find nor leave a receipt.
-    const isLikelyWrite = commands.some(({ request }) => request.likelyEffect === "write");
-    const needsReceipts = commands.some(({ request }) => needsReceipt(request.copy));
-    if (!isLikelyWrite && !needsReceipts) {
+    const isLikelyWrite = commands.some(({ request }) => likelyEffectOf(request) === "write");
+    const needsReceipts = commands.some(({ request }) => needsReceipt(request.send));
+    if (hasOneKey && !isLikelyWrite && !needsReceipts) {
       const decided = await tryReadOnly(replicas, key, commands, this.#node.clock);
       if (decided !== undefined) {
         return decided;
       }
     }
 
-    const onRetry = () =>
-      commands.forEach(({ clientRequest }) => clientRequest.trace?.recordConflict?.());
-    const proposer = new Proposer(this.#node, replicas, key, commands, { signal, onRetry });
+    const onRetry = () => {
+      for (const { request, clientRequest } of commands) {
+        clientRequest.trace?.recordConflict?.();
+        if ("steps" in request) {
+          this.#context.events.emit("transactionConflict");
+        }
+      }
+    };
+    const onLockWait = () =>
+      commands.forEach(({ clientRequest }) => clientRequest.trace?.recordLockWait?.());
+    const options = { signal, onRetry, onLockWait };
+    const proposer = hasOneKey
+      ? new Proposer(this.#node, replicas, key, commands, options)
+      : new TransactionCoordinator(this.#node, replicas, commands, options);
     commands.forEach((command) => (command.proposer = proposer));
     return proposer.decide();
   }
+}
+
+function resultsOf(commands: readonly QueuedCommand[], decided: Decided): BatchResults {
+  const { committed, results, acked, contendedKeys } = decided;
+  for (const { keys, clientRequest } of commands) {
+    const sizes = keys.map((key) => committed.get(key)?.value?.length ?? 0);
+    clientRequest.trace?.recordValue?.(sizes.reduce((sum, bytes) => sum + bytes, 0));
+  }
+  return results.map((result) =>
+    result.status === "deferred" ? DEFERRED : { committed, acked, contendedKeys, ...result },
+  );
+}
+
+/** Fails the commands of a round, except those that do not need the one key that has failed. */
+function failuresOf(commands: readonly QueuedCommand[], error: unknown): BatchResults {
+  if (error instanceof KeyError) {
+    return commands.map(({ keys }) =>
+      keys.includes(error.key) ? (error.cause as Error) : DEFERRED,
+    );
+  }
+  throw error;
 }
 
 /** Asks an update's request whether to go on. */

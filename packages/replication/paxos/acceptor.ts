@@ -6,9 +6,10 @@
 // higher promise is still stored. That is harmless, because a stored proposal is not a vote: the
 // response shows the higher ballot, and the proposer counts it as a refusal.
 import { DndError } from "@dnd/api";
-import type { Entry, PaxosMessage, Vote } from "@dnd/protocol";
+import { type Entry, isRecordKey, type PaxosMessage, type Vote } from "@dnd/protocol";
 import { assertInvariant, checkEntry, checkKey, versionTime } from "@dnd/store/replica";
 import { BALLOT_LIFETIME_MS, proposalIn } from "./registers.ts";
+import { decodeDecision } from "./transaction.ts";
 
 export const EMPTY_VOTE: Vote = { highestBallot: "", acceptedBallot: "", isDeferred: false };
 const EXPIRED = "the ballot has expired; check the members' clocks";
@@ -71,7 +72,7 @@ export function accept(ballot: string, promised: string | undefined, now: number
  * Whether a ballot is too old to vote on. The acceptor may already have removed a higher promise
  * that would have blocked it.
  */
-function isTooOld(ballot: string, now: number): boolean {
+export function isTooOld(ballot: string, now: number): boolean {
   return versionTime(ballot) < now - BALLOT_LIFETIME_MS;
 }
 
@@ -84,13 +85,24 @@ function later(ballot: string, other = ""): string {
  * which would block the key for good.
  */
 export function checkMessage({ key, proposal }: PaxosMessage): void {
-  checkKey(key);
+  if (!isRecordKey(key)) {
+    checkKey(key);
+  }
   if (proposal === undefined) {
     return;
   }
 
-  if (proposal.entry?.key !== key) {
+  const { entry, lock, decision } = proposal;
+  if (entry === undefined ? isRecordKey(key) : entry.key !== key || lock !== undefined) {
     throw new DndError("invalid-request", "A proposal lacks an entry of its key");
   }
-  checkEntry(proposal.entry);
+  if (lock !== undefined && !isRecordKey(lock.record)) {
+    throw new DndError("invalid-request", "A lock names no record");
+  }
+  if (entry !== undefined) {
+    checkEntry(entry);
+  }
+  if (decision !== undefined) {
+    decodeDecision(decision);
+  }
 }

@@ -65,6 +65,11 @@ export function highestStamp(votes: readonly Pick<Vote, "highestBallot" | "entry
   return stamps.reduce((a, b) => (a > b ? a : b));
 }
 
+/** Whether a stamp is further ahead than a reservation and the drift of healthy clocks explain. */
+export function isFromWrongClock(stamp: string, latest: number): boolean {
+  return versionTime(stamp) > latest + 2 * MAX_RESERVATION_MS;
+}
+
 export function backoffAfter(conflict: Conflict): Backoff {
   const { highest, conflicts, roundMs, prepareMs, earliest, latest } = conflict;
   const reservedRounds = Math.max(0, conflicts - CONFLICTS_BEFORE_RESERVING) / 2;

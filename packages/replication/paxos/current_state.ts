@@ -1,10 +1,11 @@
 // Which state of a key a proposer must build on, given the votes for its Prepare. In basic Paxos
 // that is the proposal with the highest ballot. Here it competes with the newest entry, because
 // unconditional writes bypass consensus, and registers and tombstones are eventually removed.
-import type { Attempt, Entry, Vote } from "@dnd/protocol";
+import type { Attempt, Entry, Lock, Vote } from "@dnd/protocol";
 import {
   applyExpiry,
   assertInvariant,
+  compareVersions,
   isDueForGc,
   isMarkedDegraded,
   supersedes,
@@ -32,6 +33,12 @@ export interface CurrentState {
   receipts: Uint8Array | undefined;
   /** The newest entry, if some of the voters lack it. */
   partialWrite: Entry | undefined;
+  /** The lock of a transaction, if that is the highest proposal. */
+  lock: Lock | undefined;
+  /** Whether any vote has a lock, even one that a higher proposal has replaced elsewhere. */
+  hasLock: boolean;
+  /** The ballot of the highest proposal, if that is an unlock whose version no vote has. */
+  missedUnlock: string | undefined;
 }
 
 /** In milliseconds since the Unix epoch. */
@@ -59,7 +66,16 @@ export function findCurrentState(
   );
   const { entry: proposed, attempts = [], receipts, hasStoredBase = false } = accepted ?? {};
   const partialWrite = isPartial ? newest : undefined;
-  const found = { entry: newest, attempts, receipts, partialWrite };
+  const isBehind = compareVersions(accepted?.unlockedVersion ?? "", newest?.version ?? "") > 0;
+  const found = {
+    entry: newest,
+    attempts,
+    receipts,
+    partialWrite,
+    lock: accepted?.lock,
+    hasLock: votes.some((vote) => vote.accepted?.lock !== undefined),
+    missedUnlock: isBehind ? acceptedBallot : undefined,
+  };
 
   // Treat a tombstone that is due for purging as already purged. A replica that was down may still
   // have it, although the other replicas have purged it, and possibly later writes too.
@@ -93,4 +109,9 @@ export function findCurrentState(
  */
 function overrulesDegradedWrite(proposed: Entry, newest: Entry | undefined): boolean {
   return newest !== undefined && isMarkedDegraded(newest.version) && supersedes(proposed, newest);
+}
+
+/** Whether the highest proposal must be committed or overruled before the key can go on. */
+export function hasOpenProposal({ kind }: CurrentState): boolean {
+  return kind === "unfinished" || kind === "orphaned";
 }

@@ -36,7 +36,7 @@
 // so this supersedes whatever earlier attempts have left on a minority.
 import type { Entry, Proposal } from "@dnd/protocol";
 import { assertInvariant, compareVersions, secondStamp, versionTime } from "@dnd/store/replica";
-import type { CurrentState } from "./current_state.ts";
+import { type CurrentState, hasOpenProposal } from "./current_state.ts";
 import { BALLOT_LIFETIME_MS } from "./registers.ts";
 
 /** What a proposer knows when it starts a round. */
@@ -71,11 +71,10 @@ export function adoptedResults<Results>(
  */
 export function needsAccept(
   { ownAttempts }: Round,
-  { kind }: CurrentState,
+  current: CurrentState,
   needsDecision: boolean,
 ): boolean {
-  const hasOpenProposal = kind === "unfinished" || kind === "orphaned";
-  return needsDecision || hasOpenProposal || ownAttempts.size > 0;
+  return needsDecision || hasOpenProposal(current) || current.hasLock || ownAttempts.size > 0;
 }
 
 /**

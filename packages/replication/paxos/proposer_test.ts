@@ -16,6 +16,9 @@ const STATE: CurrentState = {
   attempts: [],
   receipts: undefined,
   partialWrite: undefined,
+  lock: undefined,
+  hasLock: false,
+  missedUnlock: undefined,
 };
 
 const own = (ballot: string) => ({ memberId: "self", ballot });

@@ -16,9 +16,10 @@
 //
 // An idle key has no registers. Acceptors refuse ballots that are older than a *lifetime*, so a
 // promise that is twice as old protects nothing. A proposal of that age may still be the only
-// record of a decision, and is removed only once the replica's entry covers it.
+// record of a decision, and is removed only once the replica's entry covers it. A lock is never
+// removed, but only replaced (transaction.ts).
 import { decode, encodeUnchecked, type Entry, internalKey, isInternalKey } from "@dnd/protocol";
-import type { EntryHeader, KeyVersion, PaxosMessage, Proposal } from "@dnd/protocol";
+import type { EntryHeader, KeyVersion, Lock, PaxosMessage, Proposal } from "@dnd/protocol";
 import { ballotOf, baseTime } from "@dnd/store/replica";
 
 /**
@@ -29,12 +30,21 @@ export const BALLOT_LIFETIME_MS = 300_000;
 
 const EMPTY = new Uint8Array();
 
+/** The content type of a register with a lock, which is thus found without decoding all others. */
+const LOCK_TYPE = "lock";
+
+const PROPOSAL_PREFIX = proposalKey("");
+
 export function promiseKey(key: string): string {
   return internalKey("p", key);
 }
 
 export function proposalKey(key: string): string {
   return internalKey("a", key);
+}
+
+export function isProposalKey(key: string): boolean {
+  return key.startsWith(PROPOSAL_PREFIX);
 }
 
 /** Returns the key of the register in which a Prepare or an Accept is stored. */
@@ -46,28 +56,36 @@ export function registerKey({ key, proposal }: PaxosMessage): string {
 export function toRegister(message: PaxosMessage): Entry {
   const { ballot, proposal } = message;
   const value = proposal === undefined ? EMPTY : encodeUnchecked("Proposal", proposal);
-  return { key: registerKey(message), version: ballot, value };
+  const contentType = proposal?.lock === undefined ? undefined : LOCK_TYPE;
+  return { key: registerKey(message), version: ballot, value, contentType };
 }
 
 export function proposalIn({ value = EMPTY }: Entry): Proposal {
   return decode("Proposal", value);
 }
 
+export function lockIn(register: Entry): Lock | undefined {
+  return register.contentType === LOCK_TYPE ? proposalIn(register).lock : undefined;
+}
+
 /**
  * Returns the time of the original write from which a record derives. A delete after that time
  * supersedes the record, even if a quorum that missed the delete has updated the record since. For
- * a proposal register, the proposed entry counts too, because the next round would commit it.
+ * a proposal register, the entries inside count too, because the next round would commit them.
  */
 export function originTime(record: Entry | EntryHeader): number {
-  let proposed: Entry | undefined;
+  let inside: (Entry | undefined)[] = [];
   try {
-    proposed =
-      isInternalKey(record.key) && "value" in record ? proposalIn(record).entry : undefined;
+    if (isInternalKey(record.key) && "value" in record) {
+      const { entry, decision } = proposalIn(record);
+      const decided = decision === undefined ? [] : decode("Decision", decision).keys;
+      inside = [entry, ...decided.map((each) => each.entry)];
+    }
   } catch {
     // Date a malformed proposal by its register's version alone. That is safe, because no round can
     // commit it, whereas an error here would keep a quarantine from finishing.
   }
-  return Math.min(baseTime(record.version), baseTime((proposed ?? record).version));
+  return Math.min(...[record, ...inside].map((each) => baseTime((each ?? record).version)));
 }
 
 /**

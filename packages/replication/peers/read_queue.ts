@@ -13,6 +13,7 @@ import {
 import {
   type Entry,
   type EntryHeader,
+  type Lock,
   partitionOf,
   type RpcRequest,
   type RpcResponse,
@@ -141,6 +142,7 @@ export class ReadQueue {
     });
     const remaining = remainingKeysOf(response, keys.type.size);
     const unreadable = new Set(response.unreadableKeys);
+    const locks = locksByKey(response);
     const covered = PartitionSet.fromBytes(response.status?.inSyncPartitions);
 
     // A key that was requested at several levels of detail has several records. Keep the most
@@ -161,7 +163,8 @@ export class ReadQueue {
         return DEFERRED;
       }
       const isInSync = covered.has(partitionOf(key));
-      return { record: records.get(key), isInSync, memberId: this.#memberId };
+      const pending = locks?.get(key);
+      return { record: records.get(key), isInSync, memberId: this.#memberId, pending };
     });
   }
 
@@ -185,6 +188,13 @@ function remainingKeysOf({ remainingKeys }: RpcResponse<"Read">, keyCount: numbe
     throw new Error(`The replica read none of ${keyCount} requested keys`);
   }
   return new Set(remainingKeys);
+}
+
+/** Returns the locks of the keys that a response reports as pending, if there are any. */
+export function locksByKey({
+  pending,
+}: RpcResponse<"Read" | "Replicate">): Map<string, Lock | undefined> | undefined {
+  return pending.length === 0 ? undefined : new Map(pending.map(({ key, lock }) => [key, lock]));
 }
 
 function idOf({ key, version }: EntryHeader): string {

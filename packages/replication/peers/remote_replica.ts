@@ -39,7 +39,7 @@ import type {
 import { drainingError } from "../replica/write.ts";
 import { batchPriority } from "../rpc/transport.ts";
 import { SMALL_VALUE_BYTES } from "../rpc/size_classes.ts";
-import { ReadQueue, type ReplicaReadOptions } from "./read_queue.ts";
+import { locksByKey, ReadQueue, type ReplicaReadOptions } from "./read_queue.ts";
 import { ENTRY_OVERHEAD_BYTES, entryBytes, type Write, WriteQueue } from "./write_queue.ts";
 
 interface Origin {
@@ -283,6 +283,7 @@ export class RemoteReplica {
     const inSync = inSyncPartitionsOf(response);
     const draining = new Set(response.drainingPartitions);
     const refused = new Set(response.refusedEntries);
+    const pending = locksByKey(response);
 
     return entries.map(({ key }, position) => {
       const partition = partitionOf(key);
@@ -293,7 +294,7 @@ export class RemoteReplica {
         this.#node.hints.add(this.#link.peer.id, key);
         return response.unreadableEntries.includes(position) ? unreadableError() : diskFullError();
       }
-      return { isInSync: inSync.has(partition) };
+      return { isInSync: inSync.has(partition), pending: pending?.get(key) };
     });
   }
 
@@ -315,6 +316,7 @@ export class RemoteReplica {
 }
 
 function paxosBytes({ key, proposal }: PaxosMessage): number {
-  const { entry = { key, version: "" }, attempts = [] } = proposal ?? {};
-  return key.length + entryBytes(entry) + attempts.length * ENTRY_OVERHEAD_BYTES;
+  const { entry = { key, version: "" }, attempts = [], decision } = proposal ?? {};
+  const decisionBytes = decision?.length ?? 0;
+  return key.length + entryBytes(entry) + attempts.length * ENTRY_OVERHEAD_BYTES + decisionBytes;
 }

@@ -1,9 +1,17 @@
 // The acceptor's I/O, for a batch of messages: it stores them, reads the registers, and answers by
 // the rules of paxos/acceptor.ts, which explains why that order needs no lock.
-import { type Entry, isInternalKey, ownerOf, type PaxosMessage, type Vote } from "@dnd/protocol";
+import {
+  type Entry,
+  isInternalKey,
+  type Lock,
+  ownerOf,
+  type PaxosMessage,
+  type Vote,
+} from "@dnd/protocol";
 import { assertInvariant } from "@dnd/store/replica";
-import { accept, EMPTY_VOTE, prepare, promise } from "../paxos/acceptor.ts";
+import { accept, EMPTY_VOTE, isTooOld, prepare, promise } from "../paxos/acceptor.ts";
 import { promiseKey, proposalKey, toRegister } from "../paxos/registers.ts";
+import { decodeDecision, entriesOf, isPending } from "../paxos/transaction.ts";
 import type { PartitionSet } from "../placement/partition_set.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
 import { isWritable, type ReplicaContext, trackCoverage } from "./replica.ts";
@@ -35,8 +43,10 @@ export async function voteOnAll(
   const admitted: PaxosMessage[] = [];
   for (const message of messages) {
     const { key, proposal } = message;
-    const needsSpace = proposal?.entry?.value !== undefined;
-    if (needsSpace && isDiskFull) {
+    if (proposal?.decision !== undefined && isTooOld(message.ballot, clock.earliest())) {
+      // Do not even store it. The tombstone of the abort that has overruled it may have been purged.
+      votes.set(message, accept(message.ballot, undefined, clock.earliest()));
+    } else if (isDiskFull && needsSpace(message)) {
       votes.set(message, { ...EMPTY_VOTE, isDiskFull });
     } else if (!isWritable(placement, key)) {
       votes.set(message, { ...EMPTY_VOTE, abstention: "the partition is draining" });
@@ -58,6 +68,7 @@ export async function voteOnAll(
   // does not reject a valid ballot.
   const now = clock.earliest();
   const promised: PaxosMessage[] = [];
+  const locked: PaxosMessage[] = [];
   admitted.forEach((message, position) => {
     const rule = message.proposal === undefined ? prepare : accept;
     const answer = rule(message.ballot, promises[position]?.version, now);
@@ -66,7 +77,13 @@ export async function voteOnAll(
     } else {
       votes.set(message, answer);
     }
+    if (message.proposal?.lock !== undefined) {
+      locked.push(message);
+    }
   });
+  if (locked.length > 0) {
+    await addNewerEntries({ map, placement }, locked, votes, onUnreadable);
+  }
 
   const answers =
     promised.length === 0
@@ -82,6 +99,42 @@ export async function voteOnAll(
     return unreadable.has(message.key) ? UNREADABLE_VOTE : vote;
   };
   return { votes: messages.map(voteOn), covered: covered() };
+}
+
+function needsSpace({ proposal }: PaxosMessage): boolean {
+  const decided = proposal?.decision && entriesOf(decodeDecision(proposal.decision));
+  return [proposal?.entry, ...(decided ?? [])].some((entry) => entry?.value !== undefined);
+}
+
+/** Adds its key's entry to each vote on a lock, if that is newer than the base, or else defers it. */
+async function addNewerEntries(
+  context: Pick<ReplicaContext, "map" | "placement">,
+  locks: readonly PaxosMessage[],
+  votes: Map<PaxosMessage, Vote>,
+  onUnreadable: (key: string) => void,
+): Promise<void> {
+  const { reader } = context.map;
+  const isSuspect = trackSuspects(context);
+  const keys = locks.map(({ key }) => key);
+  const headers = await reader.readAll(keys, "header", onUnreadable);
+
+  let bytes = 0;
+  for (const [position, message] of locks.entries()) {
+    const header = headers[position];
+    if (!isPending(message.proposal?.lock as Lock, header?.version)) {
+      continue;
+    }
+    if (bytes > MAX_MESSAGE_BYTES) {
+      votes.set(message, DEFERRED_VOTE);
+      continue;
+    }
+    bytes += header?.size ?? 0;
+    const [entry] = await reader.readAll([message.key], "entry", onUnreadable);
+    votes.set(message, {
+      ...(votes.get(message) as Vote),
+      entry: isSuspect(entry) ? undefined : entry,
+    });
+  }
 }
 
 /** Returns the votes for as many promised Prepares as fit into a response, and at least one. */

@@ -127,6 +127,7 @@ export async function handleRead(
     remainingKeys: [],
     unreadableKeys: [],
     absentKeys: [],
+    pending: [],
   };
   const onUnreadable =
     request.allowUnreadable === true
@@ -150,6 +151,13 @@ export async function handleRead(
     } else {
       response.headers.push(headerOf(withHandoffGrace(context, tombstoneOf(record))));
     }
+  }
+
+  const { locks } = context;
+  const records = [...response.entries, ...response.headers];
+  const mayBeLocked = records.filter(({ key }) => locks.mayHave(key)).map(({ key }) => key);
+  if (mayBeLocked.length > 0) {
+    response.pending = await locks.findPending(mayBeLocked, onUnreadable);
   }
 
   response.status = replicaStatus(placement, covered());

@@ -19,15 +19,15 @@ export function hasExpired(map: VersionedMap, ballot: string): boolean {
   return versionTime(ballot) < expiryHorizon(map);
 }
 
-/** Whether a register has expired, and has no proposal that still needs to be committed. */
+/** Whether a register has expired, and has no lock and no proposal that still needs a commit. */
 export async function isObsolete(map: VersionedMap, register: Entry): Promise<boolean> {
   if (!hasExpired(map, register.version)) {
     return false;
   }
 
-  const proposed = proposalIn(register).entry;
+  const { entry: proposed, lock } = proposalIn(register);
   if (proposed === undefined) {
-    return true;
+    return lock === undefined;
   }
   const committed = await map.reader.read(ownerOf(register.key), "header");
   return isCovered(proposed, committed);

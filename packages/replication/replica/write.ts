@@ -116,6 +116,14 @@ export async function handleReplicate(
     }
   }
 
+  const { locks } = context;
+  const mayBeLocked = entries.filter(({ key }) => locks.mayHave(key)).map(({ key }) => key);
+  const refuse = (key: string) => {
+    const ofKey = entries.filter((entry) => entry.key === key);
+    [refused, unreadable].forEach((list) => list.push(...ofKey));
+  };
+  const pending = mayBeLocked.length === 0 ? [] : await locks.findPending(mayBeLocked, refuse);
+
   // List the partitions whose entries were dropped, even if they have stopped draining by now, or
   // the coordinator would count an acknowledgement.
   const draining = entries.filter(({ key }) => !isWritable(placement, key));
@@ -129,6 +137,7 @@ export async function handleReplicate(
     refusedEntries,
     unreadableEntries,
     backgroundShare,
+    pending,
     status: replicaStatus(placement),
   };
 }

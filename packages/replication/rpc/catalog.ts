@@ -109,7 +109,7 @@ export const RPCS: { readonly [Name in RpcName]: RpcPolicy<Name> } = {
     isExpensive: false,
     limits: {
       bytes: 24 * MIB,
-      shape: { 1: { 3: { 1: {}, 2: {} } } },
+      shape: { 1: { 3: { 1: {}, 2: {}, 5: {} } } },
       check: ({ messages }) => checkCount(messages, "messages"),
     },
   },

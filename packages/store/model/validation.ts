@@ -3,7 +3,7 @@
 import { inspect } from "node:util";
 import { isUint8Array } from "node:util/types";
 import { checkKeyText, DndError, encodeValue, isWellFormed, type StoredValue } from "@dnd/api";
-import { type Entry, isInternalKey, ownerOf } from "@dnd/protocol";
+import { type Entry, isInternalKey, isRecordKey, ownerOf } from "@dnd/protocol";
 import { isVersion } from "./version.ts";
 
 const MAX_CONTENT_TYPE_BYTES = 256;
@@ -24,7 +24,7 @@ const MAX_EXPIRES_AT = Date.UTC(5000, 0);
  */
 export function checkKey(key: string): void {
   checkKeyText(key);
-  if (isInternalKey(key)) {
+  if (isInternalKey(key) || isRecordKey(key)) {
     const message = "Invalid key: those that start with U+FFFF and `internal/` are reserved";
     throw new DndError("invalid-key", message);
   }
@@ -69,12 +69,14 @@ export function checkEntry(entry: Entry): void {
 
   const { key, version, expiresAt, receivedAt } = entry;
   if (typeof key === "string" && isInternalKey(key)) {
-    checkContent({ ...entry, key: ownerOf(key) }, MAX_INTERNAL_VALUE_BYTES);
+    const owner = isRecordKey(ownerOf(key)) ? "a transaction" : ownerOf(key);
+    checkContent({ ...entry, key: owner }, MAX_INTERNAL_VALUE_BYTES);
     if (!isWellFormed(key)) {
       const message = `Invalid key ${JSON.stringify(key)}: expected well-formed text`;
       throw new DndError("invalid-key", message);
     }
-  } else {
+  } else if (typeof key !== "string" || !isRecordKey(key) || entry.value !== undefined) {
+    // The record of a transaction may have only a tombstone.
     checkContent(entry);
   }
 

@@ -54,10 +54,10 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
 
   // The steps of a round
   "consensus: a create gets a fresh stamp": {
-    file: "replication/atomic/evaluate.ts",
-    original: "derivedVersion(clock.earliest(), entry.version)",
+    file: "replication/atomic/key_state.ts",
+    original: "derivedVersion(this.clock.earliest(), this.#entry.version)",
     replacement:
-      "state?.value ? derivedVersion(clock.earliest(), entry.version) : withBallot(ballot, ballot)",
+      "state?.value ? derivedVersion(this.clock.earliest(), this.#entry.version) : withBallot(ballotOf(this.#entry.version), ballotOf(this.#entry.version))",
     caughtBy: "write-during-create-deleted",
   },
   "consensus: a result is reported before its commit": {
@@ -97,7 +97,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "proposal-on-partial-write-returns",
   },
   "consensus: a state keeps its version when it is proposed again": {
-    file: "replication/atomic/evaluate.ts",
+    file: "replication/atomic/key_state.ts",
     original: "withBallot(state.version, ballot)",
     replacement: "state.version",
     caughtBy: "overruled-proposal-returns",
@@ -214,9 +214,9 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "abandoned-command",
   },
   "consensus: the commands of a batch see the same state": {
-    file: "replication/atomic/evaluate.ts",
-    original: "stateForUpdate(replaced, clock)",
-    replacement: "stateForUpdate(current, clock)",
+    file: "replication/atomic/key_state.ts",
+    original: "stateForUpdate(this.#replaced, clock)",
+    replacement: "stateForUpdate(this.#initial, clock)",
     caughtBy: "rolling-restart",
   },
   "consensus: a precondition compares the ballot too": {
@@ -232,19 +232,19 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "proposal-after-expired-write",
   },
   "consensus: a lease begins before the previous one ends": {
-    file: "replication/atomic/evaluate.ts",
-    original: "now = notBeforeExpiry(now, state, clock);",
-    replacement: "",
+    file: "replication/atomic/key_state.ts",
+    original: "notBeforeExpiry(now, this.#visible, clock)",
+    replacement: "now",
     caughtBy: "lease-after-early-expiry",
   },
   "consensus: a proposal inherits a short tombstone": {
-    file: "replication/atomic/evaluate.ts",
+    file: "replication/atomic/key_state.ts",
     original: "request.mayLeaveShortTombstone === true &&",
-    replacement: "replaced?.shortTombstone &&",
+    replacement: "this.#replaced?.shortTombstone &&",
     caughtBy: "proposal-after-expired-touch",
   },
   "consensus: a tombstone that is proposed again keeps its grace period": {
-    file: "replication/atomic/evaluate.ts",
+    file: "replication/atomic/key_state.ts",
     original: "isLive(state, ballotTime) ? undefined : ballotTime",
     replacement: "undefined",
     caughtBy: "proposal-older-than-grace",
@@ -309,8 +309,8 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: an acceptor judges ballots by the faster of two clocks": {
     file: "replication/replica/acceptor.ts",
-    original: "clock.earliest()",
-    replacement: "clock.now()",
+    original: "const now = clock.earliest()",
+    replacement: "const now = clock.now()",
     caughtBy: "two-clocks-disagree",
   },
   "consensus: a draining partition votes": {

@@ -336,8 +336,8 @@ export const HORIZON_MUTANTS: Record<string, Mutant> = {
   },
   "horizon: a quarantine judges a proposal by its ballot": {
     file: "replication/paxos/registers.ts",
-    original: "proposed ?? record",
-    replacement: "record",
+    original: "[record, ...inside]",
+    replacement: "[record]",
     caughtBy: "forgotten-quorum",
   },
   "horizon: a revealed proposal is judged by its ballot": {

@@ -432,13 +432,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "failed-touch-after-expiry",
   },
   "update: every TTL leaves a short tombstone": {
-    file: "replication/atomic/evaluate.ts",
+    file: "replication/atomic/key_state.ts",
     original: "request.mayLeaveShortTombstone === true &&",
     replacement: "",
     caughtBy: "fencing-after-absence",
   },
   "update: a conflict lengthens a rate limiter's tombstone": {
-    file: "replication/atomic/evaluate.ts",
+    file: "replication/atomic/key_state.ts",
     original: 'ballotOf(state.version) !== ""',
     replacement: "false",
     caughtBy: "rate-limiter-tombstones",

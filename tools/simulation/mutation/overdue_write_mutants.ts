@@ -45,13 +45,13 @@ export const OVERDUE_WRITE_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "backlog-after-pause",
   },
   "overdue writes: a patch is tried before it is refused": {
-    file: "replication/atomic/evaluate.ts",
+    file: "replication/atomic/key_state.ts",
     original: "refusal !== undefined && request.returnsDocument === true",
     replacement: "false",
     caughtBy: "patch-after-pause",
   },
   "overdue writes: an update that changes nothing is refused": {
-    file: "replication/atomic/evaluate.ts",
+    file: "replication/atomic/key_state.ts",
     original: "&& request.returnsDocument === true",
     replacement: "",
     caughtBy: "harmless-writes-after-pause",
@@ -81,7 +81,7 @@ export const OVERDUE_WRITE_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "harmless-writes-after-pause",
   },
   "overdue writes: the node's own updates count as newer": {
-    file: "replication/atomic/evaluate.ts",
+    file: "replication/atomic/key_state.ts",
     original: "request.guard?.recordVersion(version);",
     replacement: "",
     caughtBy: "harmless-writes-after-pause",

@@ -5,7 +5,7 @@ export const REPEAT_MUTANTS: Readonly<Record<string, Mutant>> = {
   // Receipts
   "repeats: a copy leaves no receipt": {
     file: "replication/atomic/evaluate.ts",
-    original: "receipts.add(copy, recordResponse(copy, result));",
+    original: "first.addReceipt(send, response);",
     replacement: "",
     caughtBy: "copies-on-all-nodes",
   },
@@ -23,7 +23,7 @@ export const REPEAT_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "repeats: a failed precondition leaves no receipt": {
     file: "replication/atomic/evaluate.ts",
-    original: "&& !needsReceipt(copy)",
+    original: "&& !needsReceipt(send)",
     replacement: "",
     caughtBy: "late-copy-after-refusal",
   },
@@ -140,7 +140,7 @@ export const REPEAT_MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/atomic/proposer.ts",
     original: "new Receipts(current.receipts,",
     replacement:
-      "new Receipts(commands.some(({ request }) => !request.copy) ? undefined : current.receipts,",
+      "new Receipts(commands.some(({ request }) => !request.send) ? undefined : current.receipts,",
     caughtBy: "repeat-after-other-writes",
   },
   "repeats: a sweep drops the receipts": {

@@ -40,6 +40,8 @@ export class KeyRead {
   readonly key: string;
   readonly partition: number;
   readonly detail: ReadDetail;
+  /** Whether it only finds the version that a write supersedes, and reports nothing. */
+  readonly isForWrite: boolean;
   readonly signal: AbortSignal;
   readonly #context: NodeContext;
   readonly #whileFetching: Consistency["whileFetching"];
@@ -52,6 +54,7 @@ export class KeyRead {
     this.key = key;
     this.partition = partitionOf(key);
     this.detail = detail === "version" ? "header" : detail;
+    this.isForWrite = detail === "version";
     this.signal = consistency.signal;
     this.#whileFetching = consistency.whileFetching;
   }

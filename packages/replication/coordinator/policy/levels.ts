@@ -7,6 +7,8 @@ export interface Consistency {
   readonly level: ConsistencyLevel;
   /** Ends the wait for replicas. */
   readonly signal: AbortSignal;
+  /** Whether pending keys are taken as they are. Default: false. */
+  readonly ignoresLocks?: boolean;
   /** Wraps each wait for a large value, during which the request needs little memory. */
   readonly whileFetching?: (<T>(fetch: Promise<T>) => Promise<T>) | undefined;
 }

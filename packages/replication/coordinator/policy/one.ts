@@ -32,11 +32,10 @@ export class One implements Replicas {
 
   lookUp(keys: readonly string[], detail: LookupDetail): Promise<Found>[] {
     const context = this.#context;
-    const isForWrite = detail === "version";
     return keys.map((key) => {
       const keyRead = new KeyRead(context, key, detail, this.#consistency);
-      const find = isForWrite ? findVersion : findRecord;
-      return find(context, keyRead, () => askOne(context, keyRead, isForWrite));
+      const find = keyRead.isForWrite ? findVersion : findRecord;
+      return find(context, keyRead, () => askOne(context, keyRead));
     });
   }
 
@@ -49,16 +48,8 @@ export class One implements Replicas {
   }
 }
 
-/**
- * Looks a key up in the cache, or else on the local disk, or else on the other replicas.
- *
- * @param isBestEffort stops waiting for peers that have gone silent
- */
-async function askOne(
-  context: NodeContext,
-  keyRead: KeyRead,
-  isBestEffort: boolean,
-): Promise<Answers> {
+/** Looks a key up in the cache, or else on the local disk, or else on the other replicas. */
+async function askOne(context: NodeContext, keyRead: KeyRead): Promise<Answers> {
   const { map, placement, localReplica } = context;
   const { key, detail, partition, signal } = keyRead;
   const from = (responses: ReadResponse[]) => ({
@@ -79,14 +70,13 @@ async function askOne(
       return from([local]);
     }
   }
-  return from(await askPeers(context, keyRead, isBestEffort));
+  return from(await askPeers(context, keyRead));
 }
 
 /** Asks the preferred replica. If that is slow or out of sync, asks the others as well. */
 async function askPeers(
   { placement, rpc, priority }: NodeContext,
   keyRead: KeyRead,
-  isBestEffort: boolean,
 ): Promise<ReadResponse[]> {
   const { signal } = keyRead;
   const replicas = placement.liveReplicas(keyRead.partition);
@@ -107,7 +97,7 @@ async function askPeers(
   const others = replicas.filter((peer) => peer !== preferred).map(ask);
   const responses = await gatherResponses([first, ...others], {
     isSufficient: ({ isInSync }) => isInSync,
-    shouldGiveUp: isBestEffort ? () => rpc.areAllUnresponsive(replicas) : undefined,
+    shouldGiveUp: keyRead.isForWrite ? () => rpc.areAllUnresponsive(replicas) : undefined,
     signal,
   });
   isDecided = true;

@@ -4,12 +4,19 @@ import { DndError, hasCode } from "@dnd/api";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import { compareVersions, hasValue, supersedes } from "@dnd/store/replica";
 import type { NodeContext } from "../../context.ts";
-import type { ReadResponse } from "../../replica/replica.ts";
+import type { ReadResponse, ReplicaResponse } from "../../replica/replica.ts";
 import type { Acks, Found, LookupDetail, Reach } from "../replicas.ts";
 import { KeyRead, newestResponse } from "./key_read.ts";
 import { type Consistency, requiredResponses } from "./levels.ts";
 import { type Answers, findRecord, findVersion } from "./lookup.ts";
-import { type Compromise, countInSync, QuorumCall, type QuorumResult } from "./quorum_call.ts";
+import { awaitPending, isAnyPending } from "./pending.ts";
+import {
+  type Compromise,
+  countInSync,
+  QuorumCall,
+  type QuorumRequest,
+  type QuorumResult,
+} from "./quorum_call.ts";
 
 /** The quorums of one request. */
 export class Quorum {
@@ -42,7 +49,7 @@ export class Quorum {
     holderIds?: readonly string[],
   ): Promise<QuorumResult> {
     this.#context.hints.addForDownReplicas(entry.key);
-    return this.call.add({
+    return this.#run({
       kind: "write",
       partition: partitionOf(entry.key),
       required,
@@ -95,6 +102,17 @@ export class Quorum {
       throw new DndError(result.errorCode, `Cannot read ${JSON.stringify(entry.key)}: ${reason}`);
     }
     return { isDegraded: !result.reachedQuorum };
+  }
+
+  /** Waits for a quorum, and for the transactions that it meets. */
+  #run<T extends ReplicaResponse>(
+    request: QuorumRequest<T>,
+    ignoresLocks = false,
+  ): Promise<QuorumResult<T>> {
+    const result = this.call.add(request);
+    return ignoresLocks || this.#consistency.ignoresLocks === true
+      ? result
+      : result.then((each) => (isAnyPending(each) ? awaitPending(this.call, each) : each));
   }
 
   /** @param refusedVersion leaves out the replicas that have a value with at least this version */
@@ -152,19 +170,22 @@ export class Quorum {
     let isDecided = false;
     const options = { signal, isNeeded: () => !isDecided, priority };
 
-    const { responses, required, reachedQuorum, isAccepted, shortfall } = await this.call.add({
-      kind: "query",
-      partition,
-      required: this.requiredFor(partition),
-      isHedged: true,
-      send(replica) {
-        const response = hasSupplier
-          ? keyRead.compare(replica, options)
-          : keyRead.ask(replica, options);
-        hasSupplier = true;
-        return refusedVersion === undefined ? response : requireOlder(response, refusedVersion);
+    const { responses, required, reachedQuorum, isAccepted, shortfall } = await this.#run(
+      {
+        kind: "query",
+        partition,
+        required: this.requiredFor(partition),
+        isHedged: true,
+        send(replica) {
+          const response = hasSupplier
+            ? keyRead.compare(replica, options)
+            : keyRead.ask(replica, options);
+          hasSupplier = true;
+          return refusedVersion === undefined ? response : requireOlder(response, refusedVersion);
+        },
       },
-    });
+      keyRead.isForWrite,
+    );
     isDecided = true;
 
     if (!isAccepted) {

@@ -24,12 +24,12 @@ export class Strict implements StrictReplicas {
   readonly mayDegrade = false;
   readonly #context: NodeContext;
   readonly #quorum: Quorum;
-  readonly #awaitsOwnVote: boolean;
+  readonly #options: StrictOptions;
 
   constructor(context: NodeContext, options: StrictOptions) {
     this.#context = context;
     this.#quorum = new Quorum(context, options);
-    this.#awaitsOwnVote = options.awaitsOwnVote === true;
+    this.#options = options;
   }
 
   lookUp(keys: readonly string[], detail: LookupDetail): Promise<Found>[] {
@@ -49,7 +49,7 @@ export class Strict implements StrictReplicas {
     const { placement, hints } = this.#context;
     const partition = partitionOf(message.key);
     const isPrepare = message.proposal === undefined;
-    const awaitsOwnVote = isPrepare && this.#awaitsOwnVote;
+    const awaitsOwnVote = isPrepare && this.#options.awaitsOwnVote === true;
     hints.addForDownReplicas(registerKey(message));
 
     const known = isPrepare ? await this.#readKnownValue(message.key) : undefined;
@@ -84,6 +84,10 @@ export class Strict implements StrictReplicas {
       throw new DndError(errorCode, `No quorum for ${JSON.stringify(message.key)}: ${reason}`);
     }
     return responses.map(({ vote }) => vote);
+  }
+
+  ignoringLocks(): Strict {
+    return new Strict(this.#context, { ...this.#options, ignoresLocks: true });
   }
 
   hasSpace(key: string, votes: readonly Vote[]): boolean {

@@ -1,0 +1,309 @@
+// The I/O of a round whose commands have several keys. paxos/transaction.ts has the protocol, and
+// the argument for it.
+import { DndError } from "@dnd/api";
+import { performance } from "@dnd/async";
+import {
+  type Decision,
+  type Entry,
+  partitionOf,
+  type PaxosMessage,
+  recordKey,
+  type Vote,
+} from "@dnd/protocol";
+import { diskFullError, supersedes, versionTime } from "@dnd/store/replica";
+import type { StrictReplicas } from "../../coordinator/replicas.ts";
+import { highestStamp } from "../../paxos/ballots.ts";
+import { findCurrentState, hasOpenProposal } from "../../paxos/current_state.ts";
+import { mayPrepare } from "../../paxos/proposer.ts";
+import { Receipts } from "../../paxos/receipts.ts";
+import {
+  encodeDecision,
+  entriesOf,
+  lockFor,
+  outcomeFor,
+  patienceFor,
+  type PreparedKey,
+  unlockFor,
+} from "../../paxos/transaction.ts";
+import {
+  type Decided,
+  evaluateAll,
+  keysOf,
+  needsDecision,
+  type PendingUpdate,
+  reportsWrite,
+  type Results,
+} from "../evaluate.ts";
+import { KeyState } from "../key_state.ts";
+import { LockWaits } from "../lock_waits.ts";
+import { Proposer, type ProposerNode, type ProposerOptions } from "../proposer.ts";
+import { decidedBytesOf, type KeyStates, MAX_TRANSACTION_BYTES } from "./evaluate_steps.ts";
+import { KeyBallots } from "./key_ballots.ts";
+
+/** The failure of one key, before anything was decided. Commands without it can start again. */
+export class KeyError extends Error {
+  readonly key: string;
+
+  constructor(key: string, cause: unknown) {
+    super("A key of the round has failed", { cause });
+    this.key = key;
+  }
+}
+
+interface VotedKey extends PreparedKey {
+  votes: Vote[];
+}
+
+/** What step 3 has computed. */
+interface Evaluation {
+  decision: Decision;
+  results: Results;
+  /** The entry of each key once the decision is committed. */
+  committed: Map<string, Entry>;
+}
+
+/** Applies commands to their keys, in order and atomically. The counterpart of a `Proposer`. */
+export class TransactionCoordinator {
+  readonly #node: ProposerNode;
+  readonly #replicas: StrictReplicas;
+  /** Steps 1, 2 and 5 must not wait for locks, which may be this transaction's own. */
+  readonly #ignoringLocks: StrictReplicas;
+  readonly #keys: readonly string[];
+  readonly #commands: readonly PendingUpdate[];
+  readonly #signal: AbortSignal;
+  readonly #ballots: KeyBallots;
+  readonly #lockWaits: LockWaits;
+  /** The results of the attempt that has sent its decision, by its ballot, until the next begins. */
+  readonly #ownAttempts = new Map<string, Results>();
+  #abortCount = 0;
+
+  constructor(
+    node: ProposerNode,
+    replicas: StrictReplicas,
+    commands: readonly PendingUpdate[],
+    { signal, onRetry, onLockWait }: ProposerOptions,
+  ) {
+    this.#node = node;
+    this.#replicas = replicas;
+    this.#ignoringLocks = replicas.ignoringLocks();
+    this.#keys = [...new Set(commands.flatMap(({ request }) => keysOf(request)))];
+    this.#commands = commands;
+    this.#signal = signal;
+    this.#ballots = new KeyBallots(node.clock, signal, onRetry);
+    this.#lockWaits = new LockWaits(node.settler, signal, onLockWait);
+  }
+
+  /** Whether a command may take effect although its caller gets an error now. */
+  mayTakeEffect(command: PendingUpdate): boolean {
+    const position = this.#commands.indexOf(command);
+    return [...this.#ownAttempts.values()].some((results) => reportsWrite(results[position]));
+  }
+
+  /** @throws {KeyError | DndError} `quorum-unavailable`, `storage-full` or `timeout` */
+  async decide(): Promise<Decided> {
+    while (!this.#signal.aborted) {
+      const ballot = this.#ballots.next();
+      // After a long pause, a record looks aborted because its decision has been swept.
+      if (!mayPrepare({ selfId: this.#node.selfId, ballot, ownAttempts: this.#ownAttempts })) {
+        break;
+      }
+      this.#ownAttempts.clear();
+
+      const decided = await this.#attempt(ballot);
+      if (decided !== "restart") {
+        return decided;
+      }
+    }
+    throw new DndError("timeout", "Cannot run the transaction: timed out competing with others");
+  }
+
+  async #attempt(ballot: string): Promise<Decided | "restart"> {
+    const { settler } = this.#node;
+    const record = recordKey(partitionOf(this.#keys[0] as string), ballot);
+
+    // 1. Prepare.
+    const startedAt = performance.now();
+    const prepared = await this.#prepare();
+    if (prepared === "restart") {
+      return "restart";
+    }
+    const patienceMs = patienceFor(performance.now() - startedAt, this.#abortCount);
+
+    // 2. Lock, and 3. evaluate. Do not await anything between that and the decision. A command could
+    // time out meanwhile and be reported as `not-applied`, although it is about to be decided.
+    let evaluation: Evaluation | undefined;
+    try {
+      const locked = await this.#lock(prepared, { record, patienceMs });
+      evaluation = locked === "outbid" ? undefined : this.#evaluate(prepared, locked);
+    } finally {
+      if (evaluation === undefined) {
+        this.#unlock(record, prepared, undefined);
+      }
+    }
+    if (evaluation === undefined) {
+      await this.#ballots.backOff();
+      return "restart";
+    }
+
+    // 4. Decide. From here on, a failure leaves the locks to whoever settles the transaction.
+    const { decision, results, committed } = evaluation;
+    this.#ownAttempts.set(ballot, results);
+    const votes = await this.#replicas.poll(outcomeFor(record, ballot, encodeDecision(decision)));
+    if (highestStamp(votes) > ballot && !(await settler.settle(record, this.#signal))) {
+      this.#unlock(record, prepared, undefined);
+      this.#abortCount++;
+      await this.#ballots.backOff();
+      return "restart";
+    }
+
+    // 5. Commit, and 6. unlock.
+    const acks = await Promise.all(this.#ignoringLocks.store(entriesOf(decision)));
+    this.#unlock(record, prepared, decision);
+    const acked = acks.length === 0 ? 0 : Math.min(...acks.map((each) => each.acked));
+    return { committed, results, acked, contendedKeys: this.#ballots.contendedKeys };
+  }
+
+  /** Step 1. Afterwards, the entry of each key is on a majority, and includes its last proposal. */
+  async #prepare(): Promise<VotedKey[] | "restart"> {
+    const messages = this.#keys.map((key) => ({ key, ballot: this.#ballots.of(key) }));
+    const votes = await this.#poll(messages);
+    if (votes === "outbid") {
+      await this.#ballots.backOff();
+      return "restart";
+    }
+
+    const times = this.#node.times();
+    const prepared = await forEachKey(messages, async ({ key, ballot }, position) => {
+      const own = votes[position] as Vote[];
+      const current = await this.#lockWaits.resolve(key, ballot, findCurrentState(own, times));
+      if (current === "prepare-again") {
+        return "restart";
+      }
+      if (hasOpenProposal(current)) {
+        await new Proposer(this.#node, this.#replicas, key, [], { signal: this.#signal }).decide();
+        return "restart";
+      }
+      if (current.partialWrite !== undefined) {
+        await this.#ignoringLocks.writeBack(current.partialWrite);
+      }
+      return { key, ballot, current, votes: own };
+    });
+
+    const blocked = this.#keys.filter((_, position) => prepared[position] === "restart");
+    if (blocked.length > 0) {
+      this.#ballots.recordWait(blocked);
+      return "restart";
+    }
+    return prepared as VotedKey[];
+  }
+
+  /** Step 2. Returns the entry of each key under its lock, which is on a majority. */
+  async #lock(
+    prepared: readonly PreparedKey[],
+    lock: { record: string; patienceMs: number },
+  ): Promise<(Entry | undefined)[] | "outbid"> {
+    const votes = await this.#poll(prepared.map((each) => lockFor(each, lock)));
+    if (votes === "outbid") {
+      return "outbid";
+    }
+
+    return forEachKey(prepared, async ({ current }, position) => {
+      const newest = (votes[position] as Vote[]).reduce(
+        (best, { entry }) => (entry !== undefined && supersedes(entry, best) ? entry : best),
+        current.entry,
+      );
+      if (newest !== undefined && newest !== current.entry) {
+        await this.#ignoringLocks.writeBack(newest);
+      }
+      return newest;
+    });
+  }
+
+  /** Step 3. */
+  #evaluate(prepared: readonly VotedKey[], entries: readonly (Entry | undefined)[]): Evaluation {
+    const { clock } = this.#node;
+    const states = new Map<string, KeyState>();
+    prepared.forEach(({ key, ballot, current }, position) => {
+      const receipts = new Receipts(current.receipts, versionTime(ballot));
+      states.set(key, new KeyState(key, entries[position], { ballot, clock, receipts }));
+    });
+    const fitting = this.#commands.slice(0, countThatFit(this.#commands, states));
+    const evaluated = evaluateAll(states, fitting);
+    const results = this.#commands.map(
+      (_, at) => evaluated[at] ?? ({ status: "deferred" } as const),
+    );
+
+    // An update commits the state that it reports, even if unchanged, as in a round of its own. That
+    // supersedes whatever an earlier send of it has proposed to a minority.
+    const restated = new Set(
+      this.#commands.flatMap(({ request }, position) =>
+        keysOf(request).length === 1 && needsDecision(results[position]) ? keysOf(request) : [],
+      ),
+    );
+
+    const decision: Decision = { keys: [] };
+    const committed = new Map<string, Entry>();
+    prepared.forEach(({ key, votes }, position) => {
+      const state = states.get(key) as KeyState;
+      const entry = state.isChanged || restated.has(key) ? state.finish() : undefined;
+      // The record is on the disks of the first key, and needs space for all values.
+      for (const each of entry?.value === undefined ? [] : [{ key, votes }, prepared[0]]) {
+        if (each !== undefined && !this.#replicas.hasSpace(each.key, each.votes)) {
+          throw new KeyError(each.key, diskFullError());
+        }
+      }
+      if (entry !== undefined || state.addedReceipts.length > 0) {
+        decision.keys.push({ key, entry, receipts: state.addedReceipts });
+      }
+      const final = entry ?? entries[position];
+      if (final !== undefined) {
+        committed.set(key, final);
+      }
+    });
+    return { decision, results, committed };
+  }
+
+  /** Step 6. */
+  #unlock(record: string, prepared: readonly PreparedKey[], decision: Decision | undefined): void {
+    const { settler, maxReceipts } = this.#node;
+    const byKey = new Map(decision?.keys.map((each) => [each.key, each]));
+    const unlocks = prepared.map((each) => unlockFor(each, byKey.get(each.key), maxReceipts));
+    settler.release(record, unlocks);
+  }
+
+  async #poll(messages: readonly PaxosMessage[]): Promise<Vote[][] | "outbid"> {
+    const votes = await forEachKey(messages, (message) => this.#replicas.poll(message));
+    const outbid = messages.filter(({ key }, at) => this.#ballots.isOutbid(key, votes[at] ?? []));
+    return outbid.length > 0 ? "outbid" : votes;
+  }
+}
+
+/** Counts the first commands whose entries cannot exceed one decision. One alone checks its own. */
+function countThatFit(commands: readonly PendingUpdate[], states: KeyStates): number {
+  const counted = new Set<string>();
+  let bytes = 0;
+  const firstExcess = commands.findIndex(({ request }) => {
+    bytes += request.inputBytes ?? 0;
+    for (const key of keysOf(request).filter((each) => !counted.has(each))) {
+      counted.add(key);
+      bytes += decidedBytesOf((states.get(key) as KeyState).entry);
+    }
+    // Leave room for the receipts, and for results that exceed their input.
+    return bytes > MAX_TRANSACTION_BYTES / 2;
+  });
+  return firstExcess === -1 ? commands.length : Math.max(firstExcess, 1);
+}
+
+/** Runs a step for all keys at once. */
+function forEachKey<Item extends { key: string }, T>(
+  items: readonly Item[],
+  step: (item: Item, position: number) => Promise<T>,
+): Promise<T[]> {
+  return Promise.all(
+    items.map((item, position) =>
+      step(item, position).catch((error: unknown) => {
+        throw new KeyError(item.key, error);
+      }),
+    ),
+  );
+}

@@ -1,0 +1,99 @@
+// Applies the operations of a transaction, its *steps*, to the states of its keys: all, or none.
+import { DndError } from "@dnd/api";
+import type { Entry } from "@dnd/protocol";
+import type { UpdateRequest } from "../change.ts";
+import type { CommandResult, KeyState } from "../key_state.ts";
+
+/** The limit on the new values of a transaction, which must fit into its record, and on its results. */
+export const MAX_TRANSACTION_BYTES: number = 16 * 1024 * 1024;
+
+/** About what a decision needs for an entry, apart from its key and its value. */
+const ENTRY_OVERHEAD_BYTES = 100;
+
+export interface Step extends UpdateRequest {
+  /** What its result has of the key's value. A repeat may leave out one that is `optional`. */
+  returnsValue: "required" | "optional" | "no";
+}
+
+/** A transaction as a command of a round. */
+export interface TransactionRequest extends Pick<UpdateRequest, "send" | "inputBytes"> {
+  /** Each key once. The first one gets the receipt. */
+  keys: readonly string[];
+  steps: readonly Step[];
+}
+
+export interface StepResult {
+  /** What the step's change function has returned. */
+  value: unknown;
+  /** The key's state directly after the step. It has a value only if the step returns one. */
+  entry: Entry;
+}
+
+export type KeyStates = ReadonlyMap<string, KeyState>;
+
+/** Its outcome is a list of {@linkcode StepResult}, or the error of the first step that fails. */
+export function evaluateSteps(request: TransactionRequest, states: KeyStates): CommandResult {
+  const ownStates = request.keys.map((key) => states.get(key) as KeyState);
+  const undos = ownStates.map((state) => state.checkpoint());
+  ownStates.forEach((state) => state.readClock());
+  const [first] = ownStates as [KeyState];
+  const fail = (status: CommandResult["status"], error: unknown, index: number): CommandResult => {
+    undos.forEach((undo) => undo());
+    const outcome = { status: "rejected", reason: atIndex(error, index) } as const;
+    return { status, outcome, entry: first.entry };
+  };
+
+  const results: StepResult[] = [];
+  const bytesByKey = new Map<string, number>();
+  let writtenBytes = 0;
+  let returnedBytes = 0;
+  for (const [index, step] of request.steps.entries()) {
+    const state = states.get(step.key) as KeyState;
+    const { status, outcome } = state.apply(step);
+    if (outcome.status === "rejected") {
+      return fail(status, outcome.reason, index);
+    }
+
+    const entry = state.finish();
+    const isReturned =
+      step.returnsValue !== "no" && (status === "applied" || outcome.value === true);
+    results.push({
+      value: outcome.value,
+      entry: isReturned ? entry : { ...entry, value: undefined },
+    });
+    returnedBytes += isReturned ? (entry.value?.length ?? 0) : 0;
+    if (status === "applied") {
+      writtenBytes += decidedBytesOf(entry) - (bytesByKey.get(step.key) ?? 0);
+      bytesByKey.set(step.key, decidedBytesOf(entry));
+    }
+    if (Math.max(writtenBytes, returnedBytes) > MAX_TRANSACTION_BYTES) {
+      return fail("unchanged", tooLargeError(writtenBytes > returnedBytes), index);
+    }
+  }
+
+  const status = bytesByKey.size > 0 ? "applied" : "unchanged";
+  return { status, outcome: { status: "fulfilled", value: results }, entry: first.entry };
+}
+
+/** Returns about how many bytes an entry adds to a decision. */
+export function decidedBytesOf({ key, value, contentType = "" }: Entry): number {
+  const textBytes = 2 * Buffer.byteLength(key) + Buffer.byteLength(contentType);
+  return ENTRY_OVERHEAD_BYTES + textBytes + (value?.length ?? 0);
+}
+
+/** Makes the error of an operation that of its transaction. */
+export function atIndex(error: unknown, index: number): unknown {
+  if (!(error instanceof DndError)) {
+    return error;
+  }
+  const message = `Operation ${index} of the transaction: ${error.message}`;
+  return new DndError(error.code, message, { outcome: "not-applied", index });
+}
+
+function tooLargeError(isWrite: boolean): DndError {
+  const [code, verb] = isWrite
+    ? (["value-too-large", "write"] as const)
+    : (["body-too-large", "return"] as const);
+  const message = `A transaction can ${verb} at most ${MAX_TRANSACTION_BYTES} bytes. Use fewer keys`;
+  return new DndError(code, message);
+}

@@ -1,0 +1,136 @@
+// Ends transactions: this node's own, and those whose locks it meets (paxos/transaction.ts). The
+// requests that wait for the same transaction share that work, which outlasts each of them.
+import { InFlightMap, performance, sleep, withTimeout } from "@dnd/async";
+import { ballotOfRecord, type Decision, type Lock, type PaxosMessage } from "@dnd/protocol";
+import type { Clock } from "@dnd/store/replica";
+import type { StrictReplicas } from "../../coordinator/replicas.ts";
+import type { ReplicationEmitter } from "../../events.ts";
+import {
+  decodeDecision,
+  entriesOf,
+  findOutcome,
+  outcomeFor,
+  remainingPatience,
+  type Settler,
+  tombstoneFor,
+} from "../../paxos/transaction.ts";
+import { Ballots } from "../ballots.ts";
+
+/** Enough to move the largest decision across a narrow link. A lost quorum ends the work sooner. */
+const SETTLE_TIMEOUT_MS = 120_000;
+const RELEASE_TIMEOUT_MS = 10_000;
+
+const FIRST_POLL_DELAY_MS = 1;
+const MAX_POLL_DELAY_MS = 32;
+
+/** The reports of a lock follow its unlock only briefly. */
+const MAX_ENDED_RECORDS = 1_000;
+
+/** Returns replicas that ignore locks, and that a signal stops. */
+type ReplicasFor = (signal: AbortSignal) => StrictReplicas;
+
+export class RecordSettler implements Settler {
+  readonly #clock: Clock;
+  readonly #events: ReplicationEmitter;
+  readonly #replicasFor: ReplicasFor;
+  readonly #waits = new InFlightMap<string, Promise<void>>();
+  readonly #rounds = new InFlightMap<string, Promise<Decision | undefined>>();
+  readonly #ended = new Set<string>();
+
+  constructor(clock: Clock, events: ReplicationEmitter, replicasFor: ReplicasFor) {
+    this.#clock = clock;
+    this.#events = events;
+    this.#replicasFor = replicasFor;
+  }
+
+  async awaitEnd(lock: Lock, signal: AbortSignal): Promise<void> {
+    if (!this.#ended.has(lock.record)) {
+      const wait = share(this.#waits, lock.record, (own) => this.#awaitEnd(lock, own));
+      await withTimeout(wait, { signal });
+    }
+  }
+
+  settle(record: string, signal: AbortSignal): Promise<Decision | undefined> {
+    const round = share(this.#rounds, record, (own) => this.#settle(record, own));
+    return withTimeout(round, { signal });
+  }
+
+  release(record: string, unlocks: readonly PaxosMessage[]): void {
+    this.#recordEnd(record);
+    const send = (signal: AbortSignal) => {
+      const replicas = this.#replicasFor(signal);
+      const tombstone = tombstoneFor(record, ballotOfRecord(record));
+      const sent = unlocks.map((unlock) => replicas.poll(unlock));
+      return Promise.allSettled([...sent, ...replicas.store([tombstone])]);
+    };
+    // Ignoring a failure is safe: a replica that keeps a lock replaces it (lock_watchdog.ts).
+    withTimeout(send, { timeoutMs: RELEASE_TIMEOUT_MS }).catch(() => undefined);
+  }
+
+  /** Looks for the record's tombstone for as long as the lock asks, and then forces the outcome. */
+  async #awaitEnd(lock: Lock, signal: AbortSignal): Promise<void> {
+    const { record } = lock;
+    const replicas = this.#replicasFor(signal);
+    const forcedAt = performance.now() + remainingPatience(lock, this.#clock.earliest());
+
+    for (let delayMs = FIRST_POLL_DELAY_MS; !this.#ended.has(record); delayMs *= 2) {
+      if ((await replicas.lookUp([record], "version")[0])?.record !== undefined) {
+        this.#recordEnd(record);
+      } else if (performance.now() >= forcedAt) {
+        await this.settle(record, signal);
+      } else {
+        await sleep(Math.min(delayMs, MAX_POLL_DELAY_MS), signal);
+      }
+    }
+  }
+
+  async #settle(record: string, signal: AbortSignal): Promise<Decision | undefined> {
+    const replicas = this.#replicasFor(signal);
+    const ballots = new Ballots(this.#clock, signal);
+    ballots.exceed(ballotOfRecord(record));
+
+    while (true) {
+      signal.throwIfAborted();
+      const ballot = ballots.next();
+      const votes = await replicas.poll({ key: record, ballot });
+      if (await ballots.backOffIfOutbid(votes)) {
+        continue;
+      }
+
+      // Propose the decision again, or else an abort, which a later settler must find too.
+      const { decision: encoded, hasEnded } = findOutcome(votes);
+      if (await ballots.backOffIfOutbid(await replicas.poll(outcomeFor(record, ballot, encoded)))) {
+        continue;
+      }
+
+      const decision = encoded && decodeDecision(encoded);
+      if (!hasEnded) {
+        await Promise.all(replicas.store(decision === undefined ? [] : entriesOf(decision)));
+        this.#events.emit("transactionSettled", decision === undefined ? "aborted" : "committed");
+      }
+      await replicas.store([tombstoneFor(record, ballot)])[0];
+      this.#recordEnd(record);
+      return decision;
+    }
+  }
+
+  #recordEnd(record: string): void {
+    if (this.#ended.size >= MAX_ENDED_RECORDS) {
+      this.#ended.clear();
+    }
+    this.#ended.add(record);
+  }
+}
+
+/** Starts work on a record, unless it is already running. */
+function share<T>(
+  running: InFlightMap<string, Promise<T>>,
+  record: string,
+  work: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const result =
+    running.get(record) ??
+    withTimeout(work, { timeoutMs: SETTLE_TIMEOUT_MS }).finally(() => running.delete(record));
+  running.set(record, result);
+  return result;
+}

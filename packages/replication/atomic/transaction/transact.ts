@@ -1,0 +1,199 @@
+// A client's transaction: its operations are checked, and become the steps of one command, which
+// waits in the queues of its keys like an update (gate/update_queue.ts). With one key, it is then
+// decided like an update too. paxos/transaction.ts has the protocol for several.
+import { checkPreconditions, DndError, invalidArgument, type Preconditions } from "@dnd/api";
+import { partitionOf } from "@dnd/protocol";
+import { checkKey } from "@dnd/store/replica";
+import type { NodeContext } from "../../context.ts";
+import {
+  checkOperation,
+  type Operation,
+  type RunResult,
+  valueBytesOf,
+  type WriteAck,
+} from "../../coordinator/operation.ts";
+import { needsQuorum, requiredResponses, strictLevel } from "../../coordinator/policy/levels.ts";
+import { One } from "../../coordinator/policy/one.ts";
+import { Strict } from "../../coordinator/policy/strict.ts";
+import type { Found } from "../../coordinator/replicas.ts";
+import { checkTag } from "../../coordinator/tags.ts";
+import { toClientEntry, valueSizeOf } from "../../replica/replica.ts";
+import { reportsWrite } from "../evaluate.ts";
+import { toStep } from "../operations.ts";
+import { statesOf } from "../read_only_update.ts";
+import { keyedSendOfAll } from "../recorded_response.ts";
+import { awaitReplicas, type UpdateOptions, type UpdateTicket } from "../update.ts";
+import {
+  atIndex,
+  evaluateSteps,
+  type StepResult,
+  type TransactionRequest,
+} from "./evaluate_steps.ts";
+import { readTogether } from "./read_only.ts";
+
+const MAX_OPERATIONS = 1_000;
+
+/** The limit on the current values of a transaction's keys, all of which its coordinator loads. */
+const MAX_LOADED_BYTES = 64 * 1024 * 1024;
+
+/** Up to this many keys cannot exceed that limit. */
+const MAX_UNMEASURED_KEYS = 4;
+
+/** A `check` changes nothing, and fails unless its precondition holds. */
+export type TransactionOperation = Operation | ({ op: "check"; key: string } & Preconditions);
+
+/** A get has the live entry, if any, a check nothing, and a modify the result of its function. */
+export type TransactionResult = unknown;
+
+export interface TransactionOptions extends Omit<UpdateOptions, "isFollowed"> {
+  /** A UUID of version 7, which makes the transaction safe to send again. */
+  idempotencyKey?: string | undefined;
+}
+
+/** @throws {DndError} if an operation is invalid, with its `index` */
+export function checkTransaction(
+  operations: readonly TransactionOperation[],
+  { idempotencyKey, maxValueBytes }: TransactionOptions,
+): void {
+  if (operations.length > MAX_OPERATIONS) {
+    const limit = `the limit is ${MAX_OPERATIONS}`;
+    throw invalidArgument(`Cannot run a transaction of ${operations.length} operations: ${limit}`);
+  }
+  checkTag({ op: "touch", idempotencyKey });
+
+  for (const [index, operation] of operations.entries()) {
+    try {
+      checkStep(operation, maxValueBytes);
+      if (operation.op === "modify" && idempotencyKey !== undefined) {
+        throw invalidArgument(
+          "The result of a function cannot be repeated: use no idempotency key",
+        );
+      }
+    } catch (error) {
+      throw atIndex(error, index);
+    }
+  }
+}
+
+export function isReadOnly(operations: readonly TransactionOperation[]): boolean {
+  return operations.every(({ op }) => op === "get" || op === "check");
+}
+
+/** Runs a transaction that has passed {@linkcode checkTransaction}. It has one result. */
+export async function transact(
+  context: NodeContext,
+  operations: readonly TransactionOperation[],
+  ticket: UpdateTicket,
+  options: TransactionOptions,
+): Promise<RunResult<TransactionResult[]>> {
+  const { placement, map, events } = context;
+  const { signal } = ticket;
+  const request = toRequest(operations, ticket, options);
+  const { keys } = request;
+  const level =
+    options.w === undefined || needsQuorum(options.w) ? strictLevel(options.w) : "quorum";
+  const acksOf = (key: string, acked = 0) => {
+    const required = requiredResponses(placement, level, partitionOf(key));
+    const replicas = placement.preferenceList(partitionOf(key)).length;
+    return { acked: Math.max(acked, required), required, replicas };
+  };
+  const answerWith = (outcome: PromiseSettledResult<unknown>, acked?: number) => {
+    if (outcome.status === "rejected") {
+      return { results: [outcome], isDegraded: false };
+    }
+    const value = (outcome.value as StepResult[]).map((step, at) =>
+      toResult(operations[at] as TransactionOperation, step, (key) => acksOf(key, acked)),
+    );
+    return { results: [{ status: "fulfilled", value } as const], isDegraded: false };
+  };
+
+  if (isReadOnly(operations)) {
+    const replicas = new Strict(context, { level: "quorum", signal });
+    const entries = await readTogether(replicas, keys, checkSizes);
+    if (entries !== undefined) {
+      return answerWith(evaluateSteps(request, statesOf(keys, entries, map.clock)).outcome);
+    }
+  } else if (keys.length > MAX_UNMEASURED_KEYS) {
+    checkSizes(
+      await Promise.all(new One(context, { level: "one", signal }).lookUp(keys, "version")),
+    );
+  }
+
+  await awaitReplicas(context, keys, level, signal);
+  const result = await ticket.submit(request, signal);
+  if (result.status === "applied") {
+    events.emit("transactionCommit");
+  }
+  if (reportsWrite(result) && level !== "quorum") {
+    // A round commits only to majorities. Send the entries again, and wait for more replicas.
+    const entries = keys.flatMap((key) => result.committed.get(key) ?? []);
+    await Promise.all(new Strict(context, { level, signal }).store(entries));
+  }
+  const repeatCount = Number(result.status === "repeated" && ticket.attempt === undefined);
+  const isContended = keys.some((key) => result.contendedKeys.has(key));
+  return { ...answerWith(result.outcome, result.acked), isContended, repeatCount };
+}
+
+function checkStep(operation: TransactionOperation, maxValueBytes: number | undefined): void {
+  if (operation.op === "check") {
+    checkKey(operation.key);
+    checkPreconditions(operation);
+    if ((operation.ifMatch ?? operation.ifNoneMatch) === undefined) {
+      throw invalidArgument("A check needs ifMatch or ifNoneMatch");
+    }
+    return;
+  }
+
+  const { idempotencyKey, timestamp } = operation as {
+    idempotencyKey?: string;
+    timestamp?: number;
+  };
+  if ((idempotencyKey ?? timestamp) !== undefined) {
+    throw invalidArgument(
+      "It cannot have its own idempotency key or timestamp: give the transaction an idempotency key",
+    );
+  }
+  checkOperation(operation, maxValueBytes);
+}
+
+function toRequest(
+  operations: readonly TransactionOperation[],
+  ticket: UpdateTicket,
+  { idempotencyKey, maxValueBytes = Infinity }: TransactionOptions,
+): TransactionRequest {
+  const isRepeatable = idempotencyKey !== undefined && !isReadOnly(operations);
+  const sizes = operations.map((each) => (each.op === "check" ? 0 : valueBytesOf(each)));
+  return {
+    keys: [...new Set(operations.map(({ key }) => key))],
+    steps: operations.map((operation) => ({ ...toStep(operation, maxValueBytes), guard: ticket })),
+    inputBytes: sizes.reduce((sum, bytes) => sum + bytes, 0),
+    send: isRepeatable ? keyedSendOfAll(operations, idempotencyKey, ticket) : undefined,
+  };
+}
+
+function checkSizes(found: readonly Found[]): void {
+  const bytes = found.reduce((sum, { record }) => sum + (record ? valueSizeOf(record) : 0), 0);
+  if (bytes > MAX_LOADED_BYTES) {
+    const message =
+      `Cannot run the transaction: the values of its keys have ${bytes} bytes, and the limit is ` +
+      `${MAX_LOADED_BYTES}. Use fewer keys`;
+    throw new DndError("value-too-large", message);
+  }
+}
+
+function toResult(
+  { op, key }: TransactionOperation,
+  { value, entry }: StepResult,
+  acksOf: (key: string) => Omit<WriteAck, "entry" | "existed">,
+): TransactionResult {
+  switch (op) {
+    case "check":
+      return undefined;
+    case "get":
+      return value === true ? toClientEntry(entry) : undefined;
+    case "modify":
+      return value;
+    default:
+      return { entry: toClientEntry(entry), existed: value === true, ...acksOf(key) };
+  }
+}

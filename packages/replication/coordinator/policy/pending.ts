@@ -1,0 +1,54 @@
+// The one rule that transactions add to reads and writes (paxos/transaction.ts): if a replica of a
+// quorum reports its key as pending, the answer waits until that transaction has ended.
+import { DndError, hasCode } from "@dnd/api";
+import { type Lock, partitionOf } from "@dnd/protocol";
+import type { NodeContext } from "../../context.ts";
+import { gatherResponses } from "../../peers/gather_responses.ts";
+import type { ReplicaResponse } from "../../replica/replica.ts";
+import { isOutOfReach } from "./availability.ts";
+import { majorityOf } from "./levels.ts";
+import type { QuorumCall, QuorumResult } from "./quorum_call.ts";
+
+export function isAnyPending({ reachedQuorum, responses }: QuorumResult): boolean {
+  return reachedQuorum && responses.some(({ pending }) => pending !== undefined);
+}
+
+/**
+ * Waits for the transactions that a quorum has met. If one cannot be settled, the result counts as
+ * no quorum, which a call with a compromise accepts as degraded.
+ */
+export async function awaitPending<T extends ReplicaResponse>(
+  call: QuorumCall,
+  result: QuorumResult<T>,
+): Promise<QuorumResult<T>> {
+  try {
+    const locks = result.responses.flatMap(({ pending }) => pending ?? []);
+    await Promise.all(locks.map((lock) => awaitEnd(call, lock)));
+    return result;
+  } catch (error) {
+    // Do not pass the error on, because it may name another key of the transaction.
+    const isUnavailable = hasCode(error, "quorum-unavailable", "storage-full");
+    const isAccepted = call.compromise !== undefined && isUnavailable && !call.signal.aborted;
+    const shortfall =
+      "a transaction has locked the key, and cannot reach the replicas that it needs";
+    return { ...result, reachedQuorum: false, isAccepted, shortfall };
+  }
+}
+
+async function awaitEnd({ context, signal, compromise }: QuorumCall, lock: Lock): Promise<void> {
+  const ended = context.settler.awaitEnd(lock, signal);
+  if (compromise !== undefined) {
+    // The settler's strict quorums wait longer for silent replicas than this level may.
+    const shouldGiveUp = () => isRecordOutOfReach(context, lock);
+    const settled = await gatherResponses([Promise.allSettled([ended])], { shouldGiveUp });
+    if (settled.length === 0) {
+      throw new DndError("quorum-unavailable", "The record of a transaction is out of reach");
+    }
+  }
+  await ended;
+}
+
+function isRecordOutOfReach(context: NodeContext, { record }: Lock): boolean {
+  const ids = context.placement.routingTable.replicasOf(partitionOf(record));
+  return ids.filter((id) => !isOutOfReach(context, id)).length < majorityOf(ids.length);
+}

@@ -1,0 +1,212 @@
+// A transaction is a two-phase commit over the Paxos that each key already has (Gray and Lamport,
+// "Consensus on Transaction Commit", 2006). Its outcome is one more instance of Paxos, on a hidden
+// key, the *record*. It needs no leader, and its keys may have different replicas. An attempt has
+// six steps:
+//
+//  1. Prepare every key. A lock will replace the key's proposal, so an unfinished one is finished
+//     first, and the newest entry, the *base*, is written back to a majority.
+//  2. Lock every key: an Accept of a proposal that has no entry, and names the record and the base.
+//     Each vote shows the key's entry as of after the lock. A newer one is written back too.
+//  3. Evaluate the operations on those entries. As in an update, a new version derives from the one
+//     that was read.
+//  4. Decide: an Accept on the record, with all new entries and receipts. Only this attempt knows a
+//     ballot as low as the record's own, so that needs no Prepare. A refusal is decided too.
+//  5. Commit the entries, and respond.
+//  6. Unlock every key, and commit the record's tombstone, which says that step 5 is done.
+//
+// Anybody who meets a lock can *settle* its transaction, by a round on the record with a higher
+// ballot. That round finds the decision, or else prevents one. A dead coordinator therefore blocks
+// a key only for the time that its locks ask others to wait.
+//
+// Why this is strictly serializable, together with all other operations:
+//
+// - Against updates and other transactions. A lock is a proposal, so every later Prepare of the key
+//   finds it. That proposer settles the transaction and prepares again, and so builds on its result.
+//   It always sends an Accept, which replaces the lock. So from step 2 to step 4, no key of a
+//   transaction that is decided has been updated.
+// - Against GET. Step 5 changes the keys one by one, so a reader could see one new value and then
+//   one old value. A replica therefore reports a key as *pending* while it has a lock and an entry
+//   that is newer than the base. The reader then waits until step 5 is done for all keys. A read of
+//   the old value need not wait: it comes before the transaction.
+// - Against PUT and DELETE, which ignore ballots. A replica reads the entry after it has stored a
+//   lock, and looks for a lock after it has stored an entry, so one of the two sees the other.
+//   Either the transaction builds on the write, or the write is pending. It then sorts after the
+//   transaction's entry, and is not acknowledged before the transaction has ended.
+//
+// Why it is applied at most once: the record has one outcome, and a coordinator starts a new attempt
+// only once it knows that the last one has none. Locks and unlocks carry the key's receipts on, and
+// whoever replaces a lock adds those of the decision.
+import { DndError } from "@dnd/api";
+import {
+  ballotOfRecord,
+  countFields,
+  type Decision,
+  decode,
+  type Entry,
+  encodeUnchecked,
+  type Lock,
+  type PaxosMessage,
+  type Vote,
+} from "@dnd/protocol";
+import {
+  ballotOf,
+  checkEntry,
+  checkKey,
+  compareVersions,
+  versionTime,
+  withBallot,
+} from "@dnd/store/replica";
+import type { CurrentState } from "./current_state.ts";
+import { Receipts } from "./receipts.ts";
+
+/** The least time for which a lock asks others to wait, and how it grows with step 1. */
+const MIN_PATIENCE_MS = 100;
+const PATIENCE_PER_PREPARE = 6;
+
+/** Bounds the wait for a faulty lock. */
+const MAX_PATIENCE_MS = 60_000;
+
+/** Far more than the keys and receipts of one round have. */
+const MAX_DECISION_FIELDS = 50_000;
+
+/** Ends transactions on behalf of those who have met their locks. */
+export interface Settler {
+  /**
+   * Resolves once step 5 of a lock's transaction is done, or will never begin.
+   *
+   * @throws {DndError} if the record or a key has no quorum; the reason of the signal
+   */
+  awaitEnd(lock: Lock, signal: AbortSignal): Promise<void>;
+  /** Like `awaitEnd`, but does not wait for the coordinator, and returns the decision, if any. */
+  settle(record: string, signal: AbortSignal): Promise<Decision | undefined>;
+  /** Step 6, in the background. */
+  release(record: string, unlocks: readonly PaxosMessage[]): void;
+}
+
+/** A key after step 1. */
+export interface PreparedKey {
+  key: string;
+  ballot: string;
+  current: CurrentState;
+}
+
+/**
+ * How long a coordinator asks for, from the time of its ballot. It grows, so that a large or
+ * distant transaction can finish.
+ *
+ * @param abortCount how many of its attempts others have aborted
+ */
+export function patienceFor(prepareMs: number, abortCount: number): number {
+  const patienceMs = (MIN_PATIENCE_MS + PATIENCE_PER_PREPARE * prepareMs) * 2 ** abortCount;
+  return Math.min(Math.ceil(patienceMs), MAX_PATIENCE_MS);
+}
+
+/** How much longer a settler waits for the coordinator. Safety does not depend on it. */
+export function remainingPatience({ record, patienceMs }: Lock, now: number): number {
+  const ageMs = Math.max(0, now - versionTime(ballotOfRecord(record)));
+  return Math.min(patienceMs, MAX_PATIENCE_MS) - ageMs;
+}
+
+/** Step 2: returns the Accept that locks a key. */
+export function lockFor(
+  { key, ballot, current }: PreparedKey,
+  { record, patienceMs }: Omit<Lock, "base">,
+): PaxosMessage {
+  const { entry, attempts, receipts } = current;
+  const lock = { record, patienceMs, base: entry?.version ?? "" };
+  return { key, ballot, proposal: { lock, attempts, receipts } };
+}
+
+/** Whether a replica that has a lock and this version of its key must report it as pending. */
+export function isPending({ base }: Lock, version: string | undefined): boolean {
+  return compareVersions(version ?? "", base) > 0;
+}
+
+/** Step 4: returns an Accept on a record. Without a decision, it aborts the transaction. */
+export function outcomeFor(record: string, ballot: string, decision?: Uint8Array): PaxosMessage {
+  const proposal = { entry: tombstoneFor(record, ballot), attempts: [], decision };
+  return { key: record, ballot, proposal };
+}
+
+/** Returns the only entry of a record. Of two, the one with the higher ballot wins. */
+export function tombstoneFor(record: string, ballot: string): Entry {
+  const version = withBallot(ballotOfRecord(record), ballot);
+  return { key: record, version, receivedAt: Math.floor(versionTime(ballot)) };
+}
+
+/**
+ * Returns what the votes for a Prepare of a record show: the encoded decision that the settler must
+ * propose again, if any, and whether step 5 is done.
+ */
+export function findOutcome(
+  votes: readonly Pick<Vote, "entry" | "accepted" | "acceptedBallot">[],
+): { decision: Uint8Array | undefined; hasEnded: boolean } {
+  const highest = votes.reduce((a, b) => (b.acceptedBallot > a.acceptedBallot ? b : a));
+  const endings = votes.flatMap(({ entry }) => (entry ? [ballotOf(entry.version)] : []));
+  // A tombstone with a higher ballot shows that this decision may have lost to an abort, whose
+  // proposal has since been swept.
+  const isOverruled = endings.some((ballot) => ballot > highest.acceptedBallot);
+  const decision = isOverruled ? undefined : highest.accepted?.decision;
+  return { decision, hasEnded: endings.length > 0 };
+}
+
+/**
+ * Step 6: returns the message that replaces a lock. Its ballot sorts directly after the lock's, so
+ * it supersedes no later proposal, and needs no votes.
+ *
+ * @param decision absent if the transaction is aborted
+ */
+export function unlockFor(
+  { key, ballot, current }: PreparedKey,
+  decision: KeyDecision | undefined,
+  maxReceipts?: number,
+): PaxosMessage {
+  const receipts = withReceipts(current.receipts, decision, versionTime(ballot), maxReceipts);
+  const unlockedVersion = (decision?.entry ?? current.entry)?.version;
+  const proposal = { attempts: current.attempts, receipts, unlockedVersion };
+  return { key, ballot: ballot + ballot, proposal };
+}
+
+/** What a decision says about one of its keys. */
+export type KeyDecision = Decision["keys"][number];
+
+/** Adds the receipts of a decision to those that its lock has carried. */
+export function withReceipts(
+  carried: Uint8Array | undefined,
+  decision: KeyDecision | undefined,
+  ballotTime: number,
+  maxReceipts?: number,
+): Uint8Array | undefined {
+  if (decision === undefined || decision.receipts.length === 0) {
+    return carried;
+  }
+  const receipts = new Receipts(carried, ballotTime);
+  decision.receipts.forEach((receipt) => receipts.add(receipt, receipt.response));
+  return receipts.encode(maxReceipts);
+}
+
+export function encodeDecision(decision: Decision): Uint8Array {
+  return encodeUnchecked("Decision", decision);
+}
+
+export function entriesOf({ keys }: Decision): Entry[] {
+  return keys.flatMap(({ entry }) => entry ?? []);
+}
+
+/**
+ * Decodes and checks a decision. Every settler would adopt an invalid one and fail to commit it,
+ * which would block its keys for good.
+ */
+export function decodeDecision(encoded: Uint8Array): Decision {
+  const shape = { 1: { 2: {}, 3: {} } };
+  if (countFields(encoded, { shape, upTo: MAX_DECISION_FIELDS }) >= MAX_DECISION_FIELDS) {
+    throw new DndError("invalid-request", "A decision has too many fields");
+  }
+
+  const decision = decode("Decision", encoded);
+  for (const entry of entriesOf(decision)) {
+    checkKey(entry.key);
+    checkEntry(entry);
+  }
+  return decision;
+}
