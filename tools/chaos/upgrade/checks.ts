@@ -19,7 +19,7 @@ import {
 } from "@dnd/harness";
 import { Redis } from "ioredis";
 
-/** The cluster after a node has been replaced, alone or with all others. It is settled and loaded. */
+/** The cluster after one node or all have been replaced. It is settled, and under load. */
 export interface Stage {
   cluster: Cluster;
   replaced: NodeProcess;

@@ -300,7 +300,7 @@ export class Delivery<C extends Call> implements Carrier {
       }
     }
 
-    // A send that the runtime may repeat must not claim to be the first, because the resend would too.
+    // A send that the runtime may repeat must not claim to be the first, as the resend would too.
     const isMarked = !mayResend && calls.some(({ tag }) => tag !== undefined);
     return !isFirst || isMarked ? this.#attempt : undefined;
   }
@@ -528,7 +528,7 @@ export class Delivery<C extends Call> implements Carrier {
       }
       const reason = hasTimedOut ? TIMED_OUT : NOT_NEEDED;
       this.#open.forEach(({ deadline }) => deadline.abort(reason));
-      // Release no tag before all calls have ended. A node that refuses it skips the calls after it.
+      // Release no tag before all calls have ended. A node skips the calls after a refused one.
       this.#plan.calls.forEach(({ tag }) => tag && this.#context.clock.release(tag));
       this.#onEnd();
     }

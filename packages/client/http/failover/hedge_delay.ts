@@ -13,7 +13,7 @@ const INITIAL_DELAY_MS = 200;
 const DECAY_MS = 5_000;
 const MAX_DECAY_PER_SAMPLE = 0.25;
 
-/** Hedges may repeat this share of the calls, and a burst of this many (as in gRPC's throttling). */
+/** Hedges may repeat this share of the calls, and a burst of this many (as in gRPC). */
 const CREDIT_PER_CALL = 0.01;
 const MAX_CREDIT = 32;
 

@@ -1,6 +1,6 @@
 // Tells the nodes which receipts they no longer need, without a further message or header. Each
-// idempotency key belongs to a *lane*, which carries one update at a time, like a slot of an NFSv4.1
-// session (RFC 8881, section 2.10.6). The lane's next key thus acknowledges the previous one, and a
+// idempotency key belongs to a *lane*, which carries one update at a time, like a session's slot in
+// NFS (RFC 8881, section 2.10.6). The lane's next key thus acknowledges the previous one, and a
 // stored key needs a receipt for each lane instead of one for each update.
 import { idempotencyKeyInLane, MAX_TAG_AGE_MS, type RepeatTag } from "@dnd/api";
 import { uuidv4 } from "uuidv7";
