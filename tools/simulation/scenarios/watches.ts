@@ -1,6 +1,6 @@
 // A watcher's copy comes to equal what a read returns, and never goes back without a reset.
-import { ChangeType, type Entry } from "@dnd/protocol";
-import { createEntry, derivedVersion, markDegraded, withBallot } from "@dnd/store/replica";
+import type { Entry } from "@dnd/protocol";
+import { createEntry } from "@dnd/store/replica";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { Watcher } from "../cluster/watcher.ts";
@@ -175,21 +175,19 @@ export const WATCH_SCENARIOS: Scenario[] = [
     id: "watched-lower-version",
     title: "delivers an update that supersedes a degraded write with a greater version",
     size: 3,
-    async run(cluster, [lone, ...majority]) {
-      const base = await put(lone, { key: KEY, w: "all" });
+    async run(cluster, [lone, second]) {
+      await put(lone, { key: KEY, w: "all" });
       const watcher = await Watcher.start(lone);
-      blockRepairs(cluster);
-      const degraded = entryOf(KEY);
-      await sendReplicate(lone, [{ ...degraded, version: markDegraded(degraded.version) }]);
-      await sleep(100);
-      const version = withBallot(derivedVersion(Date.now(), base.version), entryOf(KEY).version);
-      await Promise.all(majority.map((node) => sendReplicate(node, [{ ...base, version }])));
-      await sleep(200);
-
-      const last = watcher.changes.at(-1);
-      const isUpdate = last?.type === ChangeType.put && last.storedVersion === version;
-      invariant(isUpdate && watcher.changes.length === 2, "The update was not delivered");
+      cluster.network.isolate([lone]);
+      const degraded = await put(lone, { key: KEY, w: "prefer-quorum" });
+      const { entry } = await second.replicator.coordinator.execute({ op: "touch", key: KEY });
       cluster.network.heal();
+      await sleep(REPAIR_MS);
+
+      invariant(entry.version < degraded.version, "The version has not gone down");
+      const versions = watcher.changes.slice(-2).map(({ version }) => version);
+      const expected = [degraded.version, entry.version];
+      invariant(versions.join() === expected.join(), `The last changes were ${versions.join()}`);
       await assertFollows(watcher, 0);
     },
   },
