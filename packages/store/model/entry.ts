@@ -146,8 +146,8 @@ export function supersedes(
 
 /**
  * Whether storing an entry changes nothing that a client can see. A round of consensus that applies
- * no update may still have to commit the key's state, or its absence, under a new ballot. And a repeat
- * of a degraded write may replace that write with an unmarked copy.
+ * no update may still have to commit the key's state, or its absence, under a new ballot. And a
+ * repeat of a degraded write may replace that write with an unmarked copy.
  */
 export function isRestatement(entry: Entry, replaced: EntryHeader | undefined): boolean {
   const hadValue = replaced !== undefined && hasValue(replaced);

@@ -98,7 +98,7 @@ export function nextVersion(now: number, replaced?: string): string {
  * versions, it is the same on every node that creates it.
  *
  * @param timestamp whole microseconds since the Unix epoch
- * @param hash a whole number that identifies the content, so that two different writes do not share a version
+ * @param hash of the content, so that two different writes do not share a version
  */
 export function versionAt(timestamp: number, hash: number): string {
   // Convert the fraction separately, because the whole product would not be a safe integer.
