@@ -29,7 +29,7 @@ export async function rebuildFromReplicas(
     return;
   }
 
-  // Push all readable entries that the peers lack. This node may have the only copy of writes that
+  // Push all readable entries that the peers lack. This node may be the only one with writes that
   // it accepted during a network partition.
   const push = (versions: KeyVersion[]) =>
     Promise.all(placement.livePeers.map((peer) => pushNewer(context, peer, versions, signal)));

@@ -4,8 +4,8 @@
 //
 // A batch therefore gets one chance to be a quorum read, before its first Prepare. It is then
 // linearizable as any such read is, because the record that it reports is on a majority. Most
-// updates do change their key and must not pay for that read, so the local replica has to predict it.
-// A coordinator that is no replica relies on the caller's prediction.
+// updates do change their key and must not pay for that read, so the local replica has to predict
+// it. A coordinator that is no replica relies on the caller's prediction.
 //
 // A read does not see proposals. It leaves an interrupted update pending, which a round would have
 // finished. That is allowed, but a client could learn that a value is gone, and then see a pending

@@ -78,7 +78,7 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
     });
 
     map.on("change", (entries) => this.#publishExpirations(entries));
-    // Damage changes keys without a report, and may have hit their only copy.
+    // Damage changes keys without a report, and may have hit their only replica.
     map.on("corruption", () => {
       this.#buffer.skip();
       if (this.#isSubscribed) {

@@ -43,7 +43,7 @@ export function unreachableMembers(issues: readonly Issue[]): string[] {
 }
 
 /**
- * Returns the partitions for which a peer's copy can be relied on when another copy is given up.
+ * Returns the partitions for which a peer can be relied on when another replica is given up.
  * Those are its in-sync partitions. There are none if the peer does not respond, or if its disk is
  * full or stalled, because it then cannot store the writes that it has missed.
  */

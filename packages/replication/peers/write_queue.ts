@@ -98,7 +98,7 @@ export class WriteQueue {
   /** Queues a write. The caller has checked {@linkcode hasRoomFor}. */
   add({ entry, priority, routingDigest, repairedAt }: Write): Promise<ReplicaResponse> {
     // If the same value is already queued or in flight, share its response. Otherwise every read of
-    // the key would queue another copy as a read repair until the first one arrives.
+    // the key would queue it again as a read repair until the first one arrives.
     const latest = this.#latest.get(entry.key);
     if (latest?.response !== undefined && isSameValue(latest.entry, entry)) {
       return latest.response;

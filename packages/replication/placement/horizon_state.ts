@@ -39,7 +39,7 @@ export class HorizonState {
 
   /**
    * The holds, latest first. A released hold is kept until the horizon passes it, or a merge with a
-   * peer's unreleased copy would bring it back.
+   * peer's unreleased replica would bring it back.
    */
   get holds(): readonly HorizonHold[] {
     return this.#holds;

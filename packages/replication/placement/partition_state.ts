@@ -31,7 +31,7 @@
 // finished. See replica/suspect_values.ts.
 //
 // A replica can also fall out of sync although it has lost nothing, as when its peers remove it
-// during a network partition. Its copy is then still *complete*, and the partition is not lost.
+// during a network partition. It is then still *complete*, and the partition is not lost.
 import { ALL_PARTITIONS, PartitionSet } from "./partition_set.ts";
 
 export type PartitionState = "absent" | "bootstrapping" | "lagging" | "caught-up";

@@ -180,7 +180,7 @@ export class Placement {
   /**
    * Whether this node should have a replica of a partition. That is so if the partition is assigned
    * to it, but also while it postpones its handoff because an assigned member is down: giving up an
-   * in-sync replica then would trade a live copy for an unavailable one.
+   * in-sync replica then would trade a live one for an unavailable one.
    */
   shouldReplicate(partition: number): boolean {
     if (this.isAssigned(partition)) {

@@ -1,6 +1,6 @@
 // Whether a member that is down can be removed without losing a partition.
 //
-// Only live replicas count as remaining copies. If members that are down counted too, two
+// Only live replicas count as remaining. If members that are down counted too, two
 // coordinators could each remove one of the last two replicas while relying on the other, and
 // preventing that would take consensus. A live member cannot be forgotten, so this check gives the
 // same result whatever the order of the removals and whichever nodes coordinate them.

@@ -6,7 +6,7 @@
 // between the two steps. If much is missing, a bulk copy does most of that work first.
 //
 // Handoff: a node with data of a partition that is not assigned to it pushes the data to the
-// assigned members, drains the partition, and deletes its copy. This covers both the previous
+// assigned members, drains the partition, and deletes its data. This covers both the previous
 // replicas after a membership change and the fallbacks of sloppy writes.
 import { performance } from "@dnd/async";
 import { assertInvariant } from "@dnd/store/replica";
@@ -41,7 +41,7 @@ const DRAIN_AGAIN_PROBABILITY = 0.5;
 export interface RebalancerOptions {
   /**
    * Called when this node has become the first in-sync replica of partitions that had none left,
-   * before that is saved. `lost` counts those of which its own copy was damaged or never complete,
+   * before that is saved. `lost` counts those of which its own data was damaged or never complete,
    * so that keys may be missing. Must not reject.
    */
   onInitialize?: (partitionCounts: { total: number; lost: number }) => Promise<void>;
@@ -150,7 +150,7 @@ export class Rebalancer {
 
     // Nothing may be awaited between the decisions and this release. A draining replica still
     // accepts `Repair`, so a peer could push an entry in between, count this node as an in-sync
-    // copy of it, and release its own copy while this node deletes the entry.
+    // entry, and release its own replica while this node deletes the entry.
     placement.transition("release", handedOff);
     placement.transition("finishBootstrap", bootstrapped);
     if (initialized.length > 0) {

@@ -11,9 +11,9 @@ export type PartnerState =
   /** In sync, and reconciled with this node. */
   | "synced"
   /**
-   * Synced, but about to release its own copy. If two replicas are decommissioned before gossip
+   * Synced, but about to release its own replica. If two replicas are decommissioned before gossip
    * tells either about the other, each considers the other assigned. Whichever drains later finds
-   * the other in this state, and keeps its copy.
+   * the other in this state, and keeps its replica.
    */
   | "draining"
   /** Synced, except that its full disk has refused some of this node's values. */
@@ -64,7 +64,7 @@ export function decideTransfer(transfer: Transfer): TransferDecision {
   }
 
   // Initialize the partition only after merging the entries of every partner. If all replicas have
-  // lost data, each may have the only copy of some writes. Without partners the condition holds at
+  // lost data, each may be the only one with some writes. Without partners the condition holds at
   // once, so a sole replica needs neither a repair session nor digests.
   const hasMergedSurvivors = count(transfer, ["merged"]) === partners.size;
   return hasHeardFromAllPeers && hasMergedSurvivors ? "initialize" : "merge-survivors";
@@ -102,7 +102,7 @@ export function shouldDeferDrain(transfer: Transfer, deferredMs: number): boolea
  * Whether a stopping node may give up a replica that is already in sync. Enough other replicas must
  * remain, and a majority of them must have its writes. In addition, one replica must be sure to
  * stay, because the previous replicas may be releasing the partition at this moment: either an
- * assigned member keeps a copy, or one is down, so that a previous replica postpones its handoff.
+ * assigned member keeps a replica, or one is down, so that a previous replica postpones its handoff.
  *
  * @param latePartnerCount those that registered during the push, and are probably bootstrapping
  */

@@ -1,7 +1,7 @@
 // What happens to a store that the cluster has not waited for: that of a forgotten member, or a
 // restored copy of a data directory.
 //
-// It may hold the only copy of some keys, but also values that were deleted in its absence. While
+// It may be the only one with some keys, but also values that were deleted in its absence. While
 // the other replicas still have the tombstones, anti-entropy tells the two apart, so the data is
 // merged. Afterwards, a deleted value looks like a write that the others missed, so the old entries
 // are moved to a quarantine directory. Tombstones go in two ways, and so there are two checks:

@@ -163,7 +163,7 @@ function compareListings(
       return { candidates, nextCursor: upTo };
     }
 
-    const copies = readers.map((reader) =>
+    const listed = readers.map((reader) =>
       reader.page.entries[reader.position]?.key === key
         ? reader.page.entries[reader.position++]
         : undefined,
@@ -179,26 +179,28 @@ function compareListings(
 
     // Hash the key only if the pages differ. Usually all of them have the same version.
     const entry =
-      agreedEntry(copies) ??
+      agreedEntry(listed) ??
       agreedEntry(
-        coverage.pagesOf(partitionOf(key)).map((page) => copies[coverage.pages.indexOf(page)]),
+        coverage.pagesOf(partitionOf(key)).map((page) => listed[coverage.pages.indexOf(page)]),
       );
     const isRolledUp = commonPrefix !== undefined;
     candidates.push({ key, isRolledUp, entry });
     // Count a disputed key's size even on a page without values, since reading it loads its value.
     if (entry === undefined) {
-      bytes += Math.max(...copies.map((copy) => copy?.size ?? 0));
+      bytes += Math.max(...listed.map((entry) => entry?.size ?? 0));
     } else if (includeValues && !isRolledUp) {
       bytes += entry.size;
     }
   }
 }
 
-/** Returns a key's entry, with its value if one copy has it, unless the copies differ. */
-function agreedEntry(copies: readonly (ListedEntry | undefined)[]): ListedEntry | undefined {
-  const [first] = copies;
-  const isUnanimous = copies.every((copy) => copy !== undefined && copy.version === first?.version);
-  return isUnanimous ? (copies.find((copy) => copy?.value !== undefined) ?? first) : undefined;
+/** Returns a key's entry, with its value if one replica has listed that, unless they differ. */
+function agreedEntry(listed: readonly (ListedEntry | undefined)[]): ListedEntry | undefined {
+  const [first] = listed;
+  const isUnanimous = listed.every(
+    (entry) => entry !== undefined && entry.version === first?.version,
+  );
+  return isUnanimous ? (listed.find((entry) => entry?.value !== undefined) ?? first) : undefined;
 }
 
 /** Adds the values to agreed entries, except to those that have changed meanwhile. */
