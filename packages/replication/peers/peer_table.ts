@@ -20,6 +20,8 @@ export class PeerTable {
   readonly #options: PeerTableOptions;
   readonly #replicas = new Map<string, RemoteReplica>();
   readonly #probeSlots = new Semaphore(MAX_CONCURRENT_PROBES);
+  /** Saves building the name of a link for every key. A peer is replaced when it changes. */
+  #byPeer = new WeakMap<Peer, RemoteReplica>();
   #isClosed = false;
 
   constructor(options: PeerTableOptions) {
@@ -31,7 +33,12 @@ export class PeerTable {
   }
 
   to(peer: Peer): RemoteReplica {
-    return this.#replicas.get(linkKey(peer)) ?? this.#open(peer);
+    let replica = this.#byPeer.get(peer);
+    if (replica === undefined) {
+      replica = this.#replicas.get(linkKey(peer)) ?? this.#open(peer);
+      this.#byPeer.set(peer, replica);
+    }
+    return replica;
   }
 
   /** Whether each of these peers is silent or unreachable. */
@@ -53,6 +60,7 @@ export class PeerTable {
 
   /** Updates the links, and closes those of members that were removed or have moved. */
   membersChanged(): void {
+    this.#byPeer = new WeakMap();
     const peers = new Map(this.#options.placement.peers.map((peer) => [linkKey(peer), peer]));
     for (const [key, { link }] of this.#replicas) {
       if (!peers.has(key)) {
