@@ -1,0 +1,81 @@
+import { DEFERRED, type ItemResult } from "@dnd/async";
+import { expect } from "chai";
+import fc from "fast-check";
+import { setImmediate } from "node:timers/promises";
+import { KeyQueues, type QueuedItem } from "./key_queues.ts";
+
+interface Item extends QueuedItem {
+  id: number;
+}
+
+function itemOf(id: number, keys: string, signal = new AbortController().signal): Item {
+  return { id, keys: [...keys], bytes: 0, signal };
+}
+
+describe("KeyQueues", () => {
+  it("runs the items that share a key as one batch, beside the others", async () => {
+    const batches: number[][] = [];
+    const queues = new KeyQueues(async (items: Item[]) => {
+      batches.push(items.map(({ id }) => id));
+      return items.map(() => "done");
+    });
+
+    await Promise.all(["ab", "x", "cb", "c"].map((keys, id) => queues.add(itemOf(id, keys))));
+
+    expect(batches).to.deep.equal([[0, 2, 3], [1]]);
+  });
+
+  it("starts the items behind one that is dropped while it waits for another key", async () => {
+    const queues = new KeyQueues((items: Item[]) =>
+      items[0]?.id === 0 ? new Promise<never>(() => {}) : Promise.resolve(["done"]),
+    );
+    const caller = new AbortController();
+    void queues.add(itemOf(0, "a"));
+    await setImmediate();
+    const dropped = queues.add(itemOf(1, "ab", caller.signal)).catch(() => "dropped");
+    const behind = queues.add(itemOf(2, "b"));
+    await setImmediate();
+
+    caller.abort();
+
+    expect(await Promise.all([dropped, behind])).to.deep.equal(["dropped", "done"]);
+  });
+
+  it("runs every item once, in the order of each key, and no key twice at a time", async () => {
+    const arbitraryItem = fc.record({
+      keys: fc.shuffledSubarray([..."abcde"], { minLength: 1, maxLength: 3 }),
+      arrivesLater: fc.boolean(),
+      defersRest: fc.boolean(),
+    });
+    await fc.assert(
+      fc.asyncProperty(fc.array(arbitraryItem, { maxLength: 30 }), async (plan) => {
+        const inUse = new Set<string>();
+        const order: Item[] = [];
+        const queues = new KeyQueues(async (items: Item[]): Promise<ItemResult<number>[]> => {
+          const keys = new Set(items.flatMap((item) => item.keys));
+          expect([...keys].filter((key) => inUse.has(key))).to.deep.equal([]);
+          keys.forEach((key) => inUse.add(key));
+          await setImmediate();
+          keys.forEach((key) => inUse.delete(key));
+
+          const count = items.findIndex(({ id }) => plan[id]?.defersRest) + 1 || items.length;
+          order.push(...items.slice(0, count));
+          return items.map(({ id }, position) => (position < count ? id : DEFERRED));
+        });
+
+        const results: Promise<number>[] = [];
+        for (const [id, { keys, arrivesLater }] of plan.entries()) {
+          await (arrivesLater ? setImmediate() : undefined);
+          results.push(queues.add(itemOf(id, keys.join(""))));
+        }
+
+        expect(await Promise.all(results)).to.deep.equal([...plan.keys()]);
+        for (const key of "abcde") {
+          const ids = order.filter(({ keys }) => keys.includes(key)).map(({ id }) => id);
+          expect(ids).to.deep.equal([...plan.keys()].filter((id) => plan[id]?.keys.includes(key)));
+          expect(queues.countOf(key)).to.equal(0);
+        }
+      }),
+    );
+  });
+});
