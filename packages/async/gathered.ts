@@ -1,6 +1,8 @@
 /** Options of {@linkcode gathered}. */
 export interface GatherOptions<Item> {
-  /** Only items of one group form a set, and one without a group stays alone. Default: one group. */
+  /**
+   * Only items of one group form a set, and one without a group stays alone. Default: one group.
+   */
   groupOf?: (item: Item) => unknown;
 }
 

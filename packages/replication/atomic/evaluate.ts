@@ -1,4 +1,5 @@
-// Computes the next state of a round's keys from its *commands*, which are updates and transactions.
+// Computes the next state of a round's keys from its *commands*, which are updates and
+// transactions.
 import type { LikelyEffect } from "@dnd/api";
 import { performance } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";

@@ -28,8 +28,8 @@ export class LockWaits {
     current: CurrentState,
   ): Promise<CurrentState | "prepare-again"> {
     const { lock, missedUnlock } = current;
-    // Votes can span a commit: one is from before it, and another has the unlock, but has missed the
-    // entry. If that happens again, the entry has been purged.
+    // Votes can span a commit: one is from before it, and another has the unlock, but has missed
+    // the entry. If that happens again, the entry has been purged.
     if (missedUnlock !== undefined && !this.#seenUnlocks.has(missedUnlock + key)) {
       this.#seenUnlocks.add(missedUnlock + key);
       return "prepare-again";

@@ -1,7 +1,7 @@
 // The proposer's I/O: rounds of Prepare, Accept and Commit. paxos/proposer.ts has the rules, and
 // the argument for them.
 import { DndError, hasCode } from "@dnd/api";
-import type { Vote } from "@dnd/protocol";
+import type { Entry, Vote } from "@dnd/protocol";
 import { type Clock, diskFullError, versionTime } from "@dnd/store/replica";
 import type { Acks, StrictReplicas } from "../coordinator/replicas.ts";
 import { type CurrentState, findCurrentState, type Times } from "../paxos/current_state.ts";
@@ -125,8 +125,7 @@ export class Proposer {
     // 2. Evaluate. Do not await anything between here and the Accept. A command could time out
     // meanwhile and be reported as `not-applied`, although its result is about to be proposed.
     const { entry, results, proposal } = this.#evaluate(round, current, fullDisks);
-    const isContended = this.#ballots.wasOutbid || hasRecentRival(round, current);
-    const contendedKeys = isContended ? new Set([key]) : NO_KEYS;
+    const contendedKeys = this.#isContended(round, current) ? new Set([key]) : NO_KEYS;
     const outcome = { committed: new Map([[key, entry]]), results, contendedKeys };
     if (proposal === undefined) {
       if (current.kind === "committed" && current.partialWrite !== undefined) {
@@ -134,13 +133,9 @@ export class Proposer {
       }
       return { ...outcome, acked: 0 };
     }
-    // Fail before the Accept if too many disks are full. The others would store the proposal, and a
-    // round could finish it long after the client has seen the error.
-    if (entry.value !== undefined && !replicas.hasSpace(key, votes)) {
-      throw diskFullError();
-    }
 
     // 3. Accept.
+    this.#checkSpace(entry, votes);
     this.#recordAttempt(round, current, results);
     if (await this.#ballots.backOffIfOutbid(await replicas.poll({ key, ballot, proposal }))) {
       // Do not retry a delete whose write-back has failed. The next Prepare could miss the value,
@@ -211,16 +206,29 @@ export class Proposer {
     return { entry, results: earlierResults ?? results, proposal };
   }
 
+  /**
+   * Fails before the Accept if too many disks are full. The others would store the proposal, and a
+   * round could finish it long after the client has seen the error.
+   */
+  #checkSpace({ key, value }: Entry, votes: readonly Vote[]): void {
+    if (value !== undefined && !this.#replicas.hasSpace(key, votes)) {
+      throw diskFullError();
+    }
+  }
+
+  /** Whether another node has just changed the key, even if its round has not met this one. */
+  #isContended({ selfId, ballot }: Round, { attempts }: CurrentState): boolean {
+    const since = versionTime(ballot) - CONTENTION_WINDOW_MS;
+    return (
+      this.#ballots.wasOutbid ||
+      attempts.some((each) => each.memberId !== selfId && versionTime(each.ballot) > since)
+    );
+  }
+
   #recordAttempt(round: Round<Results>, current: CurrentState, results: Results): void {
     this.#proposed.push(results);
     if (adoptedResults(round, current) === undefined && results.some(isApplied)) {
       this.#ownAttempts.set(round.ballot, results);
     }
   }
-}
-
-/** Whether another node has just changed the key, even if its round has not met this one. */
-function hasRecentRival({ selfId, ballot }: Round, { attempts }: CurrentState): boolean {
-  const since = versionTime(ballot) - CONTENTION_WINDOW_MS;
-  return attempts.some((each) => each.memberId !== selfId && versionTime(each.ballot) > since);
 }

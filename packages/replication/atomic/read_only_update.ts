@@ -78,7 +78,9 @@ function evaluateIfUnchanged(
     : { committed, results, acked: 0, contendedKeys: new Set() };
 }
 
-/** Returns states for an evaluation that stores nothing. Their ballots are made up, and not shown. */
+/**
+ * Returns states for an evaluation that stores nothing. Their ballots are made up, and not shown.
+ */
 export function statesOf(
   keys: readonly string[],
   records: readonly (Entry | undefined)[],

@@ -35,7 +35,9 @@ export interface UpdateTicket extends UpdateGuard {
 }
 
 export interface UpdateOptions {
-  /** How many replicas must store a write. Default: the node's level. An update needs a majority. */
+  /**
+   * How many replicas must store a write. Default: the node's level. An update needs a majority.
+   */
   w?: ConsistencyLevel;
   /** The largest value to put, or to produce by a patch. Default: the store's limit of 16 MiB. */
   maxValueBytes?: number;
@@ -67,13 +69,14 @@ export async function update(
   // A round commits only to a majority, because updates of all consistency levels share it. If `w`
   // requires more replicas, send the committed entry again and wait for that many. Updates from the
   // same round share that write.
-  const confirmations = new Map<Entry, Promise<Acks>>();
+  const confirmations = new Map<Entry, Promise<Acks[]>>();
   const confirm = async (committed: Entry | undefined) => {
     assertInvariant(committed !== undefined, "a round that reports a write has committed its key");
     const replicas = new Strict(context, { level, signal: ticket.signal });
-    const acks = confirmations.get(committed) ?? (replicas.store([committed])[0] as Promise<Acks>);
-    confirmations.set(committed, acks);
-    return (await acks).acked;
+    const stored = confirmations.get(committed) ?? Promise.all(replicas.store([committed]));
+    confirmations.set(committed, stored);
+    const [{ acked }] = (await stored) as [Acks];
+    return acked;
   };
 
   const apply: Apply = async (operation, position, signal) => {

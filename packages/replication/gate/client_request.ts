@@ -1,8 +1,8 @@
 // One object stands for a client's request, from the front end that has received it to the gate
 // (gate.ts), which asks it after each wait whether to go on.
 //
-// The layers below know only its ticket (ticket.ts). That can still refuse a write which is overdue,
-// until the write has its version. From then on, replication outlives the request.
+// The layers below know only its ticket (ticket.ts). That can still refuse a write which is
+// overdue, until the write has its version. From then on, replication outlives the request.
 import { DEADLINE_GRACE_MS, DEFAULT_TIMEOUT_MS, DndError } from "@dnd/api";
 import {
   Deadline,

@@ -40,9 +40,9 @@ export type SetWork<T> = (
   consistency: Consistency,
 ) => Promise<T>[];
 
-interface Settler<T> {
-  resolve(result: T): void;
-  reject(error: unknown): void;
+interface Caller<T> {
+  resolve: (result: T) => void;
+  reject: (error: unknown) => void;
 }
 
 export interface GateOptions {
@@ -91,16 +91,16 @@ export class Gate {
   /** Like {@linkcode run}, for a set of keys. It waits as one, but each key ends on its own. */
   runEach<T>(request: ClientRequest, set: KeySet, work: SetWork<T>): Promise<T>[] {
     const { kind, level, runs } = set;
-    const settlers: Settler<T>[] = [];
+    const callers: Caller<T>[] = [];
     const results = runs.map(
-      () => new Promise<T>((resolve, reject) => settlers.push({ resolve, reject })),
+      () => new Promise<T>((resolve, reject) => callers.push({ resolve, reject })),
     );
 
     const start = (signal: AbortSignal, releaseKey?: () => void) => {
       const whileFetching = <R>(fetch: Promise<R>) => this.#limits.whileFetching(level, fetch);
       const started = this.#start(request, set, { level, signal, whileFetching }, work);
       return Promise.all(
-        settlers.map(({ resolve, reject }, position) =>
+        callers.map(({ resolve, reject }, position) =>
           (started[position] as Promise<T>).then(resolve, reject).then(releaseKey),
         ),
       );
@@ -116,7 +116,7 @@ export class Gate {
             isCached: () => kind === "read" && !needsQuorum(level) && this.#areCached(runs),
           }),
     );
-    ended.catch((error: unknown) => settlers.forEach(({ reject }) => reject(error)));
+    ended.catch((error: unknown) => callers.forEach(({ reject }) => reject(error)));
     return results;
   }
 

@@ -21,9 +21,9 @@
 // Why this is strictly serializable, together with all other operations:
 //
 // - Against updates and other transactions. A lock is a proposal, so every later Prepare of the key
-//   finds it. That proposer settles the transaction and prepares again, and so builds on its result.
-//   It always sends an Accept, which replaces the lock. So from step 2 to step 4, no key of a
-//   transaction that is decided has been updated.
+//   finds it. That proposer settles the transaction and prepares again, and so builds on its
+//   result. It always sends an Accept, which replaces the lock. So from step 2 to step 4, no key of
+//   a transaction that is decided has been updated.
 // - Against GET. Step 5 changes the keys one by one, so a reader could see one new value and then
 //   one old value. A replica therefore reports a key as *pending* while it has a lock and an entry
 //   that is newer than the base. The reader then waits until step 5 is done for all keys. A read of
@@ -33,9 +33,9 @@
 //   Either the transaction builds on the write, or the write is pending. It then sorts after the
 //   transaction's entry, and is not acknowledged before the transaction has ended.
 //
-// Why it is applied at most once: the record has one outcome, and a coordinator starts a new attempt
-// only once it knows that the last one has none. Locks and unlocks carry the key's receipts on, and
-// whoever replaces a lock adds those of the decision.
+// Why it is applied at most once: the record has one outcome, and a coordinator starts a new
+// attempt only once it knows that the last one has none. Locks and unlocks carry the key's receipts
+// on, and whoever replaces a lock adds those of the decision.
 import { DndError } from "@dnd/api";
 import {
   ballotOfRecord,

@@ -150,7 +150,7 @@ export class Rebalancer {
 
     // Nothing may be awaited between the decisions and this release. A draining replica still
     // accepts `Repair`, so a peer could push an entry in between, count this node as an in-sync
-    // entry, and release its own replica while this node deletes the entry.
+    // replica, and release the partition itself while this node deletes the entry.
     placement.transition("release", handedOff);
     placement.transition("finishBootstrap", bootstrapped);
     if (initialized.length > 0) {

@@ -102,7 +102,8 @@ export function shouldDeferDrain(transfer: Transfer, deferredMs: number): boolea
  * Whether a stopping node may give up a replica that is already in sync. Enough other replicas must
  * remain, and a majority of them must have its writes. In addition, one replica must be sure to
  * stay, because the previous replicas may be releasing the partition at this moment: either an
- * assigned member keeps a replica, or one is down, so that a previous replica postpones its handoff.
+ * assigned member keeps a replica, or one is down, so that a previous replica postpones its
+ * handoff.
  *
  * @param latePartnerCount those that registered during the push, and are probably bootstrapping
  */

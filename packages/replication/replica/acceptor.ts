@@ -44,7 +44,8 @@ export async function voteOnAll(
   for (const message of messages) {
     const { key, proposal } = message;
     if (proposal?.decision !== undefined && isTooOld(message.ballot, clock.earliest())) {
-      // Do not even store it. The tombstone of the abort that has overruled it may have been purged.
+      // Do not even store it. The tombstone of the abort that has overruled it may have been
+      // purged.
       votes.set(message, accept(message.ballot, undefined, clock.earliest()));
     } else if (isDiskFull && needsSpace(message)) {
       votes.set(message, { ...EMPTY_VOTE, isDiskFull });
@@ -106,7 +107,9 @@ function needsSpace({ proposal }: PaxosMessage): boolean {
   return [proposal?.entry, ...(decided ?? [])].some((entry) => entry?.value !== undefined);
 }
 
-/** Adds its key's entry to each vote on a lock, if that is newer than the base, or else defers it. */
+/**
+ * Adds its key's entry to each vote on a lock, if that is newer than the base, or else defers it.
+ */
 async function addNewerEntries(
   context: Pick<ReplicaContext, "map" | "placement">,
   locks: readonly PaxosMessage[],

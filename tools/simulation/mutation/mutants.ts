@@ -59,8 +59,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "a list from full disks includes deleted keys": {
     file: "replication/coordinator/ranges/list.ts",
-    original: "agreedEntry(copies) ??",
-    replacement: "copies.find(Boolean) ??",
+    original: "agreedEntry(listed) ??",
+    replacement: "listed.find(Boolean) ??",
     caughtBy: "full-disk-missed-delete",
   },
   "a full disk fails an anti-entropy session": {
@@ -338,13 +338,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "export: a key that any replica lists is returned": {
     file: "replication/coordinator/ranges/list.ts",
-    original: "copy !== undefined && copy.version === first?.version",
-    replacement: "copy === undefined || copy.version === (first ?? copy).version",
+    original: "entry !== undefined && entry.version === first?.version",
+    replacement: "entry === undefined || entry.version === (first ?? copy).version",
     caughtBy: "export-through-outdated-replica",
   },
   "export: the versions of a key are not compared": {
     file: "replication/coordinator/ranges/list.ts",
-    original: " && copy.version === first?.version",
+    original: " && entry.version === first?.version",
     replacement: "",
     caughtBy: "export-through-outdated-replica",
   },
@@ -414,7 +414,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "update: an Accept is sent although most disks are full": {
     file: "replication/atomic/proposer.ts",
-    original: "!replicas.hasSpace(key, votes)",
+    original: "!this.#replicas.hasSpace(key, votes)",
     replacement: "false",
     caughtBy: "full-disk-update",
   },

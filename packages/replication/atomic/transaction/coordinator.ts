@@ -73,7 +73,9 @@ export class TransactionCoordinator {
   readonly #signal: AbortSignal;
   readonly #ballots: KeyBallots;
   readonly #lockWaits: LockWaits;
-  /** The results of the attempt that has sent its decision, by its ballot, until the next begins. */
+  /**
+   * The results of the attempt that has sent its decision, by its ballot, until the next begins.
+   */
   readonly #ownAttempts = new Map<string, Results>();
   #abortCount = 0;
 
@@ -109,7 +111,7 @@ export class TransactionCoordinator {
       }
       this.#ownAttempts.clear();
 
-      const decided = await this.#attempt(ballot);
+      const decided = await this.#attempt(ballot).catch(hideKeys);
       if (decided !== "restart") {
         return decided;
       }
@@ -129,7 +131,8 @@ export class TransactionCoordinator {
     }
     const patienceMs = patienceFor(performance.now() - startedAt, this.#abortCount);
 
-    // 2. Lock, and 3. evaluate. Do not await anything between that and the decision. A command could
+    // 2. Lock, and 3. evaluate. Do not await anything between that and the decision. A command
+    //    could
     // time out meanwhile and be reported as `not-applied`, although it is about to be decided.
     let evaluation: Evaluation | undefined;
     try {
@@ -233,8 +236,8 @@ export class TransactionCoordinator {
       (_, at) => evaluated[at] ?? ({ status: "deferred" } as const),
     );
 
-    // An update commits the state that it reports, even if unchanged, as in a round of its own. That
-    // supersedes whatever an earlier send of it has proposed to a minority.
+    // An update commits the state that it reports, even if unchanged, as in a round of its own.
+    // That supersedes whatever an earlier send of it has proposed to a minority.
     const restated = new Set(
       this.#commands.flatMap(({ request }, position) =>
         keysOf(request).length === 1 && needsDecision(results[position]) ? keysOf(request) : [],
@@ -276,6 +279,17 @@ export class TransactionCoordinator {
     const outbid = messages.filter(({ key }, at) => this.#ballots.isOutbid(key, votes[at] ?? []));
     return outbid.length > 0 ? "outbid" : votes;
   }
+}
+
+/** A failure from step 4 on may name the record, or a key of another command. It fails them all. */
+function hideKeys(cause: unknown): never {
+  if (!(cause instanceof DndError)) {
+    throw cause;
+  }
+  const message =
+    "Too few replicas have stored the outcome of the transaction. It is applied whole or not at " +
+    "all. See dnd status, and send it again with the same idempotency key to learn which";
+  throw new DndError(cause.code, message, { cause });
 }
 
 /** Counts the first commands whose entries cannot exceed one decision. One alone checks its own. */

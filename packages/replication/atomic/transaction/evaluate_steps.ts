@@ -4,7 +4,9 @@ import type { Entry } from "@dnd/protocol";
 import type { UpdateRequest } from "../change.ts";
 import type { CommandResult, KeyState } from "../key_state.ts";
 
-/** The limit on the new values of a transaction, which must fit into its record, and on its results. */
+/**
+ * The limit on the new values of a transaction, which must fit into its record, and on its results.
+ */
 export const MAX_TRANSACTION_BYTES: number = 16 * 1024 * 1024;
 
 /** About what a decision needs for an entry, apart from its key and its value. */

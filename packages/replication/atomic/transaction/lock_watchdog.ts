@@ -1,5 +1,5 @@
-// Replaces the locks that this replica has had for too long, so that a transaction whose coordinator
-// has died becomes whole even if nobody asks for its keys. Lists and watches never do.
+// Replaces the locks that this replica has had for too long, so that a transaction whose
+// coordinator has died becomes whole even if nobody asks for its keys. Lists and watches never do.
 import {
   clearInterval,
   performance,
@@ -18,10 +18,14 @@ import { proposerNodeOf } from "../proposer_node.ts";
 const CHECK_INTERVAL_MS = 200;
 const LOAD_RETRY_DELAY_MS = 5_000;
 
-/** A transaction whose coordinator is alive needs a few round trips, or else says so in its locks. */
+/**
+ * A transaction whose coordinator is alive needs a few round trips, or else says so in its locks.
+ */
 const MAX_LOCK_AGE_MS = 1_000;
 
-/** Each replica of a key waits this much longer than the previous one, so that few rounds compete. */
+/**
+ * Each replica of a key waits this much longer than the previous one, so that few rounds compete.
+ */
 const STAGGER_MS = 200;
 
 const ROUND_TIMEOUT_MS = 30_000;

@@ -1,5 +1,6 @@
 // Ends transactions: this node's own, and those whose locks it meets (paxos/transaction.ts). The
 // requests that wait for the same transaction share that work, which outlasts each of them.
+import { DndError } from "@dnd/api";
 import { InFlightMap, performance, sleep, withTimeout } from "@dnd/async";
 import { ballotOfRecord, type Decision, type Lock, type PaxosMessage } from "@dnd/protocol";
 import type { Clock } from "@dnd/store/replica";
@@ -130,7 +131,20 @@ function share<T>(
 ): Promise<T> {
   const result =
     running.get(record) ??
-    withTimeout(work, { timeoutMs: SETTLE_TIMEOUT_MS }).finally(() => running.delete(record));
+    withTimeout(work, { timeoutMs: SETTLE_TIMEOUT_MS })
+      .catch(hideKeys)
+      .finally(() => running.delete(record));
   running.set(record, result);
   return result;
+}
+
+/** The failure may name any key of the transaction, which the waiting caller may not know of. */
+function hideKeys(cause: unknown): never {
+  if (!(cause instanceof DndError)) {
+    throw cause;
+  }
+  const message =
+    "A transaction has locked the key, and too few replicas can store its outcome. " +
+    "See dnd status, and retry";
+  throw new DndError(cause.code, message, { cause });
 }

@@ -4,6 +4,7 @@ import { decode, type Entry, isRecordKey } from "@dnd/protocol";
 import { expect } from "chai";
 import { blackhole, failureOf, LiveCluster, type LiveNode, textOf } from "../../_test_utils.ts";
 import type { WriteAck } from "../../coordinator/operation.ts";
+import { ClientRequest } from "../../gate/client_request.ts";
 import type { TransactionOperation } from "./transact.ts";
 
 const put = (key: string, text: string) => ({ op: "put", key, value: Buffer.from(text) }) as const;
@@ -138,6 +139,31 @@ describe("A transaction", () => {
     );
     expect(new Set(messages.map(({ key }) => key).filter(isRecordKey)).size).to.equal(1);
     expect(await valuesOf("shared")).to.deep.equal(["100"]);
+  });
+
+  it("names no other key to those who share its round or meet its lock", async () => {
+    cluster.network.intercept = ({ name }) => (name === "Replicate" ? blackhole() : undefined);
+    const request = () => new ClientRequest({ timeoutMs: 1_000 });
+    const send = (index: number, operations: TransactionOperation[]) =>
+      failureOf(
+        (nodes[index] as LiveNode).replicator.coordinator.transact(operations, {
+          request: request(),
+        }),
+      );
+
+    const [, sharer] = await Promise.all([
+      send(0, [put("secret", "1"), add("public", 1)]),
+      send(0, [add("public", 1)]),
+    ]);
+    cluster.network.intercept = ({ name }) => {
+      assert.notEqual(name, "Replicate");
+    };
+    const waiter = await send(1, [add("public", 1)]);
+
+    expect(sharer.outcome).to.equal("unknown");
+    expect(sharer.message + waiter.message).to.not.match(/secret|internal/);
+    cluster.network.intercept = () => {};
+    await sleep(15_000);
   });
 
   it("becomes whole within two seconds if its coordinator is cut off after the decision", async () => {

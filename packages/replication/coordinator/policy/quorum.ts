@@ -73,7 +73,8 @@ export class Quorum {
     }
 
     return {
-      // Report at least `required`: a quorum may include bootstrapping replicas, which `acked` omits.
+      // Report at least `required`: a quorum may include bootstrapping replicas, which `acked`
+      // omits.
       acked: reachedQuorum ? Math.max(acked, required) : memberIds.length,
       required,
       replicas: this.#context.placement.preferenceList(partitionOf(key)).length,
