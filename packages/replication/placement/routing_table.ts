@@ -14,6 +14,7 @@
 // clears it again.
 import { hash } from "node:crypto";
 import { DndError } from "@dnd/api";
+import { performance } from "@dnd/async";
 import type { Messages, RoutingTableMessage } from "@dnd/protocol";
 import { nextVersion } from "@dnd/store/replica";
 import { HorizonState } from "./horizon_state.ts";
@@ -51,6 +52,7 @@ export class RoutingTable {
   #replicationFactor: ReplicationFactor | undefined;
   #replicationFactorVersion = "";
   #changeCount = 0;
+  #memberAddedAt = -Infinity;
   /** For each partition, the `changeCount` at which a replica was last seen to release it. */
   readonly #releasedAt = ALL_PARTITIONS.map(() => 0);
   // Cache these until the next change, because every request needs them.
@@ -85,6 +87,11 @@ export class RoutingTable {
   /** A logical clock of this copy of the table, which advances with each new registration. */
   get changeCount(): number {
     return this.#changeCount;
+  }
+
+  /** When another node's table has last brought a new member, by the monotonic clock. */
+  get memberAddedAt(): number {
+    return this.#memberAddedAt;
   }
 
   /**
@@ -182,6 +189,14 @@ export class RoutingTable {
         memberId === this.#selfId ||
         !isEmpty(partitions),
     );
+    if (
+      registrations.some(
+        ({ memberId }) =>
+          this.#registrationOf(memberId) === NO_REGISTRATION && memberId !== this.#selfId,
+      )
+    ) {
+      this.#memberAddedAt = performance.now();
+    }
     return this.restore({ ...table, registrations });
   }
 

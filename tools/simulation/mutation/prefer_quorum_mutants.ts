@@ -22,7 +22,7 @@ export const PREFER_QUORUM_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "prefer-quorum: slowness degrades": {
     file: "replication/coordinator/policy/availability.ts",
-    original: "!link.hasStoppedAnswering",
+    original: "!link.hasStoppedAnswering || seemsPaused(context, link)",
     replacement: 'link.health !== "silent"',
     caughtBy: "default-with-distant-member",
   },
@@ -37,6 +37,42 @@ export const PREFER_QUORUM_MUTANTS: Readonly<Record<string, Mutant>> = {
     original: "this.#resumedAt = now;",
     replacement: "",
     caughtBy: "default-after-pause",
+  },
+  "prefer-quorum: the pause of a single peer degrades": {
+    file: "replication/coordinator/policy/availability.ts",
+    original: " || seemsPaused(context, link)",
+    replacement: "",
+    caughtBy: "default-with-pausing-replacement",
+  },
+  "prefer-quorum: a member that has just joined counts as down": {
+    file: "replication/coordinator/policy/availability.ts",
+    original: "link === undefined && hasNewMember(context)",
+    replacement: "false",
+    caughtBy: "default-with-pausing-replacement",
+  },
+  "prefer-quorum: a peer may pause without a limit": {
+    file: "replication/coordinator/policy/availability.ts",
+    original: " || silent.silenceMs > MAX_PEER_PAUSE_MS",
+    replacement: "",
+    caughtBy: "default-with-pausing-replacement",
+  },
+  "prefer-quorum: a node that is cut off takes its peers for paused": {
+    file: "replication/coordinator/policy/availability.ts",
+    original: " && others.every((link) => !link.hasStoppedAnswering)",
+    replacement: "",
+    caughtBy: "default-while-cut-off",
+  },
+  "prefer-quorum: it gives up on the only disk": {
+    file: "replication/coordinator/policy/prefer_quorum.ts",
+    original: " && hasAlternative(context, call)",
+    replacement: "",
+    caughtBy: "default-with-stalled-standalone",
+  },
+  "prefer-quorum: it does not return to the replicas if the fallbacks fail": {
+    file: "replication/coordinator/policy/prefer_quorum.ts",
+    original: "retried.responses.length === 0",
+    replacement: "true",
+    caughtBy: "default-with-stalled-fallbacks",
   },
   "prefer-quorum: a failed RPC makes a request wait again": {
     file: "replication/link/circuit_breaker.ts",

@@ -13,6 +13,7 @@ import type { Nodes, Scenario } from "./scenario.ts";
 
 const THINK_TIME_MS = 150;
 const FAULT_MS = 12 * SECOND_MS;
+const LONG_FLUSH_MS = 6 * SECOND_MS;
 const RECOVERY = { timeoutMs: 120 * SECOND_MS };
 
 /** Executes an operation without a level, and checks whether its answer is degraded. */
@@ -100,6 +101,37 @@ function alone(
   };
 }
 
+/** Checks that writes outlast a stall of every disk that they could use, as they do at `quorum`. */
+function withStalledDisks(id: string, where: string, size: number, deadCount = 0): Scenario {
+  return {
+    id,
+    title: `waits for a flush of several seconds ${where}`,
+    size,
+    replicationFactor: 3,
+    async run({ nodes }) {
+      const running = nodes.slice(deadCount);
+      nodes.slice(0, deadCount).forEach((node) => node.crash());
+      await sleep(FAULT_MS);
+
+      running.forEach(({ disk }) => (disk.extraLatencyMs = LONG_FLUSH_MS));
+      const writes = [0, 0, 1, 4, 5].map(async (seconds, index) => {
+        await sleep(seconds * SECOND_MS);
+        const request = new ClientRequest();
+        const operation = { op: "put", ...textEntry(`key${index}`) } as const;
+        await running[index % running.length]?.replicator.coordinator.execute(operation, {
+          request,
+        });
+        invariant(size > 1 || !request.isDegraded, "A standalone node gave a degraded answer");
+      });
+      const endStall = async () => {
+        await sleep(LONG_FLUSH_MS - SECOND_MS / 2);
+        running.forEach(({ disk }) => (disk.extraLatencyMs = 0));
+      };
+      await Promise.all([...writes, endStall()]);
+    },
+  };
+}
+
 export const PREFER_QUORUM_SCENARIOS: readonly Scenario[] = [
   withMajority("default-with-slow-disk", "while a disk is slow", (_cluster, [slow]) => {
     slow.disk.extraLatencyMs = 2 * SECOND_MS;
@@ -166,6 +198,38 @@ export const PREFER_QUORUM_SCENARIOS: readonly Scenario[] = [
       }
     },
   },
+  {
+    id: "default-with-pausing-replacement",
+    title: "degrades nothing while the replacement of a dead node pauses, until that is gone too",
+    size: 3,
+    replicationFactor: 3,
+    async run(cluster, [first, second, dead]) {
+      const keys = Array.from({ length: 12 }, (_, index) => `key${index}`);
+      const writeAll = () =>
+        Promise.all(
+          keys.map((key) => writeAndRead(first, second, { key, text: key, isDegraded: false })),
+        );
+      dead.crash();
+      await sleep(FAULT_MS);
+      const replacement = cluster.addNode();
+      await replacement.start();
+
+      // The first pauses interrupt its bootstrap, and the last ones follow the handoff.
+      for (const delayMs of [200, 1_000, 2_000, 5_000, 30_000, 1_000]) {
+        await sleep(delayMs);
+        cluster.network.stall(replacement, 1.2 * SECOND_MS);
+        await Promise.all([writeAll(), sleep(1.2 * SECOND_MS)]);
+      }
+
+      cluster.network.shouldDrop = ({ from, to }) => [from, to].includes(replacement.id);
+      const writes = keys.map((key) => put(first, { key, w: "prefer-quorum" }));
+      await assertWithin(3.5 * SECOND_MS, Promise.all(writes));
+    },
+  },
+  withStalledDisks("default-with-stalled-standalone", "on a standalone node", 1),
+  withStalledDisks("default-with-stalled-survivor", "on the last node of three", 3, 2),
+  withStalledDisks("default-with-stalled-replicas", "on all three nodes", 3),
+  withStalledDisks("default-with-stalled-fallbacks", "on all replicas and fallbacks", 6),
   alone("default-with-two-dead", "while two of three nodes are dead", (_cluster, nodes) => {
     nodes.slice(1).forEach((node) => node.crash());
   }),

@@ -5,18 +5,26 @@
 // something: responses, parts of them, or notices that it is executing a request.
 import { performance } from "@dnd/async";
 import type { NodeContext } from "../../context.ts";
-import { OUTAGE_CONFIRMATION_MS } from "../../link/link.ts";
+import { type Link, OUTAGE_CONFIRMATION_MS } from "../../link/link.ts";
+
+/** How long a peer may be silent if it seems to have paused, or has only just joined. */
+const MAX_PEER_PAUSE_MS = 3_000;
 
 /** Whether a member is down, has not been discovered, or has stopped answering. */
-export function isOutOfReach({ placement, rpc, pauses }: NodeContext, memberId: string): boolean {
+export function isOutOfReach(context: NodeContext, memberId: string): boolean {
+  const { placement, rpc, pauses } = context;
   if (memberId === placement.self.id) {
     return false;
   }
 
   const peer = placement.findPeer(memberId);
   const link = peer && rpc.to(peer).link;
+  if (link === undefined && hasNewMember(context)) {
+    return false;
+  }
+
   const isDown = link === undefined || link.isDown;
-  if (!isDown && !link.hasStoppedAnswering) {
+  if (!isDown && (!link.hasStoppedAnswering || seemsPaused(context, link))) {
     return false;
   }
 
@@ -24,6 +32,28 @@ export function isOutOfReach({ placement, rpc, pauses }: NodeContext, memberId: 
   // every restart or pause, and whenever it is too busy to read the responses.
   const hasLagged = pauses.hasLaggedSince(performance.now() - OUTAGE_CONFIRMATION_MS);
   return !pauses.isReconnecting && (isDown || !hasLagged);
+}
+
+/** Whether a member is so new that its registration may have arrived before gossip has found it. */
+export function hasNewMember({ placement }: NodeContext): boolean {
+  return performance.now() - placement.routingTable.memberAddedAt < MAX_PEER_PAUSE_MS;
+}
+
+/**
+ * Whether a peer is the only one that has just fallen silent, while others answer. This node is then
+ * not cut off, and the peer has more likely paused than failed.
+ *
+ * That matters while a dead member is being replaced. Until it is forgotten, it counts in the size
+ * of its quorums, which therefore need the new member too, although two healthy nodes remain.
+ */
+function seemsPaused({ placement, rpc }: NodeContext, silent: Omit<Link, "call">): boolean {
+  if (silent.failure !== undefined || silent.silenceMs > MAX_PEER_PAUSE_MS) {
+    return false;
+  }
+  const others = placement.peers
+    .map((peer) => rpc.to(peer).link)
+    .filter((link) => link !== silent && link.peer.isAlive && link.failure === undefined);
+  return others.length > 0 && others.every((link) => !link.hasStoppedAnswering);
 }
 
 /**

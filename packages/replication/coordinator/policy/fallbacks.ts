@@ -79,6 +79,20 @@ export async function writeToFallbacks(
   }
 }
 
+/** Whether a member other than these replicas could store a write of their partition. */
+export function hasWritableFallback(
+  context: NodeContext,
+  partition: number,
+  replicaIds: readonly string[],
+): boolean {
+  const { map, placement, reports } = context;
+  const isWritable = (id: string) =>
+    id === placement.self.id ? !map.writer.isStalled : reports.get(id)?.isWritable !== false;
+  return rankFallbacks(context, partition).some(
+    ({ id }) => !replicaIds.includes(id) && isWritable(id),
+  );
+}
+
 /** Looks a key up on this node and on the first fallback, when no in-sync replica has responded. */
 export async function lookUpFallbacks(
   context: NodeContext,

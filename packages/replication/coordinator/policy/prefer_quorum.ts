@@ -9,13 +9,14 @@
 // The policy applies to each step of an operation: a lookup, a write, or a page of a list. A step
 // that has degraded is never repeated, and neither is the operation, which would give a write a
 // second version. Paxos is given only strict replicas, and so never degrades.
+import { hasCode } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import type { NodeContext } from "../../context.ts";
 import { OUTAGE_CONFIRMATION_MS } from "../../link/link.ts";
 import { isOverload } from "../../rpc/transport.ts";
 import type { Acks, Found, LookupDetail, Replicas } from "../replicas.ts";
-import { isDiskStalled, isOutOfReach } from "./availability.ts";
-import { writeToFallbacks } from "./fallbacks.ts";
+import { hasNewMember, isDiskStalled, isOutOfReach } from "./availability.ts";
+import { hasWritableFallback, writeToFallbacks } from "./fallbacks.ts";
 import type { Consistency } from "./levels.ts";
 import { Quorum } from "./quorum.ts";
 import { type CallState, isStorageFailure } from "./quorum_call.ts";
@@ -40,19 +41,35 @@ export class PreferQuorum implements Replicas {
   }
 
   store(entries: readonly Entry[]): Promise<Acks>[] {
-    return entries.map(async (entry) => {
-      const result = await this.#quorum.replicate(entry);
-      const acks = this.#quorum.toAcks(entry.key, result);
-      if (acks.isDegraded) {
-        await writeToFallbacks(this.#context, entry, {
-          wantedCount: Math.min(acks.required, DEGRADED_DISK_COUNT),
-          holderIds: result.memberIds,
-          localError: result.localError,
-          signal: this.#signal,
-        });
-      }
+    return entries.map((entry) => this.#storeEntry(entry));
+  }
+
+  async #storeEntry(entry: Entry): Promise<Acks> {
+    const result = await this.#quorum.replicate(entry);
+    const acks = this.#quorum.toAcks(entry.key, result);
+    if (!acks.isDegraded) {
       return acks;
-    });
+    }
+
+    try {
+      await writeToFallbacks(this.#context, entry, {
+        wantedCount: Math.min(acks.required, DEGRADED_DISK_COUNT),
+        holderIds: result.memberIds,
+        localError: result.localError,
+        signal: this.#signal,
+      });
+      return acks;
+    } catch (error) {
+      if (!hasCode(error, "not-ready")) {
+        throw error;
+      }
+      // No disk has the entry. Return to the replicas, whose disks may only have stalled.
+      const retried = await this.#quorum.replicate(entry);
+      if (retried.responses.length === 0) {
+        throw error;
+      }
+      return this.#quorum.toAcks(entry.key, retried);
+    }
   }
 }
 
@@ -82,7 +99,12 @@ export function hasHeardAllAvailable(context: NodeContext, call: CallState): boo
 function isAvailable(context: NodeContext, id: string, call: CallState): boolean {
   const { request, errors, waitedMs } = call;
   const isWrite = request.kind === "write";
-  if (isOutOfReach(context, id) || isDiskStalled(context, id, { isWrite, waitedMs })) {
+  if (isOutOfReach(context, id)) {
+    return false;
+  }
+  // Giving up on a stalled disk must lead to an answer. Otherwise, as on a standalone node, the
+  // request would fail where a strict quorum waits and succeeds.
+  if (isDiskStalled(context, id, { isWrite, waitedMs }) && hasAlternative(context, call)) {
     return false;
   }
 
@@ -91,6 +113,17 @@ function isAvailable(context: NodeContext, id: string, call: CallState): boolean
     return true;
   }
   // Any other refusal may pass, as when a partition is draining or a connection was reset.
-  const mayPass = waitedMs <= OUTAGE_CONFIRMATION_MS || context.pauses.isReconnecting;
+  const mayPass =
+    waitedMs <= OUTAGE_CONFIRMATION_MS || context.pauses.isReconnecting || hasNewMember(context);
   return mayPass && !isStorageFailure(context, id, error);
+}
+
+/** Whether a request could be answered without the replicas that have yet to respond. */
+function hasAlternative(context: NodeContext, call: CallState): boolean {
+  const { request, registered, responses } = call;
+  const { kind, partition } = request;
+  return (
+    [...responses.values()].some(({ isInSync }) => isInSync || kind === "write") ||
+    (kind !== "page" && hasWritableFallback(context, partition, registered))
+  );
 }

@@ -64,7 +64,7 @@ export type Compromise = (context: NodeContext, call: CallState) => boolean;
 
 /** A call that has no quorum yet. */
 export interface CallState extends Outcomes {
-  request: Pick<QuorumRequest, "kind" | "required">;
+  request: Pick<QuorumRequest, "kind" | "partition" | "required">;
   /** The members that accept writes for the partition. */
   registered: readonly string[];
   /** The members that the partition is assigned to. */
