@@ -339,7 +339,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   "export: a key that any replica lists is returned": {
     file: "replication/coordinator/ranges/list.ts",
     original: "entry !== undefined && entry.version === first?.version",
-    replacement: "entry === undefined || entry.version === (first ?? copy).version",
+    replacement: "entry === undefined || entry.version === (first ?? entry).version",
     caughtBy: "export-through-outdated-replica",
   },
   "export: the versions of a key are not compared": {
