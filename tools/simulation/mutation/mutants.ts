@@ -204,7 +204,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
 
   // Slow replicas
   "latency: a quorum read prefers a slow replica": {
-    file: "replication/coordinator/policy/quorum_call.ts",
+    file: "replication/coordinator/policy/first_choice.ts",
     original: 'health === "healthy"',
     replacement: 'health === "healthy" || health === "slow"',
     caughtBy: "slow-replica",

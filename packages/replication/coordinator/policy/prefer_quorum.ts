@@ -17,9 +17,10 @@ import { isOverload } from "../../rpc/transport.ts";
 import type { Acks, Found, LookupDetail, Replicas } from "../replicas.ts";
 import { hasNewMember, isDiskStalled, isOutOfReach } from "./availability.ts";
 import { hasWritableFallback, writeToFallbacks } from "./fallbacks.ts";
+import { isStorageFailure } from "./failures.ts";
 import type { Consistency } from "./levels.ts";
 import { Quorum } from "./quorum.ts";
-import { type CallState, isStorageFailure } from "./quorum_call.ts";
+import type { CallState } from "./quorum_call.ts";
 import { countQuorum } from "./tally.ts";
 
 /** On how many disks a degraded write is stored, if that many nodes are reachable. */

@@ -29,10 +29,9 @@ import {
 import { assertInvariant } from "@dnd/store/replica";
 import { type NodeContext, type Replica, replicaOf } from "../../context.ts";
 import { SILENCE_THRESHOLD_MS } from "../../link/circuit_breaker.ts";
-import { displayName } from "../../peer.ts";
 import type { ReplicaResponse } from "../../replica/replica.ts";
-import { isOverload, isRpcError } from "../../rpc/transport.ts";
-import { majorityOf } from "./levels.ts";
+import { describeShortfall, hasFailed, type Outcomes } from "./failures.ts";
+import { chooseQuorum } from "./first_choice.ts";
 import { countQuorum } from "./tally.ts";
 
 export interface QuorumResult<T = ReplicaResponse> {
@@ -50,13 +49,6 @@ export interface QuorumResult<T = ReplicaResponse> {
   shortfall: string;
   /** The code with which to report a missed quorum. */
   errorCode: "quorum-unavailable" | "storage-full";
-}
-
-/** What has become of the request on each replica, by member id. */
-interface Outcomes {
-  responses: Map<string, ReplicaResponse>;
-  /** The error of the latest attempt, if that has failed. */
-  errors: Map<string, Error>;
 }
 
 /** Whether a caller settles for the responses so far. prefer_quorum.ts has the only such rule. */
@@ -218,9 +210,7 @@ class KeyQuorum<T extends ReplicaResponse> implements Outcomes {
   #advance(): void {
     const { placement, rpc } = this.#context;
     const { signal, compromise } = this.#call;
-    const { kind, partition, required, send } = this.#request;
-    const registered = placement.routingTable.replicasOf(partition);
-    const assigned = placement.preferenceList(partition);
+    const { kind, partition, required } = this.#request;
 
     // Discard the responses if a replica has released the partition since they were requested. That
     // replica may have handed a write to one that had already responded, and the smaller quorum
@@ -230,6 +220,15 @@ class KeyQuorum<T extends ReplicaResponse> implements Outcomes {
       this.#startOver();
     }
 
+    // A first choice is just enough responsive replicas, so there is no verdict without all of
+    // them.
+    if (this.#firstChoice !== undefined && !signal.aborted) {
+      this.#contact(this.#firstChoice);
+      return;
+    }
+
+    const registered = placement.routingTable.replicasOf(partition);
+    const assigned = placement.preferenceList(partition);
     // Do not declare the quorum lost until the first recheck, or until all responses are in. The
     // error would otherwise list healthy replicas, whose responses are on their way, as missing.
     const mayGiveUp = this.#isOverdue || (this.errors.size > 0 && this.#outstanding === 0);
@@ -258,13 +257,19 @@ class KeyQuorum<T extends ReplicaResponse> implements Outcomes {
       }, SILENCE_THRESHOLD_MS);
     }
 
-    for (const id of this.#firstChoice ?? registered) {
+    this.#contact(registered);
+  }
+
+  /** Sends the request to those of some replicas that are due. */
+  #contact(ids: readonly string[]): void {
+    for (const id of ids) {
       const dueAt = this.#retryAt.get(id);
       if (dueAt === undefined || (dueAt !== Infinity && dueAt <= performance.now())) {
         this.#retryAt.set(id, Infinity);
         this.#outstanding++;
         const replica = replicaOf(this.#context, id);
-        const response = replica === undefined ? Promise.resolve(NOT_CONTACTED) : send(replica, id);
+        const response =
+          replica === undefined ? Promise.resolve(NOT_CONTACTED) : this.#request.send(replica, id);
         const askedAt = this.#askedAt;
         const record = (outcome: T | Error) => this.#record(id, outcome, askedAt);
         response.then(record, (error: unknown) =>
@@ -391,95 +396,6 @@ class KeyQuorum<T extends ReplicaResponse> implements Outcomes {
   }
 }
 
-/**
- * Chooses just enough replicas for a quorum: this node if it is a replica, then the responsive
- * peers that follow it in the order of ids. Different coordinators thus prefer different peers,
- * which spreads the load, while each coordinator always uses the same ones, so that its reads can
- * be batched. Slow peers come last.
- *
- * @returns undefined if too few replicas are responsive
- */
-function chooseQuorum(
-  context: NodeContext,
-  ids: readonly string[],
-  required: number,
-): string[] | undefined {
-  const selfId = context.placement.self.id;
-  const size = Math.max(required, majorityOf(ids.length));
-  const start = Math.max(
-    0,
-    ids.findIndex((id) => id >= selfId),
-  );
-
-  const chosen: string[] = [];
-  const slow: string[] = [];
-  for (let offset = 0; offset < ids.length && chosen.length < size; offset++) {
-    const id = ids[(start + offset) % ids.length] as string;
-    const health = replicaOf(context, id)?.health;
-    if (health === "healthy") {
-      chosen.push(id);
-    } else if (health === "slow") {
-      slow.push(id);
-    }
-  }
-
-  chosen.push(...slow.slice(0, size - chosen.length));
-  return chosen.length < size ? undefined : chosen;
-}
-
 export function countInSync(responses: readonly ReplicaResponse[]): number {
   return responses.filter(({ isInSync }) => isInSync).length;
-}
-
-/**
- * Whether it is pointless to wait for a replica, because it is unreachable or its storage has
- * failed. One that is overloaded, bootstrapping or draining has not failed: a retry may succeed.
- */
-function hasFailed(context: NodeContext, id: string, outcomes: Outcomes): boolean {
-  const { placement, rpc } = context;
-  if (outcomes.responses.get(id)?.isInSync === true) {
-    return false;
-  }
-
-  const peer = placement.findPeer(id);
-  if (peer !== undefined && rpc.to(peer).health === "unreachable") {
-    return true;
-  }
-
-  const error = outcomes.errors.get(id);
-  return error !== undefined && isStorageFailure(context, id, error);
-}
-
-/** Whether a replica's error shows that its storage has failed, so that a retry is pointless. */
-export function isStorageFailure({ placement }: NodeContext, id: string, error: Error): boolean {
-  if (isRpcError(error)) {
-    return error.code === "internal" || error.code === "storage-full";
-  }
-  return id === placement.self.id && !isOverload(error);
-}
-
-function describeShortfall(
-  { context: { placement, rpc }, signal }: QuorumCall,
-  partition: number,
-  outcomes: Outcomes,
-): string {
-  const describe = (id: string) => {
-    const peer = placement.findPeer(id);
-    if (peer === undefined && id !== placement.self.id) {
-      return `member ${id}: not discovered yet`;
-    }
-
-    const name = peer === undefined ? "this node" : displayName(peer);
-    // Suggest a longer timeout if the peer is still responsive at the deadline. It is then probably
-    // busy, or receiving a large value.
-    const needsTime = signal.aborted && peer !== undefined && rpc.to(peer).isResponsive;
-    const pending = needsTime ? "no response yet, so use a longer timeout" : "no response";
-    const status = outcomes.responses.has(id) ? "not in sync" : pending;
-    return `${name}: ${peer?.isAlive === false ? "down" : (outcomes.errors.get(id)?.message ?? status)}`;
-  };
-
-  const registered = placement.routingTable.replicasOf(partition);
-  const candidates = new Set([...registered, ...placement.preferenceList(partition)]);
-  const missing = [...candidates].filter((id) => outcomes.responses.get(id)?.isInSync !== true);
-  return missing.map(describe).join("; ");
 }
