@@ -13,8 +13,10 @@ import type { ConcurrencyLimits, OperationClass } from "./concurrency_limits.ts"
 const QUEUES: Record<QueueName | KeyQueueName, { running: number; burst: number }> = {
   /** Lists and scans, which ask every member, and so would wait for any that hangs. */
   list: { running: 4, burst: 64 },
-  /** Imports and prefix deletes, which can take arbitrarily long. */
-  bulk: { running: 4, burst: 32 },
+  /** Imports, which can take arbitrarily long. */
+  import: { running: 4, burst: 32 },
+  /** Prefix deletes hold little memory, and a short one must not wait for a few long ones. */
+  delete: { running: 32, burst: 64 },
   /** An import may be reading the output of an export, so a shared queue could deadlock. */
   export: { running: 4, burst: 32 },
   /** Monitoring and administration, which ask every member and must work under overload. */
@@ -25,7 +27,7 @@ const QUEUES: Record<QueueName | KeyQueueName, { running: number; burst: number 
   backpressured: { running: 0, burst: Infinity },
 };
 
-export type QueueName = "list" | "bulk" | "export" | "cluster";
+export type QueueName = "list" | "import" | "delete" | "export" | "cluster";
 type KeyQueueName = "small" | "large" | "backpressured";
 
 /** What a front end knows of an operation, whose level may be the node's default. */

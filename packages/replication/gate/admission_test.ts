@@ -146,12 +146,12 @@ describe("Admission", () => {
     expect(result).to.equal("done");
   });
 
-  for (const stuck of ["list", "bulk", "export", "cluster"] as const) {
+  for (const stuck of ["list", "import", "delete", "export", "cluster"] as const) {
     it(`serves the other queues while the ${stuck} queue is stuck`, async () => {
       const { submit, block, unblock } = createAdmission();
       Array.from({ length: 128 }, () => void submit(block, { requestClass: stuck }));
 
-      for (const requestClass of ["list", "bulk", "export", "cluster"] as const) {
+      for (const requestClass of ["list", "import", "delete", "export", "cluster"] as const) {
         if (requestClass !== stuck) {
           expect(await submit(finishAtOnce, { requestClass })).to.equal("done");
         }

@@ -10,9 +10,9 @@ export const OTHER_OPERATIONS = {
   /** Its operations are admitted later, in runs (services/batch.ts). */
   batch: { queue: undefined, isTraffic: true },
   list: { queue: "list", isTraffic: true },
-  deletePrefix: { queue: "bulk", isTraffic: true },
+  deletePrefix: { queue: "delete", isTraffic: true },
   /** Its route records each entry instead. */
-  import: { queue: "bulk", isTraffic: false },
+  import: { queue: "import", isTraffic: false },
   export: { queue: "export", isTraffic: false },
   watch: { queue: undefined, isTraffic: false },
   routing: { queue: undefined, isTraffic: false },

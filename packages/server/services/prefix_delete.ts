@@ -15,7 +15,7 @@ import {
   invalidArgument,
   PACED_TIMEOUT_MS,
 } from "@dnd/api";
-import type { Task } from "@dnd/async";
+import type { Task, TaskList } from "@dnd/async";
 import { type Operation, strictLevel } from "@dnd/replication";
 import { compareKeys } from "@dnd/store/replica";
 import type { Core } from "../core/core.ts";
@@ -23,7 +23,7 @@ import { startBulkDelete } from "./audit.ts";
 import { type Origin, runBulkBatch } from "./bulk_batch.ts";
 import { scanEntries, scanToEnd } from "./list.ts";
 
-/** How far the list runs ahead of the deletes: about 100,000 short keys. */
+/** How far the list runs ahead of the deletes: about 100,000 short keys. Deletes share this. */
 const MAX_LISTED_BYTES = 8 * 1024 * 1024;
 
 /** The memory that a listed key takes, besides its characters. */
@@ -108,7 +108,7 @@ export async function* deletePages(
   };
 
   try {
-    for await (const keys of readAhead(listKeys(core, prefix, task, options))) {
+    for await (const keys of readAhead(listKeys(core, prefix, task, options), core.tasks)) {
       const deletes = keys
         .filter((key) => except?.has(key) !== true)
         .map((key): Operation => ({ op: "delete", key }));
@@ -174,14 +174,18 @@ async function* listKeys(
 }
 
 /** Yields the same pages, but reads as many as fit in memory before it yields the first. */
-async function* readAhead(pages: AsyncIterable<string[]>): AsyncGenerator<string[], void> {
+async function* readAhead(
+  pages: AsyncIterable<string[]>,
+  tasks: TaskList,
+): AsyncGenerator<string[], void> {
   const listed: string[][] = [];
   let bytes = 0;
 
   for await (const keys of pages) {
     listed.push(keys);
     bytes += keys.reduce((sum, key) => sum + key.length + KEY_OVERHEAD_BYTES, 0);
-    if (bytes > MAX_LISTED_BYTES) {
+    const deletes = tasks.running.filter(({ kind }) => kind === "delete" || kind === "flush");
+    if (bytes > MAX_LISTED_BYTES / deletes.length) {
       yield* listed.splice(0);
       bytes = 0;
     }

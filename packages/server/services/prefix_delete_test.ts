@@ -159,6 +159,25 @@ describe("A prefix delete", function () {
     expect(await remainingKeys(cluster.nodes[1])).to.deep.equal([]);
   });
 
+  it("does not wait for the end of other prefix deletes", async () => {
+    const longPrefixes = Array.from({ length: 8 }, (_, index) => `${PREFIX}long${index}/`);
+    await start(1, [...longPrefixes, `${PREFIX}short/`]);
+    await using client = connect();
+    let release = () => {};
+    const released = new Promise<void>((resolve) => (release = resolve));
+    let heldCount = 0;
+    beforeSlice(() => (heldCount++ < longPrefixes.length ? released : undefined));
+
+    const longDeletes = Promise.all(longPrefixes.map((prefix) => client.deletePrefix(prefix)));
+    try {
+      await waitUntil("all long deletes are running", () => heldCount === longPrefixes.length);
+      expect(await client.deletePrefix(`${PREFIX}short/`)).to.equal(1);
+    } finally {
+      release();
+      await longDeletes;
+    }
+  });
+
   it("tells a client why it has failed after its first page", async () => {
     const keys = numbered("", 0, 1_100);
     await start(1, keys);

@@ -300,7 +300,7 @@ describe("an overloaded node", () => {
 
     try {
       await eventually(async () => {
-        const { body, headers } = await api.request("DELETE /kv?prefix=a&timeout=1ms");
+        const { body, headers } = await api.request("POST /import?timeout=1ms", { body: "" });
         expect(body).to.include("overloaded").and.to.include("not-applied");
         expect(headers["retry-after"]).to.equal("1");
       });
