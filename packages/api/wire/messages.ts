@@ -83,7 +83,7 @@ export interface WireDeleteProgress {
   deleted: number;
   done?: boolean;
   error?: { code: DndErrorCode; detail: string; status: number; outcome?: WriteOutcome };
-  /** Whether the node is only stopping or overloaded, and no delete is in doubt. */
+  /** Whether the node is only stopping, delayed or overloaded, and no delete is in doubt. */
   resumable?: boolean;
 }
 

@@ -20,6 +20,9 @@ import type { Transport } from "./transport.ts";
 
 const TRUNCATED_MESSAGE = "Cannot delete by prefix: the response is truncated or malformed";
 
+/** How often progress renews the time for retries, or a fast writer could do that forever. */
+const MAX_RENEWALS = 20;
+
 /** Sends `DELETE /kv`, and again if its node has stopped early with no delete in doubt. */
 export async function deletePrefix(
   transport: Transport,
@@ -47,6 +50,7 @@ export async function deletePrefix(
   };
   const bulkWrite = new BulkWrite();
   let backoff: Backoff | undefined;
+  let renewalCount = 0;
   let deletedCount = 0;
 
   try {
@@ -66,8 +70,10 @@ export async function deletePrefix(
 
       const { code, detail, status, outcome } = last.error;
       bulkWrite.record([{ outcome }]);
-      // The waits for an overload share one limit, or a fast writer could prolong them forever.
-      if (backoff === undefined || (code !== "too-many-requests" && last.deleted > 0)) {
+      // The waits for an overload share one limit, because the node has already waited as long.
+      const hasAdvanced = code !== "too-many-requests" && last.deleted > 0;
+      if (backoff === undefined || (hasAdvanced && renewalCount < MAX_RENEWALS)) {
+        renewalCount++;
         backoff = new Backoff(request.overloadTimeoutMs ?? timeoutMs);
       }
       const delayMs = last.resumable === true ? backoff.nextDelayMs() : undefined;

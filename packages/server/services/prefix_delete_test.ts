@@ -159,6 +159,21 @@ describe("A prefix delete", function () {
     expect(await remainingKeys(cluster.nodes[1])).to.deep.equal([]);
   });
 
+  it("is resumed by its client after a pause of the node, if a key was written since", async () => {
+    const keys = numbered("", 0, 300);
+    await start(1, keys);
+    await using client = connect();
+    beforeSlice(async (slice) => {
+      if (slice === 1) {
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 800);
+        await write(keys.slice(-1));
+      }
+    });
+
+    expect(await client.deletePrefix(PREFIX)).to.equal(300);
+    expect(await remainingKeys()).to.deep.equal([]);
+  });
+
   it("does not wait for the end of other prefix deletes", async () => {
     const longPrefixes = Array.from({ length: 8 }, (_, index) => `${PREFIX}long${index}/`);
     await start(1, [...longPrefixes, `${PREFIX}short/`]);

@@ -92,7 +92,9 @@ const deleteResultSchema = z.strictObject({
   resumable: z
     .boolean()
     .optional()
-    .describe("With `error`: the node is stopping or overloaded, and no delete is in doubt"),
+    .describe(
+      "With `error`: the node is stopping, delayed or overloaded, and no delete is in doubt",
+    ),
 });
 
 nameSchemas({ Page: pageSchema, DeletePrefixResult: deleteResultSchema });
@@ -234,8 +236,11 @@ async function* streamProgress(
   }
 }
 
+/** After a delay, only a new request shows that the client has not given up (overdue_writes.ts). */
 function isResumable(error: DndError): boolean {
   // Once keys have been deleted, the error of the failed step is the cause.
   const step = error.outcome === "unknown" && error.cause instanceof DndError ? error.cause : error;
-  return hasCode(step, "closed", "too-many-requests") && step.outcome === "not-applied";
+  return (
+    hasCode(step, "closed", "not-ready", "too-many-requests") && step.outcome === "not-applied"
+  );
 }
