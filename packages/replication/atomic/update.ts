@@ -26,7 +26,7 @@ export type CommittedResult = CommandResult & Omit<Decided, "results">;
 /** What an update needs of the gate's ticket (gate/ticket.ts). */
 export interface UpdateTicket extends UpdateGuard {
   readonly signal: AbortSignal;
-  /** Which sending of the request this is, from 1, if the client counts them. */
+  /** Which send of the request this is, from 1, if the client counts them. */
   readonly attempt: number | undefined;
   /** When the request was received, in milliseconds since the Unix epoch. */
   readonly arrivalTime: number;

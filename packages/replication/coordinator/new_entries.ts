@@ -1,9 +1,9 @@
 // The second step of a write: turns the operations on a key into entries that supersede what the
 // first step has found.
 //
-// A client that wants to repeat a write fixes its version with a timestamp. Every sending then
+// A client that wants to repeat a write fixes its version with a timestamp. Every send then
 // creates the same entry. One that finds a newer unconditional write is refused, and never gets a
-// greater version: another sending may have been applied before that write, which this one would
+// greater version: another send may have been applied before that write, which this one would
 // undo. A degraded write is also refused if it finds a later update, to which it would lose.
 import { DndError } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
@@ -33,7 +33,7 @@ export interface WriteTicket {
   readonly issuedAt: number;
   /** The start of the store's last repair pass, a time that is known to have passed. */
   readonly repairedAt: number;
-  /** Which sending of the request this is, from 1, if the client counts them. */
+  /** Which send of the request this is, from 1, if the client counts them. */
   readonly attempt: number | undefined;
   /** @throws {DndError} with the outcome `not-applied`, if it is too late to replace the record */
   confirm(run: WriteRun, found: Found): Promise<void>;
@@ -41,7 +41,7 @@ export interface WriteTicket {
   recordVersion(version: string): void;
 }
 
-/** A `repeat` has found the entry of an earlier sending, which the client has not announced. */
+/** A `repeat` has found the entry of an earlier send, which the client has not announced. */
 export type NextEntries =
   { kind: "new" | "repeat"; entries: Entry[] } | { kind: "superseded"; error: DndError };
 
@@ -118,7 +118,7 @@ function compareTimestamps(
   const { key, version } = entries.at(-1) as Entry;
   const isRepeat = firstStamp(stored.version) === firstStamp(version);
 
-  // A repeat goes on, because the earlier sending may have reached too few replicas. A first
+  // A repeat goes on, because the earlier send may have reached too few replicas. A first
   // attempt has no earlier one, so the same version may be another client's, and updated since.
   if (isRepeat ? attempt === 1 : compareVersions(stored.version, version) > 0) {
     const message =

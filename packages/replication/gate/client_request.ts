@@ -90,7 +90,7 @@ export interface ClientRequestOptions<T extends RequestTrace = RequestTrace> {
   /** Default: the caller is in this process. Its request is then never refused for waiting. */
   client?: NetworkClient | undefined;
   /**
-   * Which sending of the request this is, from 1, if the client counts them. A client that marks
+   * Which send of the request this is, from 1, if the client counts them. A client that marks
    * its first attempt must ignore its answer that nothing changed, once it has sent another.
    */
   attempt?: number | undefined;

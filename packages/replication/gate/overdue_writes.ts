@@ -1,6 +1,6 @@
 // Redis clients and curl send no tags (coordinator/tags.ts), but many of them give up on a silent
 // node, resend the write elsewhere, and go on. The node that resumes would then apply the first
-// sending over the later writes. It therefore refuses an *overdue* write whose key has been written
+// send over the later writes. It therefore refuses an *overdue* write whose key has been written
 // since the delay began. A write is overdue in four cases:
 //
 // - It is a step of a prefix delete that goes on, although its client has given up.
