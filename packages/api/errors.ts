@@ -113,6 +113,9 @@ const RETRY_AFTER_MS = 1000;
 const MAX_MESSAGE_LENGTH = 2048;
 const ELLIPSIS = "...";
 
+/** Matches the start that {@linkcode atIndex} gives a message. */
+const INDEX_PREFIX = /^Operation \d+ of the transaction: /;
+
 /** Shared by all copies of this module, such as its CommonJS build, or one inside a bundle. */
 const BRAND = Symbol.for("dnd.DndError");
 
@@ -200,6 +203,42 @@ export class DndError extends Error {
 /** Creates the error for an argument that was rejected before anything was written. */
 export function invalidArgument(message: string, cause?: unknown): DndError {
   return new DndError("invalid-argument", message, { cause });
+}
+
+/**
+ * Makes the error of an operation that of its transaction, in place of any position that it has.
+ * Anything but a {@linkcode DndError} is returned as it is.
+ */
+export function atIndex(error: unknown, index: number): unknown {
+  if (!(error instanceof DndError)) {
+    return error;
+  }
+  const message = `Operation ${index} of the transaction: ${error.message.replace(INDEX_PREFIX, "")}`;
+  return new DndError(error.code, message, { ...error, outcome: "not-applied", index });
+}
+
+/** Maps the operations of a transaction. An error gets the position of its operation. */
+export function mapOperations<T, R>(
+  operations: readonly T[],
+  convert: (operation: T, index: number) => R,
+): R[] {
+  // Unlike `map`, this visits the holes of an array.
+  return Array.from(operations, (operation, index) => {
+    try {
+      return convert(operation, index);
+    } catch (error) {
+      throw atIndex(error, index);
+    }
+  });
+}
+
+/** Marks the error of a step that only reads as `not-applied`, for a call that may write. */
+export function rethrowUnapplied(error: unknown): never {
+  if (error instanceof DndError) {
+    const details = { ...error, outcome: "not-applied", cause: error } as const;
+    throw new DndError(error.code, error.message, details);
+  }
+  throw error;
 }
 
 /**

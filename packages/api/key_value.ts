@@ -13,6 +13,8 @@ import type {
   PutOptions,
   ReadOptions,
   TouchOptions,
+  TransactionOptions,
+  TransactOptions,
   UpdateOptions,
   WatchOptions,
   InitialWatchOptions,
@@ -36,9 +38,9 @@ export type Updater<T> = (current: T | undefined) => T | Promise<T>;
 /**
  * The key-value API, implemented by both the HTTP client and an embedded node.
  *
- * A key is 1 to 2,048 bytes of UTF-8, and keys sort in byte order. There are no transactions. A
- * method that fails rejects with a {@linkcode DndError}. An unknown option, or one of the wrong
- * type, gets the code `invalid-argument`.
+ * A key is 1 to 2,048 bytes of UTF-8, and keys sort in byte order. A method that fails rejects
+ * with a {@linkcode DndError}. An unknown option, or one of the wrong type, gets the code
+ * `invalid-argument`.
  *
  * If a node fails or is slow, the HTTP client repeats a call on another, and a write still takes
  * effect only once. It does not repeat the deletes of `deletePrefix` if they may have been applied.
@@ -134,6 +136,37 @@ export interface KeyValue {
   ): Promise<BatchResult<T>[]>;
 
   /**
+   * Applies up to 1,000 operations in order, and all or none. Each sees the effects of the earlier
+   * ones. Transactions are strictly serializable, and need a majority of each key's replicas.
+   *
+   * The results are those of a batch. A `get` of an absent key has the status 404, and does not
+   * fail the transaction. The new values may have 16 MiB in all, and so may the returned ones.
+   *
+   * @throws {DndError} the error of the first operation that fails, with its `index` and the
+   * outcome `not-applied`; `outdated` with the outcome `unknown` if the HTTP client has had to
+   * repeat the transaction, and its results were too large for the nodes to keep
+   */
+  transaction<T = unknown>(
+    operations: readonly TransactionOperation[],
+    options?: TransactionOptions,
+  ): Promise<BatchResult<T>[]>;
+
+  /**
+   * Like `update()`, for several keys. Calls `fn`, and commits the writes that it has collected,
+   * unless a key that it has read has changed. In that case it calls `fn` again, so `fn` should
+   * have no side effects. The keys read and the writes may number 1,000 in all.
+   *
+   * `fn` may see values that never existed together, but what it then returns or throws is
+   * discarded.
+   *
+   * @returns the result of `fn`
+   * @throws {DndError} the error of a write that fails, whose `index` counts only the writes;
+   * `precondition-failed` without an `index` if every attempt within the timeout has met a conflict
+   * @throws whatever `fn` throws, without writing
+   */
+  transact<R>(fn: (tx: Transaction) => R | Promise<R>, options?: TransactOptions): Promise<R>;
+
+  /**
    * Streams changes until the signal aborts or the caller stops iterating. It may skip the
    * intermediate versions of a key. A `reset` means that changes may have been missed.
    */
@@ -158,6 +191,38 @@ export interface KeyValue {
 
   /** Calls `close()` at the end of an `await using` block. */
   [Symbol.asyncDispose](): Promise<void>;
+}
+
+/**
+ * What the function of `transact()` works with, until it has returned. Reads see its own writes.
+ * Writes only collect, and are like the methods of {@linkcode KeyValue} with the same names.
+ */
+export interface Transaction {
+  /** Reads a value. Returns undefined if the key is absent. */
+  get<T = unknown>(key: string, options?: Pick<ReadOptions, "raw">): Promise<T | undefined>;
+  /** Reads a value with its metadata. After a write of this transaction, `version` is empty. */
+  entry<T = unknown>(key: string, options?: Pick<ReadOptions, "raw">): Promise<Item<T> | undefined>;
+  /**
+   * Replaces a value, its media type and its TTL.
+   *
+   * @throws {DndError} `invalid-argument` if the value has a number that a read has rounded
+   */
+  put(key: string, value: unknown, options?: Omit<BatchPut, "op" | "key" | "value">): void;
+  delete(key: string, options?: PreconditionOptions): void;
+  /** Unless the key is also read, other writes of it cause no conflict. */
+  increment(key: string, options?: Omit<BatchIncrement, "op" | "key">): void;
+  patch(key: string, patch: unknown, options?: Omit<BatchPatch, "op" | "key" | "value">): void;
+  /** Makes the commit fail with `not-found` if the key is absent. */
+  touch(key: string, options?: Omit<BatchTouch, "op" | "key">): void;
+}
+
+/** One operation in a transaction. */
+export type TransactionOperation = BatchOperation | Check;
+
+/** Changes nothing, and fails the transaction unless its precondition holds. */
+interface Check extends PreconditionOptions {
+  op: "check";
+  key: string;
 }
 
 /** One operation in a batch. A write whose precondition fails gets a result with status 412. */

@@ -1,8 +1,8 @@
 // The arguments of every method of a client or an embedded node. Both are guarded by this table, so
 // they refuse the same calls, and a new method or option does not compile without its entry.
 import type { AdminApi } from "./admin.ts";
-import { invalidArgument } from "./errors.ts";
-import type { BatchOperation, KeyValue } from "./key_value.ts";
+import { invalidArgument, mapOperations } from "./errors.ts";
+import type { KeyValue, TransactionOperation } from "./key_value.ts";
 import { checkArgument, checkOptions, type OptionTypes, type TypeName } from "./option_types.ts";
 import type { BatchOptions } from "./options.ts";
 
@@ -68,6 +68,8 @@ const SIGNATURES: { [Name in keyof Methods]: Signature<OptionsOf<Name>> } = {
     isStream: true,
   },
   batch: { required: ["an array"], options: { ...LEVELS, ...CALL } },
+  transaction: { required: ["an array"], options: { w: "anything", raw: "a boolean", ...CALL } },
+  transact: { required: ["a function"], options: { w: "anything", ...CALL } },
   watch: {
     required: [],
     options: {
@@ -100,8 +102,9 @@ const SIGNATURES: { [Name in keyof Methods]: Signature<OptionsOf<Name>> } = {
 
 const TARGET = { op: "a string", key: "anything" } as const;
 
-const OPERATION_FIELDS: { [Each in BatchOperation as Each["op"]]: OptionTypes<Each> } = {
+const OPERATION_FIELDS: { [Each in TransactionOperation as Each["op"]]: OptionTypes<Each> } = {
   get: TARGET,
+  check: { ...TARGET, ...CONDITIONS },
   put: { ...TARGET, value: "anything", contentType: "a string", ...TTL, ...CONDITIONS },
   delete: { ...TARGET, ...CONDITIONS },
   touch: { ...TARGET, ...TTL, ...CONDITIONS },
@@ -148,12 +151,15 @@ function checkCall(name: string, { required, options }: Signature, args: unknown
   checkOptions(owner, args[required.length], options);
 
   if (name === "batch") {
-    (args[0] as BatchOperation[]).forEach(checkOperation);
+    (args[0] as TransactionOperation[]).forEach(checkOperationFields);
+  } else if (name === "transaction") {
+    mapOperations(args[0] as TransactionOperation[], checkOperationFields);
   }
 }
 
-function checkOperation(operation: BatchOperation): void {
-  checkArgument("operation of batch()", operation, "an object");
+/** @throws {DndError} `invalid-argument` if a field is unknown, or has the wrong type */
+export function checkOperationFields(operation: TransactionOperation): void {
+  checkArgument("operation", operation, "an object");
   // An unknown operation is left to the node.
   if (Object.hasOwn(OPERATION_FIELDS, operation.op)) {
     checkOptions(`the operation ${operation.op}`, operation, OPERATION_FIELDS[operation.op]);

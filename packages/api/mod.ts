@@ -52,7 +52,13 @@ export { createDegradedReporter, type DegradedAnswer, type DegradedOptions } fro
 export type { ClusterEvent, History, TrafficSample } from "./history.ts";
 export type { BusyKey, SlowOperation, Top } from "./top.ts";
 export { BUCKETS_PER_PARTITION, hashKey, PARTITION_COUNT, SLOT_COUNT, slotOf } from "./key_hash.ts";
-export type { BatchOperation, KeyValue, Updater } from "./key_value.ts";
+export type {
+  BatchOperation,
+  KeyValue,
+  Transaction,
+  TransactionOperation,
+  Updater,
+} from "./key_value.ts";
 export type {
   BatchOptions,
   CallOptions,
@@ -69,6 +75,8 @@ export type {
   PutOptions,
   ReadOptions,
   TouchOptions,
+  TransactionOptions,
+  TransactOptions,
   UpdateOptions,
   WatchOptions,
   InitialWatchOptions,
@@ -87,6 +95,7 @@ export type {
   WriteResult,
 } from "./results.ts";
 export {
+  atIndex,
   DndError,
   type DndErrorCode,
   type DndErrorOptions,
@@ -95,9 +104,12 @@ export {
   type HttpErrorCode,
   invalidArgument,
   isError,
+  mapOperations,
+  rethrowUnapplied,
   type WriteOutcome,
 } from "./errors.ts";
 export {
+  isReadOnly,
   kindOf,
   type OperationKind,
   type OperationName,
@@ -134,7 +146,7 @@ export {
   type RepeatTag,
   UUID_V7_PATTERN,
 } from "./repeats.ts";
-export { guardMethods } from "./method_guards.ts";
+export { checkOperationFields, guardMethods } from "./method_guards.ts";
 export { checkArgument, checkOptions, type OptionTypes } from "./option_types.ts";
 
 // The value codec.
@@ -146,7 +158,13 @@ export {
   isBytes,
   isWellFormed,
 } from "./value/codec.ts";
-export { checkJsonDepth, hasInexactNumber, MAX_JSON_DEPTH, scanJson } from "./value/json.ts";
+export {
+  checkJsonDepth,
+  hasInexactNumber,
+  inexactNumbersOf,
+  MAX_JSON_DEPTH,
+  scanJson,
+} from "./value/json.ts";
 export {
   BINARY_TYPE,
   contentTypeOf,

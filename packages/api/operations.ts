@@ -45,3 +45,8 @@ export function kindOf(
   const needsConsensus = (ifMatch ?? ifNoneMatch ?? idempotencyKey) !== undefined;
   return kind === "write" && needsConsensus ? "update" : kind;
 }
+
+/** Whether an operation of a batch or a transaction changes nothing, and needs only to read. */
+export function isReadOnly({ op }: { op: string }): boolean {
+  return op === "get" || op === "check";
+}

@@ -116,6 +116,18 @@ export interface UpdateOptions
 export interface BatchOptions
   extends CallOptions, Pick<ReadOptions, "r">, Pick<WriteOptions, "w"> {}
 
+/** Options for `transact()`. The timeout covers the reads and commits of all attempts. */
+export interface TransactOptions extends CallOptions {
+  /** How many replicas of each key must store its write. Every level needs at least a majority. */
+  w?: ConsistencyLevel;
+}
+
+/** Options for `transaction()`. */
+export interface TransactionOptions extends TransactOptions {
+  /** Makes each `get` return the stored bytes instead of decoding them. Default: false. */
+  raw?: boolean;
+}
+
 /** Options for `lock()`. */
 export interface LockOptions {
   /**

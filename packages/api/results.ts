@@ -85,7 +85,7 @@ export interface Page<T = unknown> extends Degradable {
   watchCursor?: string;
 }
 
-/** The result of one operation in a batch. */
+/** The result of one operation in a batch or a transaction. */
 export interface BatchResult<T = unknown> extends Degradable {
   /** The HTTP status that the operation would have had as a separate request. */
   status: number;

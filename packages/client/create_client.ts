@@ -23,6 +23,7 @@ import {
 import { spreadOrder } from "./http/failover/node_selector.ts";
 import { withQuery } from "./http/paths.ts";
 import { streamBytes } from "./http/stream.ts";
+import { sendTransactionText } from "./http/transaction.ts";
 import { Transport } from "./http/transport.ts";
 
 /** The default port of a node's HTTP API. The Fetch standard blocks it because X11 uses it. */
@@ -169,13 +170,7 @@ export async function* downloadSnapshot(
   query: { r?: ConsistencyLevel; partial?: boolean } = {},
 ): AsyncGenerator<Uint8Array, void> {
   const { timeoutMs } = options;
-  const urls = options.urls.map(parseBaseUrl);
-  const transport = new Transport({
-    urls,
-    token: parseToken(options.token),
-    timeoutMs,
-    http: createHttpClient(urls, options),
-  });
+  const transport = createBareTransport(options);
   const path = withQuery("/snapshot", query);
   try {
     yield* streamBytes(
@@ -186,6 +181,34 @@ export async function* downloadSnapshot(
   } finally {
     transport.close();
   }
+}
+
+/**
+ * Sends the JSON text of `POST /transaction` as it is, with the failover of `transaction()`, and
+ * returns the text of the response. It is for tools that pass on JSON, as `dnd transaction` does.
+ *
+ * @throws {DndError} the errors of that route
+ */
+export async function postTransaction(
+  options: ClientOptions,
+  body: string,
+  query: { w?: ConsistencyLevel } = {},
+): Promise<string> {
+  const transport = createBareTransport(options);
+  try {
+    const response = await sendTransactionText(transport, body, query);
+    return new TextDecoder().decode(response.body);
+  } finally {
+    transport.close();
+  }
+}
+
+/** Creates the transport for a single request. */
+function createBareTransport(options: ClientOptions): Transport {
+  const { token, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+  const urls = options.urls.map(parseBaseUrl);
+  const http = createHttpClient(urls, options);
+  return new Transport({ urls, token: parseToken(token), timeoutMs, http });
 }
 
 /** Chooses the fastest HTTP implementation that supports the URLs and the options. */

@@ -75,6 +75,10 @@ export type {
   Top,
   TouchOptions,
   TrafficSample,
+  Transaction,
+  TransactionOperation,
+  TransactionOptions,
+  TransactOptions,
   UpdateOptions,
   UpdateResult,
   Updater,
@@ -91,6 +95,7 @@ export {
   type ClientOptions,
   createClient,
   downloadSnapshot,
+  postTransaction,
 } from "./create_client.ts";
 export type { Fetch, FetchResponse } from "./http/http_client.ts";
 export type { TlsOptions } from "./http/node_http_client.ts";

@@ -1,6 +1,6 @@
 /**
- * Locks and optimistic updates, built on conditional writes. The HTTP client and the embedded node
- * both implement `lock()` and `update()` with them.
+ * Locks, optimistic updates and optimistic transactions, built on conditional writes. The HTTP
+ * client and the embedded node both implement `lock()`, `update()` and `transact()` with them.
  *
  * @example
  * ```ts
@@ -17,3 +17,4 @@
 export { runUpdate, type UpdateTarget } from "./compare_and_set.ts";
 export { acquireLock, DEFAULT_LOCK_TTL_MS } from "./lock.ts";
 export type { LockTarget } from "./lock_record.ts";
+export { runTransact } from "./transact.ts";

@@ -13,7 +13,13 @@
  *
  * @module
  */
-export { type DegradedAnswer, DndError, type KeyValue } from "@dnd/api";
+export {
+  type DegradedAnswer,
+  DndError,
+  type KeyValue,
+  type Transaction,
+  type TransactionOperation,
+} from "@dnd/api";
 export { createNode } from "./node/create_node.ts";
 export { DndNode } from "./node/dnd_node.ts";
 export type { Logger, NodeOptions } from "./options.ts";

@@ -222,7 +222,8 @@ function formatType(schema: JsonSchema, indent = ""): string {
     return schema.enum.join(" | ");
   }
   if (alternatives !== undefined) {
-    return alternatives.map((alternative) => formatType(alternative, indent)).join(" | ");
+    const types = new Set(alternatives.map((alternative) => formatType(alternative, indent)));
+    return [...types].join(" | ");
   }
   if (schema.items !== undefined) {
     return formatArrayType(schema.items, indent);

@@ -10,6 +10,7 @@ import { assertRejectsWith } from "./assertions.ts";
 import { describeBatches } from "./batches.ts";
 import { describeKeys, describeListing } from "./keys.ts";
 import { describeLocks } from "./locks.ts";
+import { describeTransact, describeTransactions } from "./transactions.ts";
 import { describeIncrement, describePatch, describeUpdate } from "./updates.ts";
 import { describeValidation } from "./validation.ts";
 import { describeValues } from "./values.ts";
@@ -47,6 +48,8 @@ export function keyValueContract(name: string, open: () => Promise<KeyValue>): v
     describeLocks(subject);
     describeListing(subject);
     describeBatches(subject);
+    describeTransactions(subject);
+    describeTransact(subject);
     describeWatches(subject);
 
     // These tests close the shared instance, so they must come last.

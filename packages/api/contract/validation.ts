@@ -17,6 +17,8 @@ const CALLS: Record<string, Call> = {
   patch: (dnd, key, w) => dnd.patch(key, {}, { w }),
   update: (dnd, key, w) => dnd.update(key, () => 1, { w }),
   "get in a batch": (dnd, key, r) => runAlone(dnd, { op: "get", key }, { r }),
+  "put in a transaction": (dnd, key, w) => dnd.transaction([{ op: "put", key, value: 1 }], { w }),
+  "put in transact": (dnd, key, w) => dnd.transact((tx) => tx.put(key, 1), { w }),
   "put in a batch": (dnd, key, w) => runAlone(dnd, { op: "put", key, value: 1 }, { w }),
 };
 
@@ -57,6 +59,11 @@ export function describeValidation(subject: () => KeyValue): void {
         () => dnd.watch("prefix/" as never).next(),
         () => dnd.batch({ op: "get", key } as never),
         () => dnd.batch([{ op: "put", key, value: 1, ttl: 5000 } as never]),
+        () => dnd.transaction((() => {}) as never),
+        () => dnd.transact([{ op: "get", key }] as never),
+        () => dnd.transact((tx) => tx.put(key, 1, 5000 as never)),
+        () => dnd.transact((tx) => tx.put(key, 1, { ttl: 5000 } as never)),
+        () => dnd.transact((tx) => tx.get(key, { r: "one" } as never)),
       ];
 
       for (const slip of slips) {

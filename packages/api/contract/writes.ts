@@ -12,6 +12,8 @@ const CONDITIONAL_WRITES: Record<string, Write> = {
   "a touch": (dnd, key, options) => dnd.touch(key, options),
   "an increment": (dnd, key, options) => dnd.increment(key, options),
   "a patch": (dnd, key, options) => dnd.patch(key, {}, options),
+  "a check": (dnd, key, options) => dnd.transaction([{ op: "check", key, ...options }]),
+  "a put in transact()": (dnd, key, options) => dnd.transact((tx) => tx.put(key, 1, options)),
   "a put in a batch": async (dnd, key, options) => {
     const [result] = await dnd.batch([{ op: "put", key, value: 1, ...options }]);
     if (result?.error !== undefined) {

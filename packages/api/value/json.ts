@@ -73,13 +73,20 @@ function endOfString(text: string, start: number): number {
 
 /** Whether parsing and serializing this valid JSON text would change the value of a number. */
 export function hasInexactNumber(text: string): boolean {
-  let found = false;
+  return inexactNumbersOf(text, 1).length > 0;
+}
+
+/** Returns the numbers of valid JSON text that parsing would round, as they are written. */
+export function inexactNumbersOf(text: string, limit: number = Infinity): string[] {
+  const literals: string[] = [];
   scanJson(text, (start, end) => {
     const first = text.charAt(start);
     const isNumber = first === "-" || (first >= "0" && first <= "9");
-    found ||= isNumber && !isExact(text.slice(start, end));
+    if (isNumber && literals.length < limit && !isExact(text.slice(start, end))) {
+      literals.push(text.slice(start, end));
+    }
   });
-  return found;
+  return literals;
 }
 
 /** Whether a JSON number keeps its value when it is parsed as a double and printed again. */

@@ -42,7 +42,7 @@ export interface WirePartitions {
   inSync: number[];
 }
 
-/** One operation in the body of `POST /batch`. */
+/** One operation in the body of `POST /batch` or `POST /transaction`. */
 export interface WireOperation extends RepeatTag, Increment {
   op: OperationName;
   key: string;

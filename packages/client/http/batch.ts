@@ -14,10 +14,10 @@ import {
   type WireOperation,
   type WireResult,
 } from "@dnd/api";
-import { Semaphore } from "@dnd/async";
 import { Call } from "./failover/call.ts";
 import { type KeyCall, operationCall } from "./key_call.ts";
 import { reportIfDegraded, sendKeyCalls } from "./key_request.ts";
+import { sendInWindow } from "./request_window.ts";
 import { TimeLimit } from "./time_limit.ts";
 import type { Transport } from "./transport.ts";
 
@@ -26,14 +26,6 @@ const MAX_PHASES = 8;
 
 /** A node refuses a larger batch, which splitting must not hide. */
 const MAX_OPERATIONS = 1_000;
-
-// Limits the batches in flight for each level: to four of the largest, or to about 4 MiB. The rest
-// wait in the client, where a timeout leaves no doubt about their outcome.
-const MAX_WINDOW_WEIGHT = 4_096;
-const REQUEST_WEIGHT = 16;
-const BYTES_PER_UNIT = 1_024;
-
-const windowsByTransport = new WeakMap<Transport, Map<string, Semaphore>>();
 
 /**
  * Sends `POST /batch`. A failed operation is reported in its result.
@@ -83,11 +75,12 @@ export async function sendBatch(
       }
     }
   };
-  const weight = weightOf(calls);
-  // The wait ends early only with the time limit, which each call reports for itself.
-  await windowOf(transport, group)
-    .run(sendPhases, { weight, signal: limit.deadline.signal })
-    .catch(() => {});
+  const sizeBytes = calls.reduce((sum, { description }) => sum + description.sizeBytes, 0);
+  await sendInWindow(
+    transport,
+    { group, operationCount: calls.length, sizeBytes, limit },
+    sendPhases,
+  );
   const results = await Promise.all(outcomes.values()).finally(() => limit.deadline.release());
 
   signal?.throwIfAborted();
@@ -124,18 +117,6 @@ function severityOf({ outcome }: DndError): number {
 function settled(result: Promise<WireResult>): Promise<WireResult | DndError> {
   // Any other error is the reason of the caller's signal, which `sendBatch` throws itself.
   return result.catch((error: DndError) => error);
-}
-
-function windowOf(transport: Transport, group: string): Semaphore {
-  const windows = windowsByTransport.get(transport) ?? new Map<string, Semaphore>();
-  const window = windows.get(group) ?? new Semaphore(MAX_WINDOW_WEIGHT);
-  windowsByTransport.set(transport, windows.set(group, window));
-  return window;
-}
-
-function weightOf(calls: readonly Call<KeyCall>[]): number {
-  const bytes = calls.reduce((sum, { description }) => sum + description.sizeBytes, 0);
-  return Math.floor(REQUEST_WEIGHT + Math.max(calls.length, bytes / BYTES_PER_UNIT));
 }
 
 function toFailedResult({ op }: WireOperation, error: DndError): WireResult {

@@ -7,8 +7,22 @@ import {
   encodeValue,
   formatDuration,
   normalizePreconditions,
+  type TransactionOperation,
   type WireOperation,
 } from "@dnd/api";
+
+/** One operation in the body of `POST /transaction`. */
+export type WireStep = Omit<WireOperation, "op"> & Pick<TransactionOperation, "op">;
+
+/** Converts an operation of a transaction to its wire format. */
+export function encodeStep(operation: TransactionOperation, { raw }: { raw?: boolean }): WireStep {
+  if (operation.op === "check") {
+    // A check has the fields of a delete.
+    return { ...encodeOperation({ ...operation, op: "delete" }), op: "check" };
+  }
+  const encoded = encodeOperation(operation);
+  return operation.op === "get" ? { ...encoded, raw } : encoded;
+}
 
 /** Converts an operation to its wire format. */
 export function encodeOperation(operation: BatchOperation): WireOperation {

@@ -9,7 +9,7 @@ import {
 } from "@dnd/api";
 import { allowsMinority, isLevelOne, nodeTimeout } from "./consistency.ts";
 import { decodeResults, type WireWriteResult } from "./decode.ts";
-import type { Call } from "./failover/call.ts";
+import type { Call, CallDescription } from "./failover/call.ts";
 import type { Answer } from "./failover/decide.ts";
 import type { Send } from "./failover/delivery.ts";
 import type { Endpoint } from "./failover/endpoint.ts";
@@ -157,7 +157,7 @@ function toAnswer({ description: { op, kind } }: Call<KeyCall>, value: unknown):
 }
 
 /** The node must give up before the client does, or it could not report an outcome. */
-function queryOf({ calls, attempt }: KeySend, request: Omit<KeyRequest, "group">): Query {
+export function queryOf({ calls, attempt }: Send, request: Omit<KeyRequest, "group">): Query {
   const { r, w, isShared } = request;
   const remainingMs = Math.max(Math.min(...calls.map(({ limit }) => limit.remainingMs)), 1);
   const fullMs = (calls[0] as Call).limit.timeoutMs;
@@ -171,7 +171,9 @@ function queryOf({ calls, attempt }: KeySend, request: Omit<KeyRequest, "group">
 }
 
 /** Returns a small read that hangs wherever the calls would, also on a node that is cut off. */
-function standInFor(calls: readonly Call<KeyCall>[]): RequestMessage {
+export function standInFor(
+  calls: readonly Call<CallDescription & { key: string }>[],
+): RequestMessage {
   // If a node has found no quorum, none would pass that test. Look for the silent ones then.
   const lacksQuorum = calls.some(({ error }) => error?.code === "quorum-unavailable");
   const sample = calls

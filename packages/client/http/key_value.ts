@@ -13,7 +13,7 @@ import {
   type UpdateOptions,
   type Updater,
 } from "@dnd/api";
-import { acquireLock, runUpdate } from "@dnd/locking";
+import { acquireLock, runTransact, runUpdate } from "@dnd/locking";
 import { AutoBatcher } from "./auto_batcher.ts";
 import { sendBatch } from "./batch.ts";
 import { decodeBatchResult, decodeExpiry, decodeWriteResult } from "./decode.ts";
@@ -28,6 +28,7 @@ import {
 } from "./key_call.ts";
 import { listAllPages, listPage } from "./list.ts";
 import { deletePrefix } from "./prefix_delete.ts";
+import { sendTransaction } from "./transaction.ts";
 import type { Transport } from "./transport.ts";
 import { watchChanges } from "./watch.ts";
 
@@ -145,6 +146,11 @@ function createMethods(transport: Transport, batcher: AutoBatcher): Omit<KeyValu
         return decodeBatchResult<T>(result, operations[index]?.key ?? "");
       });
     },
+
+    transaction: (operations, options = {}) =>
+      sendTransaction(transport, operations, withDefaults(options, "w")),
+
+    transact: (fn, options = {}) => runTransact(api, fn, withDefaults(options, "w")),
 
     // Only a watch with `initial` yields `synced`, which the overloads of `KeyValue` express.
     watch: ((options = {}) => watchChanges(transport, options)) as KeyValue["watch"],

@@ -30,6 +30,7 @@ interface ProblemDocument {
   outcome?: WriteOutcome;
   acked?: number;
   required?: number;
+  index?: number;
 }
 
 /** The action of the request for the nodes' time. Calls that it fails name their own instead. */
@@ -44,10 +45,11 @@ export function errorOfCall(
   action: string,
   outcome: WriteOutcome | undefined,
 ): DndError {
-  const { code, status, acked, required, requestId, retryAfterMs, cause } = error;
+  const { code, status, acked, required, index, requestId, retryAfterMs, cause } = error;
   const reason = error.message.replace(REDUNDANT_PREFIX, "");
-  const message = reason.startsWith(`Cannot ${action}`) ? reason : `Cannot ${action}: ${reason}`;
-  const details = { status, outcome, acked, required, requestId, retryAfterMs, cause };
+  const namesAction = index !== undefined || reason.startsWith(`Cannot ${action}`);
+  const message = namesAction ? reason : `Cannot ${action}: ${reason}`;
+  const details = { status, outcome, acked, required, index, requestId, retryAfterMs, cause };
   return new DndError(code, message, details);
 }
 
@@ -107,8 +109,8 @@ export async function responseError(url: string, response: HttpResponse): Promis
     return new DndError("invalid-response", reason, details);
   }
 
-  const { code, detail = code, acked, required } = problem;
-  return new DndError(code, detail, { ...details, acked, required });
+  const { code, detail = code, acked, required, index } = problem;
+  return new DndError(code, detail, { ...details, acked, required, index });
 }
 
 /** Creates the error that the result of a failed operation in a batch describes. */

@@ -188,9 +188,9 @@ export class Transport {
     }
     send.nodeId = headers.get("dnd-node") ?? undefined;
     this.#clock.addSample(headers.get("dnd-time"), send.sentAt);
-    const { key } = (send.calls[0] as Call).description;
+    const { key, keys } = (send.calls[0] as Call).description;
     if (key !== undefined && headers.get(CONTENDED_HEADER_NAME) === "true") {
-      this.nodes.recordContention(key);
+      (keys ?? [key]).forEach((each) => this.nodes.recordContention(each));
     }
     if (status < 300 || acceptedStatuses?.includes(status) === true) {
       return response;

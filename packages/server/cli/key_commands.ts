@@ -9,6 +9,7 @@ export const KEY_COMMANDS: readonly string[] = [
   "del",
   "delete",
   "rm",
+  "transaction",
   "ls",
   "list",
   "watch",

@@ -64,6 +64,11 @@ function batchSamples(key: string): Sample[] {
   }));
 }
 
+function transactionSamples(key: string): Sample[] {
+  const check: Sample = { role: "read", body: { ops: [{ op: "check", key, ifNoneMatch: "old" }] } };
+  return [check, ...batchSamples(key).map(({ role, body }) => ({ role, body }))];
+}
+
 /** The requests that reach a key, by route. */
 const SAMPLES: Record<string, (key: string, watchCursor: string) => Sample[]> = {
   "GET /kv/{key}": () => [read()],
@@ -83,6 +88,7 @@ const SAMPLES: Record<string, (key: string, watchCursor: string) => Sample[]> = 
     read({ key, prefix: "app/" }),
   ],
   "POST /batch": batchSamples,
+  "POST /transaction": transactionSamples,
   "POST /import": (key) => [{ ...write({ key, value: "2" }), isPerOperation: true }],
 };
 
@@ -269,6 +275,35 @@ describe("Access by route and credential", function () {
     ).to.match(/^("status":200,){3}"status":403$/);
     expect(text).to.include('"outcome":"not-applied"').and.to.include('"value":1');
     expect([await node.get("other/b"), await node.get("app/b")]).to.deep.equal([1, 2]);
+  });
+
+  it("refuses a transaction for one forbidden key, whatever the keys hold", async () => {
+    await node.put("other/c", 1);
+    const create = { op: "put", key: "app/c", value: 1 };
+    const probes = [
+      ["write-app", { op: "check", key: "other/c", ifMatch: "*" }],
+      ["write-app", { op: "check", key: "other/c", ifMatch: null }],
+      ["write-app", { op: "get", key: "other/absent" }],
+      ["write-app-read-other", { op: "increment", key: "other/c", max: 0 }],
+    ] as const;
+
+    for (const [token, probe] of probes) {
+      const body = { ops: [create, probe] };
+      const { text } = await send(baseUrls.standalone, "POST /transaction", { token, body });
+      expect(JSON.parse(text)).to.include({ code: "forbidden", index: 1, outcome: "not-applied" });
+    }
+    expect(await node.get("app/c")).to.equal(undefined);
+  });
+
+  it("names the first write of a transaction whose token can only read", async () => {
+    const body = { ops: ["get", "delete"].map((op) => ({ op, key: "app/d" })) };
+
+    const { text } = await send(baseUrls.standalone, "POST /transaction", {
+      token: "read-app",
+      body,
+    });
+
+    expect(JSON.parse(text)).to.include({ code: "forbidden", index: 1 });
   });
 
   it("reports the role that a token has for the whole cluster", async () => {

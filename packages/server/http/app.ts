@@ -31,6 +31,7 @@ import { deletePrefixRoute, listRoute } from "./routes/list.ts";
 import { ringRoutes } from "./routes/ring.ts";
 import { dashboardRoutes, docsRoutes } from "./routes/static.ts";
 import { topRoute } from "./routes/top.ts";
+import { transactionRoute } from "./routes/transaction.ts";
 import { watchRoute } from "./routes/watch.ts";
 
 /** Creates a Koa app that serves the API and nothing else. */
@@ -134,6 +135,7 @@ function createRoutes(api: ApiContext): { keyRoutes: Route[]; otherRoutes: Route
     listRoute(api),
     deletePrefixRoute(api),
     batchRoute(api),
+    transactionRoute(api),
     watchRoute(api),
     exportRoute(api.core),
     importRoute(api),

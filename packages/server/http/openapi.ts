@@ -114,14 +114,14 @@ function buildOperation(route: Route, components: Components): JsonObject {
   return operation;
 }
 
-function describeScope({ scope = "cluster" }: Route): string {
+function describeScope({ scope = "cluster", op }: Route): string {
   if (scope === "cluster") {
     return ", and a token without a prefix";
   }
   if (scope === "none") {
     return ", with any prefix";
   }
-  return scope === "operations"
+  return scope === "operations" && op !== "transaction"
     ? ". Each key outside the token's prefix fails separately, with `forbidden`"
     : " for every key that the request selects";
 }

@@ -61,6 +61,13 @@ const VALID_BODIES: Record<string, unknown> = {
       { op: "delete", key: "a", ifNoneMatch: "b" },
     ],
   },
+  runTransaction: {
+    ops: [
+      { op: "put", key: "a", value: "x", ttl: "1h" },
+      { op: "get", key: "a" },
+      { op: "delete", key: "a", ifMatch: "*" },
+    ],
+  },
   joinCluster: { peers: ["127.0.0.1:1", "[::1]:65535"] },
   forgetMember: { node: "a" },
   leaveCluster: {},
@@ -105,8 +112,11 @@ describe("the OpenAPI document", () => {
     const label = `${operation.operationId} ${JSON.stringify(changes)} -> ${response.status}`;
 
     expect(response.status, label).not.to.equal(500);
+    // A transaction also fails for what no schema can express, and a batch reports in a result.
+    const isOperationError =
+      response.status === 400 && (await response.clone().text()).includes("of the transaction: ");
     await expectDocumentedResponse(response, { operation, label });
-    return response.status !== 400 && response.status !== 415;
+    return isOperationError || (response.status !== 400 && response.status !== 415);
   }
 
   async function expectDocumentedResponse(

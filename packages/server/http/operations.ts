@@ -9,6 +9,8 @@ import type { QueueName } from "@dnd/replication";
 export const OTHER_OPERATIONS = {
   /** Its operations are admitted later, in runs (services/batch.ts). */
   batch: { queue: undefined, isTraffic: true },
+  /** It is admitted like an update of a single key. */
+  transaction: { queue: undefined, isTraffic: true },
   list: { queue: "list", isTraffic: true },
   deletePrefix: { queue: "delete", isTraffic: true },
   /** Its route records each entry instead. */

@@ -16,6 +16,7 @@ export const problemSchema = z.strictObject({
   outcome: outcomeSchema.optional(),
   acked: ackedSchema.optional(),
   required: requiredSchema.optional(),
+  index: z.int().optional().describe("Position in `ops` of the operation that has failed, from 0"),
 });
 
 nameSchemas({ Problem: problemSchema });
@@ -24,7 +25,7 @@ export type Problem = z.output<typeof problemSchema>;
 
 /** Converts an error to a problem document. Only a write reports an outcome and replica counts. */
 export function toProblem(error: DndError, { isWrite }: { isWrite: boolean }): Problem {
-  const { status, message, outcome, acked, required } = error;
+  const { status, message, outcome, acked, required, index } = error;
 
   // `closed` is final for an embedded caller, but an HTTP client can retry later or elsewhere.
   const code = error.code === "closed" ? "not-ready" : error.code;
@@ -36,7 +37,7 @@ export function toProblem(error: DndError, { isWrite }: { isWrite: boolean }): P
     detail: message,
   };
 
-  return isWrite ? { ...problem, outcome, acked, required } : problem;
+  return isWrite ? { ...problem, outcome, acked, required, index } : problem;
 }
 
 /** Serializes a complete error response, for a request that never reaches the Koa app. */

@@ -20,7 +20,7 @@ export interface RequestState {
   op?: RouteOperation;
   /** Set once the request has been read and validated. */
   trace?: Trace;
-  /** The operations of a batch and, once they have results, those that the node has failed. */
+  /** The operations of a batch or a transaction, and those that the node has failed, if not all. */
   batch?: { requests: number; errors?: number };
   /** Whether the node has failed the request. The status of a stream or an import may hide that. */
   hasFailed?: boolean;

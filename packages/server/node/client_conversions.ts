@@ -8,7 +8,7 @@ import {
   JSON_TYPE,
   normalizePreconditions,
 } from "@dnd/api";
-import type { ListedEntry, Operation, WriteAck } from "@dnd/replication";
+import type { ListedEntry, Operation, TransactionOperation, WriteAck } from "@dnd/replication";
 import type { OperationResult } from "../services/batch.ts";
 import type { WatchEvent } from "../services/watch/watch_event.ts";
 import { toDecodedItem, toItem } from "../services/item.ts";
@@ -72,11 +72,21 @@ export function toOperation(given: client.BatchOperation): Operation {
   return { ...operation, ...encodeValue(value, contentType) };
 }
 
-export function toBatchResult<T>(result: OperationResult): client.BatchResult<T> {
-  return withDegraded(describeResult<T>(result), result);
+export function toStep(operation: client.TransactionOperation): TransactionOperation {
+  return operation.op === "check" ? normalizePreconditions(operation) : toOperation(operation);
 }
 
-function describeResult<T>(result: OperationResult): client.BatchResult<T> {
+export function toBatchResult<T>(
+  result: OperationResult,
+  options: { raw?: boolean } = {},
+): client.BatchResult<T> {
+  return withDegraded(describeResult<T>(result, options), result);
+}
+
+function describeResult<T>(
+  result: OperationResult,
+  options: { raw?: boolean },
+): client.BatchResult<T> {
   const { status, entry, write, error } = result;
 
   if (error !== undefined) {
@@ -84,11 +94,14 @@ function describeResult<T>(result: OperationResult): client.BatchResult<T> {
     return { status, error: outcome === undefined ? { code, detail } : { code, detail, outcome } };
   }
   if (entry !== undefined) {
-    return { status, item: withDegraded(toDecodedItem<T>(entry), result) };
+    return { status, item: withDegraded(toDecodedItem<T>(entry, options), result) };
+  }
+  if (write === undefined) {
+    return { status };
   }
 
-  const version = write?.entry.version;
-  if (write?.entry.value !== undefined) {
+  const version = write.entry.version;
+  if (write.entry.value !== undefined) {
     return {
       status,
       version,
@@ -96,7 +109,7 @@ function describeResult<T>(result: OperationResult): client.BatchResult<T> {
       ...toExpiryProperty(write),
     };
   }
-  return status === NO_CONTENT ? { status, version, existed: write?.existed } : { status, version };
+  return status === NO_CONTENT ? { status, version, existed: write.existed } : { status, version };
 }
 
 export function toChange<T>(

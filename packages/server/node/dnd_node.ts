@@ -10,7 +10,7 @@ import {
   normalizePreconditions,
 } from "@dnd/api";
 import { Semaphore } from "@dnd/async";
-import { acquireLock, type LockTarget, runUpdate } from "@dnd/locking";
+import { acquireLock, type LockTarget, runTransact, runUpdate } from "@dnd/locking";
 import { ClientRequest, type Operation, type ResultOf, type WriteAck } from "@dnd/replication";
 import { Trace } from "../core/activity/trace.ts";
 import type { Core } from "../core/core.ts";
@@ -40,6 +40,7 @@ import { deletePrefix, finishDelete } from "../services/prefix_delete.ts";
 import { describeRing, updateRing } from "../services/ring.ts";
 import type { ChangeLog } from "../services/watch/change_log.ts";
 import { describeTop } from "../services/top.ts";
+import { runTransaction } from "../services/transaction.ts";
 import { watchFromPresent } from "../services/watch/initial.ts";
 import { CallRecorder } from "./call_recorder.ts";
 import {
@@ -48,6 +49,7 @@ import {
   toExpiryProperty,
   toListedItem,
   toOperation,
+  toStep,
   toUpdateResult,
   toWriteResult,
   withDegraded,
@@ -109,8 +111,8 @@ export class DndNode implements client.KeyValue, client.AdminApi {
    * credentials that a later one has revoked.
    */
   readonly #reloadQueue = new Semaphore(1);
-  /** These bypass the gate, so that an accepted `update()` or `lock()` can take all its steps. */
-  readonly #steps: LockTarget["store"] = {
+  /** These bypass the gate, so that an accepted call, such as `update()`, can take all its steps. */
+  readonly #steps: LockTarget["store"] & Pick<client.KeyValue, "transaction"> = {
     entry: async <T>(key: string, options: client.ReadOptions = {}) => {
       const { result, request } = await this.#execute({ op: "get", key }, options);
       return result && withDegraded(toDecodedItem<T>(result, { raw: options.raw }), request);
@@ -125,6 +127,17 @@ export class DndNode implements client.KeyValue, client.AdminApi {
         options,
       );
       return withDegraded({ ...toWriteResult(result), existed: result.existed }, request);
+    },
+    transaction: async <T>(
+      operations: readonly client.TransactionOperation[],
+      { w, raw, timeoutMs, signal }: client.TransactionOptions = {},
+    ) => {
+      const trace = new Trace("transaction");
+      const request = new ClientRequest({ timeoutMs, signal, trace });
+      const running = runTransaction(this.#core, operations, toStep, { w, request });
+      const count = operations.length;
+      const results = await this.#calls.record(running, { signal, trace, count });
+      return results.map((result) => toBatchResult<T>(result, { raw }));
     },
   };
 
@@ -291,7 +304,22 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     });
     results.forEach(({ error }) => error && this.#core.failures.recordIfRefusal(error));
     operations.forEach(({ op, key }, index) => this.#reportIf(results[index]?.isDegraded, op, key));
-    return results.map(toBatchResult<T>);
+    return results.map((result) => toBatchResult<T>(result));
+  }
+
+  transaction<T = unknown>(
+    operations: readonly client.TransactionOperation[],
+    options?: client.TransactionOptions,
+  ): Promise<client.BatchResult<T>[]> {
+    return this.#gate.run(() => this.#steps.transaction<T>(operations, options));
+  }
+
+  transact<R>(
+    fn: (tx: client.Transaction) => R | Promise<R>,
+    options: client.TransactOptions = {},
+  ): Promise<R> {
+    const { timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+    return this.#gate.run(() => runTransact(this.#steps, fn, { ...options, timeoutMs }));
   }
 
   watch<T = unknown>(

@@ -58,7 +58,7 @@ const KEYS_PER_TICK = 128;
 /** A run with more bytes is admitted on its own. */
 const MAX_GATHERED_BYTES = 1024;
 
-/** The result of one operation. Exactly one of `entry`, `write` and `error` is set. */
+/** The result of one operation. It has one of `entry`, `write` and `error`, except for a check. */
 export interface OperationResult {
   /** The HTTP status that the operation would have had as a separate request. */
   status: number;
@@ -133,11 +133,7 @@ export async function runBatch<Input extends Pick<Operation, "op">>(
   options: Options,
 ): Promise<OperationResult[]> {
   const { trace, signal } = options.request;
-  if (inputs.length > MAX_OPERATIONS) {
-    const message = `Cannot run a batch of ${inputs.length} operations: the limit is ${MAX_OPERATIONS}`;
-    core.failures.recordRefusal({ limit: "request-size", message });
-    throw invalidArgument(message);
-  }
+  checkOperationCount(core, "batch", inputs.length);
   checkLevel(options.r);
   checkLevel(options.w);
 
@@ -176,6 +172,39 @@ export async function runBatch<Input extends Pick<Operation, "op">>(
   }
   signal?.throwIfAborted();
   return results;
+}
+
+/** @throws {DndError} `invalid-argument` for more than 1,000 operations */
+export function checkOperationCount(
+  core: Core,
+  kind: "batch" | "transaction",
+  count: number,
+): void {
+  if (count > MAX_OPERATIONS) {
+    const message = `Cannot run a ${kind} of ${count} operations: the limit is ${MAX_OPERATIONS}`;
+    core.failures.recordRefusal({ limit: "request-size", message });
+    throw invalidArgument(message);
+  }
+}
+
+/** @param keepDocument whether the response has room for a patched document */
+export function toWriteResult(
+  { op }: Pick<Operation, "op">,
+  write: WriteAck,
+  keepDocument: (document: Uint8Array) => boolean = () => true,
+): OperationResult {
+  const { entry } = write;
+  const { returns } = OPERATIONS[op];
+  const returnsValue =
+    returns === "number" ||
+    (returns === "document" &&
+      entry.value !== undefined &&
+      entry.value.length > 0 &&
+      keepDocument(entry.value));
+  return {
+    status: returns === "existed" ? 204 : 200,
+    write: returnsValue ? write : { ...write, entry: { ...entry, value: undefined } },
+  };
 }
 
 class Batch {
@@ -359,7 +388,9 @@ class Batch {
         return toFailedResult(operation, withTimeoutAdvice(toDndError(outcome.reason)));
       }
       if (kind !== "read") {
-        return this.#toWriteResult(operation, outcome.value as WriteAck);
+        // A patch has been applied by now, so a full response drops its document instead.
+        const keepDocument = (document: Uint8Array) => this.#keep(document) === undefined;
+        return toWriteResult(operation, outcome.value as WriteAck, keepDocument);
       }
       const entry = outcome.value as Entry | undefined;
       trace.recordValue((entry?.value?.length ?? 0) * run.length);
@@ -384,22 +415,6 @@ class Batch {
 
     const error = entry?.value === undefined ? keyNotFoundError(get.key) : this.#keep(entry.value);
     return error === undefined ? { status: 200, entry } : toFailedResult(get, error);
-  }
-
-  #toWriteResult({ op }: Operation, write: WriteAck): OperationResult {
-    const { entry } = write;
-    const { returns } = OPERATIONS[op];
-    // A patch has been applied by now, so a full response drops the document instead of failing.
-    const returnsValue =
-      returns === "number" ||
-      (returns === "document" &&
-        entry.value !== undefined &&
-        entry.value.length > 0 &&
-        this.#keep(entry.value) === undefined);
-    return {
-      status: returns === "existed" ? 204 : 200,
-      write: returnsValue ? write : { ...write, entry: { ...entry, value: undefined } },
-    };
   }
 
   /** Accounts for a value in the response, or returns the reason why it does not fit. */
@@ -465,7 +480,7 @@ function responseFullError(): DndError {
   return new DndError("body-too-large", message);
 }
 
-function toFailedResult({ op }: Pick<Operation, "op">, error: DndError): OperationResult {
+export function toFailedResult({ op }: Pick<Operation, "op">, error: DndError): OperationResult {
   const { code, message, status, retryAfterMs, cause } = error;
 
   if (kindOf({ op }) === "read") {

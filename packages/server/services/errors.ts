@@ -1,10 +1,4 @@
-import {
-  DndError,
-  type DndErrorCode,
-  type DndErrorOptions,
-  hasCode,
-  invalidArgument,
-} from "@dnd/api";
+import { DndError, type DndErrorCode, type DndErrorOptions, hasCode } from "@dnd/api";
 
 export function keyNotFoundError(key: string): DndError {
   return frequentError("not-found", `Key ${JSON.stringify(key)} not found`);
@@ -34,7 +28,8 @@ export function toDndError(error: unknown): DndError {
     return error;
   }
   if (hasCode(error, "invalid-value", "invalid-entry")) {
-    return invalidArgument((error as Error).message, error);
+    const { message, index } = error as DndError;
+    return new DndError("invalid-argument", message, { index, cause: error });
   }
   return new DndError("internal", "Internal error", { cause: error });
 }

@@ -20,29 +20,34 @@ export async function execute<T extends Operation>(
   operation: T,
   { r, w, request }: Pick<ExecuteOptions, "r" | "w"> & { request: ClientRequest },
 ): Promise<ResultOf<T>> {
-  const { remainingMs, trace } = request;
+  const { trace } = request;
   if (trace instanceof Trace) {
     trace.command = commandOf(operation);
   }
   // The input of a change function includes the other arguments of its Redis commands.
   trace?.recordValue?.(operation.op === "modify" ? 0 : valueBytesOf(operation));
 
+  const run = () =>
+    replicator.coordinator.executeRun([operation], { r, w, maxValueBytes, request });
+  const result = soleResult(await runOnCoordinator(request, run));
+  if (operation.op === "get") {
+    trace?.recordValue?.((result as Entry | undefined)?.value?.length ?? 0);
+  }
+  return result;
+}
+
+/** Calls the coordinator, unless the time is up. It fails like {@linkcode withClientErrors}. */
+export function runOnCoordinator<T>(request: ClientRequest, run: () => Promise<T>): Promise<T> {
+  const { remainingMs } = request;
   if (Number.isNaN(remainingMs) || remainingMs <= 0) {
     const message = "Timed out before the operation started: use a longer timeout";
-    throw new DndError("timeout", message, { outcome: "not-applied" });
+    return Promise.reject(new DndError("timeout", message, { outcome: "not-applied" }));
   }
 
-  const run = replicator.coordinator.executeRun([operation], { r, w, maxValueBytes, request });
-  try {
-    const result = soleResult(await withClientErrors(request, run));
-    if (operation.op === "get") {
-      trace?.recordValue?.((result as Entry | undefined)?.value?.length ?? 0);
-    }
-    return result;
-  } catch (error) {
+  return run().catch((error: unknown) => {
     request.signal?.throwIfAborted();
-    throw error instanceof DndError ? withTimeoutAdvice(error) : error;
-  }
+    throw withTimeoutAdvice(toDndError(error));
+  });
 }
 
 /**

@@ -1,4 +1,4 @@
-import { checkJsonDepth, DndError, invalidArgument, scanJson } from "@dnd/api";
+import { checkJsonDepth, DndError, scanJson } from "@dnd/api";
 import type { z } from "zod";
 
 /** Longer values are left out of error messages. */
@@ -15,7 +15,8 @@ const MAX_DOCUMENT_DEPTH = 200_000;
  * Validates untrusted input against a schema, and returns the parsed value. zod describes every
  * invalid element of an array, so a schema for a large input must limit its arrays first.
  *
- * @throws {DndError} `invalid-argument`, naming the first invalid field
+ * @throws {DndError} `invalid-argument`, naming the first invalid field. If that is part of an
+ * element of `ops`, `index` is the element's position.
  */
 export function validate<T>(schema: z.ZodType<T>, input: unknown): T {
   const result = schema.safeParse(input);
@@ -26,10 +27,10 @@ export function validate<T>(schema: z.ZodType<T>, input: unknown): T {
   const [issue] = result.error.issues;
   const message = issue === undefined ? result.error.message : describeIssue(issue, input);
   const hasTooManyItems = issue?.code === "too_big" && issue.origin === "array";
-  throw invalidArgument(
-    message,
-    hasTooManyItems ? new DndError("body-too-large", message) : undefined,
-  );
+  const cause = hasTooManyItems ? new DndError("body-too-large", message) : undefined;
+  const [field, position] = issue?.path ?? [];
+  const index = field === "ops" && typeof position === "number" ? position : undefined;
+  throw new DndError("invalid-argument", message, { cause, index });
 }
 
 /** The limit on the cost of parsing a JSON text. */
@@ -74,7 +75,8 @@ function describeIssue(issue: z.core.$ZodIssue, input: unknown): string {
     const names = issue.keys
       .slice(0, MAX_LISTED_FIELDS)
       .map((name) => JSON.stringify(name.slice(0, MAX_QUOTED_LENGTH)));
-    return `Unknown field ${names.join(", ")}`;
+    const place = issue.path.length === 0 ? "" : ` in ${issue.path.join(".")}`;
+    return `Unknown field ${names.join(", ")}${place}`;
   }
 
   const field = issue.path.length === 0 ? "input" : issue.path.join(".");

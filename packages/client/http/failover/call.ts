@@ -28,6 +28,8 @@ export interface CallDescription {
   kind: OperationKind | "once";
   /** The calls on one key keep their order. */
   key?: string;
+  /** All the keys of a transaction, each once. */
+  keys?: readonly string[];
   /** `r` of a read, or `w` of a write. Undefined for the node's default. */
   level?: ConsistencyLevel | undefined;
   /** For an unconditional write: the TTL that its timestamp starts. */

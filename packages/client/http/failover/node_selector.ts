@@ -12,6 +12,7 @@
 // Nodes that update one key at the same time outbid each other. When a node reports such a
 // *contended* key, each client therefore routes it to the same replica: the one with the highest
 // rendezvous score. Scores come from the nodes' ids, because clients may know different URLs.
+// A transaction goes where its most contended key would, and otherwise where its first key would.
 //
 // A single URL may be a load balancer. The next node is then a new *channel* to the same URL, which
 // the balancer may well send to the same node again.
@@ -99,8 +100,8 @@ export class NodeSelector {
   readonly #partitions: PartitionMap | undefined;
   readonly #ejections: Ejections;
   readonly #listeners: (() => void)[] = [];
-  /** When a node has last reported each key, by the monotonic clock. The oldest come first. */
-  readonly #contendedAt = new Map<string, number>();
+  /** How often each key was reported, and when last, by the monotonic clock. The oldest is first. */
+  readonly #contention = new Map<string, { count: number; reportedAt: number }>();
   /** Behind a single URL, the channel on which each node has last responded. */
   readonly #channels = new Map<string, Endpoint>();
 
@@ -145,17 +146,33 @@ export class NodeSelector {
   }
 
   recordContention(key: string): void {
-    this.#contendedAt.delete(key);
-    this.#contendedAt.set(key, performance.now());
-    if (this.#contendedAt.size > MAX_CONTENDED_KEYS) {
-      this.#contendedAt.delete(this.#contendedAt.keys().next().value as string);
+    const count = this.#reportCountOf(key) + 1;
+    this.#contention.delete(key);
+    this.#contention.set(key, { count, reportedAt: performance.now() });
+    if (this.#contention.size > MAX_CONTENDED_KEYS) {
+      this.#contention.delete(this.#contention.keys().next().value as string);
     }
     this.#partitions?.includeAllNodes(this.preferredUrl());
   }
 
   isContended(key: string): boolean {
-    const reportedAt = this.#contendedAt.get(key);
-    return reportedAt !== undefined && performance.now() - reportedAt < CONTENTION_MEMORY_MS;
+    return this.#reportCountOf(key) > 0;
+  }
+
+  /**
+   * Returns the key that was reported most often, if any was. A report of a transaction counts for
+   * all of its keys, so the busy one is that which the reports have in common. Of two, the lesser
+   * wins, so that transactions agree whatever the order of their keys.
+   */
+  mostContended(keys: readonly string[]): string | undefined {
+    const contended = keys.filter((key) => this.isContended(key)).sort();
+    return contended.sort((a, b) => this.#reportCountOf(b) - this.#reportCountOf(a))[0];
+  }
+
+  #reportCountOf(key: string): number {
+    const reports = this.#contention.get(key);
+    const isRecent = reports && performance.now() - reports.reportedAt < CONTENTION_MEMORY_MS;
+    return isRecent ? reports.count : 0;
   }
 
   /** Returns the node to which a new call goes. */

@@ -69,7 +69,7 @@ describe("A client with several URLs", () => {
     if (method === "GET" && pathname.startsWith("/kv/")) {
       return respond(404, { code: "not-found" });
     }
-    const batch = pathname === "/batch" ? (body as string) : "{}";
+    const batch = ["/batch", "/transaction"].includes(pathname) ? (body as string) : "{}";
     const { ops = [] } = JSON.parse(batch) as { ops?: WireOperation[] };
     return respond(200, { items: [], results: ops.map(() => ({ status: 200, etag: '"1"' })) });
   }
@@ -156,6 +156,28 @@ describe("A client with several URLs", () => {
     expect(() => createClient({ urls: ["http://a1"], consistency: "all" as never })).to.throw(
       'Invalid consistency "all"',
     );
+  });
+
+  it("sends a transaction to a replica of its first key, or of a key that is contended", async () => {
+    const [first, second, third] = MORE_OF_A as [string, string, string];
+    const run = (...keys: string[]) =>
+      hostsOf(client.transaction(keys.map((key) => ({ op: "put", key, value: 1 }))));
+    await connect();
+    expect([await run(A, B), await run(B, A)]).to.deep.equal(["a1", "b1"]);
+
+    const contended = only("/transaction", () => {
+      const result = { status: 200, etag: '"1"' };
+      const response = respond(200, { results: [result, result] });
+      (response.headers as Headers).set("dnd-contended", "true");
+      return response;
+    });
+    faults = Object.fromEntries(HOSTS.map((host) => [host, contended]));
+    await run(first, B);
+    await run(second, B);
+
+    for (const key of [first, second, third]) {
+      expect(await run(key, B)).to.match(/^b\d$/);
+    }
   });
 
   for (const w of [undefined, "one"] as const) {

@@ -19,6 +19,7 @@ import { exitWhenOutputCloses } from "../closed_output.ts";
 import { ExitCode } from "../exit_code.ts";
 import { escapeControls, escapeJson, escapeLines, toEscapedJson } from "../escape.ts";
 import { formatCount, print, printJson, printNotice } from "../output.ts";
+import { transaction } from "../transaction.ts";
 import { detectContentType, readValue } from "../value_input.ts";
 import { formatJsonWithValue, formatValue } from "../values.ts";
 
@@ -52,7 +53,7 @@ interface PutFlags extends WriteFlags {
   type?: string;
 }
 
-/** Registers `dnd get`, `put`, `incr`, `patch`, `touch`, `del`, `ls` and `watch`. */
+/** Registers `dnd get`, `put`, `incr`, `patch`, `touch`, `del`, `transaction`, `ls` and `watch`. */
 export function register(program: Command): void {
   addClientCommand(program, "get <key>")
     .description("print the value of a key")
@@ -114,6 +115,21 @@ export function register(program: Command): void {
     .action((key: string, flags: WriteFlags & { prefix?: boolean }) =>
       flags.prefix ? deletePrefix(key, flags) : deleteKey(key, flags),
     );
+
+  addClientCommand(program, "transaction [operations]")
+    .summary("apply operations on several keys, all or none")
+    .description(
+      "apply operations on several keys, all or none, and print their results. They are JSON: the " +
+        "body of POST /transaction, or its array ops; - is standard input",
+    )
+    .option("--file <file>", "read the operations from a file")
+    .addOption(consistencyOption("quorum"))
+    .addHelpText(
+      "after",
+      `\nExample: dnd transaction '[{"op": "increment", "key": "alice", "by": -5, "min": 0}, ` +
+        `{"op": "increment", "key": "bob", "by": 5}]'`,
+    )
+    .action(transaction);
 
   addClientCommand(program, "ls [prefix]")
     .alias("list")

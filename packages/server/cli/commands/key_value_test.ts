@@ -59,6 +59,38 @@ describe("key-value commands", () => {
     });
   });
 
+  it("transaction prints a line for each operation, and keeps every digit", async () => {
+    const result = await dnd(
+      "transaction",
+      `[{"op": "put", "key": "t/a", "value": [1.10]}, {"op": "get", "key": "t/a"},
+        {"op": "patch", "key": "t/b", "value": {"id": 9007199254740993}}, {"op": "get", "key": "t/c"}]`,
+    );
+
+    expect(result.stdout.split("\n")).to.deep.equal([
+      "200  put        t/a",
+      "200  get        t/a  [1.10]",
+      '200  patch      t/b  {"id":9007199254740993}',
+      "404  get        t/c",
+      "",
+    ]);
+  });
+
+  it("transaction applies nothing if an operation fails or is malformed", async () => {
+    const run = (failing: unknown) => {
+      const ops = [{ op: "put", key: "t/refused", value: 1 }, failing];
+      return dnd("transaction", JSON.stringify({ ops }), "--json");
+    };
+
+    const [failed, malformed] = await Promise.all([
+      run({ op: "check", key: "t/absent", ifMatch: "*" }),
+      run(null),
+    ]);
+
+    expect([failed.exitCode, malformed.exitCode]).to.deep.equal([1, 2]);
+    expect(JSON.parse(failed.stderr)).to.include({ code: "precondition-failed", index: 1 });
+    expect(await api.node.get("t/refused")).to.equal(undefined);
+  });
+
   it("touch sets and removes the time to live of an existing key", async () => {
     await api.node.put("session", 1);
 

@@ -104,7 +104,8 @@ export class ResourceLimits {
     ctx.state.routePath = route.path;
     const head = parseHead(route, ctx);
     const query = head.query as BatchOptions & { timeout?: number; attempt?: number };
-    const isSmallBatch = op === "batch" && ctx.request.length <= LARGE_REQUEST_BYTES;
+    const isSmallBatch =
+      (op === "batch" || op === "transaction") && ctx.request.length <= LARGE_REQUEST_BYTES;
     const lease = this.budget.lease(isSmallBatch ? SMALL_BATCH_LEASE_BYTES : undefined);
 
     const { arrivedAt } = ctx.state;
@@ -159,9 +160,10 @@ export class ResourceLimits {
   }
 
   #clientOf({ response }: RequestContext, op: RouteOperation | undefined): NetworkClient {
-    // A small patch can return a large document, and the response to a write is never dropped. Once
-    // such responses have overdrawn the budget, further patches are refused before they apply.
-    const returnsDocument = isKeyOperation(op) && OPERATIONS[op].returns === "document";
+    // A small patch or transaction can return large values, and the response to a write is never
+    // dropped. Once such responses have overdrawn the budget, more are refused before they apply.
+    const returnsDocument =
+      op === "transaction" || (isKeyOperation(op) && OPERATIONS[op].returns === "document");
     return {
       hasBackpressure: false,
       hasLeft: () => !response.writable,
@@ -186,6 +188,9 @@ function classOfRequest(
   levels: BatchOptions,
   bodyBytes: number,
 ): RequestClass | undefined {
+  if (op === "transaction") {
+    return classOf("update", levels, bodyBytes);
+  }
   if (!isKeyOperation(op)) {
     return op && OTHER_OPERATIONS[op].queue;
   }

@@ -4,9 +4,8 @@
 // may start, and is applied again to every request in progress whenever its answer may have
 // changed: after a reload, and as certificates expire.
 import type { Socket } from "node:net";
-import { DndError, kindOf } from "@dnd/api";
+import { DndError, isReadOnly } from "@dnd/api";
 import { clearInterval, InFlightMap, setInterval } from "@dnd/async";
-import type { Operation } from "@dnd/replication";
 import { type Credentials, EXPIRY_CHECK_INTERVAL_MS } from "../../access/credentials.ts";
 import {
   ALL_GRANTS,
@@ -79,12 +78,12 @@ export class AccessControl {
   authorizeOperations(
     ctx: RequestContext,
     required: Role,
-  ): (operation: Pick<Operation, "op" | "key">) => void {
+  ): (operation: { op: string; key: string }) => void {
     this.#admit(ctx, "operations", required);
     const { grants } = ctx.state;
 
     return ({ op, key }) => {
-      const role = kindOf({ op }) === "read" ? "read" : "write";
+      const role = isReadOnly({ op }) ? "read" : "write";
       if (!covers(grants, role, key)) {
         throw outOfScopeError(grants, role, "this key");
       }

@@ -1,0 +1,224 @@
+import assert from "node:assert/strict";
+import type { KeyValue, Transaction, TransactionOperation } from "../key_value.ts";
+import { assertRejectsWith } from "./assertions.ts";
+
+const MINUTE_MS = 60_000;
+
+/** Operations that fail on a key whose value is 1, with the code and the status of each. */
+const FAILURES: [Partial<TransactionOperation>, string, number][] = [
+  [{ op: "check", ifNoneMatch: "*" }, "precondition-failed", 412],
+  [{ op: "put", value: 2, ifMatch: null }, "precondition-failed", 412],
+  [{ op: "increment", by: -2, min: 0 }, "out-of-range", 409],
+  [{ op: "touch", key: "transaction/absent" }, "not-found", 404],
+  [{ op: "check" }, "invalid-argument", 400],
+  [{ op: "check", ifMatch: undefined }, "invalid-argument", 400],
+  [{ op: "put", key: "", value: 1 }, "invalid-key", 400],
+  [{ op: "put", value: new Map() }, "invalid-argument", 400],
+  [{ op: "put", value: 1, ttlMs: -1 }, "invalid-argument", 400],
+  [{ op: "put", value: "x".repeat(2_000_000) }, "value-too-large", 413],
+  [{ op: "modify" as never }, "invalid-argument", 400],
+  [{ op: "rename" as never }, "invalid-argument", 400],
+];
+
+/** Registers the tests of `transaction()`. */
+export function describeTransactions(subject: () => KeyValue): void {
+  describe("transaction()", () => {
+    it("applies operations in order, and returns the results of a batch", async () => {
+      const dnd = subject();
+      const [a, b] = ["transaction/a", "transaction/b"];
+
+      const results = await dnd.transaction([
+        { op: "get", key: a },
+        { op: "put", key: a, value: { n: 1 } },
+        { op: "check", key: a, ifMatch: "*" },
+        { op: "patch", key: a, value: { m: 2 } },
+        { op: "touch", key: a, ttlMs: MINUTE_MS },
+        { op: "get", key: a },
+        { op: "increment", key: b, by: 3 },
+        { op: "delete", key: b },
+      ]);
+
+      const [absent, , check, patch, , get, increment, deletion] = results;
+      const statuses = results.map(({ status }) => status);
+      assert.deepEqual(statuses, [404, 200, 200, 200, 200, 200, 200, 204]);
+      assert.equal(absent?.error?.code, "not-found");
+      assert.deepEqual(check, { status: 200 });
+      assert.deepEqual(patch?.value, { n: 1, m: 2 });
+      assert.deepEqual(get?.item, await dnd.entry(a));
+      assert.equal(increment?.value, 3);
+      assert.equal(deletion?.existed, true);
+      assert.equal(await dnd.get(b), undefined);
+    });
+
+    it("applies nothing if an operation fails or is invalid, and names it", async () => {
+      const dnd = subject();
+      const [first, key] = ["transaction/first", "transaction/one"];
+      await dnd.put(key, 1);
+
+      for (const [fields, code, status] of FAILURES) {
+        const failing = { key, ...fields } as TransactionOperation;
+        const running = dnd.transaction([{ op: "put", key: first, value: 1 }, failing]);
+
+        const expected = { code, status, index: 1, outcome: "not-applied" };
+        await assert.rejects(running, expected, `${failing.op}: ${code}`);
+      }
+      assert.deepEqual([await dnd.get(first), await dnd.get(key)], [undefined, 1]);
+    });
+
+    it("names the failed check of a transaction that only reads", async () => {
+      const running = subject().transaction([
+        { op: "get", key: "transaction/absent" },
+        { op: "check", key: "transaction/also absent", ifMatch: "*" },
+      ]);
+
+      const expected = { code: "precondition-failed", index: 1, outcome: "not-applied" };
+      await assert.rejects(running, expected);
+    });
+
+    it("takes from 0 to 1,000 operations", async () => {
+      const increments = (count: number) =>
+        new Array<TransactionOperation>(count).fill({ op: "increment", key: "transaction/count" });
+
+      assert.deepEqual(await subject().transaction([]), []);
+      await assertRejectsWith(subject().transaction(increments(1001)), "invalid-argument");
+      assert.equal((await subject().transaction(increments(1000))).at(-1)?.value, 1000);
+    });
+  });
+}
+
+/** Registers the tests of `transact()`. */
+export function describeTransact(subject: () => KeyValue): void {
+  describe("transact()", () => {
+    it("loses none of several concurrent transfers", async () => {
+      const dnd = subject();
+      const [alice, bob] = ["transact/alice", "transact/bob"];
+      await dnd.put(alice, 100);
+
+      const transfer = async (tx: Transaction) => {
+        const [from = 0, to = 0] = await Promise.all([tx.get<number>(alice), tx.get<number>(bob)]);
+        tx.put(alice, from - 1);
+        tx.put(bob, to + 1);
+        return to + 1;
+      };
+      const results = await Promise.all([1, 2, 3, 4, 5].map(() => dnd.transact(transfer)));
+
+      assert.deepEqual(results.sort(), [1, 2, 3, 4, 5]);
+      assert.deepEqual([await dnd.get(alice), await dnd.get(bob)], [95, 5]);
+    });
+
+    it("starts again if a key that it has only read, and found absent, is created", async () => {
+      const dnd = subject();
+
+      await dnd.transact(async (tx) => {
+        const source = await tx.get("transact/source");
+        await dnd.put("transact/source", "new", { ifMatch: null }).catch(() => {});
+        tx.put("transact/copy", source ?? "absent");
+      });
+
+      assert.equal(await dnd.get("transact/copy"), "new");
+    });
+
+    for (const ending of ["returns", "throws"]) {
+      it(`discards what its function ${ending} after inconsistent reads`, async () => {
+        const dnd = subject();
+        const [a, b] = [`transact/${ending}/a`, `transact/${ending}/b`];
+        let callCount = 0;
+
+        const running = dnd.transact(async (tx) => {
+          callCount++;
+          const first = await tx.get(a);
+          // Every attempt meets a write, which a reader must still get past.
+          await dnd.transaction([a, b].map((key) => ({ op: "increment", key })));
+          const seen = `${String(first)} ${String(await tx.get(b))}`;
+          return ending === "returns" ? seen : Promise.reject(new Error(seen));
+        });
+
+        assert.equal(await running.catch((error: Error) => error.message), "1 1");
+        assert.equal(callCount, 2);
+      });
+    }
+
+    it("writes nothing if its function throws", async () => {
+      const failure = new Error("Insufficient funds");
+
+      const running = subject().transact((tx) => {
+        tx.put("transact/thrown", 1);
+        throw failure;
+      });
+
+      await assert.rejects(running, (error) => error === failure);
+      assert.equal(await subject().get("transact/thrown"), undefined);
+    });
+
+    it("reports a write that fails, without starting again", async () => {
+      const running = subject().transact(async (tx) => {
+        await tx.get("transact/unread");
+        tx.put("transact/refused", 1);
+        tx.put("transact/refused", 2, { ifMatch: null });
+      });
+
+      const expected = { code: "precondition-failed", index: 1, outcome: "not-applied" };
+      await assert.rejects(running, expected);
+    });
+
+    it("reads its own writes as they are then stored", async () => {
+      const dnd = subject();
+      const keyOf = (name: string) => `transact/own/${name}`;
+      const keys = ["put", "deleted", "counter", "document", "touched"].map(keyOf);
+      const json = { contentType: "application/json" };
+      await dnd.put(keyOf("deleted"), 1);
+      await dnd.put(keyOf("counter"), 5, { ttlMs: MINUTE_MS });
+      await dnd.put(keyOf("document"), '{"id":9007199254740993,"a":{"b":1,"c":[2]},"d":3}', json);
+      await dnd.put(keyOf("touched"), "text", { ttlMs: MINUTE_MS });
+      const readAll = (reader: Pick<Transaction, "entry">) =>
+        Promise.all(
+          keys.map(async (key) => {
+            const item = await reader.entry(key, { raw: true });
+            return item && [item.value, item.size, item.contentType, "expiresAt" in item];
+          }),
+        );
+
+      const seen = await dnd.transact(async (tx) => {
+        const value = { n: 1 };
+        tx.put(keyOf("put"), value, { ttlMs: MINUTE_MS });
+        value.n++;
+        assert.deepEqual(await tx.get(keyOf("put")), { n: 1 });
+        tx.patch(keyOf("put"), { m: { gone: null } });
+        tx.delete(keyOf("deleted"));
+        tx.increment(keyOf("counter"), { by: 2 });
+        tx.patch(keyOf("document"), { a: { b: null, "e,": "}" }, d: {} });
+        tx.touch(keyOf("touched"));
+        return readAll(tx);
+      });
+
+      assert.deepEqual(seen, await readAll(dnd));
+      assert.equal(await dnd.get(keyOf("counter")), 7);
+    });
+
+    it("refuses to store a number that a read has rounded", async () => {
+      const dnd = subject();
+      const key = "transact/rounded";
+      await dnd.put(key, '{"id":9007199254740993}', { contentType: "application/json" });
+
+      const running = dnd.transact(async (tx) => {
+        tx.put(key, { ...(await tx.get<object>(key)), name: "Jack" });
+      });
+
+      await assertRejectsWith(running, "invalid-argument");
+    });
+
+    it("refuses a write after its function has ended", async () => {
+      const { tx } = await subject().transact((tx) => ({ tx }));
+
+      assert.throws(() => tx.put("transact/late", 1), { code: "invalid-argument" });
+    });
+
+    it("times out in a function that hangs, without writing", async () => {
+      const hang = (tx: Transaction) => new Promise(() => tx.put("transact/hung", 1));
+
+      const running = subject().transact(hang, { timeoutMs: 20 });
+
+      await assert.rejects(running, { code: "timeout", outcome: "not-applied" });
+    });
+  });
+}

@@ -1,0 +1,154 @@
+// A transaction is one call with one idempotency key, and fails over like an update of a key. It
+// does not wait for the client's other calls on its keys. Transactions on a busy key can only share
+// a round if they reach a node together.
+import {
+  type BatchResult,
+  checkLevel,
+  DndError,
+  isReadOnly,
+  mapOperations,
+  rethrowUnapplied,
+  type TransactionOperation,
+  type TransactionOptions,
+  type TransactOptions,
+  type WireResult,
+} from "@dnd/api";
+import { decodeBatchResult, decodeRawResult, decodeResults } from "./decode.ts";
+import { encodeStep } from "./encode.ts";
+import { Call, type CallDescription } from "./failover/call.ts";
+import type { Answer } from "./failover/decide.ts";
+import type { Send } from "./failover/delivery.ts";
+import type { Endpoint } from "./failover/endpoint.ts";
+import { queryOf, standInFor } from "./key_request.ts";
+import { withQuery } from "./paths.ts";
+import type { ApiResponse } from "./request.ts";
+import { sendInWindow } from "./request_window.ts";
+import { TimeLimit } from "./time_limit.ts";
+import type { Transport } from "./transport.ts";
+
+/** The JSON text of a transaction, and what the client needs to know of each operation. */
+interface Body {
+  text: string;
+  operations: readonly { op: string; key: string }[];
+}
+
+interface Reply {
+  response: ApiResponse;
+  results: WireResult[];
+}
+
+/** Sends `POST /transaction`. */
+export async function sendTransaction<T>(
+  transport: Transport,
+  steps: readonly TransactionOperation[],
+  options: TransactionOptions,
+): Promise<BatchResult<T>[]> {
+  const operations = mapOperations(steps, (step) => encodeStep(step, options));
+  const text = JSON.stringify({ ops: operations });
+  const { results } = await deliver(transport, { text, operations }, options);
+
+  return operations.map(({ op, key, raw }, index) => {
+    const result = results[index] as WireResult;
+    const { status } = result;
+    if (op === "check") {
+      return { status };
+    }
+    return raw === true && result.code === undefined
+      ? { status, item: decodeRawResult<T>(result, { key, raw }) }
+      : decodeBatchResult<T>(result, key);
+  });
+}
+
+/**
+ * Sends a body that is JSON text already. The node validates it.
+ *
+ * @throws {DndError} `invalid-json` if the text is not JSON
+ */
+export async function sendTransactionText(
+  transport: Transport,
+  text: string,
+  options: TransactOptions,
+): Promise<ApiResponse> {
+  let ops: unknown;
+  try {
+    ops = (JSON.parse(text) as { ops?: unknown } | null)?.ops;
+  } catch (cause) {
+    throw new DndError("invalid-json", `Invalid JSON: ${(cause as Error).message}`);
+  }
+
+  const given = (Array.isArray(ops) ? ops : []) as (Record<string, unknown> | null)[];
+  const operations = given.map((each) => ({
+    op: String(each?.["op"]),
+    key: String(each?.["key"]),
+  }));
+  return (await deliver(transport, { text, operations }, options)).response;
+}
+
+async function deliver(transport: Transport, body: Body, options: TransactOptions): Promise<Reply> {
+  const { operations, text } = body;
+  const { w, signal, timeoutMs = transport.defaultTimeoutMs } = options;
+  checkLevel(w);
+
+  const keys = [...new Set(operations.map(({ key }) => key))];
+  const key = transport.nodes.mostContended(keys) ?? keys[0] ?? "";
+  const kind = operations.every(isReadOnly) ? "read" : "update";
+  const limit = new TimeLimit({ signal, timeoutMs }, transport.closing);
+  const call = new Call<CallDescription & { key: string }>(
+    { action: "run the transaction", kind, key, keys, level: "quorum" },
+    limit,
+  );
+
+  const group = `transaction ${kind} ${w}`;
+  const reply = call.wait<Reply>();
+  const start = () => {
+    transport.deliver({
+      calls: [call],
+      transmit: (send) => transmit(transport, send, body, w),
+      group,
+      isCheap: true,
+      routing: transport.nodes.routingOf(key),
+      sendStandIn: (suspect: Endpoint) =>
+        transport.sendStandIn({ suspect, group }, standInFor([call])),
+    });
+    return reply;
+  };
+  const size = { operationCount: operations.length, sizeBytes: text.length };
+  void sendInWindow(transport, { group, limit, ...size }, start);
+
+  try {
+    return await (kind === "read" ? reply.catch(rethrowUnapplied) : reply);
+  } finally {
+    limit.deadline.release();
+  }
+}
+
+async function transmit(
+  transport: Transport,
+  send: Send,
+  { text, operations }: Body,
+  w: TransactOptions["w"],
+): Promise<Answer[]> {
+  const { idempotencyKey } = (send.calls[0] as Call).tag ?? {};
+  const message = {
+    method: "POST",
+    path: withQuery("/transaction", queryOf(send, { w })),
+    headers: {
+      "content-type": "application/json",
+      ...(idempotencyKey !== undefined && { "idempotency-key": idempotencyKey }),
+    },
+    body: text,
+  };
+
+  const response = await transport.exchange(message, send);
+  const results = decodeResults(response);
+  if (results.length !== operations.length) {
+    throw new DndError("invalid-response", "Invalid response: the transaction lacks some results");
+  }
+
+  // A delete of an absent key may have changed nothing, and then it leaves no receipt.
+  const isUnchanged = operations.every(
+    (operation, index) =>
+      isReadOnly(operation) || (operation.op === "delete" && results[index]?.existed !== true),
+  );
+  return [{ value: { response, results } satisfies Reply, isUnchanged }];
+}

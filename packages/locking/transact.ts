@@ -1,0 +1,130 @@
+// `transact()`, for the HTTP client and the embedded node: optimistic concurrency control (Kung and
+// Robinson, 1981). The caller's function reads without locks, and its writes are only collected.
+// One transaction then checks the version of each key that was read, and applies the writes.
+//
+// Until that check, the function may have seen values that never existed together. So a function
+// that throws, or writes nothing, is checked as well, before its caller learns what it has done.
+import {
+  atIndex,
+  DndError,
+  hasCode,
+  type Item,
+  type KeyValue,
+  rethrowUnapplied,
+  type Transaction,
+  type TransactionOperation,
+  type TransactOptions,
+} from "@dnd/api";
+import {
+  type Attempt,
+  type AttemptResult,
+  isTakingTurns,
+  readLevelOf,
+  retryOnConflict,
+} from "./retry.ts";
+import type { RawItem } from "./own_writes.ts";
+import { Workspace } from "./workspace.ts";
+
+type Store = Pick<KeyValue, "entry" | "transaction">;
+
+/** What keys had at one moment. */
+type Snapshot = ReadonlyMap<string, RawItem | undefined>;
+
+/** Calls a function, and commits its writes, until none of the keys that it has read has changed. */
+export function runTransact<R>(
+  store: Store,
+  fn: (tx: Transaction) => R | Promise<R>,
+  options: TransactOptions & { timeoutMs: number },
+): Promise<R> {
+  const { w, timeoutMs, signal } = options;
+  const r = readLevelOf({ w });
+  // A function that only reads would rarely find several busy keys unchanged. Its next attempt
+  // therefore gets the same keys from one transaction, which leaves nothing to check.
+  let snapshotKeys: string[] = [];
+
+  async function attemptOnce(attempt: Attempt): Promise<AttemptResult<R>> {
+    const { callOptions, awaitCaller } = attempt;
+    const snapshot = await readSnapshot(store, snapshotKeys, attempt);
+    const workspace = new Workspace(async (key) =>
+      snapshot.has(key)
+        ? snapshot.get(key)
+        : store.entry<Uint8Array>(key, { r, raw: true, ...callOptions() }).catch(rethrowUnapplied),
+    );
+
+    const outcome = await awaitCaller(async () => {
+      const [settled] = await Promise.allSettled([(async () => fn(workspace.transaction))()]);
+      return settled;
+    }).finally(() => workspace.close());
+    const writes = outcome.status === "fulfilled" ? workspace.writes : [];
+    const keys = [...workspace.versions.keys()];
+    snapshotKeys = writes.length === 0 ? keys : [];
+
+    const wereReadTogether = keys.length <= 1 || keys.every((key) => snapshot.has(key));
+    if (writes.length > 0 || !wereReadTogether) {
+      // A first attempt learns its keys only now. It must not overtake those that wait for a turn.
+      const mustQueue = writes.length > 0 && !attempt.hasTurn;
+      const busyKey = mustQueue ? keys.find((key) => isTakingTurns(store, key)) : undefined;
+      const key =
+        busyKey ?? (await commit(store, workspace.versions, writes, { w, ...callOptions() }));
+      if (key !== undefined) {
+        return { kind: "conflict", key };
+      }
+    }
+
+    if (outcome.status === "rejected") {
+      throw outcome.reason;
+    }
+    return { kind: "done", value: outcome.value };
+  }
+
+  return retryOnConflict({ store, action: "run the transaction", timeoutMs, signal }, attemptOnce);
+}
+
+/** Returns no key if their values are too large for one response. */
+async function readSnapshot(
+  store: Store,
+  keys: readonly string[],
+  { callOptions }: Attempt,
+): Promise<Snapshot> {
+  if (keys.length === 0) {
+    return new Map();
+  }
+
+  try {
+    const reads = keys.map((key) => ({ op: "get", key }) as const);
+    const results = await store.transaction<Uint8Array>(reads, { raw: true, ...callOptions() });
+    return new Map(keys.map((key, index) => [key, results[index]?.item]));
+  } catch (error) {
+    if (hasCode(error, "body-too-large")) {
+      return new Map();
+    }
+    throw error;
+  }
+}
+
+/** Applies the writes if the keys have these versions. Otherwise returns a key that has changed. */
+async function commit(
+  store: Store,
+  versions: ReadonlyMap<string, Item["version"] | null>,
+  writes: readonly TransactionOperation[],
+  options: TransactOptions,
+): Promise<string | undefined> {
+  // The checks come first, so a write fails only if the reads that led to it were consistent.
+  const checks = Array.from(versions, ([key, ifMatch]) => ({ op: "check", key, ifMatch }) as const);
+  try {
+    await store.transaction([...checks, ...writes], options);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof DndError) || error.index === undefined) {
+      throw error;
+    }
+    const check = checks[error.index];
+    if (check === undefined) {
+      throw atIndex(error, error.index - checks.length);
+    }
+    if (error.code === "precondition-failed") {
+      return check.key;
+    }
+    throw new DndError(error.code, error.message, { ...error, index: undefined });
+  }
+}
