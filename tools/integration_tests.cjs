@@ -13,6 +13,7 @@ const TOOL_FILES = [
   "e2e/dist/membership/replacement",
   "e2e/dist/file_copy/replaced_disk",
   "e2e/dist/consensus/stock",
+  "e2e/dist/consensus/transfers",
   "e2e/dist/faults/repeated_calls",
   "e2e/dist/faults/overdue_writes",
   "e2e/dist/faults/late_prefix_delete",
