@@ -38,7 +38,7 @@ export interface ReadOptions extends CallOptions {
 export interface PreconditionOptions {
   /**
    * Writes only if the key has this version. With `*`, writes only if the key exists, and with
-   * `null` only if it is absent, so `entry?.version ?? null` fits any entry. `undefined` is refused.
+   * `null` only if it is absent, so `entry?.version ?? null` always fits. `undefined` is refused.
    */
   ifMatch?: string | null;
   /** Writes only if the key does not have this version. With `*`, only if the key is absent. */

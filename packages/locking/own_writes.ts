@@ -1,4 +1,4 @@
-// Predicts the effect of a write, so that the function of `transact()` can read what it has written.
+// Predicts the effect of a write, so that the function of `transact()` can read its own writes.
 // Only the node's own evaluation is ever stored. A write that the node will refuse, such as an
 // increment of text, fails the commit, so it does not matter what is predicted for it.
 import {

@@ -30,7 +30,7 @@ type Store = Pick<KeyValue, "entry" | "transaction">;
 /** What keys had at one moment. */
 type Snapshot = ReadonlyMap<string, RawItem | undefined>;
 
-/** Calls a function, and commits its writes, until none of the keys that it has read has changed. */
+/** Calls a function, and commits its writes, until no key that it has read has changed. */
 export function runTransact<R>(
   store: Store,
   fn: (tx: Transaction) => R | Promise<R>,
@@ -115,7 +115,12 @@ async function commit(
     await store.transaction([...checks, ...writes], options);
     return undefined;
   } catch (error) {
-    if (!(error instanceof DndError) || error.index === undefined) {
+    // If the writes may have been applied, the function must not be called again.
+    if (
+      !(error instanceof DndError) ||
+      error.index === undefined ||
+      error.outcome !== "not-applied"
+    ) {
       throw error;
     }
     const check = checks[error.index];

@@ -1,4 +1,4 @@
-// The contract suite covers transactions on real nodes. These tests decide what becomes of each send.
+// The contract suite covers transactions on real nodes. These tests script each send.
 import type { TransactionOperation } from "@dnd/api";
 import { expect } from "chai";
 import { createScriptedClient, rejectionOf, respond } from "../_test_utils.ts";

@@ -111,7 +111,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
    * credentials that a later one has revoked.
    */
   readonly #reloadQueue = new Semaphore(1);
-  /** These bypass the gate, so that an accepted call, such as `update()`, can take all its steps. */
+  /** These bypass the gate, so that an accepted call such as `update()` can take all its steps. */
   readonly #steps: LockTarget["store"] & Pick<client.KeyValue, "transaction"> = {
     entry: async <T>(key: string, options: client.ReadOptions = {}) => {
       const { result, request } = await this.#execute({ op: "get", key }, options);

@@ -100,7 +100,7 @@ export class NodeSelector {
   readonly #partitions: PartitionMap | undefined;
   readonly #ejections: Ejections;
   readonly #listeners: (() => void)[] = [];
-  /** How often each key was reported, and when last, by the monotonic clock. The oldest is first. */
+  /** How often each key was reported, and when last, by the monotonic clock. Oldest first. */
   readonly #contention = new Map<string, { count: number; reportedAt: number }>();
   /** Behind a single URL, the channel on which each node has last responded. */
   readonly #channels = new Map<string, Endpoint>();

@@ -1,0 +1,66 @@
+// The contract suite covers transactions on real nodes. This test needs a load at a fixed rate, so
+// it runs in virtual time against a model of a node.
+import { DndError, type Item, type Transaction, type TransactionOperation } from "@dnd/api";
+import { Semaphore, sleep } from "@dnd/async";
+import { expect } from "chai";
+import { inVirtualTime } from "./_test_utils.ts";
+import { runTransact } from "./transact.ts";
+
+const REQUEST_MS = 5;
+
+/** Keeps only the version of each key, and serves one request at a time. */
+class ModelNode {
+  readonly versions = new Map<string, number>();
+  readonly #cpu = new Semaphore(1);
+
+  work(durationMs: number): Promise<unknown> {
+    return this.#cpu.run(() => sleep(durationMs));
+  }
+
+  async entry<T>(key: string): Promise<Item<T>> {
+    await this.work(REQUEST_MS);
+    return { key, version: this.#versionOf(key), contentType: "text/plain" } as Item<T>;
+  }
+
+  async transaction(operations: readonly TransactionOperation[]): Promise<never[]> {
+    await this.work(REQUEST_MS);
+    const index = operations.findIndex(
+      (each) => each.op === "check" && each.ifMatch !== this.#versionOf(each.key),
+    );
+    if (index >= 0) {
+      throw new DndError("precondition-failed", "The check has failed", { index });
+    }
+    for (const { key } of operations.filter(({ op }) => op === "put")) {
+      this.versions.set(key, Number(this.#versionOf(key)) + 1);
+    }
+    return [];
+  }
+
+  #versionOf(key: string): string {
+    return String(this.versions.get(key) ?? 0);
+  }
+}
+
+describe("runTransact()", () => {
+  it("recovers from a pause while transactions on one busy key keep arriving", () =>
+    inVirtualTime(async () => {
+      const node = new ModelNode();
+      const order = (id: number) => async (tx: Transaction) => {
+        await tx.get(`orders/${id}`);
+        await tx.get("stock");
+        await sleep(10);
+        tx.put("stock", id);
+      };
+      void node.work(2_000);
+
+      const outcomes: Promise<unknown>[] = [];
+      while (outcomes.length < 450) {
+        const running = runTransact(node, order(outcomes.length), { timeoutMs: 10_000 });
+        outcomes.push(Promise.allSettled([running]));
+        await sleep(1000 / 28);
+      }
+      await Promise.all(outcomes);
+
+      expect(node.versions.get("stock")).to.equal(450);
+    }));
+});
