@@ -158,18 +158,30 @@ export class UpdateQueue {
   }
 
   /** Decides the commands that their callers still want, now that their wait has ended. */
-  async #start(commands: QueuedCommand[], signal: AbortSignal): Promise<BatchResults> {
+  #start(commands: QueuedCommand[], signal: AbortSignal): Promise<BatchResults> {
     const refusals = commands.map((command) => refusalOf(command, "start"));
-    const wanted = commands.filter((_, position) => refusals[position] === undefined);
-    if (wanted.length === 0) {
-      return refusals as Error[];
+    return this.#decideRest(commands, refusals, signal);
+  }
+
+  /**
+   * Decides the commands that have no failure. If some keys fail, the other commands start again in
+   * the same batch. In a new one, they could meet newcomers with such keys forever.
+   */
+  async #decideRest(
+    commands: readonly QueuedCommand[],
+    failures: readonly (Error | undefined)[],
+    signal: AbortSignal,
+  ): Promise<BatchResults> {
+    const rest = commands.filter((_, position) => failures[position] === undefined);
+    if (rest.length === 0) {
+      return failures as Error[];
     }
 
-    const results = await this.#decide(wanted, signal).then(
-      (decided) => resultsOf(wanted, decided),
-      (error: unknown) => failuresOf(wanted, error),
+    const results = await this.#decide(rest, signal).then(
+      (decided) => resultsOf(rest, decided),
+      (error: unknown) => this.#decideRest(rest, failuresOf(rest, error), signal),
     );
-    return refusals.map((refusal) => refusal ?? (results.shift() as BatchResults[number]));
+    return failures.map((failure) => failure ?? (results.shift() as BatchResults[number]));
   }
 
   async #decide(commands: readonly QueuedCommand[], signal: AbortSignal): Promise<Decided> {
@@ -217,14 +229,16 @@ function resultsOf(commands: readonly QueuedCommand[], decided: Decided): BatchR
   );
 }
 
-/** Fails the commands of a round, except those that do not need the one key that has failed. */
-function failuresOf(commands: readonly QueuedCommand[], error: unknown): BatchResults {
-  if (error instanceof KeyError) {
-    return commands.map(({ keys }) =>
-      keys.includes(error.key) ? (error.cause as Error) : DEFERRED,
-    );
+/** Fails the commands of a round, except those that need none of the keys that have failed. */
+function failuresOf(commands: readonly QueuedCommand[], error: unknown): (Error | undefined)[] {
+  const toError = (cause: unknown) => (cause instanceof Error ? cause : new Error(String(cause)));
+  if (!(error instanceof KeyError)) {
+    return commands.map(() => toError(error));
   }
-  throw error;
+  return commands.map(({ keys }) => {
+    const failedKey = keys.find((key) => error.causes.has(key));
+    return failedKey === undefined ? undefined : toError(error.causes.get(failedKey));
+  });
 }
 
 /** Asks an update's request whether to go on. */

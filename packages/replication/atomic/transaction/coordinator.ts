@@ -40,13 +40,13 @@ import { Proposer, type ProposerNode, type ProposerOptions } from "../proposer.t
 import { decidedBytesOf, type KeyStates, MAX_TRANSACTION_BYTES } from "./evaluate_steps.ts";
 import { KeyBallots } from "./key_ballots.ts";
 
-/** The failure of one key, before anything was decided. Commands without it can start again. */
+/** The failure of some keys, before anything was decided. Commands without them can start again. */
 export class KeyError extends Error {
-  readonly key: string;
+  readonly causes: ReadonlyMap<string, unknown>;
 
-  constructor(key: string, cause: unknown) {
-    super("A key of the round has failed", { cause });
-    this.key = key;
+  constructor(causes: ReadonlyMap<string, unknown>) {
+    super("Some keys of the round have failed");
+    this.causes = causes;
   }
 }
 
@@ -246,13 +246,14 @@ export class TransactionCoordinator {
 
     const decision: Decision = { keys: [] };
     const committed = new Map<string, Entry>();
+    const failures = new Map<string, unknown>();
     prepared.forEach(({ key, votes }, position) => {
       const state = states.get(key) as KeyState;
       const entry = state.isChanged || restated.has(key) ? state.finish() : undefined;
       // The record is on the disks of the first key, and needs space for all values.
       for (const each of entry?.value === undefined ? [] : [{ key, votes }, prepared[0]]) {
         if (each !== undefined && !this.#replicas.hasSpace(each.key, each.votes)) {
-          throw new KeyError(each.key, diskFullError());
+          failures.set(each.key, diskFullError());
         }
       }
       if (entry !== undefined || state.addedReceipts.length > 0) {
@@ -263,6 +264,9 @@ export class TransactionCoordinator {
         committed.set(key, final);
       }
     });
+    if (failures.size > 0) {
+      throw new KeyError(failures);
+    }
     return { decision, results, committed };
   }
 
@@ -308,16 +312,19 @@ function countThatFit(commands: readonly PendingUpdate[], states: KeyStates): nu
   return firstExcess === -1 ? commands.length : Math.max(firstExcess, 1);
 }
 
-/** Runs a step for all keys at once. */
-function forEachKey<Item extends { key: string }, T>(
+/** Runs a step for all keys at once. It finds all that fail, or each would cost another round. */
+async function forEachKey<Item extends { key: string }, T>(
   items: readonly Item[],
   step: (item: Item, position: number) => Promise<T>,
 ): Promise<T[]> {
-  return Promise.all(
+  const failures = new Map<string, unknown>();
+  const results = await Promise.all(
     items.map((item, position) =>
-      step(item, position).catch((error: unknown) => {
-        throw new KeyError(item.key, error);
-      }),
+      step(item, position).catch((error: unknown) => void failures.set(item.key, error)),
     ),
   );
+  if (failures.size > 0) {
+    throw new KeyError(failures);
+  }
+  return results as T[];
 }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { sleep } from "@dnd/async";
+import { performance, sleep } from "@dnd/async";
 import { decode, type Entry, isRecordKey } from "@dnd/protocol";
 import { expect } from "chai";
 import { blackhole, failureOf, LiveCluster, type LiveNode, textOf } from "../../_test_utils.ts";
@@ -139,6 +139,34 @@ describe("A transaction", () => {
     );
     expect(new Set(messages.map(({ key }) => key).filter(isRecordKey)).size).to.equal(1);
     expect(await valuesOf("shared")).to.deep.equal(["100"]);
+  });
+
+  it("is not held up by a stream of others that share its key and cannot reach theirs", async () => {
+    const lost = nodes.slice(3);
+    const keys = Array.from({ length: 50 }, (_, at) => `stream/${at}`);
+    await transact(keys.map((key) => put(key, "0")));
+    await sleep(100);
+    const isAvailable = (key: string) => lost.some(({ map }) => map.get(key) === undefined);
+    const [counter, own] = keys.filter(isAvailable) as [string, string];
+    lost.forEach(({ id }) => cluster.network.update(id, { isAlive: false }));
+    cluster.network.intercept = () => sleep(20);
+
+    const unavailable = keys.filter((key) => !isAvailable(key));
+    const stream = Array.from({ length: 150 }, async (_, at) => {
+      const key = unavailable[at % unavailable.length] as string;
+      await sleep(at * 20);
+      return (await failureOf(transact([put(key, ""), add(counter, 1)]))).outcome;
+    });
+    await sleep(100);
+    const startedAt = performance.now();
+    await transact([put(own, ""), add(counter, 1)]);
+    const durationMs = performance.now() - startedAt;
+    const outcomes = new Set(await Promise.all(stream));
+    lost.forEach(({ id }) => cluster.network.update(id, { isAlive: true }));
+    await sleep(3_000);
+
+    expect(durationMs).to.be.below(1_500);
+    expect(outcomes).to.deep.equal(new Set(["not-applied"]));
   });
 
   it("names no other key to those who share its round or meet its lock", async () => {
