@@ -49,6 +49,8 @@ export interface ProposerOptions {
   onRetry?: () => void;
   /** Is called before each wait for the lock of a transaction. */
   onLockWait?: () => void;
+  /** A ballot of the caller's own on the key, which may be a reservation. It is not waited for. */
+  after?: string;
 }
 
 /**
@@ -72,7 +74,7 @@ export class Proposer {
     replicas: StrictReplicas,
     key: string,
     commands: readonly PendingUpdate[],
-    { signal, onRetry, onLockWait }: ProposerOptions,
+    { signal, onRetry, onLockWait, after }: ProposerOptions,
   ) {
     this.#node = node;
     this.#replicas = replicas;
@@ -80,6 +82,9 @@ export class Proposer {
     this.#commands = commands;
     this.#signal = signal;
     this.#ballots = new Ballots(node.clock, signal, onRetry);
+    if (after !== undefined) {
+      this.#ballots.exceed(after);
+    }
     this.#lockWaits = new LockWaits(node.settler, signal, onLockWait);
   }
 

@@ -92,6 +92,22 @@ describe("A read-modify-write at quorum", () => {
     }
   }
 
+  it("is finished for a transaction without waiting for that one's own reservation", async () => {
+    await incrementWithoutCommit();
+    const node = cluster.nodes.find((each) => each !== roles.outsider) as TestNode;
+    const { signal } = patiently();
+    const replicas = new Strict(node, { level: "quorum", signal });
+    const reservation = nextVersion(Date.now() + 900);
+    await replicas.poll({ key: "k", ballot: reservation });
+    const startedAt = Date.now();
+
+    const options = { signal, after: reservation };
+    await new Proposer(proposerNodeOf(node), replicas, "k", [], options).decide();
+
+    expect(Date.now() - startedAt).to.be.below(400);
+    expect(textOf(await quorumRead(node))).to.equal("1");
+  });
+
   it("gives each of many competing increments a number of its own", async () => {
     cluster.network.intercept = () => sleep(5 * Math.random());
     const clients = [...cluster.nodes, ...cluster.nodes].map(async (node) => [

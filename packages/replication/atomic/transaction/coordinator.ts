@@ -183,7 +183,8 @@ export class TransactionCoordinator {
         return "restart";
       }
       if (hasOpenProposal(current)) {
-        await new Proposer(this.#node, this.#replicas, key, [], { signal: this.#signal }).decide();
+        const options = { signal: this.#signal, after: ballot };
+        await new Proposer(this.#node, this.#replicas, key, [], options).decide();
         return "restart";
       }
       if (current.partialWrite !== undefined) {
