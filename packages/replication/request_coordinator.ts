@@ -7,12 +7,12 @@ import {
   type DegradedRequests,
   hasCode,
   invalidArgument,
+  isReadOnly,
 } from "@dnd/api";
 import { EwmaRate, performance } from "@dnd/async";
 import { type EntryHeader, partitionOf } from "@dnd/protocol";
 import {
   checkTransaction,
-  isReadOnly,
   transact,
   type TransactionOperation,
   type TransactionOptions,
@@ -162,7 +162,7 @@ export class RequestCoordinator {
     // It passes the gate as a run on its first key.
     const context = this.#begin(request);
     const set: KeySet = {
-      kind: isReadOnly(operations) ? "read" : "update",
+      kind: operations.every(isReadOnly) ? "read" : "update",
       level: "quorum",
       bytes: 0,
       keyCount: Math.min(operations.length, MAX_SET_KEYS),

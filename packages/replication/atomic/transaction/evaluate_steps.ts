@@ -1,5 +1,5 @@
 // Applies the operations of a transaction, its *steps*, to the states of its keys: all, or none.
-import { DndError } from "@dnd/api";
+import { atIndex, DndError } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import type { UpdateRequest } from "../change.ts";
 import type { CommandResult, KeyState } from "../key_state.ts";
@@ -81,15 +81,6 @@ export function evaluateSteps(request: TransactionRequest, states: KeyStates): C
 export function decidedBytesOf({ key, value, contentType = "" }: Entry): number {
   const textBytes = 2 * Buffer.byteLength(key) + Buffer.byteLength(contentType);
   return ENTRY_OVERHEAD_BYTES + textBytes + (value?.length ?? 0);
-}
-
-/** Makes the error of an operation that of its transaction. */
-export function atIndex(error: unknown, index: number): unknown {
-  if (!(error instanceof DndError)) {
-    return error;
-  }
-  const message = `Operation ${index} of the transaction: ${error.message}`;
-  return new DndError(error.code, message, { outcome: "not-applied", index });
 }
 
 function tooLargeError(isWrite: boolean): DndError {

@@ -1,7 +1,14 @@
 // A client's transaction: its operations are checked, and become the steps of one command, which
 // waits in the queues of its keys like an update (gate/update_queue.ts). With one key, it is then
 // decided like an update too. paxos/transaction.ts has the protocol for several.
-import { checkPreconditions, DndError, invalidArgument, type Preconditions } from "@dnd/api";
+import {
+  checkPreconditions,
+  DndError,
+  invalidArgument,
+  isReadOnly,
+  mapOperations,
+  type Preconditions,
+} from "@dnd/api";
 import { partitionOf } from "@dnd/protocol";
 import { checkKey } from "@dnd/store/replica";
 import type { NodeContext } from "../../context.ts";
@@ -23,12 +30,7 @@ import { toStep } from "../operations.ts";
 import { statesOf } from "../read_only_update.ts";
 import { keyedSendOfAll } from "../recorded_response.ts";
 import { awaitReplicas, type UpdateOptions, type UpdateTicket } from "../update.ts";
-import {
-  atIndex,
-  evaluateSteps,
-  type StepResult,
-  type TransactionRequest,
-} from "./evaluate_steps.ts";
+import { evaluateSteps, type StepResult, type TransactionRequest } from "./evaluate_steps.ts";
 import { readTogether } from "./read_only.ts";
 
 const MAX_OPERATIONS = 1_000;
@@ -61,22 +63,12 @@ export function checkTransaction(
   }
   checkTag({ op: "touch", idempotencyKey });
 
-  for (const [index, operation] of operations.entries()) {
-    try {
-      checkStep(operation, maxValueBytes);
-      if (operation.op === "modify" && idempotencyKey !== undefined) {
-        throw invalidArgument(
-          "The result of a function cannot be repeated: use no idempotency key",
-        );
-      }
-    } catch (error) {
-      throw atIndex(error, index);
+  mapOperations(operations, (operation) => {
+    checkStep(operation, maxValueBytes);
+    if (operation.op === "modify" && idempotencyKey !== undefined) {
+      throw invalidArgument("The result of a function cannot be repeated: use no idempotency key");
     }
-  }
-}
-
-export function isReadOnly(operations: readonly TransactionOperation[]): boolean {
-  return operations.every(({ op }) => op === "get" || op === "check");
+  });
 }
 
 /** Runs a transaction that has passed {@linkcode checkTransaction}. It has one result. */
@@ -107,7 +99,7 @@ export async function transact(
     return { results: [{ status: "fulfilled", value } as const], isDegraded: false };
   };
 
-  if (isReadOnly(operations)) {
+  if (operations.every(isReadOnly)) {
     const replicas = new Strict(context, { level: "quorum", signal });
     const entries = await readTogether(replicas, keys, checkSizes);
     if (entries !== undefined) {
@@ -161,7 +153,7 @@ function toRequest(
   ticket: UpdateTicket,
   { idempotencyKey, maxValueBytes = Infinity }: TransactionOptions,
 ): TransactionRequest {
-  const isRepeatable = idempotencyKey !== undefined && !isReadOnly(operations);
+  const isRepeatable = idempotencyKey !== undefined && !operations.every(isReadOnly);
   const sizes = operations.map((each) => (each.op === "check" ? 0 : valueBytesOf(each)));
   return {
     keys: [...new Set(operations.map(({ key }) => key))],
