@@ -46,6 +46,10 @@ describe("Transport", () => {
   });
 
   describe("writes without a tag", () => {
+    /** Leaves out the health checks, which a search for a majority sends. */
+    const writesOf = ({ requests }: ScriptedNode) =>
+      requests.filter((request) => !request.startsWith("GET "));
+
     for (const problem of [
       { status: 503, code: "not-ready", outcome: "not-applied" },
       { status: 429, code: "too-many-requests" },
@@ -55,7 +59,7 @@ describe("Transport", () => {
 
         await client.put("k", 1);
 
-        expect(second.requests).to.deep.equal(["PUT /kv/k?timeout=9s"]);
+        expect(writesOf(second)).to.deep.equal(["PUT /kv/k?timeout=9s"]);
       });
     }
 
@@ -70,7 +74,7 @@ describe("Transport", () => {
         const error = await rejectionOf(client.put("k", 1));
 
         expect(error.code).to.equal(problem.code);
-        expect(second.requests).to.deep.equal([]);
+        expect(writesOf(second)).to.deep.equal([]);
       });
     }
 
@@ -80,7 +84,7 @@ describe("Transport", () => {
       const error = await rejectionOf(client.delete("k"));
 
       expect(error).to.include({ code: "unreachable", outcome: "unknown" });
-      expect(second.requests).to.deep.equal([]);
+      expect(writesOf(second)).to.deep.equal([]);
     });
 
     it("does not retry a write when an established connection loses its route", async () => {

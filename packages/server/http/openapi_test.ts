@@ -160,7 +160,9 @@ describe("the OpenAPI document", () => {
       expect(responses, operationId).to.include.keys("4XX", "5XX").but.not.include.keys("default");
 
       for (const { content } of Object.values(responses).filter((response) => response.content)) {
-        const [first, ...others] = Object.keys(content ?? {});
+        const [first, ...rest] = Object.keys(content ?? {});
+        // A stream of progress comes only on request, so a generated client need not expect it.
+        const others = rest.filter((type) => !type.endsWith("ndjson"));
         const decodable = others.length > 0 ? /octet-stream$/ : /^text\/|[/+]json$|octet-stream$/;
         expect(first, operationId).to.match(decodable);
       }
