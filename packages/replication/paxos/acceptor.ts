@@ -19,6 +19,8 @@ interface AcceptorState {
   /** The proposal register. */
   accepted: Entry | undefined;
   entry: Entry | undefined;
+  /** The ballot of the key's lock, if it has one once the entry has been read. */
+  lockBallot?: string | undefined;
   isDiskFull: boolean;
 }
 
@@ -42,11 +44,11 @@ export function prepare(
 /** Phase 1b: answers a Prepare with the highest proposal that the acceptor has accepted. */
 export function promise(
   { ballot, proposal }: PaxosMessage,
-  { accepted, entry, isDiskFull }: AcceptorState,
+  { accepted, entry, lockBallot, isDiskFull }: AcceptorState,
 ): Vote {
   assertInvariant(proposal === undefined, "only a Prepare is answered with a promise");
   return {
-    highestBallot: later(ballot, accepted?.version),
+    highestBallot: later(later(ballot, accepted?.version), lockBallot),
     acceptedBallot: accepted?.version ?? "",
     accepted: accepted && proposalIn(accepted),
     entry,

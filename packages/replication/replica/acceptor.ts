@@ -32,9 +32,10 @@ const UNREADABLE_VOTE: Vote = {
  * @throws {DndError} if the store fails
  */
 export async function voteOnAll(
-  { map, placement }: ReplicaContext,
+  context: ReplicaContext,
   messages: PaxosMessage[],
 ): Promise<{ votes: Vote[]; covered: PartitionSet }> {
+  const { map, placement } = context;
   const { reader, clock } = map;
   const covered = trackCoverage(placement);
   const isDiskFull = (await map.disk.availableBytes({ allowsRecent: true })) === 0;
@@ -83,13 +84,11 @@ export async function voteOnAll(
     }
   });
   if (locked.length > 0) {
-    await addNewerEntries({ map, placement }, locked, votes, onUnreadable);
+    await addNewerEntries(context, locked, votes, onUnreadable);
   }
 
   const answers =
-    promised.length === 0
-      ? []
-      : await answerPrepares({ map, placement }, promised, isDiskFull, onUnreadable);
+    promised.length === 0 ? [] : await answerPrepares(context, promised, isDiskFull, onUnreadable);
   promised.forEach((message, position) => votes.set(message, answers[position] ?? DEFERRED_VOTE));
 
   // Abstain for every key with an unreadable record. The votes above treat such a record as absent,
@@ -142,7 +141,7 @@ async function addNewerEntries(
 
 /** Returns the votes for as many promised Prepares as fit into a response, and at least one. */
 async function answerPrepares(
-  context: Pick<ReplicaContext, "map" | "placement">,
+  context: ReplicaContext,
   prepares: readonly PaxosMessage[],
   isDiskFull: boolean,
   onUnreadable: (key: string) => void,
@@ -167,8 +166,16 @@ async function answerPrepares(
   const proposals = await reader.readAll(proposalKeys.slice(0, count), "entry", onUnreadable);
   const entries = await reader.readAll(keys.slice(0, count), "entry", onUnreadable);
 
+  // Look for a lock that has arrived between those reads, whose ballot then refuses the Prepare. The
+  // entry may be pending, and a round that changes nothing would report it without waiting.
+  const lockedKeys = keys.slice(0, count).filter((key) => context.locks.mayHave(key));
+  const locks = await reader.readAll(lockedKeys.map(proposalKey), "header", onUnreadable);
+  const lockBallots = new Map(lockedKeys.map((key, at) => [key, locks[at]?.version]));
+
   return proposals.map(unlessSuspect).map((accepted, position) => {
+    const message = prepares[position] as PaxosMessage;
     const entry = unlessSuspect(entries[position]);
-    return promise(prepares[position] as PaxosMessage, { accepted, entry, isDiskFull });
+    const lockBallot = lockBallots.get(message.key);
+    return promise(message, { accepted, entry, lockBallot, isDiskFull });
   });
 }
