@@ -111,7 +111,8 @@ export class UpdateQueue {
     const handleAbort = () => {
       const aborted = commands.filter(({ signal }) => signal.aborted);
       if (aborted.length === commands.length) {
-        batch.abort();
+        // A wait for a lock fails with this reason, which the callers get.
+        batch.abort(new DndError("timeout", "Timed out waiting for the transaction on a key"));
       } else {
         aborted.forEach((command) => command.abandon(command.signal.reason));
       }
