@@ -13,7 +13,7 @@ import {
   type Round,
 } from "../paxos/proposer.ts";
 import { Receipts } from "../paxos/receipts.ts";
-import type { Settler } from "../paxos/transaction.ts";
+import { lockReplacementFor, type Settler } from "../paxos/transaction.ts";
 import { Ballots } from "./ballots.ts";
 import {
   type Decided,
@@ -136,7 +136,12 @@ export class Proposer {
       if (current.kind === "committed" && current.partialWrite !== undefined) {
         await replicas.writeBack(current.partialWrite);
       }
-      return { ...outcome, acked: 0 };
+      const isOutbid =
+        current.hasLock &&
+        (await this.#ballots.backOffIfOutbid(
+          await replicas.poll(lockReplacementFor({ key, ballot, current })),
+        ));
+      return isOutbid ? "restart" : { ...outcome, acked: 0 };
     }
 
     // 3. Accept.

@@ -74,7 +74,7 @@ export function needsAccept(
   current: CurrentState,
   needsDecision: boolean,
 ): boolean {
-  return needsDecision || hasOpenProposal(current) || current.hasLock || ownAttempts.size > 0;
+  return needsDecision || hasOpenProposal(current) || ownAttempts.size > 0;
 }
 
 /**

@@ -167,6 +167,14 @@ export function unlockFor(
   return { key, ballot: ballot + ballot, proposal };
 }
 
+/**
+ * Returns the Accept with which a round that changes nothing replaces a lock. Like an unlock, it has
+ * no entry, so that a full disk can store it. The key's entry must be on a majority.
+ */
+export function lockReplacementFor(prepared: PreparedKey): PaxosMessage {
+  return { ...unlockFor(prepared, undefined), ballot: prepared.ballot };
+}
+
 /** What a decision says about one of its keys. */
 export type KeyDecision = Decision["keys"][number];
 
