@@ -24,7 +24,10 @@ interface Acknowledged {
 
 export class Clients {
   readonly #cluster: SimulatedCluster;
-  readonly #races = Array.from({ length: RACE_COUNT }, (_, index) => new Race(`race${index}`));
+  readonly #races = Array.from(
+    { length: RACE_COUNT },
+    (_, index) => new Race({ prefix: `race${index}`, keyCounts: [1, 2, 3] }),
+  );
   readonly #locks = Array.from({ length: LOCK_COUNT }, (_, index) => ({
     key: `lock/${index}`,
     token: "",

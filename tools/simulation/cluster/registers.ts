@@ -1,5 +1,5 @@
 // Checks on the state of consensus: clients never see it, and an idle cluster does not keep it.
-import { type Entry, isInternalKey, type KeyVersion } from "@dnd/protocol";
+import { decode, type Entry, isInternalKey, isRecordKey, type KeyVersion, ownerOf } from "@dnd/protocol";
 import { versionTime, withoutBallot } from "@dnd/store/replica";
 import { invariant } from "../invariant_violation.ts";
 import { MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
@@ -13,6 +13,7 @@ export const REGISTER_EXPIRY_MS: number = 16 * MINUTE_MS;
 export function assertFitForClients<T extends KeyVersion>(record: T): T {
   const { key, version } = record;
   invariant(!isInternalKey(key), `A client saw the register "${key}"`);
+  invariant(!isRecordKey(key), `A client saw the record "${key}"`);
   invariant(version === withoutBallot(version), `A client saw the ballot in ${version}`);
   return record;
 }
@@ -23,6 +24,31 @@ export async function registersOf({ map }: SimulatedNode): Promise<Entry[]> {
     registers.push(...page);
   }
   return registers;
+}
+
+/** Checks that the disks of the running nodes have no lock of a transaction, after this long. */
+export async function assertNoLocks(
+  nodes: readonly SimulatedNode[],
+  timeoutMs: number,
+): Promise<void> {
+  const deadline = Date.now() + timeoutMs;
+  const findLocks = async (node: SimulatedNode) =>
+    (await registersOf(node)).filter(isLock).map(({ key }) => `"${ownerOf(key)}" on ${node.id}`);
+
+  while (true) {
+    const isLastCheck = Date.now() >= deadline;
+    const locks = (await Promise.all(nodes.filter(({ isUp }) => isUp).map(findLocks))).flat();
+    if (locks.length === 0) {
+      return;
+    }
+    invariant(!isLastCheck, `These keys stay locked: ${locks.join(", ")}`);
+    await sleep(Math.min(SECOND_MS / 2, deadline - Date.now()));
+  }
+}
+
+/** A promise is empty, and so decodes as a proposal without a lock. */
+function isLock({ value = new Uint8Array() }: Entry): boolean {
+  return decode("Proposal", value).lock !== undefined;
 }
 
 /** Lets the current registers expire, and gives the nodes time to notice and to sweep. */

@@ -1,35 +1,43 @@
-import { DndError, kindOf } from "@dnd/api";
-import type { Entry } from "@dnd/protocol";
-import { type ChangeFunction, ClientRequest, type Replicator } from "@dnd/replication";
+import { kindOf } from "@dnd/api";
+import { ClientRequest, type Operation as KeyRequest } from "@dnd/replication";
 import { assertNoProgrammingError } from "../cluster/errors.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
-import { assertFitForClients } from "../cluster/registers.ts";
 import { invariant } from "../invariant_violation.ts";
-import { putOrDelete } from "../scenarios/fixtures.ts";
 import { requestWithin } from "../virtual_time.ts";
-import { type Call, isLinearizable, type Operation, type Outcome } from "./linearizability.ts";
+import {
+  type Call,
+  isLinearizable,
+  operationsOf,
+  type Outcome,
+  type Transaction,
+} from "./linearizability.ts";
 import type { RepeatableWrite, RepeatingClient } from "./repeating_client.ts";
+import { outcomeOfError, toRequest, toResult } from "./requests.ts";
+import { isWrite, type Operation } from "./specification.ts";
 
 /** An operation that a client can repeat. */
-export type Write = Exclude<Operation, { kind: "read" | "modify" }>;
+export type Write = Exclude<Operation, { kind: "read" | "modify" | "check" }>;
 
 /**
- * Sends operations on one key, which starts out absent, and records their outcomes. A degraded read
- * is left out, and a degraded write counts like one that has timed out, which a running update may
- * discard. Nothing else is excused.
+ * Sends operations and transactions on a few keys, which start out absent, and records their
+ * outcomes. A degraded read is left out, and a degraded write counts like one that has timed out,
+ * which a running update may discard. Nothing else is excused.
  */
 export class History {
-  readonly key: string;
-  /** The version in the latest response that had one. */
-  lastVersion = "";
+  readonly keys: readonly [string, ...string[]];
+  /** For each key, the version in the latest response that had one. */
+  readonly lastVersions: Map<string, string> = new Map();
   readonly #chooseLevel: () => "quorum" | undefined;
   readonly #calls: Call[] = [];
   #eventCount = 0;
 
   /** @param chooseLevel returns the level of each operation, or undefined for the default */
-  constructor(key: string, chooseLevel: () => "quorum" | undefined = () => "quorum") {
+  constructor(
+    keys: readonly [string, ...string[]],
+    chooseLevel: () => "quorum" | undefined = () => "quorum",
+  ) {
     this.#chooseLevel = chooseLevel;
-    this.key = key;
+    this.keys = keys;
   }
 
   /** How many calls have this status. Those in progress count as unknown. */
@@ -37,43 +45,54 @@ export class History {
     return this.#calls.filter(({ outcome }) => outcome.status === status).length;
   }
 
-  /** Sends an operation through a node that is up. A request that fails is an outcome too. */
-  async call(node: SimulatedNode, operation: Operation, timeoutMs?: number): Promise<Outcome> {
+  /** Sends a request through a node that is up. A request that fails is an outcome too. */
+  async call(
+    node: SimulatedNode,
+    operation: Operation | Transaction,
+    timeoutMs?: number,
+  ): Promise<Outcome> {
     const { replicator } = node;
     const request = timeoutMs === undefined ? new ClientRequest() : requestWithin(timeoutMs);
     const level = this.#chooseLevel();
     const call = this.#begin(operation);
     call.mayDegrade = level === undefined;
 
-    const [result] = await Promise.allSettled([this.#send(replicator, operation, level, request)]);
-    if (result.status === "rejected") {
-      assertNoProgrammingError(result.reason);
+    const requests = operationsOf(call.operation).map(toRequest);
+    const options = { r: level, w: level, request };
+    const [response] = await Promise.allSettled([
+      operation.kind === "transaction"
+        ? replicator.coordinator.transact(requests, options)
+        : replicator.coordinator.execute(requests[0] as KeyRequest, options),
+    ]);
+    if (response.status === "rejected") {
+      assertNoProgrammingError(response.reason);
     }
     if (!node.isUp || node.replicator !== replicator) {
       // The process has ended, so its response never reaches the client.
       return call.outcome;
     }
-    return request.isDegraded ? call.outcome : this.#end(call, result);
+    return request.isDegraded ? call.outcome : this.#end(call, response, false);
   }
 
-  /** Sends a write through a client that repeats it. All its copies count as one call. */
+  /** Sends a write through a client that repeats it. All its sends count as one call. */
   async callRepeatedly(
     client: RepeatingClient,
-    operation: Write,
+    operation: Write | Transaction,
     timeoutMs?: number,
   ): Promise<Outcome> {
     const call = this.#begin(operation);
-    const sent = toWriteOperation(this.key, operation);
-    // The client does not tell whether an answer is degraded, which only an update never is.
-    const w = kindOf(sent) === "update" ? this.#chooseLevel() : "quorum";
-    const write = client.write(sent, { w, timeoutMs });
-    const [result] = await Promise.allSettled([write.then(({ entry }) => entry)]);
+    const requests = operationsOf(call.operation).map(toRequest);
+    const write = requests[0] as RepeatableWrite;
 
-    const outcome = this.#end(call, result);
-    if (outcome.status === "ok" && operation.kind !== "increment") {
-      outcome.omitsValue = outcome.value === undefined;
-    }
-    return outcome;
+    // The client does not tell whether an answer is degraded, which an unconditional write can be.
+    const isTransaction = operation.kind === "transaction";
+    const w = isTransaction || kindOf(write) === "update" ? this.#chooseLevel() : "quorum";
+    const [response] = await Promise.allSettled([
+      isTransaction
+        ? client.transact(requests, { w, timeoutMs })
+        : client.write(write, { w, timeoutMs }),
+    ]);
+    return this.#end(call, response, true);
   }
 
   /**
@@ -82,87 +101,48 @@ export class History {
    * @throws {InvariantViolation}
    */
   async verify(node: SimulatedNode): Promise<void> {
-    const { status } = await this.call(node, { kind: "read" });
-    invariant(status === "ok", `${node.id} cannot read the final state of "${this.key}"`);
+    for (const key of this.keys) {
+      const { status } = await this.call(node, { kind: "read", key });
+      invariant(status === "ok", `${node.id} cannot read the final state of "${key}"`);
+    }
 
     const calls = this.#calls.map((call) => JSON.stringify(call)).join("\n");
-    invariant(isLinearizable(this.#calls), `"${this.key}" is not linearizable:\n${calls}`);
+    invariant(
+      isLinearizable(this.#calls),
+      `The history of ${this.keys.join(", ")} is not linearizable:\n${calls}`,
+    );
   }
 
-  #begin(operation: Operation): Call {
-    const outcome: Outcome = { status: operation.kind === "read" ? "not-applied" : "unknown" };
-    const call: Call = { operation, outcome, start: this.#eventCount++, end: Infinity };
+  #begin(request: Operation | Transaction): Call {
+    const withKey = (each: Operation) => ({ key: this.keys[0], ...each });
+    const operation =
+      request.kind === "transaction"
+        ? { ...request, operations: request.operations.map(withKey) }
+        : withKey(request);
+
+    const status = operationsOf(operation).some(isWrite) ? "unknown" : "not-applied";
+    const call: Call = { operation, outcome: { status }, start: this.#eventCount++, end: Infinity };
     this.#calls.push(call);
     return call;
   }
 
-  #end(call: Call, result: PromiseSettledResult<Entry | number | undefined>): Outcome {
+  #end(call: Call, response: PromiseSettledResult<unknown>, isRepeated: boolean): Outcome {
     call.end = this.#eventCount++;
-    if (result.status === "rejected") {
-      call.outcome = outcomeOfError(result.reason) ?? call.outcome;
-    } else if (result.value === undefined) {
-      call.outcome = { status: "ok" };
-    } else if (typeof result.value === "number") {
-      call.outcome = { status: "ok", value: result.value };
-    } else {
-      const { value, version } = assertFitForClients(result.value);
-      call.outcome = { status: "ok", value: value && Number(Buffer.from(value)), version };
-      this.lastVersion = version;
+    if (response.status === "rejected") {
+      call.outcome = outcomeOfError(response.reason) ?? call.outcome;
+      return call.outcome;
     }
+
+    const isTransaction = call.operation.kind === "transaction";
+    const responses = isTransaction ? (response.value as unknown[]) : [response.value];
+    const results = operationsOf(call.operation).map((operation, index) => {
+      const result = toResult(operation, responses[index], isRepeated || isTransaction);
+      if (operation.key !== undefined && result.version !== undefined) {
+        this.lastVersions.set(operation.key, result.version);
+      }
+      return result;
+    });
+    call.outcome = isTransaction ? { status: "ok", results } : { status: "ok", ...results[0] };
     return call.outcome;
   }
-
-  async #send(
-    { coordinator }: Replicator,
-    operation: Operation,
-    level: "quorum" | undefined,
-    request: ClientRequest,
-  ): Promise<Entry | number | undefined> {
-    const { key } = this;
-    const options = { r: level, w: level, request };
-
-    switch (operation.kind) {
-      case "read":
-        return coordinator.execute({ op: "get", key }, options);
-      case "modify":
-        return coordinator.execute({ op: "modify", key, change: changeFor(operation) }, options);
-      default:
-        return (await coordinator.execute(toWriteOperation(key, operation), options)).entry;
-    }
-  }
-}
-
-function toWriteOperation(key: string, operation: Write): RepeatableWrite {
-  switch (operation.kind) {
-    case "touch":
-      return { op: "touch", key };
-    case "increment":
-      return { op: "increment", key, by: operation.by };
-    case "write": {
-      const { ifMatch, ifNoneMatch } = operation;
-      const value = operation.value === undefined ? undefined : Buffer.from(`${operation.value}`);
-      return { ...putOrDelete(key, value), ifMatch, ifNoneMatch };
-    }
-  }
-}
-
-function changeFor({ effect }: Operation & { kind: "modify" }): ChangeFunction<number | undefined> {
-  return (current) => {
-    const result = current && Number(Buffer.from(current.value));
-    if (typeof effect === "string") {
-      return { next: effect === "delete" ? null : undefined, result };
-    }
-    return { next: { value: Buffer.from(`${(result ?? 0) + effect.add}`) }, result };
-  };
-}
-
-/** Returns undefined if the error leaves the outcome open. */
-function outcomeOfError(error: unknown): Outcome | undefined {
-  if (!(error instanceof DndError)) {
-    throw error;
-  }
-  if (error.code === "precondition-failed" || error.code === "not-found") {
-    return { status: "refused" };
-  }
-  return error.outcome === "not-applied" ? { status: "not-applied" } : undefined;
 }

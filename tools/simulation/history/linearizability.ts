@@ -1,35 +1,41 @@
-// An exact linearizability checker for one key (Wing and Gong, 1993, with the memoization of Lowe,
-// "Testing for Linearizability", 2017). It searches for an order of the calls that respects real
-// time, and in which each outcome is what a single copy of the key would have returned.
+// An exact linearizability checker (Wing and Gong, 1993, with the memoization of Lowe, "Testing for
+// Linearizability", 2017). It searches for an order of the calls that respects real time, and in
+// which each outcome is what a single copy of the keys would have returned. All keys of a history
+// are one object, and a transaction is one call, so this is also strict serializability.
 //
-// The specification includes versions: every write has a greater version than the one before it.
-// A call whose outcome is unknown may take effect at any time after it began, or never.
+// The documented guarantees leave three freedoms:
 //
-// A degraded write is such a call, with one more freedom. An update that was already running when
-// the write took effect may have missed it, and then discards it, even if a read has returned it.
+// - A call whose outcome is unknown may take effect at any time after it began, or never.
+// - A degraded write is such a call. Moreover, an update or a transaction that was already running
+//   when the write took effect may have missed it, even if a read has returned it. If it changes
+//   the key, it discards the write.
+// - The moment at which a value expires is not linearizable, so any call may find a value with a TTL
+//   absent.
+import {
+  ABSENT,
+  apply,
+  isRefused,
+  isWrite,
+  type Operation,
+  type Result,
+  type State,
+} from "./specification.ts";
 
-/** A request of a client. A write without a value is a delete. */
-export type Operation =
-  | { kind: "read" }
-  | { kind: "write"; value?: number; ifMatch?: string; ifNoneMatch?: "*" }
-  | { kind: "increment"; by: number }
-  | { kind: "touch" }
-  /** A change function. It returns the value that it has found, and no version. */
-  | { kind: "modify"; effect: "none" | "delete" | { add: number } };
+export interface Transaction {
+  kind: "transaction";
+  operations: readonly Operation[];
+}
 
 export type Outcome =
-  /**
-   * The state that was read or written. A read of an absent key has neither a value nor a version.
-   * The response to a repeated put or touch may omit the value.
-   */
-  | { status: "ok"; value?: number; version?: string; omitsValue?: boolean }
-  /** A precondition has failed, or a touch has found no value. */
-  | { status: "refused" }
+  /** A transaction has one result for each operation. */
+  | ({ status: "ok"; results?: Result[] } & Result)
+  /** In a transaction, `index` is the position of the operation that was refused. */
+  | { status: "refused"; index?: number }
   | { status: "not-applied" }
   | { status: "unknown" };
 
 export interface Call {
-  operation: Operation;
+  operation: Operation | Transaction;
   outcome: Outcome;
   /** Positions in one sequence of all beginnings and ends. */
   start: number;
@@ -38,129 +44,120 @@ export interface Call {
   mayDegrade?: boolean;
 }
 
-interface State {
-  value: number | undefined;
-  /** The latest version that a client was told. */
-  version: string;
-  /** Whether a call that returned no version has replaced that version since. */
-  isVersionHidden: boolean;
+interface KeyState {
+  current: State;
+  /** The states that only degraded writes have replaced, for calls that began before `until`. */
+  overwritten: readonly { state: State; until: number }[];
 }
 
-/** A state that only degraded writes have replaced. */
-interface Overwritten {
-  state: State;
-  /** The updates that began before this position may still build on the state. */
-  until: number;
-}
+type Store = Readonly<Record<string, KeyState>>;
 
-/** Whether the calls are linearizable on a key that is absent at first. */
+const UNWRITTEN: KeyState = { current: ABSENT, overwritten: [] };
+
+/** Whether the calls are linearizable on keys that are absent at first. */
 export function isLinearizable(calls: readonly Call[]): boolean {
   const visited = new Set<string>();
 
-  const search = (
-    remaining: readonly Call[],
-    state: State,
-    overwritten: Overwritten[],
-  ): boolean => {
+  const search = (remaining: readonly Call[], store: Store): boolean => {
     const completed = remaining.filter(({ outcome }) => outcome.status !== "unknown");
     if (completed.length === 0) {
       return true;
     }
 
-    const position = JSON.stringify([remaining.map(({ start }) => start), state, overwritten]);
+    const position = JSON.stringify([remaining.map(({ start }) => start), store]);
     if (visited.has(position)) {
       return false;
     }
     visited.add(position);
 
     const firstEnd = Math.min(...completed.map(({ end }) => end));
-    return remaining.some((call, index) => {
-      if (call.start >= firstEnd) {
-        return false;
-      }
-      const continuesFrom = (base: State, stillOverwritten: Overwritten[]) => {
-        const next = step(base, call);
-        return next !== undefined && search(remaining.toSpliced(index, 1), next, stillOverwritten);
-      };
-
-      if (isUnconditionalWrite(call.operation)) {
-        const isDegraded = call.mayDegrade === true && call.outcome.status === "unknown";
-        return continuesFrom(state, isDegraded ? [...overwritten, { state, until: firstEnd }] : []);
-      }
-      return (
-        continuesFrom(state, changes(state, call.operation) ? [] : overwritten) ||
-        overwritten.some(
-          (old) =>
-            call.start < old.until &&
-            changes(old.state, call.operation) &&
-            continuesFrom(old.state, []),
-        )
-      );
-    });
+    return remaining.some(
+      (call, index) =>
+        call.start < firstEnd &&
+        storesAfter(store, call, firstEnd).some((next) =>
+          search(remaining.toSpliced(index, 1), next),
+        ),
+    );
   };
 
   // Most unknown calls have had no effect, so the search tries them last.
   const withStatus = (...statuses: Outcome["status"][]) =>
     calls.filter(({ outcome }) => statuses.includes(outcome.status));
-  const initial = { value: undefined, version: "", isVersionHidden: false };
-  return search([...withStatus("ok", "refused"), ...withStatus("unknown")], initial, []);
+  const initial = Object.fromEntries(calls.flatMap(keysOf).map((key) => [key, UNWRITTEN]));
+  return search([...withStatus("ok", "refused"), ...withStatus("unknown")], initial);
 }
 
-/** Returns the state after a call, or undefined if the call cannot take effect in this state. */
-function step(state: State, { operation, outcome }: Call): State | undefined {
-  if (isRefused(state, operation)) {
-    return outcome.status === "refused" ? state : undefined;
-  }
-
-  const value = valueAfter(state, operation);
-  if (operation.kind === "modify") {
-    const isPossible =
-      outcome.status === "unknown" || (outcome.status === "ok" && outcome.value === state.value);
-    const next = operation.effect === "none" ? state : { ...state, value, isVersionHidden: true };
-    return isPossible ? next : undefined;
-  }
-  if (outcome.status === "unknown") {
-    return { value, version: state.version, isVersionHidden: true };
-  }
-  if (outcome.status !== "ok" || (outcome.value !== value && outcome.omitsValue !== true)) {
-    return undefined;
-  }
-
-  const { version } = outcome;
-  if (version === undefined) {
-    return state;
-  }
-  const isNewVersion = operation.kind !== "read" || state.isVersionHidden;
-  const isExpected = isNewVersion ? version > state.version : version === state.version;
-  return isExpected ? { value, version, isVersionHidden: false } : undefined;
+export function operationsOf(request: Operation | Transaction): readonly Operation[] {
+  return request.kind === "transaction" ? request.operations : [request];
 }
 
-function isUnconditionalWrite(operation: Operation): boolean {
-  return operation.kind === "write" && (operation.ifMatch ?? operation.ifNoneMatch) === undefined;
+/**
+ * Returns every store that a call can leave, and none if it cannot take effect in this one. Its
+ * outcome says what has become of each operation, so each key can be considered on its own.
+ *
+ * @param now the latest position at which the call can take effect
+ */
+function storesAfter(store: Store, call: Call, now: number): Store[] {
+  return keysOf(call).reduce(
+    (stores, key) =>
+      keyStatesAfter(store[key] ?? UNWRITTEN, key, call, now).flatMap((next) =>
+        stores.map((each) => ({ ...each, [key]: next })),
+      ),
+    [store],
+  );
 }
 
-function changes(state: State, operation: Operation): boolean {
-  const isRead =
-    operation.kind === "read" || (operation.kind === "modify" && operation.effect === "none");
-  return !isRead && !isRefused(state, operation);
+function keyStatesAfter(before: KeyState, key: string, call: Call, now: number): KeyState[] {
+  const { current, overwritten } = before;
+  const { operation, outcome, start, mayDegrade = false } = call;
+
+  if (operation.kind === "write" && (operation.ifMatch ?? operation.ifNoneMatch) === undefined) {
+    const isDegraded = mayDegrade && outcome.status === "unknown";
+    const kept = isDegraded ? [...overwritten, { state: current, until: now }] : [];
+    const next = run(current, key, call);
+    return next === undefined ? [] : [{ current: next, overwritten: kept }];
+  }
+
+  const writes = outcome.status === "refused" ? [] : operationsOf(operation).filter(isWrite);
+  const missed = overwritten.filter(({ until }) => writes.length > 0 && start < until);
+
+  return [current, ...missed.map(({ state }) => state)].flatMap(viewsOf).flatMap((view) => {
+    const next = run(view, key, call);
+    if (next === undefined) {
+      return [];
+    }
+    if (writes.some((write) => keyOf(write) === key)) {
+      return { current: next, overwritten: [] };
+    }
+    // A read of the current value may have revealed its version.
+    return view === current ? { current: next, overwritten } : before;
+  });
 }
 
-function isRefused({ value, version, isVersionHidden }: State, operation: Operation): boolean {
-  if (operation.kind !== "write") {
-    return operation.kind === "touch" && value === undefined;
-  }
-  if (operation.ifMatch !== undefined) {
-    return value === undefined || isVersionHidden || operation.ifMatch !== version;
-  }
-  return operation.ifNoneMatch !== undefined && value !== undefined;
+/** Returns the ways in which a call can find a state. */
+function viewsOf(state: State): State[] {
+  return state.hasTtl ? [state, { ...state, value: undefined, hasTtl: false }] : [state];
 }
 
-function valueAfter({ value }: State, operation: Operation): number | undefined {
-  if (operation.kind === "increment") {
-    return (value ?? 0) + operation.by;
+/** Returns a key's state after a call, or undefined if that state contradicts the outcome. */
+function run(before: State, key: string, { operation, outcome }: Call): State | undefined {
+  const refusedIndex = outcome.status === "refused" ? (outcome.index ?? 0) : Infinity;
+  const results = outcome.status === "ok" ? (outcome.results ?? [outcome]) : [];
+  let state: State | undefined = before;
+
+  for (const [index, each] of operationsOf(operation).entries()) {
+    if (state !== undefined && keyOf(each) === key && index <= refusedIndex) {
+      const isExpected: boolean = isRefused(state, each) === (index === refusedIndex);
+      state = isExpected ? apply(state, each, results[index]) : undefined;
+    }
   }
-  if (operation.kind === "modify" && operation.effect !== "none") {
-    return operation.effect === "delete" ? undefined : (value ?? 0) + operation.effect.add;
-  }
-  return operation.kind === "write" ? operation.value : value;
+  return state !== undefined && outcome.status === "refused" ? before : state;
+}
+
+function keysOf({ operation }: Call): string[] {
+  return [...new Set(operationsOf(operation).map(keyOf))];
+}
+
+function keyOf({ key = "" }: Operation): string {
+  return key;
 }

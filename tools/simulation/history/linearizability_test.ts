@@ -1,5 +1,6 @@
 import { expect } from "chai";
-import { isLinearizable, type Operation, type Outcome } from "./linearizability.ts";
+import { isLinearizable, type Outcome, type Transaction } from "./linearizability.ts";
+import type { Operation, Result } from "./specification.ts";
 
 const READ: Operation = { kind: "read" };
 const INCREMENT: Operation = { kind: "increment", by: 1 };
@@ -13,7 +14,7 @@ function ok(value: number, version: string): Outcome {
 }
 
 /** Returns a check of calls that each last this long, and begin one unit of time apart. */
-function lasting(duration: number): (...calls: [Operation, Outcome][]) => boolean {
+function lasting(duration: number): (...calls: [Operation | Transaction, Outcome][]) => boolean {
   return (...calls) =>
     isLinearizable(
       calls.map(([operation, outcome], start) => ({
@@ -83,5 +84,81 @@ describe("isLinearizable", () => {
 
     expect(sequential([CREATE, ok(1, "a")], [swap, ok(5, "b")], [swap, REFUSED])).to.equal(true);
     expect(sequential([CREATE, ok(1, "a")], [swap, REFUSED])).to.equal(false);
+  });
+});
+
+describe("isLinearizable, with several keys", () => {
+  const read = (key: string): Operation => ({ kind: "read", key });
+  const add = (key: string): Operation => ({ kind: "increment", key, by: 1 });
+  const transaction = (...operations: Operation[]): Transaction => ({
+    kind: "transaction",
+    operations,
+  });
+  const returns = (...results: Result[]): Outcome => ({ status: "ok", results });
+
+  const ONE = { value: 1, version: "a" };
+  const TWO = { value: 2, version: "b" };
+  const ADD_BOTH = transaction(add("x"), add("y"));
+  const READ_BOTH = transaction(read("x"), read("y"));
+
+  it("lets a transaction see all of another, or nothing", () => {
+    const check = (...seen: Result[]) =>
+      concurrent([ADD_BOTH, returns(ONE, ONE)], [READ_BOTH, returns(...seen)]);
+
+    expect([check(ONE, ONE), check({}, {})]).to.deep.equal([true, true]);
+    expect([check(ONE, {}), check({}, ONE)]).to.deep.equal([false, false]);
+  });
+
+  it("requires a read of one key to see what an earlier read of another has revealed", () => {
+    const check = (second: Outcome) =>
+      sequential([ADD_BOTH, UNKNOWN], [read("x"), ok(1, "a")], [read("y"), second]);
+
+    expect([check(ok(1, "a")), check(ABSENT)]).to.deep.equal([true, false]);
+  });
+
+  it("refuses a write skew, and two orders on two keys", () => {
+    const first = transaction(read("x"), add("y"));
+    const second = transaction(read("y"), add("x"));
+
+    expect(concurrent([first, returns({}, ONE)], [second, returns(ONE, ONE)])).to.equal(true);
+    expect(concurrent([first, returns({}, ONE)], [second, returns({}, ONE)])).to.equal(false);
+    expect(concurrent([ADD_BOTH, returns(ONE, TWO)], [ADD_BOTH, returns(TWO, ONE)])).to.equal(
+      false,
+    );
+  });
+
+  it("refuses a stale snapshot, although it is serializable", () => {
+    expect(sequential([ADD_BOTH, returns(ONE, ONE)], [READ_BOTH, returns({}, {})])).to.equal(false);
+  });
+
+  it("lets an operation see the earlier ones of its transaction", () => {
+    const own = transaction(add("x"), read("x"));
+
+    expect(sequential([own, returns(ONE, ONE)])).to.equal(true);
+    expect(sequential([own, returns(ONE, {})])).to.equal(false);
+  });
+
+  it("requires a refused transaction to name its first failure, and to change nothing", () => {
+    const failing: Operation = { kind: "check", key: "y", ifMatch: "z" };
+    const request = transaction(add("x"), failing, failing);
+    const check = (index: number, x: Outcome) =>
+      sequential([request, { status: "refused", index }], [read("x"), x]);
+
+    expect([0, 1, 2].map((index) => check(index, ABSENT))).to.deep.equal([false, true, false]);
+    expect(check(1, ok(1, "a"))).to.equal(false);
+    expect(sequential([request, UNKNOWN], [read("x"), ok(1, "a")])).to.equal(false);
+  });
+
+  it("lets only a value with a TTL disappear", () => {
+    const lease: Operation = { kind: "write", key: "x", value: 1, ttlMs: 50 };
+    const request = transaction(lease, add("y"));
+    const check = (...seen: Result[]) =>
+      sequential([request, returns(ONE, ONE)], [READ_BOTH, returns(...seen)]);
+
+    expect([check(ONE, ONE), check({}, ONE), check(ONE, {})]).to.deep.equal([true, true, false]);
+    const persist: Operation = { kind: "touch", key: "x" };
+    expect(sequential([lease, ok(1, "a")], [persist, ok(1, "b")], [read("x"), ABSENT])).to.equal(
+      false,
+    );
   });
 });

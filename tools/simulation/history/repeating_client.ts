@@ -5,7 +5,7 @@
 // a node or limits its load. The caller decides where each send goes, and how late it is. Where a
 // real client would settle for a degraded result, as with a spare tag, the outcome here is unknown.
 import { DndError, idempotencyKeyInLane, kindOf, MAX_TAG_LEAD_MS, type RepeatTag } from "@dnd/api";
-import type { WriteAck, WriteOperation } from "@dnd/replication";
+import type { TransactionOperation, WriteAck, WriteOperation } from "@dnd/replication";
 import { tolerateFault } from "../cluster/errors.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { chance, pick, randomInt } from "../prng.ts";
@@ -25,6 +25,12 @@ const STATE_ERRORS = ["precondition-failed", "not-found", "wrong-type", "overflo
 const DELAY_LIMITS_MS = [300, 300, 2 * SECOND_MS, 20 * SECOND_MS, 5 * MINUTE_MS];
 
 export type RepeatableWrite = Exclude<WriteOperation, { op: "modify" }>;
+
+type Request =
+  | RepeatableWrite
+  | ({ op: "transaction"; operations: readonly TransactionOperation[] } & RepeatTag);
+
+type Response = WriteAck | unknown[];
 
 /** The way of one send. A delay of `Infinity` loses the message. */
 export interface Route {
@@ -65,7 +71,7 @@ interface WriteOptions {
 }
 
 interface Call {
-  operation: RepeatableWrite;
+  operation: Request;
   w: "quorum" | undefined;
   timeoutMs: number;
   endsAt: number;
@@ -76,7 +82,7 @@ interface Call {
 /** What the client knows about one send, or about all sends with one tag. */
 type Answer =
   /** `unchanged` is a first send's report that it has changed nothing, and left no receipt. */
-  | { kind: "final" | "unchanged"; result: WriteAck | DndError }
+  | { kind: "final" | "unchanged"; result: Response | DndError }
   /** Neither has had an effect. `refused` stands for `outdated` and `superseded`. */
   | { kind: "refused" | "not-applied"; result: DndError }
   | { kind: "open" | "unknown" };
@@ -95,10 +101,27 @@ export class RepeatingClient {
   }
 
   /** @throws {DndError} whose outcome is `not-applied` only if no send can have an effect */
-  async write(
-    operation: RepeatableWrite,
+  async write(operation: RepeatableWrite, options: WriteOptions): Promise<WriteAck> {
+    return (await this.#call(operation, options)) as WriteAck;
+  }
+
+  /** Like {@linkcode write}, for a transaction that writes. */
+  async transact(
+    operations: readonly TransactionOperation[],
+    options: WriteOptions,
+  ): Promise<unknown[]> {
+    return (await this.#call({ op: "transaction", operations }, options)) as unknown[];
+  }
+
+  /** Delivers the sends that are late or lost, and waits until the nodes have executed them. */
+  async deliverLateSends(): Promise<void> {
+    await Promise.all([...this.#inTransit].map((deliver) => deliver()));
+  }
+
+  async #call(
+    operation: Request,
     { w, timeoutMs = 10 * SECOND_MS }: WriteOptions,
-  ): Promise<WriteAck> {
+  ): Promise<Response> {
     const call: Call = { operation, w, timeoutMs, endsAt: Date.now() + timeoutMs, lanes: [] };
 
     // While no send can have had an effect, start over with a new tag and a new first send.
@@ -121,11 +144,6 @@ export class RepeatingClient {
       throw answer.result;
     }
     return answer.result;
-  }
-
-  /** Delivers the sends that are late or lost, and waits until the nodes have executed them. */
-  async deliverLateSends(): Promise<void> {
-    await Promise.all([...this.#inTransit].map((deliver) => deliver()));
   }
 
   /** Makes sends with one new tag, until their answers decide the call or its time is up. */
@@ -228,7 +246,8 @@ export class RepeatingClient {
     }
 
     const now = Date.now() + this.#timeOffsetMs + clockErrorMs;
-    if (kindOf(call.operation) === "update" || mayResend) {
+    const { operation } = call;
+    if (operation.op === "transaction" || kindOf(operation) === "update" || mayResend) {
       return { idempotencyKey: usesLanes ? this.#keyInFreeLane(call, now) : idempotencyKeyAt(now) };
     }
     this.#lastTimestamp = Math.max(this.#lastTimestamp + 1, now * 1000 + randomInt(1000));
@@ -298,12 +317,16 @@ async function executeSend(
 
   const { replicator } = node;
   const request = requestWithin(timeoutMs, attempt);
-  const result = await replicator.coordinator
-    .execute(operation, { w, request })
-    .catch((error: unknown) => {
-      tolerateFault(error);
-      return error instanceof DndError ? error : undefined;
-    });
+  const { coordinator } = replicator;
+  const { idempotencyKey } = operation;
+  const response: Promise<Response> =
+    operation.op === "transaction"
+      ? coordinator.transact(operation.operations, { w, request, idempotencyKey })
+      : coordinator.execute(operation, { w, request });
+  const result = await response.catch((error: unknown) => {
+    tolerateFault(error);
+    return error instanceof DndError ? error : undefined;
+  });
   const hasProcessEnded = !node.isUp || node.replicator !== replicator;
   if (result === undefined || hasProcessEnded) {
     return { kind: "unknown" };
@@ -311,8 +334,9 @@ async function executeSend(
 
   const kindIfUnchanged = attempt === 1 ? "unchanged" : "final";
   if (!(result instanceof DndError)) {
-    const isConditional = (operation.ifMatch ?? operation.ifNoneMatch) !== undefined;
-    const isUnchanged = operation.op === "delete" && isConditional && !result.existed;
+    const isConditionalDelete =
+      operation.op === "delete" && (operation.ifMatch ?? operation.ifNoneMatch) !== undefined;
+    const isUnchanged = isConditionalDelete && !(result as WriteAck).existed;
     return { kind: isUnchanged ? kindIfUnchanged : "final", result };
   }
   if (STATE_ERRORS.includes(result.code)) {

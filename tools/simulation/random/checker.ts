@@ -5,7 +5,7 @@ import type { SimulatedDisk } from "../cluster/disk.ts";
 import { assertBecomesHealthy } from "../cluster/health.ts";
 import { skipHours } from "../cluster/hours.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
-import { assertRegistersDisappear } from "../cluster/registers.ts";
+import { assertNoLocks, assertRegistersDisappear } from "../cluster/registers.ts";
 import type { Watcher } from "../cluster/watcher.ts";
 import { Race } from "../history/race.ts";
 import { invariant } from "../invariant_violation.ts";
@@ -14,6 +14,7 @@ import { MINUTE_MS, SECOND_MS, waitUntil } from "../virtual_time.ts";
 import { OutageCounters } from "./outage_counters.ts";
 
 const CONVERGENCE_TIMEOUT_MS = 5 * MINUTE_MS;
+const UNLOCK_TIMEOUT_MS = 10 * SECOND_MS;
 const ALL_PARTITIONS = Array.from({ length: PARTITION_COUNT }, (_, partition) => partition);
 const EMPTY_DIGEST = 0n;
 
@@ -26,7 +27,7 @@ interface DiskLoss {
 /** Records what clients were told during a run, and verifies the final state against it. */
 export class Checker {
   /** The quorum operations whose histories must be linearizable. */
-  readonly race: Race = new Race();
+  readonly race: Race = new Race({ keyCounts: [1, 2, 2, 3] });
   readonly outageCounters: OutageCounters;
   readonly #cluster: SimulatedCluster;
   /** The newest entry or tombstone of each key that a quorum has acknowledged. */
@@ -112,6 +113,7 @@ export class Checker {
     // This finishes the abandoned proposals, whose effects the final reads then include. It
     // allows only seconds for a sweep, in which a narrow link could not carry a large proposal.
     this.#cluster.network.links.heal();
+    await assertNoLocks(this.#cluster.nodes, UNLOCK_TIMEOUT_MS);
     await assertRegistersDisappear(this.#cluster);
     await this.race.verify(pick(this.#cluster.nodes));
     await this.outageCounters.verify(pick(this.#cluster.nodes));

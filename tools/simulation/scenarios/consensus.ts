@@ -10,7 +10,7 @@ import {
 import type { Rpc } from "../cluster/network.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { assertFitForClients } from "../cluster/registers.ts";
-import type { Operation } from "../history/linearizability.ts";
+import type { Operation } from "../history/specification.ts";
 import { Race } from "../history/race.ts";
 import { invariant } from "../invariant_violation.ts";
 import { HOUR_MS, SECOND_MS, sleep } from "../virtual_time.ts";

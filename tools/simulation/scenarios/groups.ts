@@ -174,7 +174,10 @@ async function underUpdates(
   coordinators: readonly SimulatedNode[],
   script: () => Promise<void>,
 ): Promise<number> {
-  const races = Array.from({ length: RACE_COUNT }, (_, index) => new Race(`race${index}`));
+  const races = Array.from(
+    { length: RACE_COUNT },
+    (_, index) => new Race({ prefix: `race${index}` }),
+  );
   let isRunning = true;
   const runClient = async () => {
     while (isRunning) {

@@ -4,7 +4,8 @@ import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { Rpc } from "../cluster/network.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { History, type Write } from "../history/history.ts";
-import type { Operation, Outcome } from "../history/linearizability.ts";
+import type { Outcome } from "../history/linearizability.ts";
+import type { Operation } from "../history/specification.ts";
 import { invariant } from "../invariant_violation.ts";
 import { endSimulation, sleep } from "../virtual_time.ts";
 import { KEY, rankNodes } from "./fixtures.ts";
@@ -49,7 +50,7 @@ export class Stage extends History {
   readonly cluster: SimulatedCluster;
 
   constructor(cluster: SimulatedCluster) {
-    super(KEY);
+    super([KEY]);
     this.cluster = cluster;
   }
 

@@ -1,5 +1,5 @@
 // These scenarios test atomic/read_only_update.ts of @dnd/replication.
-import type { Operation } from "../history/linearizability.ts";
+import type { Operation } from "../history/specification.ts";
 import { invariant } from "../invariant_violation.ts";
 import { SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertWithin } from "./assertions.ts";
