@@ -43,6 +43,7 @@ import { SNAPSHOT_INSTALL_SCENARIOS } from "./snapshot_install.ts";
 import { STARTUP_SCENARIOS } from "./startup.ts";
 import { STORAGE_SCENARIOS } from "./storage.ts";
 import { TOMBSTONE_TRANSFER_SCENARIOS } from "./tombstone_transfers.ts";
+import { TRANSACTION_SCENARIOS } from "./transactions/mod.ts";
 import { UNREADABLE_KEY_SCENARIOS } from "./unreadable_keys.ts";
 import { UPDATE_SCENARIOS } from "./updates.ts";
 import { WATCH_SCENARIOS } from "./watches.ts";
@@ -58,6 +59,7 @@ const TOPIC_SCENARIOS: readonly Scenario[] = [
   ...READ_ONLY_UPDATE_SCENARIOS,
   ...REGISTER_SCENARIOS,
   ...REPEAT_SCENARIOS,
+  ...TRANSACTION_SCENARIOS,
   ...OVERDUE_WRITE_SCENARIOS,
   ...FOUNDING_SCENARIOS,
   ...PREFER_QUORUM_SCENARIOS,

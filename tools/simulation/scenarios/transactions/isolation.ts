@@ -1,0 +1,242 @@
+// A transaction against the reads, unconditional writes and updates of its keys.
+import { Gate } from "../long_work.ts";
+import type { SimulatedNode } from "../../cluster/node.ts";
+import type { Operation } from "../../history/specification.ts";
+import { invariant } from "../../invariant_violation.ts";
+import { sleep } from "../../virtual_time.ts";
+import type { Scenario } from "../scenario.ts";
+import {
+  add,
+  assertValues,
+  read,
+  STEP_MS,
+  transaction,
+  transactionScenario,
+  write,
+} from "./stage.ts";
+
+/** A round of Paxos that changes nothing. */
+const peek = (key: string): Operation => ({ kind: "modify", key, effect: "none" });
+
+/** Each hides a key's lock from all but one replica, which must report it. */
+const PENDING_SCENARIOS = ["remote", "local"].flatMap((where) =>
+  ["read", "read-repair"].map((step) =>
+    transactionScenario(
+      `${where}-${step}`,
+      `finishes a transaction whose lock a ${step} meets on a ${where} replica, before it answers`,
+      async (stage, { x, y, onX: [locked, unlocked, away], coordinator, rival }) => {
+        const reader = where === "local" ? locked : rival;
+        stage.holdAntiEntropy();
+        stage.hold("lock", { to: [unlocked] });
+        stage.hold("read", { to: [away] });
+        stage.hold("write", { to: [away] });
+        const reaching = step === "read" ? [locked, unlocked] : [unlocked];
+        await stage.interrupt(coordinator, transaction(add(x), add(y)), {
+          step: "write",
+          reaching,
+        });
+
+        await stage.expect(reader, read(x), 1);
+        await stage.expect(rival, read(y), 1);
+      },
+    ),
+  ),
+);
+
+export const ISOLATION_SCENARIOS: readonly Scenario[] = [
+  ...PENDING_SCENARIOS,
+  transactionScenario(
+    "slow-commit",
+    "shows no key of a transaction before all of them are committed",
+    async (stage, { x, y, onY, coordinator, rival }) => {
+      stage.hold("write", { from: [coordinator], to: onY });
+      await stage.begin(coordinator, transaction(add(x), add(y)));
+
+      await stage.expect(rival, read(x), 1);
+      await stage.expect(rival, read(y), 1);
+    },
+  ),
+  transactionScenario(
+    "old-value",
+    "does not make a read of a locked key wait for the old value",
+    async (stage, { x, y, coordinator, rival }) => {
+      await stage.expect(rival, write(x, 5), 5);
+      stage.hold("decide");
+      await stage.begin(coordinator, transaction(add(x), add(y)));
+
+      await stage.expect(rival, read(x), 5);
+    },
+  ),
+  transactionScenario(
+    "write-after-lock",
+    "acknowledges a write that a transaction has missed only after that transaction",
+    async (stage, { x, y, coordinator, rival }) => {
+      stage.hold("write", { from: [coordinator] });
+      await stage.begin(coordinator, transaction(read(x), add(y)));
+
+      await stage.expect(rival, write(x, 5), 5);
+      await stage.expect(rival, read(y), 1);
+    },
+  ),
+  transactionScenario(
+    "write-before-lock",
+    "lets a transaction see a write that came between its Prepare and its lock",
+    async (stage, { x, y, coordinator, rival }) => {
+      const release = stage.hold("lock");
+      const { outcome } = await stage.begin(coordinator, transaction(read(x), add(y)));
+      await stage.expect(rival, write(x, 5), 5);
+      await stage.expect(rival, read(y), undefined);
+
+      release();
+      assertValues(await outcome, [5, 1]);
+    },
+  ),
+  ...(["prepare", "lock"] as const).map((step) =>
+    transactionScenario(
+      `partial-write-at-${step}`,
+      `writes back a value that a transaction has found on one replica, in the vote on its ${step}`,
+      async (stage, { x, y, onX: [holder, , away], onY: [writer], coordinator, rival }) => {
+        stage.holdAntiEntropy();
+        stage.hold(step, { from: [coordinator], to: [away] });
+        const release = stage.hold(step, { from: [coordinator] });
+        const { outcome } = await stage.begin(coordinator, transaction(read(x), add(y)));
+        await stage.interrupt(writer, write(x, 5), { step: "write", reaching: [holder] });
+        release();
+        assertValues(await outcome, [5, 1]);
+
+        stage.hold("read", { to: [holder] });
+        await stage.expect(rival, read(x), 5);
+      },
+    ),
+  ),
+  transactionScenario(
+    "unfinished-update",
+    "finishes an update that was decided and not committed, before it locks the key",
+    async (stage, { x, y, coordinator, rival }) => {
+      stage.hold("write", { from: [rival] });
+      await stage.begin(rival, add(x));
+
+      await stage.expect(coordinator, transaction(add(x), add(y)), 2, 1);
+    },
+  ),
+  transactionScenario(
+    "outbid-lock",
+    "starts a transaction again if an update has come between its Prepare and its lock",
+    async (stage, { x, y, coordinator, rival }) => {
+      const release = stage.hold("lock");
+      const { outcome } = await stage.begin(coordinator, transaction(add(x), add(y)));
+      stage.hold("write", { from: [rival] });
+      await stage.begin(rival, add(x));
+
+      release();
+      assertValues(await outcome, [2, 1]);
+    },
+  ),
+  transactionScenario(
+    "votes-span-commit",
+    "does not build on votes of which one predates a commit, and the other has only its unlock",
+    async (stage, { x, y, onX: [early, late, away], coordinator, rival }) => {
+      stage.holdAntiEntropy();
+      stage.hold("lock", { to: [early] });
+      stage.hold("write", { from: [coordinator], to: [late] });
+      const decide = stage.hold("decide");
+      await stage.begin(coordinator, transaction(add(x), add(y)));
+
+      stage.hold("prepare", { from: [rival], to: [away] });
+      const prepare = stage.hold("prepare", { from: [rival], to: [late] });
+      const { outcome } = await stage.begin(rival, add(x));
+      decide();
+      await sleep(STEP_MS);
+      prepare();
+      assertValues(await outcome, [2]);
+    },
+  ),
+  ...[false, true].map((isPaused) =>
+    transactionScenario(
+      isPaused ? "lock-during-vote" : "lock-between-votes",
+      "does not let a round report a write before the transaction that has missed it, " +
+        (isPaused ? "if the lock arrives during a vote" : "if the lock arrives between two votes"),
+      async (stage, { x, y, onX: [early, late, away], onY: [writer], coordinator, rival }) => {
+        stage.holdAntiEntropy();
+        const vote = isPaused ? pauseBeforeEntry(early, x) : undefined;
+        const resumeAway = stage.hold("prepare", { from: [rival], to: [away] });
+        const prepare = stage.hold("prepare", { from: [rival], to: [late] });
+        const { outcome } = await stage.begin(rival, peek(x));
+        invariant(vote?.isReached ?? true, "No vote was paused");
+
+        stage.hold("prepare", { from: [coordinator], to: [late] });
+        stage.hold("lock", { to: [late] });
+        stage.hold("write", { from: [coordinator] });
+        await stage.begin(coordinator, transaction(read(x), add(y)));
+        const reaching = isPaused ? [early, late] : [late];
+        await stage.interrupt(writer, write(x, 5), { step: "write", reaching });
+
+        vote?.open();
+        prepare();
+        assertValues(await outcome, [5]);
+        resumeAway();
+        await stage.expect(rival, read(y), 1);
+      },
+    ),
+  ),
+  transactionScenario(
+    "refusal-after-abort",
+    "does not refuse a transaction by what it has read under a lock that it has lost",
+    async (stage, { x, y, onY, coordinator, rival }) => {
+      const isAbsent = (key: string): Operation => ({ kind: "check", key, ifNoneMatch: "*" });
+      const release = stage.hold("lock", { to: onY });
+      await stage.begin(coordinator, transaction(isAbsent(x), isAbsent(y), add(x)));
+
+      await stage.expect(rival, write(x, 5), 5);
+      await stage.expect(rival, write(y, 6), 6);
+      release();
+    },
+  ),
+  transactionScenario(
+    "snapshot-of-returning-absence",
+    "notices that a key was created and deleted while a transaction was reading",
+    async (stage, { x, y, onX, onY, coordinator, rival }) => {
+      const readY = stage.hold("read", { from: [rival], to: onY });
+      const { outcome } = await stage.begin(rival, transaction(read(x), read(y)));
+      await stage.expect(coordinator, transaction(add(x), add(y)), 1, 1);
+
+      const readX = stage.hold("read", { from: [rival], to: onX });
+      readY();
+      await sleep(STEP_MS);
+      await stage.expect(coordinator, transaction(write(x), add(y)), undefined, 2);
+      readX();
+      assertValues(await outcome, [undefined, 2]);
+    },
+  ),
+  transactionScenario(
+    "snapshot-of-busy-keys",
+    "finishes a transaction that only reads, although its keys never stop changing",
+    async (stage, { x, y, coordinator, rival }) => {
+      stage.cluster.network.serviceDelayMs = ({ name }) => (name === "Read" ? STEP_MS : 0);
+      let status: string | undefined;
+      const { outcome } = await stage.begin(rival, transaction(read(x), read(y)), 0);
+      void outcome.then((ended) => (status = ended.status));
+
+      for (let count = 1; count <= 50 && status === undefined; count++) {
+        await stage.expect(coordinator, transaction(add(x), add(y)), count, count);
+      }
+      invariant(status === "ok", `The reading transaction is ${status ?? "starving"}`);
+    },
+  ),
+];
+
+/** Pauses a replica's next vote on a key after it has read the proposal, and before the entry. */
+function pauseBeforeEntry({ map: { reader } }: SimulatedNode, key: string): Gate {
+  const readAll = reader.readAll.bind(reader);
+  const gate = new Gate();
+
+  Object.assign(reader, {
+    async readAll(...args: Parameters<typeof readAll>) {
+      if (!gate.isReached && args[0].includes(key) && args[1] === "entry") {
+        await gate.pass();
+      }
+      return readAll(...args);
+    },
+  });
+  return gate;
+}

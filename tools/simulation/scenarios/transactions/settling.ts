@@ -1,0 +1,253 @@
+// Who ends a transaction if its coordinator is slow or dead, and that it takes effect only once.
+import { nextVersion } from "@dnd/store/replica";
+import { tolerateFault } from "../../cluster/errors.ts";
+import type { SimulatedNode } from "../../cluster/node.ts";
+import { assertRegistersDisappear, expireRegisters } from "../../cluster/registers.ts";
+import type { Transaction } from "../../history/linearizability.ts";
+import { idempotencyKeyAt } from "../../history/repeating_client.ts";
+import { toRequest } from "../../history/requests.ts";
+import { invariant } from "../../invariant_violation.ts";
+import { SECOND_MS, sleep } from "../../virtual_time.ts";
+import { sendPaxos } from "../interleaving.ts";
+import type { Scenario } from "../scenario.ts";
+import {
+  add,
+  assertValues,
+  read,
+  RECOVERY_MS,
+  SETTLE_MS,
+  STEP_MS,
+  stepsOf,
+  transaction,
+  transactionScenario,
+} from "./stage.ts";
+
+export const SETTLING_SCENARIOS: readonly Scenario[] = [
+  transactionScenario(
+    "update-meets-lock",
+    "builds an update on a transaction that was decided and not committed",
+    async (stage, { x, y, coordinator, rival }) => {
+      await stage.interrupt(coordinator, transaction(add(x), add(y)), {
+        step: "write",
+        reaching: [],
+      });
+
+      await stage.expect(rival, add(x), 2);
+      await stage.expect(rival, read(y), 1);
+    },
+  ),
+  transactionScenario(
+    "abort-from-ahead",
+    "aborts a transaction whose ballot is ahead of the settler's clock, which then starts again",
+    async (stage, { x, y, onY, coordinator, rival }) => {
+      const ballot = nextVersion(Date.now() + 0.9 * SECOND_MS);
+      await Promise.all(onY.map((node) => sendPaxos(node, { key: y, ballot })));
+      const release = stage.hold("decide", { from: [coordinator] });
+      const { outcome } = await stage.begin(coordinator, transaction(add(x), add(y)));
+
+      // The write waits for the lock without a ballot of its own.
+      await stage.expect(rival, { kind: "write", key: x, value: 5 }, 5);
+      await stage.expect(rival, read(y), undefined);
+      release();
+      assertValues(await outcome, [6, 1]);
+    },
+  ),
+  transactionScenario(
+    "outbid-decision",
+    "does not run a transaction again whose decision a settler has finished",
+    async (stage, { x, y, onX: [, second, third], coordinator, rival }) => {
+      stage.holdAntiEntropy();
+      const release = stage.hold("decide", { from: [coordinator], to: [second, third] });
+      const { outcome } = await stage.begin(coordinator, transaction(add(x), add(y)));
+      stage.hold("settle", { from: [rival], to: [third] });
+      await stage.expect(rival, add(x), 2);
+
+      release();
+      assertValues(await outcome, [1, 1]);
+    },
+  ),
+  transactionScenario(
+    "competing-settlers",
+    "gives one outcome to two settlers, of which only one finds the decision",
+    async (stage, { x, y, onX: [holder, , third], onY: [finder], coordinator, rival }) => {
+      stage.holdAntiEntropy();
+      const request = transaction(add(x), add(y));
+      await stage.interrupt(coordinator, request, { step: "decide", reaching: [holder] });
+
+      stage.hold("settle", { from: [rival], to: [holder] });
+      const releases = [
+        stage.hold("decide", { from: [rival] }),
+        stage.hold("end", { from: [rival] }),
+      ];
+      const { outcome } = await stage.begin(rival, add(x), SETTLE_MS);
+      stage.hold("settle", { from: [finder], to: [third] });
+      stage.hold("write", { from: [finder] });
+      await stage.begin(finder, add(y));
+
+      releases.forEach((release) => release());
+      assertValues(await outcome, [2]);
+    },
+  ),
+  transactionScenario(
+    "slow-settler",
+    "shows no key of a transaction before its settler has committed all of them",
+    async (stage, { x, y, onY, coordinator, rival }) => {
+      const [settler] = onY;
+      await stage.interrupt(coordinator, transaction(add(x), add(y)), {
+        step: "write",
+        reaching: [],
+      });
+      stage.hold("write", { from: [settler], to: onY });
+      stage.hold("read", { from: [rival], to: [settler] });
+      await stage.begin(settler, add(x), SETTLE_MS);
+
+      await stage.expect(rival, read(x), 1);
+      await stage.expect(rival, read(y), 1);
+    },
+  ),
+  transactionScenario(
+    "timeout-behind-lock",
+    "tells the members of a round that has timed out behind a lock that they were not applied",
+    async (stage, { x, y, coordinator, rival }) => {
+      stage.hold("settle");
+      await stage.interrupt(coordinator, transaction(add(x), add(y)), {
+        step: "write",
+        reaching: [],
+      });
+
+      const calls = [STEP_MS, SETTLE_MS].map((timeoutMs) => stage.call(rival, add(x), timeoutMs));
+      for (const { status } of await Promise.all(calls)) {
+        invariant(status === "not-applied", `An update behind a lock is ${status}`);
+      }
+    },
+  ),
+  transactionScenario(
+    "aborted-decision-returns",
+    "does not commit a decision that returns after its abort has been swept",
+    async (stage, { x, y, onX: [holder], coordinator, rival }) => {
+      const resumeRepair = stage.holdAntiEntropy();
+      const request = transaction(add(x), add(y));
+      await stage.interrupt(coordinator, request, { step: "decide", reaching: [holder] });
+      holder.crash();
+      resumeRepair();
+      await stage.expect(rival, add(x), 1);
+      await sleep(RECOVERY_MS);
+      await expireRegisters(stage.cluster);
+
+      await stage.cluster.startAll();
+      await sleep(5 * SECOND_MS);
+      await assertRegistersDisappear(stage.cluster);
+      await stage.expect(rival, read(y), undefined);
+    },
+  ),
+  transactionScenario(
+    "old-lock",
+    "does not sweep a lock whose record has been out of reach",
+    async (stage, { x, y, coordinator, rival }) => {
+      const others = stage.cluster.nodes.filter((node) => node !== rival);
+      stage.hold("settle", { from: others });
+      await stage.interrupt(coordinator, transaction(add(x), add(y)), {
+        step: "write",
+        reaching: [],
+      });
+      await expireRegisters(stage.cluster);
+
+      await stage.expect(rival, add(y), 2);
+      await coordinator.start();
+      await stage.finish(15 * SECOND_MS);
+      await assertRegistersDisappear(stage.cluster);
+    },
+  ),
+  transactionScenario(
+    "timeout-after-decision",
+    "does not report a transaction as not applied once it has sent its decision",
+    async (stage, { x, y, coordinator }) => {
+      stage.hold("write", { from: [coordinator] });
+
+      const { status } = await stage.call(coordinator, transaction(add(x), add(y)), STEP_MS);
+      invariant(status === "unknown", `A transaction that timed out in its commit is ${status}`);
+    },
+  ),
+  transactionScenario(
+    "slow-coordinator",
+    "waits longer for a transaction each time that it has aborted it",
+    async (stage, { x, y, coordinator, rival }) => {
+      const { network } = stage.cluster;
+      network.serviceDelayMs = (rpc) =>
+        rpc.from === coordinator.id && stepsOf(rpc).includes("decide") ? SETTLE_MS : 0;
+      let status: string | undefined;
+      const { outcome } = await stage.begin(coordinator, transaction(add(x), add(y)));
+      void outcome.then((ended) => (status = ended.status));
+
+      for (let value = 0; status === undefined; value++) {
+        await stage.expect(rival, { kind: "write", key: x, value }, value);
+        await sleep(STEP_MS);
+      }
+      invariant(status === "ok", `The slow transaction is ${status}`);
+    },
+  ),
+  ...(["write", "unlock", "end"] as const).map((step) =>
+    transactionScenario(
+      `repeat-after-lost-${step}`,
+      `recognizes the repeat of a transaction whose ${step} was lost, after another update`,
+      async (stage, { onX: [host], coordinator, rival }) => {
+        const send = sender(transaction(add("first"), add("second")));
+        stage.hold(step, { from: [coordinator] });
+        send(coordinator).catch(tolerateFault);
+        await sleep(STEP_MS);
+
+        await host.replicator.coordinator.execute({ op: "increment", key: "first" });
+        await send(rival);
+        await assertCounts(rival, { first: 2, second: 1 });
+      },
+    ),
+  ),
+  ...(["decide", "end"] as const).map((step) =>
+    transactionScenario(
+      `receipt-under-${step === "decide" ? "lock" : "unlock"}`,
+      `keeps the receipts of a key that a transaction has locked, and whose ${step} was lost`,
+      async (stage, { coordinator, rival }) => {
+        const send = sender(transaction(add("first")));
+        await send(rival);
+        stage.hold(step, { from: [coordinator] });
+        sender(transaction(read("first"), add("second")))(coordinator).catch(tolerateFault);
+        await sleep(STEP_MS);
+
+        await send(rival);
+        await assertCounts(rival, { first: 1 });
+      },
+    ),
+  ),
+  ...(["decide", "end"] as const).map((step) =>
+    transactionScenario(
+      `attempt-under-${step === "decide" ? "lock" : "unlock"}`,
+      `applies an update once that a transaction has finished, and whose ${step} was then lost`,
+      async (stage, { x, y, onX: [, second, third], coordinator, rival }) => {
+        stage.holdAntiEntropy();
+        const release = stage.hold("accept", { from: [rival], to: [second, third] });
+        const { outcome } = await stage.begin(rival, add(x));
+        stage.hold("prepare", { from: [coordinator], to: [third] });
+        stage.hold(step, { from: [coordinator] });
+        await stage.begin(coordinator, transaction(read(x), add(y)), 2 * STEP_MS);
+
+        release();
+        assertValues(await outcome, [1]);
+      },
+    ),
+  ),
+];
+
+/** Returns a function that sends a transaction through a node, always with one idempotency key. */
+function sender({ operations }: Transaction): (node: SimulatedNode) => Promise<unknown> {
+  const idempotencyKey = idempotencyKeyAt(Date.now());
+  return ({ replicator }) =>
+    replicator.coordinator.transact(operations.map(toRequest), { idempotencyKey });
+}
+
+async function assertCounts(node: SimulatedNode, counts: Record<string, number>): Promise<void> {
+  for (const [key, expected] of Object.entries(counts)) {
+    const entry = await node.replicator.coordinator.execute({ op: "get", key }, { r: "quorum" });
+    const count = Number(Buffer.from(entry?.value ?? []));
+    invariant(count === expected, `"${key}" is ${count} instead of ${expected}`);
+  }
+}
