@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
+import type { Entry } from "@dnd/protocol";
 import { expect } from "chai";
 import { DAY_MS, HOUR_MS } from "../_test_utils.ts";
 import { VersionedMap } from "../versioned_map.ts";
 import { Clock } from "./clock.ts";
+import { nextVersion, withBallot } from "./version.ts";
 
 const START = Date.UTC(2026, 0, 1);
 
@@ -183,6 +185,17 @@ describe("Clock", () => {
         expect(map.size).to.equal(1);
 
         meet([2 * DAY_MS]);
+        await map.collectGarbage();
+        expect(map.size).to.equal(0);
+      });
+
+      it("keeps one that a round of consensus commits again, unchanged", async () => {
+        const stored = (await map.reader.read("long", "entry")) as Entry;
+        const version = withBallot(stored.version, nextVersion(clock.now()));
+        await map.merge([{ ...stored, version, receivedAt: Math.floor(clock.now()) }]);
+        expect([map.get("long"), map.size]).to.eql([undefined, 1]);
+
+        elapsedMs += DAY_MS;
         await map.collectGarbage();
         expect(map.size).to.equal(0);
       });

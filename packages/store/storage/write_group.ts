@@ -1,9 +1,10 @@
 // The in-memory half of a group commit: deciding what a sequence of mutations changes. No I/O
 // happens here, so no other write can come between a mutation's decision and its effect.
 import type { Entry, EntryHeader } from "@dnd/protocol";
+import type { Clock } from "../model/clock.ts";
 import { isRestatement } from "../model/entry.ts";
 import { headerOf, isCounted } from "../model/header.ts";
-import { applyExpiry, isDueForGc } from "../model/tombstone.ts";
+import { applyExpiry, isDueForGc, mayBeUnexpired } from "../model/tombstone.ts";
 import { diskFullError } from "../store_error.ts";
 import type { KeyChange } from "./row_layout.ts";
 
@@ -41,6 +42,7 @@ export interface WriteGroupOptions {
    * space. So are internal keys, because a conditional delete stores its consensus state in them.
    */
   isDiskFull: boolean;
+  clock: Clock;
   /** The time up to which expired values and old tombstones may be discarded. */
   confirmedTime: number;
   /** See `VersionedMap.purgeHorizon`. Default: none. */
@@ -97,7 +99,14 @@ export class WriteGroup {
 
   #put(proposed: Entry, current: EntryHeader | undefined): Entry | undefined {
     const { key } = proposed;
-    const { isDiskFull, confirmedTime, purgeHorizon } = this.#options;
+    const { isDiskFull, clock, confirmedTime, purgeHorizon } = this.#options;
+
+    // A failed update can restate a value that the garbage collector is keeping. Keep it here too.
+    const isInDoubt = !isDiskFull && current !== undefined && mayBeUnexpired(current, clock);
+    if (isInDoubt && isRestatement(proposed, current)) {
+      this.#recordChange(key, proposed);
+      return proposed;
+    }
 
     const entry = applyExpiry(proposed, confirmedTime);
     if (isDiskFull && isCounted(entry)) {
