@@ -1,5 +1,6 @@
 // Mocha's defaults for every project. Tests run from their compiled form in `dist`.
 const { availableParallelism } = require("node:os");
+const isolateHome = require("./tools/mocha_home.cjs");
 
 /** Beyond this, more test processes compete for the disk and save little time. */
 const MAX_JOBS = 8;
@@ -17,6 +18,7 @@ for (const name of Object.keys(process.env)) {
     delete process.env[name];
   }
 }
+isolateHome();
 
 module.exports = {
   reporter: require.resolve("./tools/mocha_reporter.cjs"),
