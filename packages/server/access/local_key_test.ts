@@ -4,7 +4,7 @@ import process from "node:process";
 import { parseHostPort } from "@dnd/gossip";
 import { Keyring } from "@dnd/protocol";
 import { expect } from "chai";
-import { TEST_TIMEOUT_MS } from "../_test_utils.ts";
+import { eventually, TEST_TIMEOUT_MS } from "../_test_utils.ts";
 import { useTemporaryDirectory } from "../cli/_test_utils.ts";
 import { diagnose } from "../cli/doctor/diagnose.ts";
 import { probePeerPort } from "../core/membership/probe_peer_port.ts";
@@ -57,6 +57,20 @@ describe("A node with tokens and no key file", function () {
     const keyring = Keyring.parse(await readFile(keyPath(), "utf8"));
     const checks = await diagnose(parseHostPort(first.gossipAddress), { cluster: "dnd", keyring });
     expect(checks.filter(({ isOk }) => !isOk)).to.deep.equal([]);
+  });
+
+  it("names the local key if only some nodes of a cluster have tokens", async () => {
+    await using withTokens = await start();
+    await using withoutTokens = await createNode({ ephemeral: true });
+    await using lacksKey = await createNode({ ephemeral: true, seeds: [withTokens.gossipAddress] });
+    await using hasKey = await start({ seeds: [withoutTokens.gossipAddress] });
+
+    for (const node of [lacksKey, hasKey]) {
+      await eventually(async () => {
+        const error = await node.ready({ timeoutMs: 100 }).catch((error: unknown) => error);
+        expect(String(error)).to.include("~/.dnd.key");
+      });
+    }
   });
 
   it("shares one key with nodes that start at the same time", async () => {

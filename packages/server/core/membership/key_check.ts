@@ -45,6 +45,8 @@ const DESCRIPTIONS: Record<KeyMismatch | "other-revision", string> = {
 interface KeyCheckOptions {
   cluster: string;
   keyring: Keyring | undefined;
+  /** Whether that is the key of a node without a key file (access/local_key.ts). */
+  isLocalKey?: boolean;
   rpcClient: RpcClient;
   logger: Logger;
 }
@@ -241,7 +243,8 @@ export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
     // so a seed that differs puts this node at fault only if no member has accepted its keys.
     const isOnSmallerSide = confirmedPeers === 0 || confirmedPeers + 1 <= differingMembers;
     if (mismatches.length > 0 && (isOnSmallerSide || differingMembers > clusterSize / 2)) {
-      issues.unshift(ownIssue(this.#keyring));
+      const message = describeOwnKey(this.#keyring, this.#options.isLocalKey === true);
+      issues.unshift({ code: "key-mismatch", message });
     }
 
     for (const { code, message, member } of issues) {
@@ -269,12 +272,22 @@ function peerIssue({ address, member, verdict }: Finding): Issue | undefined {
     : { code, message: `${member.name} ${DESCRIPTIONS[verdict]}`, member: member.id };
 }
 
-function ownIssue(keyring: Keyring | undefined): Issue {
-  const message =
-    keyring === undefined
-      ? "This node has no cluster key, but its peers use encryption. Restart it with their --key-file"
-      : "This node's cluster key or encryption setting differs from its peers' (its primary key is " +
-        `${keyring.fingerprints[0]}). Give it their key file and send SIGHUP or, if they have ` +
-        "none, restart it without --key-file";
-  return { code: "key-mismatch", message };
+function describeOwnKey(keyring: Keyring | undefined, isLocalKey: boolean): string {
+  if (keyring === undefined) {
+    return (
+      "This node has no cluster key, but its peers use encryption. Restart it with their " +
+      "--key-file, which is ~/.dnd.key if they authenticate clients and have no other"
+    );
+  }
+  if (isLocalKey) {
+    return (
+      "This node authenticates clients and has no key file, so it uses the key in ~/.dnd.key, " +
+      "which its peers lack. Restart all nodes with the same --key-file"
+    );
+  }
+  return (
+    "This node's cluster key or encryption setting differs from its peers' (its primary key is " +
+    `${keyring.fingerprints[0]}). Give it their key file and send SIGHUP or, if they have ` +
+    "none, restart it without --key-file"
+  );
 }

@@ -9,6 +9,7 @@ import {
 } from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
 import { Clock } from "@dnd/store/replica";
+import { needsLocalKey } from "../../access/local_key.ts";
 import type { Logger, NodeSettings } from "../../options.ts";
 import type { FailureLog } from "../failure_log.ts";
 import { quarantinePath, storePath } from "../data_directory.ts";
@@ -70,7 +71,8 @@ export async function startReplication(context: StartupContext): Promise<Replica
     psks: keyring?.psks ?? [],
   };
   const rpcClient = new RpcClient(peerIdentity);
-  const keyCheck = new KeyCheck({ cluster, keyring, rpcClient, logger });
+  const isLocalKey = needsLocalKey(settings);
+  const keyCheck = new KeyCheck({ cluster, keyring, isLocalKey, rpcClient, logger });
   const replicator = new Replicator({
     ...context.work,
     map,
