@@ -85,6 +85,12 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
         this.#tracker.scheduleReset();
       }
     });
+    // No peer outvotes a standalone clock. Its step hides values, or shows them again, unreported.
+    map.clock.on("step", () => {
+      if (this.#isSubscribed && map.clock.isStandalone) {
+        this.#tracker.scheduleReset();
+      }
+    });
     // A list can give a watcher a write that only a minority has, and that is lost later.
     events.on("disputedListing", (record) => this.#track(record));
   }

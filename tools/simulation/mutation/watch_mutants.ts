@@ -53,6 +53,12 @@ export const WATCH_MUTANTS: Record<string, Mutant> = {
     replacement: "true",
     caughtBy: "watched-rollout",
   },
+  "watches: a step of a standalone clock is no gap": {
+    file: "replication/changes/change_feed.ts",
+    original: "this.#isSubscribed && map.clock.isStandalone",
+    replacement: "false",
+    caughtBy: "watched-clock-step",
+  },
   "watches: versions are compared as strings": {
     file: "replication/changes/key_change.ts",
     original: "compareVersions(change.storedVersion, other.storedVersion) > 0",

@@ -5,7 +5,7 @@ import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { Watcher } from "../cluster/watcher.ts";
 import { invariant } from "../invariant_violation.ts";
-import { MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
+import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
 import { KEY, put, rankNodes, sendReplicate, textEntry } from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
 
@@ -169,6 +169,20 @@ export const WATCH_SCENARIOS: Scenario[] = [
       cluster.network.heal();
 
       await assertFollows(watcher, 1);
+    },
+  },
+  {
+    id: "watched-clock-step",
+    title: "of one node resets a watcher when its clock hides values, and when they return",
+    size: 1,
+    async run(_, [node]) {
+      await put(node, { key: KEY, ttlMs: HOUR_MS });
+      const watcher = await Watcher.start(node);
+
+      node.clockOffsetMs = DAY_MS;
+      await watcher.verify();
+      node.clockOffsetMs = 0;
+      await assertFollows(watcher, 2);
     },
   },
   {
