@@ -22,7 +22,11 @@ import { Proposer, type ProposerNode } from "../atomic/proposer.ts";
 import { proposerNodeOf } from "../atomic/proposer_node.ts";
 import { tryReadOnly } from "../atomic/read_only_update.ts";
 import { needsReceipt } from "../atomic/recorded_response.ts";
-import { KeyError, TransactionCoordinator } from "../atomic/transaction/coordinator.ts";
+import {
+  countThatFit,
+  KeyError,
+  TransactionCoordinator,
+} from "../atomic/transaction/coordinator.ts";
 import type { CommittedResult } from "../atomic/update.ts";
 import type { NodeContext } from "../context.ts";
 import { One } from "../coordinator/policy/one.ts";
@@ -42,6 +46,9 @@ interface QueuedCommand extends PendingUpdate, QueuedItem {
   /** Fails the update while its batch carries on. */
   abandon(reason: unknown): void;
 }
+
+/** A shared round with more keys looks up the sizes of their values before it loads them. */
+const MAX_UNMEASURED_KEYS = 32;
 
 type BatchResults = ItemResult<CommittedResult>[];
 
@@ -127,19 +134,41 @@ export class UpdateQueue {
   }
 
   #run(commands: QueuedCommand[], signal: AbortSignal): Promise<BatchResults> {
+    const keys = keysOfAll(commands);
+    return commands.length > 1 && keys.length > MAX_UNMEASURED_KEYS
+      ? this.#runThoseThatFit(commands, keys, signal)
+      : this.#runRound(commands, keys, signal);
+  }
+
+  /** Defers the commands that a round would defer only after it has loaded and locked their keys. */
+  async #runThoseThatFit(
+    commands: QueuedCommand[],
+    keys: readonly string[],
+    signal: AbortSignal,
+  ): Promise<BatchResults> {
+    const sizes = await measure(this.#context, keys, signal);
+    const fitting = commands.slice(
+      0,
+      countThatFit(commands, (key) => sizes.get(key) ?? 0),
+    );
+    const results = await this.#runRound(fitting, keysOfAll(fitting), signal);
+    return commands.map((_, position) => results[position] ?? DEFERRED);
+  }
+
+  #runRound(
+    commands: QueuedCommand[],
+    keys: readonly string[],
+    signal: AbortSignal,
+  ): Promise<BatchResults> {
     const context = this.#context;
-    const keys = [...new Set(commands.flatMap((command) => command.keys))];
     const size: RoundSize = {
       inputBytes: commands.map(({ bytes }) => bytes),
       documentCount: commands.filter(
         ({ request }) => "change" in request && request.returnsDocument,
       ).length,
-      // A replica needs the header for the round anyway, and then finds it in its cache. If the
-      // lookup fails, assume a small value: the round reports the error if it persists.
       async measureValue() {
-        const lookups = new One(context, { level: "one", signal }).lookUp(keys, "version");
-        const found = await Promise.all(lookups).catch(() => []);
-        return found.reduce((sum, { record }) => sum + (record ? valueSizeOf(record) : 0), 0);
+        const sizes = await measure(context, keys, signal);
+        return [...sizes.values()].reduce((sum, bytes) => sum + bytes, 0);
       },
     };
     const claim: Claim = {
@@ -217,6 +246,26 @@ export class UpdateQueue {
     commands.forEach((command) => (command.proposer = proposer));
     return proposer.decide();
   }
+}
+
+function keysOfAll(commands: readonly QueuedCommand[]): string[] {
+  return [...new Set(commands.flatMap(({ keys }) => keys))];
+}
+
+/**
+ * Looks up the size of each key's value. A replica needs the header for the round anyway, and then
+ * finds it in its cache. A failed lookup is left out: the round reports the error if it persists.
+ */
+async function measure(
+  context: NodeContext,
+  keys: readonly string[],
+  signal: AbortSignal,
+): Promise<Map<string, number>> {
+  const lookups = new One(context, { level: "one", signal }).lookUp(keys, "version");
+  const records = (await Promise.allSettled(lookups)).flatMap((lookup) =>
+    lookup.status === "fulfilled" ? (lookup.value.record ?? []) : [],
+  );
+  return new Map(records.map((record) => [record.key, valueSizeOf(record)]));
 }
 
 function resultsOf(commands: readonly QueuedCommand[], decided: Decided): BatchResults {

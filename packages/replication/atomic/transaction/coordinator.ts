@@ -37,7 +37,7 @@ import {
 import { KeyState } from "../key_state.ts";
 import { LockWaits } from "../lock_waits.ts";
 import { Proposer, type ProposerNode, type ProposerOptions } from "../proposer.ts";
-import { decidedBytesOf, type KeyStates, MAX_TRANSACTION_BYTES } from "./evaluate_steps.ts";
+import { decidedBytesOf, MAX_TRANSACTION_BYTES } from "./evaluate_steps.ts";
 import { KeyBallots } from "./key_ballots.ts";
 
 /** The failure of some keys, before anything was decided. Commands without them can start again. */
@@ -231,7 +231,8 @@ export class TransactionCoordinator {
       const receipts = new Receipts(current.receipts, versionTime(ballot));
       states.set(key, new KeyState(key, entries[position], { ballot, clock, receipts }));
     });
-    const fitting = this.#commands.slice(0, countThatFit(this.#commands, states));
+    const bytesOf = (key: string) => decidedBytesOf((states.get(key) as KeyState).entry);
+    const fitting = this.#commands.slice(0, countThatFit(this.#commands, bytesOf));
     const evaluated = evaluateAll(states, fitting);
     const results = this.#commands.map(
       (_, at) => evaluated[at] ?? ({ status: "deferred" } as const),
@@ -298,14 +299,17 @@ function hideKeys(cause: unknown): never {
 }
 
 /** Counts the first commands whose entries cannot exceed one decision. One alone checks its own. */
-function countThatFit(commands: readonly PendingUpdate[], states: KeyStates): number {
+export function countThatFit(
+  commands: readonly PendingUpdate[],
+  bytesOf: (key: string) => number,
+): number {
   const counted = new Set<string>();
   let bytes = 0;
   const firstExcess = commands.findIndex(({ request }) => {
     bytes += request.inputBytes ?? 0;
     for (const key of keysOf(request).filter((each) => !counted.has(each))) {
       counted.add(key);
-      bytes += decidedBytesOf((states.get(key) as KeyState).entry);
+      bytes += bytesOf(key);
     }
     // Leave room for the receipts, and for results that exceed their input.
     return bytes > MAX_TRANSACTION_BYTES / 2;

@@ -26,6 +26,10 @@ describe("A transaction", () => {
   const valuesOf = async (...keys: string[]) => textsOf(await transact(keys.map(get), 1));
   const countRpcs = (name: string) =>
     cluster.network.rpcs.filter((rpc) => rpc.name === name).length;
+  const paxosMessages = () =>
+    cluster.network.rpcs.flatMap(({ name, body }) =>
+      name === "Paxos" ? decode("PaxosRequest", body).messages : [],
+    );
 
   before(async () => {
     cluster = new LiveCluster();
@@ -134,11 +138,24 @@ describe("A transaction", () => {
       Array.from({ length: 100 }, (_, at) => transact([put(`own/${at}`, ""), add("shared", 1)])),
     );
 
-    const messages = cluster.network.rpcs.flatMap(({ name, body }) =>
-      name === "Paxos" ? decode("PaxosRequest", body).messages : [],
-    );
-    expect(new Set(messages.map(({ key }) => key).filter(isRecordKey)).size).to.equal(1);
+    const keys = paxosMessages().map(({ key }) => key);
+    expect(new Set(keys.filter(isRecordKey)).size).to.equal(1);
     expect(await valuesOf("shared")).to.deep.equal(["100"]);
+  });
+
+  it("shares no round with more large values than that round can decide", async () => {
+    const keys = Array.from({ length: 48 }, (_, at) => `large/${at}`);
+    const { coordinator } = nodes[0].replicator;
+    const value = Buffer.alloc(2 ** 19);
+    await Promise.all(keys.map((key) => coordinator.execute({ op: "put", key, value })));
+    cluster.network.rpcs.length = 0;
+
+    await Promise.all(keys.map((key) => transact([{ op: "delete", key }, add("deleted", 1)])));
+
+    const messages = paxosMessages();
+    const firstRound = messages.filter(({ ballot }) => ballot === messages[0]?.ballot);
+    expect(new Set(firstRound.map(({ key }) => key)).size).to.be.below(20);
+    expect(await valuesOf("deleted")).to.deep.equal(["48"]);
   });
 
   it("is not held up by a stream of others that share its key and cannot reach theirs", async () => {
