@@ -17,6 +17,7 @@ export class Ballots {
   #startedAt = 0;
   /** How long the Prepare of the current ballot took, or 0 until it has succeeded. */
   #prepareMs = 0;
+  #earlierPrepareMs = 0;
 
   /**
    * @param signal ends a backoff early
@@ -34,6 +35,7 @@ export class Ballots {
 
   next(): string {
     this.#startedAt = performance.now();
+    this.#earlierPrepareMs = this.#prepareMs || this.#earlierPrepareMs;
     this.#prepareMs = 0;
     this.#current = nextVersion(this.#clock.earliest() + this.#leadMs, this.#highestSeen);
     return this.#current;
@@ -45,11 +47,16 @@ export class Ballots {
   async backOffIfOutbid(votes: readonly Vote[]): Promise<boolean> {
     const highest = highestStamp(votes);
     if (highest <= this.#current) {
-      this.#prepareMs = this.#roundMs;
+      this.recordPrepare();
       return false;
     }
     await this.backOff(highest);
     return true;
+  }
+
+  /** Notes that the Prepare of the current ballot has succeeded. */
+  recordPrepare(): void {
+    this.#prepareMs = this.#roundMs;
   }
 
   /** Waits after a round that a stamp has outbid. */
@@ -84,6 +91,7 @@ export class Ballots {
       conflicts: ++this.#conflicts,
       roundMs: this.#roundMs,
       prepareMs: this.#prepareMs,
+      earlierPrepareMs: this.#earlierPrepareMs,
       earliest: this.#clock.earliest(),
       latest: this.#clock.latest(),
     });

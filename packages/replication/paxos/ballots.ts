@@ -37,6 +37,8 @@ export interface Conflict {
   roundMs: number;
   /** How long the Prepare took, or 0 if it was refused. */
   prepareMs: number;
+  /** The same for the last earlier round whose Prepare has succeeded. Default: 0. */
+  earlierPrepareMs?: number;
   /** The bounds of the current time, in milliseconds since the Unix epoch. */
   earliest: number;
   latest: number;
@@ -95,6 +97,8 @@ export function backoffAfter(conflict: Conflict): Backoff {
   // Estimate the competitor's round as twice the faster of this round's two phases. The slower
   // one may have waited for the end of an outage, and would make the backoff far too long.
   const phaseMs = Math.min(prepareMs, roundMs - prepareMs);
-  const competitorMs = Math.max(isReservation ? aheadMs : 0, 2 * phaseMs);
+  // A Prepare that is slow twice is slow for the competitor too, as if it loads many values.
+  const slowPrepareMs = Math.min(prepareMs, conflict.earlierPrepareMs ?? 0);
+  const competitorMs = Math.max(isReservation ? aheadMs : 0, 2 * phaseMs, 2 * slowPrepareMs);
   return { leadMs, competitorMs, windowMs };
 }

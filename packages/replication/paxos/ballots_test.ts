@@ -36,6 +36,7 @@ describe("backoffAfter", () => {
     ["reserves after repeated conflicts", { conflicts: 4 }, 10, 0, 30],
     ["caps the reservation and the window", { conflicts: 4, roundMs: 9_000 }, 1_000, 0, 500],
     ["waits for a round after a refused Accept", { prepareMs: 7 }, 0, 6, 120],
+    ["waits longer after two slow Prepares", { prepareMs: 9, earlierPrepareMs: 8 }, 0, 16, 120],
     ["waits for a reservation", { highest: ahead }, 0, 50, 120],
     ["adopts a skew", { highest: ahead, latest: NOW + 50 }, 50, 0, 120],
     ["does not wait for a wrong clock", { highest: nextVersion(NOW + 5_000) }, 5_000, 0, 120],

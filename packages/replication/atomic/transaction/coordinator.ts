@@ -129,11 +129,11 @@ export class TransactionCoordinator {
     if (prepared === "restart") {
       return "restart";
     }
+    this.#ballots.recordPrepare();
     const patienceMs = patienceFor(performance.now() - startedAt, this.#abortCount);
 
     // 2. Lock, and 3. evaluate. Do not await anything between that and the decision. A command
-    //    could
-    // time out meanwhile and be reported as `not-applied`, although it is about to be decided.
+    // could time out meanwhile and be reported as `not-applied`, although it will be decided.
     let evaluation: Evaluation | undefined;
     try {
       const locked = await this.#lock(prepared, { record, patienceMs });

@@ -51,6 +51,11 @@ export class KeyBallots {
     return true;
   }
 
+  /** Notes that step 1 has succeeded. Its duration tells how long a competitor needs. */
+  recordPrepare(): void {
+    this.#common.recordPrepare();
+  }
+
   /** Waits before the next attempt. */
   backOff(): Promise<void> {
     return this.#common.backOff(this.#highest);
