@@ -5,10 +5,13 @@ import { randomInt } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
 import {
   type BatchOperation,
+  type BatchResult,
   type Client,
   type ClientOptions,
   createClient,
   DndError,
+  type Transaction,
+  type TransactionOperation,
 } from "@dnd/client";
 import type { Cluster } from "@dnd/harness";
 import {
@@ -17,13 +20,24 @@ import {
   type Reply,
   type Result,
   toBatchOperation,
+  toFailedTransaction,
   toResult,
 } from "./requests.ts";
 
 const EXPLICIT_BATCH_PROBABILITY = 0.6;
+const TRANSACT_PROBABILITY = 0.5;
 const LOSS_PROBABILITY = 0.03;
 const DELAY_PROBABILITY = 0.03;
 const MAX_DELAY_MS = 1000;
+
+/** The types that have no precondition. A function of `transact()` uses only these. */
+export const UNCONDITIONAL_TYPES: readonly Invocation["type"][] = [
+  "get",
+  "put",
+  "delete",
+  "increment",
+  "patch",
+];
 
 export interface ClientProfile {
   /** Takes the place of the node's name in the history. */
@@ -103,6 +117,23 @@ export class Application {
     });
   }
 
+  /** Executes operations as one call of `transaction()` or `transact()`. Rejects as `send` does. */
+  async sendTransaction(invocations: readonly Invocation[]): Promise<Result[]> {
+    const client = this.#currentClient();
+    const operations = invocations.map(toBatchOperation) as TransactionOperation[];
+    const isUnconditional = invocations.every(({ type }) => UNCONDITIONAL_TYPES.includes(type));
+
+    try {
+      const replies =
+        isUnconditional && Math.random() < TRANSACT_PROBABILITY
+          ? await client.transact((tx) => runSteps(tx, operations))
+          : (await client.transaction<Json>(operations)).map(fromBatchResult);
+      return invocations.map((invocation, index) => toResult(invocation, replies[index] as Reply));
+    } catch (error) {
+      return toFailedTransaction(invocations, toReply(error));
+    }
+  }
+
   async close(): Promise<void> {
     await Promise.all([...this.#clients.values()].map((client) => client.close()));
   }
@@ -130,13 +161,40 @@ async function callBatch(
 ): Promise<Reply[]> {
   try {
     const results = await client.batch<Json>(operations, { r: level, w: level });
-    return results.map(({ status, version, item, value, degraded, error }) => {
-      const etag = version ?? item?.version;
-      return { status, etag, value: value ?? item?.value, degraded, ...error };
-    });
+    return results.map(fromBatchResult);
   } catch (error) {
     return operations.map(() => toReply(error));
   }
+}
+
+function fromBatchResult(result: BatchResult<Json>): Reply {
+  const { status, version, item, value, degraded, error } = result;
+  const etag = version ?? item?.version;
+  return { status, etag, value: value ?? item?.value, degraded, ...error };
+}
+
+/** A write in `transact()` returns nothing, so the result of an increment or a patch is read. */
+async function runSteps(
+  tx: Transaction,
+  operations: readonly TransactionOperation[],
+): Promise<Reply[]> {
+  const replies: Reply[] = [];
+  for (const operation of operations) {
+    const { op, key } = operation;
+    if (op === "put") {
+      tx.put(key, operation.value, { ttlMs: operation.ttlMs });
+    } else if (op === "delete") {
+      tx.delete(key);
+    } else if (op === "increment") {
+      tx.increment(key, { by: operation.by });
+    } else if (op === "patch") {
+      tx.patch(key, operation.value);
+    }
+
+    const value = op === "put" || op === "delete" ? undefined : await tx.get<Json>(key);
+    replies.push({ status: 200, value });
+  }
+  return replies;
 }
 
 async function call(
@@ -164,7 +222,7 @@ function callMethod(
     case "get":
       return client.entry<Json>(key, { r: level });
     case "put":
-      return client.put(key, operation.value, { w: level, ...conditions });
+      return client.put(key, operation.value, { w: level, ttlMs: operation.ttlMs, ...conditions });
     case "delete":
       return client.delete(key, { w: level, ...conditions });
     case "increment":
@@ -182,6 +240,6 @@ function toReply(error: unknown): Reply {
   }
 
   // An error can carry the status 200, if the body of that response was invalid or incomplete.
-  const { status, code, outcome } = error;
-  return { status: status < 300 ? 0 : status, code, outcome };
+  const { status, code, outcome, index } = error;
+  return { status: status < 300 ? 0 : status, code, outcome, index };
 }

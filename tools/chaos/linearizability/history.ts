@@ -1,9 +1,17 @@
 // Records what clients observe, in the format that tools/chaos/porcupine reads.
 import type { Application } from "./client_calls.ts";
-import { type Invocation, type Result, sendOverHttp, type Target } from "./requests.ts";
+import {
+  type Invocation,
+  type Result,
+  sendOverHttp,
+  sendTransaction,
+  type Target,
+} from "./requests.ts";
 
 /** Who executes operations, and how: as a request to one node, or through `@dnd/client`. */
-export type Call = { client: number } & (Target | { application: Application });
+export type Call = { client: number; isTransaction?: boolean } & (
+  Target | { application: Application }
+);
 
 /** A completed operation. */
 export interface Operation extends Invocation, Result {
@@ -12,12 +20,15 @@ export interface Operation extends Invocation, Result {
   node: string;
   callNs: number;
   returnNs: number;
+  /** A positive number that the operations of one transaction share. */
+  transaction?: number;
 }
 
 /** The operations of all clients, timed by one monotonic clock. */
 export class History {
   readonly operations: Operation[] = [];
   readonly #send: typeof sendOverHttp;
+  #transactionCount = 0;
 
   constructor(send: typeof sendOverHttp = sendOverHttp) {
     this.#send = send;
@@ -26,11 +37,14 @@ export class History {
   /** Executes the invocations, and records their results, including any failure. */
   async execute(invocations: readonly Invocation[], call: Call): Promise<Operation[]> {
     const callNs = nowNs();
-    const [node, results] =
-      "application" in call
-        ? [call.application.profile.name, await call.application.send(invocations)]
-        : [call.node.name, await this.#send(invocations, call)];
-    const context = { client: call.client, node, callNs, returnNs: nowNs() };
+    const results = await this.#dispatch(invocations, call);
+    const context = {
+      client: call.client,
+      node: "application" in call ? call.application.profile.name : call.node.name,
+      callNs,
+      returnNs: nowNs(),
+      ...(call.isTransaction === true && { transaction: ++this.#transactionCount }),
+    };
 
     const operations = invocations.map((invocation, index) => {
       const { operand, type } = invocation;
@@ -45,6 +59,17 @@ export class History {
 
   toNdjson(): string {
     return this.operations.map((operation) => `${JSON.stringify(operation)}\n`).join("");
+  }
+
+  #dispatch(invocations: readonly Invocation[], call: Call): Promise<Result[]> {
+    const { isTransaction = false } = call;
+    if ("application" in call) {
+      const { application } = call;
+      return isTransaction
+        ? application.sendTransaction(invocations)
+        : application.send(invocations);
+    }
+    return isTransaction ? sendTransaction(invocations, call) : this.#send(invocations, call);
   }
 }
 

@@ -5,7 +5,11 @@ import type { AddressInfo } from "node:net";
 import { History, type Operation } from "./history.ts";
 import type { Invocation } from "./requests.ts";
 
-async function record(types: Invocation["type"][], respond: RequestListener): Promise<Operation[]> {
+async function record(
+  types: Invocation["type"][],
+  respond: RequestListener,
+  { isTransaction = false } = {},
+): Promise<Operation[]> {
   const server = createServer(respond).listen(0, "127.0.0.1");
   await once(server, "listening");
 
@@ -14,7 +18,12 @@ async function record(types: Invocation["type"][], respond: RequestListener): Pr
 
   try {
     const invocations = types.map((type) => ({ type, key: "key" }));
-    return await new History().execute(invocations, { client: 0, node, timeoutMs: 30_000 });
+    return await new History().execute(invocations, {
+      client: 0,
+      node,
+      timeoutMs: 30_000,
+      isTransaction,
+    });
   } finally {
     server.close();
   }
@@ -89,6 +98,19 @@ describe("History", () => {
 
     expect(increment).to.include({ outcome: "ok", value: 4, version: "v1" });
     expect(deletion).to.include({ outcome: "not-applied" });
+  });
+
+  it("records which operation of a transaction has failed its precondition", async () => {
+    const body = { status: 404, code: "not-found", outcome: "not-applied", index: 1 };
+    const operations = await record(["get", "touch", "create"], problem(404, body), {
+      isTransaction: true,
+    });
+
+    expect(operations.map(({ outcome, transaction }) => [outcome, transaction])).to.eql([
+      ["not-applied", 1],
+      ["precondition-failed", 1],
+      ["not-applied", 1],
+    ]);
   });
 
   it("applies the failure of a whole batch to each of its operations", async () => {

@@ -1,8 +1,9 @@
-// Records operations at the default level and at `quorum`, on real processes under faults, and
-// checks that they are linearizable, except on the keys that have had a degraded write.
+// Records transactions, and operations at the default level and at `quorum`, on real processes
+// under faults. Checks that they are strictly serializable, except on the keys that have had a
+// degraded write.
 // It takes --nodes <count>, --rounds <count>, --faults <names> and --mutant <part of a name>.
 // The operations are plain HTTP requests and calls of @dnd/client. With --redis-cluster, they all
-// go to the Redis Cluster port instead.
+// go to the Redis Cluster port instead, and there are no transactions.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
@@ -108,6 +109,7 @@ async function record(
 
   await using workload = new Workload(cluster, options.history, {
     usesClient: !options.redisCluster,
+    usesTransactions: !options.redisCluster,
   });
   await workload.runDuring(async () => {
     await injectFaults(cluster, { ...options, workload, load });

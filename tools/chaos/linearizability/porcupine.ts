@@ -3,8 +3,10 @@ import { execFileSync, spawnSync } from "node:child_process";
 const GO_MODULE = new URL("../../porcupine", import.meta.url);
 
 export interface Verdict {
-  /** The number of keys that were checked. */
+  /** The number of keys that were checked. A group of keys with transactions counts as one. */
   keys: number;
+  /** How many of those were groups. */
+  groups: number;
   /** The number of keys that were not checked, because they have had a degraded write. */
   degradedKeys: number;
   /** The keys that are not linearizable, each with the path of an HTML timeline. */

@@ -132,6 +132,8 @@ function toCommand({ type, key, operand, expected }: Invocation, target: Target)
       return ["EVAL", PATCH, 1, key, value];
     case "touch":
       return ["EXPIRE", key, DAY_SECONDS];
+    case "check":
+      throw new RangeError(`Cannot check "${key}" outside a transaction`);
   }
 }
 

@@ -3,7 +3,7 @@ import type { Recovery } from "../recovery/check.ts";
 import { CLIENT_PROFILES } from "./client_calls.ts";
 import type { Operation } from "./history.ts";
 import type { Verdict } from "./porcupine.ts";
-import { OPERATION_TYPES, OUTCOMES } from "./requests.ts";
+import { isRead, OPERATION_TYPES, OUTCOMES } from "./requests.ts";
 
 /** A history of failures is trivially linearizable, so each type and each client must succeed. */
 const MIN_SUCCESSES = 10;
@@ -23,11 +23,15 @@ export function report(
 
 /** Like {@linkcode report}, for an experiment without a recovery check. */
 export function reportHistory(operations: readonly Operation[], verdict: Verdict): number {
-  const groups = new Map<string, Operation[]>(
-    OPERATION_TYPES.map((type) => [type, operations.filter((other) => other.type === type)]),
-  );
+  const singles = operations.filter(({ transaction }) => transaction === undefined);
+  const groups = new Map<string, Operation[]>([
+    ...OPERATION_TYPES.map(
+      (type) => [type, singles.filter((other) => other.type === type)] as const,
+    ),
+    ...transactionsByKind(operations),
+  ]);
   for (const { name } of CLIENT_PROFILES) {
-    const calls = operations.filter(({ node }) => node === name);
+    const calls = singles.filter(({ node }) => node === name);
     if (calls.length > 0) {
       groups.set(name, calls);
     }
@@ -40,6 +44,7 @@ export function reportHistory(operations: readonly Operation[], verdict: Verdict
 
   const { keys, degradedKeys, violations, undecided } = verdict;
   console.log(`Not checked: ${degradedKeys} keys with a degraded write`);
+  console.log(`Checked as one key each: ${verdict.groups} groups of keys with transactions`);
   if (violations.length > 0) {
     for (const { key, timeline } of violations) {
       console.log(`${key}: ${timeline}`);
@@ -63,10 +68,33 @@ export function reportHistory(operations: readonly Operation[], verdict: Verdict
   return 0;
 }
 
+/** Represents each transaction by an operation that has its outcome. */
+function transactionsByKind(operations: readonly Operation[]): Map<string, Operation[]> {
+  const transactions = new Map<number, Operation[]>();
+  for (const operation of operations) {
+    const { transaction } = operation;
+    if (transaction !== undefined) {
+      transactions.set(transaction, [...(transactions.get(transaction) ?? []), operation]);
+    }
+  }
+
+  const kinds = new Map<string, Operation[]>();
+  for (const steps of transactions.values()) {
+    const step =
+      steps.find(({ outcome }) => outcome === "precondition-failed") ?? (steps[0] as Operation);
+    const via = CLIENT_PROFILES.some(({ name }) => name === step.node) ? "client" : "HTTP";
+    const kind = `${steps.every(isRead) ? "read-only" : "writing"} transaction, ${via}`;
+    const members = kinds.get(kind) ?? [];
+    members.push(step);
+    kinds.set(kind, members);
+  }
+  return new Map([...kinds].sort(([a], [b]) => a.localeCompare(b)));
+}
+
 /** Prints how often `@dnd/client` has left its caller in doubt about a write. */
 function reportUnknownCalls(operations: readonly Operation[]): void {
   const names = CLIENT_PROFILES.filter((each) => !each.isHandicapped).map(({ name }) => name);
-  const writes = operations.filter(({ node, type }) => type !== "get" && names.includes(node));
+  const writes = operations.filter((each) => !isRead(each) && names.includes(each.node));
   if (writes.length === 0) {
     return;
   }

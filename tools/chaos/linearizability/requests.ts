@@ -28,8 +28,11 @@ export const OUTCOMES = [
 
 /** An operation to execute. */
 export interface Invocation {
-  type: (typeof OPERATION_TYPES)[number];
+  /** Only a transaction can have a `check`. Without `ifMatch`, it requires an absent key. */
+  type: (typeof OPERATION_TYPES)[number] | "check";
   key: string;
+  /** Names the keys that share transactions with this one, and so are checked together. */
+  group?: string;
   /** Absent for the default level. Operations that are sent together have the same level. */
   level?: "quorum";
   /** What a write stores or adds: a power of two that no other write of the key uses. */
@@ -39,6 +42,11 @@ export interface Invocation {
   /** The version that a comparison requires, and the value that was seen with that version. */
   ifMatch?: string;
   expected?: number;
+  ttlMs?: number;
+}
+
+export function isRead({ type }: Pick<Invocation, "type">): boolean {
+  return type === "get" || type === "check";
 }
 
 export interface Result {
@@ -71,6 +79,8 @@ export interface Reply {
   degraded?: boolean;
   code?: string;
   outcome?: Result["outcome"];
+  /** The operation at which a transaction has failed. */
+  index?: number;
 }
 
 /**
@@ -88,12 +98,12 @@ export async function sendOverHttp(
 
 /** Sends an operation other than `touch` as a request of its own. Never rejects. */
 async function sendAlone(invocation: Invocation, target: Target): Promise<Result> {
-  const { op, key, value, by, ifMatch, ifNoneMatch } = toBatchOperation(invocation);
+  const { op, key, value, by, ifMatch, ifNoneMatch, ttl } = toWireOperation(invocation);
   const level = levelQuery(op === "get" ? "r" : "w", invocation);
   const route =
     op === "increment"
       ? { method: "POST", path: `/increment/${key}?by=${by}&${level}` }
-      : { method: op.toUpperCase(), path: `/kv/${key}?${level}` };
+      : { method: op.toUpperCase(), path: `/kv/${key}?${level}${ttl ? `&ttl=${ttl}` : ""}` };
   const headers = {
     ...(ifMatch !== undefined && { "if-match": `"${ifMatch}"` }),
     ...(ifNoneMatch !== undefined && { "if-none-match": ifNoneMatch }),
@@ -114,7 +124,7 @@ async function sendAlone(invocation: Invocation, target: Target): Promise<Result
 
 /** Sends operations as one batch, and returns a result for each. Never rejects. */
 async function sendBatch(invocations: readonly Invocation[], target: Target): Promise<Result[]> {
-  const json = { ops: invocations.map(toBatchOperation) };
+  const json = { ops: invocations.map(toWireOperation) };
   const [first = {}] = invocations;
 
   try {
@@ -133,8 +143,35 @@ async function sendBatch(invocations: readonly Invocation[], target: Target): Pr
   }
 }
 
-interface BatchOperation extends Pick<Invocation, "key" | "ifMatch"> {
-  op: "get" | "put" | "delete" | "increment" | "patch" | "touch";
+/** Sends operations as one transaction, and returns a result for each. Never rejects. */
+export async function sendTransaction(
+  invocations: readonly Invocation[],
+  target: Target,
+): Promise<Result[]> {
+  const json = { ops: invocations.map(toWireOperation) };
+
+  try {
+    const { body } = await send(target, { method: "POST", path: "/transaction?", json });
+    const reply = parseReply(body);
+    return (
+      reply.results?.map((each, index) => toResult(invocations[index] as Invocation, each)) ??
+      toFailedTransaction(invocations, reply)
+    );
+  } catch (error) {
+    return invocations.map(() => transportFailure(error));
+  }
+}
+
+/** A failed precondition is the result of one operation. Any other error is that of all. */
+export function toFailedTransaction(invocations: readonly Invocation[], reply: Reply): Result[] {
+  const { code, outcome = "unknown", index: failedIndex } = reply;
+  return invocations.map((invocation, index) =>
+    index === failedIndex ? toResult(invocation, reply) : { outcome, error: code },
+  );
+}
+
+interface BatchOperation extends Pick<Invocation, "key" | "ifMatch" | "ttlMs"> {
+  op: "check" | "get" | "put" | "delete" | "increment" | "patch" | "touch";
   value?: Json;
   by?: number;
   ifNoneMatch?: "*";
@@ -146,28 +183,37 @@ export function toBatchOperation({
   operand,
   isDocument,
   ifMatch,
+  ttlMs,
 }: Invocation): BatchOperation {
   const value: Json | undefined =
     isDocument && operand !== undefined ? { [operand]: true } : operand;
   const condition = ifMatch === undefined ? {} : { ifMatch };
+  const expiry = ttlMs === undefined ? {} : { ttlMs };
 
   switch (type) {
     case "get":
     case "touch":
       return { op: type, key };
+    case "check":
+      return { op: "check", key, ...(ifMatch === undefined ? { ifNoneMatch: "*" } : condition) };
     case "patch":
       return { op: "patch", key, value };
     case "increment":
       return { op: "increment", key, by: operand };
     case "create":
-      return { op: "put", key, value, ifNoneMatch: "*" };
+      return { op: "put", key, value, ifNoneMatch: "*", ...expiry };
     case "put":
     case "compare-and-set":
-      return { op: "put", key, value, ...condition };
+      return { op: "put", key, value, ...condition, ...expiry };
     case "delete":
     case "compare-and-delete":
       return { op: "delete", key, ...condition };
   }
+}
+
+function toWireOperation(invocation: Invocation): Omit<BatchOperation, "ttlMs"> & { ttl?: string } {
+  const { ttlMs, ...operation } = toBatchOperation(invocation);
+  return ttlMs === undefined ? operation : { ...operation, ttl: `${ttlMs}ms` };
 }
 
 async function send(

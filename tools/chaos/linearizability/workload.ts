@@ -1,4 +1,4 @@
-// The workload looks for five kinds of violation.
+// The workload looks for five kinds of violation on single keys. transaction_roles.ts adds more.
 //
 // - Ordering errors need overlapping operations, so writers and readers contend for one hot key.
 // - Lost writes need keys that are not overwritten at once, so the hot key changes regularly and
@@ -15,8 +15,10 @@
 import { setTimeout } from "node:timers/promises";
 import { type Cluster, type NodeProcess, sample } from "@dnd/harness";
 import { Application, CLIENT_PROFILES } from "./client_calls.ts";
-import type { Call, History, Operation } from "./history.ts";
+import type { Call, History } from "./history.ts";
+import { Key, KeyGroup } from "./keys.ts";
 import type { Invocation, Target } from "./requests.ts";
+import { type Role, TransactionRoles } from "./transaction_roles.ts";
 
 const WRITERS = 4;
 const READERS = 3;
@@ -26,8 +28,6 @@ const RACERS = 3;
 const APPLICATION_WRITERS = 4;
 const APPLICATION_RACERS = 1;
 const OWNERS = 5;
-/** Bounds the checker's search. Each write also takes one of the 53 bits of a safe integer. */
-const WRITES_PER_KEY = 24;
 /** How many operations a writer sends in one request. More than one make a batch. */
 const REQUEST_SIZES = [1, 1, 1, 1, 2, 3];
 const CALL_SIZES = [1, 1, 1, 2, 3, 5];
@@ -47,14 +47,6 @@ const LATENCY_SMOOTHING = 0.02;
 const FAILURE_BACKOFF_MS = 10;
 const FINAL_READ_TIMEOUT_MS = 30_000;
 
-const COMMON_TYPES = ["get", "put", "delete", "create"] as const;
-const COUNTER_UPDATES = ["increment", "compare-and-set", "compare-and-delete"] as const;
-/**
- * An increment needs a number and a patch needs an object, so each key is a counter or a document.
- * Documents get no comparisons: the model knows a version by its value, which a touch keeps.
- */
-const DOCUMENT_UPDATES = ["patch", "touch"] as const;
-const DOCUMENT_PROBABILITY = 0.4;
 const DEFAULT_LEVEL_PROBABILITY = 0.5;
 
 interface WorkloadOptions {
@@ -62,63 +54,8 @@ interface WorkloadOptions {
   usesClient?: boolean;
   /** Whether some operations leave their level to the node. Default: true. */
   usesDefaultLevel?: boolean;
-}
-
-/** What the clients know about one key. */
-class Key {
-  readonly name: string;
-  readonly #level: Invocation["level"];
-  readonly #isDocument = Math.random() < DOCUMENT_PROBABILITY;
-  writes = 0;
-  /** The value that was reported last, which may be stale by now. */
-  #lastSeen: Pick<Invocation, "expected" | "ifMatch"> | undefined;
-
-  constructor(name: string, level: Invocation["level"]) {
-    this.name = name;
-    this.#level = level;
-  }
-
-  /** The read-modify-writes that apply to this key once it exists. */
-  get updateTypes(): readonly Invocation["type"][] {
-    return this.#isDocument ? DOCUMENT_UPDATES : COUNTER_UPDATES;
-  }
-
-  /** Draws the types of operations that are sent together. */
-  randomTypes(count: number): Invocation["type"][] {
-    const choices = [...COMMON_TYPES, ...this.updateTypes];
-    return Array.from({ length: count }, () => sample(choices));
-  }
-
-  /** Returns a new operation. A comparison becomes a create until there is a version to compare. */
-  invoke(type: Invocation["type"]): Invocation {
-    const key = this.name;
-    const level = this.#level;
-    if (type === "get" || type === "touch") {
-      return { type, key, level };
-    }
-
-    const isComparison = type === "compare-and-set" || type === "compare-and-delete";
-    if (isComparison && this.#lastSeen === undefined) {
-      return this.invoke("create");
-    }
-
-    const bit = 2 ** this.writes++;
-    const operand = type === "delete" || type === "compare-and-delete" ? undefined : bit;
-    return {
-      type,
-      key,
-      level,
-      operand,
-      isDocument: this.#isDocument,
-      ...(isComparison && this.#lastSeen),
-    };
-  }
-
-  observe({ value, version }: Operation): void {
-    if (value !== undefined) {
-      this.#lastSeen = { expected: value, ifMatch: version };
-    }
-  }
+  /** Whether some clients work on groups of keys, with transactions. Default: true. */
+  usesTransactions?: boolean;
 }
 
 /** Concurrent clients that send operations to random nodes, or via `@dnd/client`. */
@@ -128,13 +65,14 @@ export class Workload {
   readonly #applications: Application[];
   readonly #keys: Key[] = [];
   readonly #usesDefaultLevel: boolean;
+  readonly #transactionRoles: TransactionRoles | undefined;
   #hotKey: Key;
   #averageLatencyMs = INITIAL_LATENCY_MS;
 
   constructor(
     cluster: Cluster,
     history: History,
-    { usesClient = true, usesDefaultLevel = true }: WorkloadOptions = {},
+    { usesClient = true, usesDefaultLevel = true, usesTransactions = true }: WorkloadOptions = {},
   ) {
     this.#cluster = cluster;
     this.#history = history;
@@ -142,6 +80,16 @@ export class Workload {
     this.#hotKey = this.#createKey("hot");
     const profiles = usesClient ? CLIENT_PROFILES : [];
     this.#applications = profiles.map((profile) => new Application(cluster, profile));
+
+    if (usesTransactions) {
+      this.#transactionRoles = new TransactionRoles({
+        cluster,
+        history,
+        applications: this.#applications,
+        createGroup: (prefix) => this.#createGroup(prefix),
+        randomTimeoutMs: () => this.#randomTimeoutMs(),
+      });
+    }
   }
 
   /** The moving average over successful plain requests. */
@@ -169,12 +117,12 @@ export class Workload {
 
   /** Runs all clients until the signal is aborted. */
   async #run(signal: AbortSignal): Promise<void> {
-    type Role = (client: number) => Promise<void>;
     const roles = [
       ...Array<Role>(WRITERS).fill((client) => this.#write(client)),
       ...Array<Role>(READERS).fill((client) => this.#read(client)),
       ...Array<Role>(PROBERS).fill((client) => this.#probe(client)),
       ...Array<Role>(RACERS).fill((client) => this.#race(client)),
+      ...(this.#transactionRoles?.list(signal) ?? []),
     ];
     if (this.#applications.length > 0) {
       roles.push(
@@ -213,14 +161,28 @@ export class Workload {
   }
 
   #createKey(prefix: string): Key {
-    const isDefault = this.#usesDefaultLevel && Math.random() < DEFAULT_LEVEL_PROBABILITY;
-    const key = new Key(`${prefix}${this.#keys.length}`, isDefault ? undefined : "quorum");
+    const key = new Key(`${prefix}${this.#keys.length}`, this.#randomLevel());
     this.#keys.push(key);
     return key;
   }
 
+  #createGroup(prefix: string): KeyGroup {
+    const group = new KeyGroup(`${prefix}-group${this.#keys.length}`, this.#randomLevel());
+    this.#keys.push(...group.keys);
+    return group;
+  }
+
+  #randomLevel(): Invocation["level"] {
+    const isDefault = this.#usesDefaultLevel && Math.random() < DEFAULT_LEVEL_PROBABILITY;
+    return isDefault ? undefined : "quorum";
+  }
+
+  #randomTimeoutMs(): number {
+    return Math.ceil(sample(TIMEOUT_FACTORS) * this.#averageLatencyMs);
+  }
+
   #writableHotKey(): Key {
-    if (this.#hotKey.writes >= WRITES_PER_KEY) {
+    if (this.#hotKey.isExhausted) {
       this.#hotKey = this.#createKey("hot");
     }
     return this.#hotKey;
@@ -286,7 +248,7 @@ export class Workload {
     const key = this.#createKey("own");
     const application = sample(this.#applications);
 
-    while (key.writes < WRITES_PER_KEY && !signal.aborted) {
+    while (!key.isExhausted && !signal.aborted) {
       await this.#record(key, key.randomTypes(sample(CALL_SIZES)), { client, application });
     }
   }
@@ -298,7 +260,7 @@ export class Workload {
     call: Partial<Target> & Pick<Call, "client">,
   ): Promise<void> {
     const node = sample(this.#cluster.nodes);
-    const timeoutMs = Math.ceil(sample(TIMEOUT_FACTORS) * this.#averageLatencyMs);
+    const timeoutMs = this.#randomTimeoutMs();
 
     const startedAt = performance.now();
     const hasSucceeded = await this.#record(key, types, { node, timeoutMs, ...call });

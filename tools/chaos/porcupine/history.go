@@ -27,11 +27,17 @@ type operation struct {
 	ReturnNs int64  `json:"returnNs"`
 	Position *int   `json:"position"` // The place in a batch, if that has an order.
 
+	// Only the keys of a group have transactions, checks and TTLs: see group.go.
+	Group       string `json:"group"`
+	Transaction int    `json:"transaction"` // A positive number that the steps of one share.
+	TTLMs       int    `json:"ttlMs"`
+
 	turn *turn
 }
 
 var operationTypes = map[string]struct{ hasOperand, isConditional bool }{
 	"get":                {},
+	"check":              {isConditional: true},
 	"delete":             {},
 	"put":                {hasOperand: true},
 	"increment":          {hasOperand: true},
@@ -42,12 +48,12 @@ var operationTypes = map[string]struct{ hasOperand, isConditional bool }{
 	"compare-and-delete": {isConditional: true},
 }
 
-// validate checks what the model assumes, given the earlier operations on the same key.
+// validate checks what the model assumes, given the earlier operations on its key or group.
 func (op operation) validate(earlier []operation) error {
 	traits, isKnown := operationTypes[op.Type]
 	isDeterminate := op.Outcome == "ok" || op.Outcome == "not-applied" ||
 		op.Outcome == "precondition-failed" && traits.isConditional
-	mayDegrade := op.Type == "get" || op.Type == "put" || op.Type == "delete"
+	mayDegrade := op.Transaction == 0 && (op.Type == "get" || op.Type == "put" || op.Type == "delete")
 
 	switch {
 	case !isKnown:
@@ -56,11 +62,16 @@ func (op operation) validate(earlier []operation) error {
 		return fmt.Errorf("a %s cannot have the outcome %q", op.Type, op.Outcome)
 	case traits.hasOperand != (bits.OnesCount64(uint64(op.Operand)) == 1):
 		return fmt.Errorf("a %s cannot have the operand %d", op.Type, op.Operand)
+	case op.Group == "" && (op.Transaction != 0 || op.Type == "check" || op.TTLMs != 0):
+		return fmt.Errorf("%q has a transaction, a check or a TTL, but no group", op.Key)
 	case op.ReturnNs < op.CallNs:
 		return fmt.Errorf("returns at %d, before its call at %d", op.ReturnNs, op.CallNs)
 	}
 
 	for _, other := range earlier {
+		if other.Key != op.Key {
+			continue
+		}
 		if other.Operand&op.Operand != 0 {
 			return fmt.Errorf("two writes of %q have the operand %d", op.Key, op.Operand)
 		}
@@ -83,7 +94,8 @@ func (op operation) isIndeterminate() bool {
 }
 
 // hasDegradedWrite reports whether a write of a key has settled for less than a majority. It may
-// then override later writes, or be missed by later reads, so the key has no guarantee.
+// then override later writes, or be missed by later reads, so the key has no guarantee, and
+// neither has its group.
 func hasDegradedWrite(history []operation) bool {
 	for _, op := range history {
 		if op.Outcome == "degraded" && op.Type != "get" {
@@ -91,6 +103,10 @@ func hasDegradedWrite(history []operation) bool {
 		}
 	}
 	return false
+}
+
+func (op operation) isRead() bool {
+	return op.Type == "get" || op.Type == "check"
 }
 
 // isAddition reports whether an operation adds its operand to the value instead of replacing it.

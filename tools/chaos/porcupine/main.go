@@ -1,10 +1,11 @@
-// Checks a history of reads, writes and read-modify-writes for linearizability with Porcupine.
+// Checks a history of reads, writes, updates and transactions for linearizability with Porcupine.
 //
 //	go run . /path/to/history.ndjson
 //
 // Keys are checked separately, because linearizability is a local property (Herlihy and Wing,
-// 1990, section 3.1). The verdict is printed as JSON, and each violation is rendered as an HTML
-// timeline beside the history. A non-zero exit code means that there is no verdict.
+// 1990, section 3.1). A group of keys with transactions counts as one key. The verdict is printed
+// as JSON, and each violation is rendered as an HTML timeline beside the history. A non-zero exit
+// code means that there is no verdict.
 package main
 
 import (
@@ -28,7 +29,8 @@ type violation struct {
 }
 
 type verdict struct {
-	Keys         int         `json:"keys"` // The number of keys that were checked.
+	Keys         int         `json:"keys"`   // The number of keys that were checked.
+	Groups       int         `json:"groups"` // How many of those were groups.
 	DegradedKeys int         `json:"degradedKeys"`
 	Violations   []violation `json:"violations"`
 	Undecided    []string    `json:"undecided"` // Keys whose search timed out.
@@ -49,15 +51,29 @@ func readHistoryByKey(path string) (map[string][]operation, error) {
 		if err == io.EOF {
 			return byKey, nil
 		}
+
+		key := op.Key
+		if op.Group != "" {
+			key = op.Group
+		}
 		if err == nil {
-			err = op.validate(byKey[op.Key])
+			err = op.validate(byKey[key])
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%s:%d: %w", path, line, err)
 		}
 
-		byKey[op.Key] = append(byKey[op.Key], op)
+		byKey[key] = append(byKey[key], op)
 	}
+}
+
+// modelOf returns the specification of a key or a group, and the operations that must fit it.
+func modelOf(history []operation) (porcupine.Model, []porcupine.Operation, error) {
+	if history[0].Group == "" {
+		return registerModel, intervals(history), nil
+	}
+	operations, err := groupIntervals(history)
+	return groupModel, operations, err
 }
 
 func main() {
@@ -80,15 +96,22 @@ func main() {
 		}
 
 		result.Keys++
-		operations := intervals(history)
-		status, info := porcupine.CheckOperationsVerbose(registerModel, operations, timeoutPerKey)
+		if history[0].Group != "" {
+			result.Groups++
+		}
+
+		model, operations, err := modelOf(history)
+		if err != nil {
+			log.Fatalf("Cannot check the history: %v", err)
+		}
+		status, info := porcupine.CheckOperationsVerbose(model, operations, timeoutPerKey)
 
 		switch status {
 		case porcupine.Unknown:
 			result.Undecided = append(result.Undecided, key)
 		case porcupine.Illegal:
 			timeline := filepath.Join(filepath.Dir(path), url.QueryEscape(key)+".html")
-			if err := porcupine.VisualizePath(registerModel, info, timeline); err != nil {
+			if err := porcupine.VisualizePath(model, info, timeline); err != nil {
 				log.Fatalf("Cannot render the violation on %q: %v", key, err)
 			}
 

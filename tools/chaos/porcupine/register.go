@@ -42,6 +42,7 @@ func pendingWriteOf(op operation) pendingWrite {
 }
 
 // apply returns the value after an operation, and whether its response is legal for this value.
+// Without a response, only its precondition can make an operation illegal.
 func apply(value int64, op operation) (next int64, isLegal bool) {
 	switch {
 	case op.Type == "touch":
@@ -50,10 +51,12 @@ func apply(value int64, op operation) (next int64, isLegal bool) {
 	case op.Outcome == "precondition-failed":
 		return value, value != op.Expected
 	case op.Type == "get":
-		return value, value == op.Value
+		return value, op.Outcome != "ok" || value == op.Value
+	case op.Type == "check":
+		return value, value == op.Expected
 	case op.isAddition():
 		sum := value + op.Operand
-		return sum, op.isIndeterminate() || sum == op.Value
+		return sum, op.Outcome != "ok" || sum == op.Value
 	case operationTypes[op.Type].isConditional:
 		// A create expects the key to be absent, and a delete stores that.
 		return op.Operand, value == op.Expected

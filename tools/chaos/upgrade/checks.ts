@@ -156,6 +156,21 @@ export const CHECKS: Record<string, (stage: Stage) => Promise<void>> = {
     }
   },
 
+  async "every node runs a transaction on keys that the baseline has written"({ cluster }) {
+    for (const { client } of cluster.nodes) {
+      const results = await client.transaction(
+        KEYS.slice(0, 3).flatMap((key) => [
+          { op: "get", key },
+          { op: "put", key, value: key, ifMatch: "*" },
+        ]),
+      );
+      assert.deepEqual(
+        results.flatMap(({ item }) => item?.value ?? []),
+        KEYS.slice(0, 3),
+      );
+    }
+  },
+
   async "upgraded nodes read each other's default writes"({ cluster }) {
     const upgraded = cluster.nodes.filter(({ bin }) => bin === DND_BIN);
     for (const writer of upgraded) {

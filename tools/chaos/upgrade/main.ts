@@ -140,8 +140,12 @@ async function main(): Promise<number> {
 
     await using load = new Load(cluster);
     const checkRecovery = await prepareRecoveryCheck(cluster, load);
-    // The default level of the baseline is `one`, which is not linearizable.
-    await using workload = new Workload(cluster, history, { usesDefaultLevel: false });
+    // The default level of the baseline is `one`, which is not linearizable. An earlier protocol
+    // revision may have no transactions.
+    await using workload = new Workload(cluster, history, {
+      usesDefaultLevel: false,
+      usesTransactions: isRolling,
+    });
 
     await workload.runDuring(() =>
       isRolling ? replaceInTurn(DND_BIN, context) : upgradeAtOnce(context),
