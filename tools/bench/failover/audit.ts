@@ -1,7 +1,14 @@
 // Compares what the workers were told with what their keys hold in the end.
 import { withTimeout } from "@dnd/async";
 import { eventually } from "@dnd/harness";
-import { type Call, CALL_TIMEOUT, isAcknowledged, latencyMsOf, type Series } from "./load.ts";
+import {
+  type Call,
+  CALL_TIMEOUT,
+  isAcknowledged,
+  latencyMsOf,
+  type Series,
+  twinOf,
+} from "./load.ts";
 import type { Store } from "./systems/system.ts";
 
 /** No client gives up on a node that still runs sooner than this, so a faster call has one copy. */
@@ -10,16 +17,18 @@ const MIN_RESEND_MS = 100;
 const READS_PER_WORKER = 8;
 
 export type Anomaly =
-  /** An acknowledged increment was applied more than once. */
+  /** An acknowledged increment or transaction was applied more than once. */
   | "counted-twice"
-  /** An increment or a compare-and-set failed, and took effect. Its outcome was unknown. */
+  /** A write other than a put failed, and took effect. Its outcome was unknown. */
   | "failed-but-applied"
   /** A compare-and-set reported a conflict with its own first copy. */
   | "refused-but-applied"
   /** A put was applied after a later one had been acknowledged. */
   | "late-put"
   /** An acknowledged write is missing. */
-  | "lost";
+  | "lost"
+  /** A transaction has changed its two keys differently. */
+  | "torn";
 
 export interface Finding {
   anomaly: Anomaly;
@@ -38,11 +47,15 @@ export function countOf(findings: readonly Finding[], anomalies: readonly Anomal
 export async function audit(store: Store, history: readonly Series[]): Promise<Finding[]> {
   const findings: Finding[] = [];
   const remaining = history.filter(({ operation }) => operation !== "get").values();
+  const read = (key: string) => eventually(() => withTimeout(store.get(key), CALL_TIMEOUT));
 
   async function readRemaining(): Promise<void> {
     for (const series of remaining) {
-      const value = await eventually(() => withTimeout(store.get(series.key), CALL_TIMEOUT));
+      const value = await read(series.key);
       findings.push(...judge(series, value));
+      if (series.operation === "transaction") {
+        findings.push(...findTorn(series, [value, await read(twinOf(series.key))]));
+      }
     }
   }
 
@@ -54,11 +67,26 @@ export async function audit(store: Store, history: readonly Series[]): Promise<F
 export function judge({ operation, key, calls }: Series, value: number | undefined): Finding[] {
   return calls.flatMap((call, position) => {
     const anomaly =
-      operation === "increment"
-        ? judgeIncrement(call, Math.floor((value ?? 0) / 10 ** position) % 10)
+      operation === "increment" || operation === "transaction"
+        ? judgeIncrement(call, digitOf(value, position))
         : judgeWrite({ operation, key, calls }, position, value);
     return anomaly === undefined ? [] : [{ anomaly, key, call }];
   });
+}
+
+/** Returns the transactions of a series that its two keys have counted differently. */
+export function findTorn(
+  { key, calls }: Series,
+  [value, twinValue]: [number | undefined, number | undefined],
+): Finding[] {
+  return calls
+    .filter((_, position) => digitOf(value, position) !== digitOf(twinValue, position))
+    .map((call) => ({ anomaly: "torn", key, call }));
+}
+
+/** Returns how often a counter has counted the increment at a position. */
+function digitOf(count: number | undefined, position: number): number {
+  return Math.floor((count ?? 0) / 10 ** position) % 10;
 }
 
 function judgeIncrement(call: Call, timesApplied: number): Anomaly | undefined {

@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import { type Anomaly, judge } from "./audit.ts";
+import { type Anomaly, findTorn, judge } from "./audit.ts";
 import type { Call, Operation } from "./load.ts";
 
 const ok: Call = { startedAtMs: 0, endedAtMs: 5, outcome: "acknowledged" };
@@ -12,6 +12,7 @@ const CASES: [string, Operation, Call[], number | undefined, Anomaly[]][] = [
   ["finds an increment that counts twice", "increment", [ok, ok], 21, ["counted-twice"]],
   ["finds a failed increment that counts", "increment", [failed, ok], 11, ["failed-but-applied"]],
   ["lets no duplicate hide a loss", "increment", [ok, ok], 2, ["counted-twice", "lost"]],
+  ["finds a transaction that counts twice", "transaction", [ok, ok], 12, ["counted-twice"]],
   ["accepts a last put that has failed", "put", [ok, failed], 1, []],
   ["finds a failed put that undoes later ones", "put", [failed, ok, ok], 0, ["late-put"]],
   ["finds a resent put that undoes a later one", "put", [ok, slow, ok], 1, ["late-put"]],
@@ -28,4 +29,12 @@ describe("the audit of a series", () => {
       expect(findings.map(({ anomaly }) => anomaly)).to.deep.equal(expected);
     });
   }
+
+  it("finds a transaction that has changed only one of its keys", () => {
+    const series = { operation: "transaction" as const, key: "key", calls: [ok, failed, ok] };
+    expect(findTorn(series, [111, 111])).to.deep.equal([]);
+    expect(findTorn(series, [101, 111])).to.deep.equal([
+      { anomaly: "torn", key: "key", call: failed },
+    ]);
+  });
 });

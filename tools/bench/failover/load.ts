@@ -6,7 +6,7 @@ import { setTimeout } from "node:timers/promises";
 import { withTimeout } from "@dnd/async";
 import type { Store } from "./systems/system.ts";
 
-export type Operation = "get" | "put" | "increment" | "compare-and-set";
+export type Operation = "get" | "put" | "increment" | "compare-and-set" | "transaction";
 
 /** The workers that share a store. */
 export const WORKERS: readonly Operation[] = [
@@ -17,6 +17,9 @@ export const WORKERS: readonly Operation[] = [
   "increment",
   "compare-and-set",
 ];
+
+/** There are fewer of these, because a transaction costs as much as several other calls. */
+export const TRANSACTION_WORKERS: readonly Operation[] = ["transaction", "transaction"];
 
 const SERIES_LENGTH = 10;
 
@@ -104,6 +107,10 @@ function createCaller(store: Store, operation: Operation, key: string): Caller {
       case "compare-and-set":
         version = await store.compareAndSet(key, position, version);
         return version !== undefined;
+      case "transaction":
+        assert(store.incrementBoth !== undefined, "The store has no transactions");
+        await store.incrementBoth([key, twinOf(key)], 10 ** position);
+        return true;
     }
   };
 }
@@ -117,6 +124,11 @@ async function record(call: () => Promise<boolean>, faultAt: number): Promise<Ca
   } catch (error) {
     return { startedAtMs, endedAtMs: now(), outcome: "failed", error: String(error) };
   }
+}
+
+/** Returns the second key of a series of transactions, which must end with the same value. */
+export function twinOf(key: string): string {
+  return `${key}/twin`;
 }
 
 export function isAcknowledged({ outcome }: Call): boolean {

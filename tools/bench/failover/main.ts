@@ -1,7 +1,8 @@
 // Measures what the failure of one node costs the clients of dnd, Redis Cluster and etcd.
 // tools/bench/README.md describes the method.
 //
-//     --only dnd,etcd        any of dnd, dnd-ioredis, dnd-ioredis-tuned, redis, redis-tuned, etcd
+//     --only dnd,etcd        any of dnd, dnd-ioredis, dnd-ioredis-tuned, redis, redis-tuned, etcd,
+//                            dnd-transactions, etcd-transactions
 //     --faults hang,dead     any of kill, hang, dead, cut, stutter, loss
 //     --seconds 12           how long each fault lasts
 //     --trials 3             of each system and fault
@@ -26,8 +27,13 @@ import { ROOT } from "../pages.ts";
 import { FAULTS } from "./faults.ts";
 import { measureFault } from "./measure.ts";
 import { publish, renderTable, type Report } from "./report.ts";
-import { dndWithClient, dndWithIoredis, dndWithTunedIoredis } from "./systems/dnd.ts";
-import { etcd } from "./systems/etcd.ts";
+import {
+  dndWithClient,
+  dndWithIoredis,
+  dndWithTransactions,
+  dndWithTunedIoredis,
+} from "./systems/dnd.ts";
+import { etcd, etcdWithTransactions } from "./systems/etcd.ts";
 import { defaultRedis, tunedRedis } from "./systems/redis.ts";
 
 const SYSTEMS = [
@@ -37,6 +43,8 @@ const SYSTEMS = [
   defaultRedis,
   tunedRedis,
   etcd,
+  dndWithTransactions,
+  etcdWithTransactions,
 ];
 
 /** Longer than the default timeout of `@dnd/client`, so that no call can simply wait it out. */

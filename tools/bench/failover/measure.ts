@@ -5,7 +5,7 @@ import { Cluster, eventually, NamespaceNetwork } from "@dnd/harness";
 import { audit, type Finding } from "./audit.ts";
 import { type Cost, costOf } from "./cost.ts";
 import type { Fault } from "./faults.ts";
-import { isAcknowledged, runWorker, WORKERS } from "./load.ts";
+import { isAcknowledged, type Operation, runWorker, TRANSACTION_WORKERS, WORKERS } from "./load.ts";
 import type { Deployment, System } from "./systems/system.ts";
 
 const WARM_UP_MS = 4000;
@@ -36,7 +36,8 @@ export async function measureFault(
     await eventually(() => store.compareAndSet("first-call", 0));
   }
 
-  const workers = await strike(deployment, { fault, faultMs, network });
+  const operations = system.runsTransactions === true ? TRANSACTION_WORKERS : WORKERS;
+  const workers = await strike(deployment, operations, { fault, faultMs, network });
   const calls = workers.map(({ history }) => history.flatMap((series) => series.calls));
   const earlyFailure = calls.flat().find((call) => call.endedAtMs < 0 && !isAcknowledged(call));
   assert(!earlyFailure, `${system.name} failed before the fault: ${JSON.stringify(earlyFailure)}`);
@@ -54,12 +55,13 @@ export async function measureFault(
 /** Injects the fault under load, and returns when all calls have ended. */
 async function strike(
   deployment: Deployment,
+  operations: readonly Operation[],
   { fault, faultMs, network }: { fault: Fault; faultMs: number; network: NamespaceNetwork },
 ) {
   const stopping = new AbortController();
   const schedule = { faultAt: performance.now() + WARM_UP_MS, signal: stopping.signal };
   const workers = deployment.stores.flatMap((store, storeIndex) =>
-    WORKERS.map(async (operation, index) => {
+    operations.map(async (operation, index) => {
       const name = `${operation}-${storeIndex}-${index}`;
       return { store, history: await runWorker(store, { name, operation }, schedule) };
     }),

@@ -24,7 +24,7 @@ const PANELS = [
 const ANOMALY_COLUMNS: Record<string, readonly Anomaly[]> = {
   Unknown: ["failed-but-applied"],
   Duplicates: DUPLICATES,
-  Lost: ["lost"],
+  Lost: ["lost", "torn"],
 };
 
 export interface Report extends Environment {

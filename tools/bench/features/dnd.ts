@@ -11,6 +11,8 @@ import type { AdminApi, KeyValue, ListOptions } from "@dnd/api";
 import {
   type Case,
   chunksOf,
+  counterRuns,
+  createRuns,
   type Entries,
   folderOf,
   type Interface,
@@ -72,11 +74,31 @@ function importLines({ keys, value }: Case): string[] {
   return keys.map((key) => JSON.stringify({ key, value, contentType: JSON_TYPE }));
 }
 
+function creationOf(key: string, value: string) {
+  return { op: "put", key, value, contentType: JSON_TYPE, ifNoneMatch: "*" } as const;
+}
+
+/** The runs whose callers are spread over clients, each of which prefers another node. */
+export function spreadRuns(clients: readonly KeyValue[]): Runs {
+  return counterRuns(async ({ key, value, counter, caller }) => {
+    const client = clients[caller % clients.length] as KeyValue;
+    const [, increment] = await client.transaction<number>([
+      creationOf(key, value),
+      { op: "increment", key: counter },
+    ]);
+    return Number(increment?.value);
+  });
+}
+
 /** The runs of the client, or of an embedded node. */
 export function libraryRuns(dnd: KeyValue & AdminApi): Runs {
   const asJson = { contentType: JSON_TYPE };
   return {
     ...listRuns((options) => dnd.list(options)),
+    ...createRuns({
+      create: (key, value) => dnd.put(key, value, { ...asJson, ifNoneMatch: "*" }),
+      createAll: (keys, value) => dnd.transaction(keys.map((key) => creationOf(key, value))),
+    }),
     get: ({ prefix }) => dnd.get(singleKey(prefix)),
     put: ({ prefix, value }) => dnd.put(singleKey(prefix), value, asJson),
     "put-if": ({ prefix, value }) => dnd.put(singleKey(prefix), value, { ...asJson, ifMatch: "*" }),
@@ -91,6 +113,9 @@ export function libraryRuns(dnd: KeyValue & AdminApi): Runs {
       (await dnd.batch(keys.map((key) => ({ op: "get", key })))).filter(({ item }) => item).length,
     "batch-put": ({ keys, value }) =>
       dnd.batch(keys.map((key) => ({ op: "put", key, value, ...asJson }))),
+    "transaction-get": async ({ keys }) =>
+      (await dnd.transaction(keys.map((key) => ({ op: "get", key })))).filter(({ item }) => item)
+        .length,
     "delete-prefix": ({ prefix }) => dnd.deletePrefix(prefix),
     import: (data) => dnd.import(importLines(data)),
     export: ({ prefix }) => countUntil(dnd.export({ prefix }), () => false),
@@ -143,12 +168,27 @@ export function httpRuns(url: string): Runs {
     const isJson = response.headers["content-type"]?.startsWith(JSON_TYPE) === true;
     return (isJson ? JSON.parse(content) : content) as T;
   };
-  const batch = (operations: object[]) =>
-    send<{ results: { status: number }[] }>("POST /batch", JSON.stringify({ ops: operations }));
+  const batch = (operations: object[], path = "/batch") =>
+    send<{ results: { status: number }[] }>(`POST ${path}`, JSON.stringify({ ops: operations }));
+  const countFound = async (keys: string[], path: string) => {
+    const { results } = await batch(
+      keys.map((key) => ({ op: "get", key })),
+      path,
+    );
+    return results.filter(({ status }) => status === 200).length;
+  };
   const linesOf = async (line: string) => createInterface({ input: await open(line) });
 
   return {
     ...listRuns((options) => send(`GET /kv?${String(new URLSearchParams(options as never))}`)),
+    ...createRuns({
+      create: (key, value) => send(`PUT /kv/${key}`, value, { "if-none-match": "*" }),
+      createAll: (keys, value) =>
+        batch(
+          keys.map((key) => ({ op: "put", key, value, ifNoneMatch: "*" })),
+          "/transaction",
+        ),
+    }),
     get: ({ prefix }) => send(`GET /kv/${singleKey(prefix)}`),
     put: ({ prefix, value }) => send(`PUT /kv/${singleKey(prefix)}`, value),
     "put-if": ({ prefix, value }) =>
@@ -157,10 +197,8 @@ export function httpRuns(url: string): Runs {
     touch: ({ prefix }) => batch([{ op: "touch", key: singleKey(prefix), ttl: "1h" }]),
     increment: repeated(({ prefix }) => send(`POST /increment/${singleKey(prefix)}`)),
     patch: ({ prefix }) => send(`PATCH /kv/${singleKey(prefix)}`, `{"field7":${Math.random()}}`),
-    "batch-get": async ({ keys }) =>
-      (await batch(keys.map((key) => ({ op: "get", key })))).results.filter(
-        ({ status }) => status === 200,
-      ).length,
+    "batch-get": ({ keys }) => countFound(keys, "/batch"),
+    "transaction-get": ({ keys }) => countFound(keys, "/transaction"),
     "batch-put": ({ keys, value }) => batch(keys.map((key) => ({ op: "put", key, value }))),
     "delete-prefix": async ({ prefix }) =>
       (await send<{ deleted: number }>(`DELETE /kv?prefix=${prefix}`)).deleted,

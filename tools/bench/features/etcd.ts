@@ -9,6 +9,8 @@ import { HOST } from "../comparison/systems/system.ts";
 import {
   type Case,
   chunksOf,
+  counterRuns,
+  createRuns,
   type Entries,
   folderOf,
   type Interface,
@@ -81,7 +83,36 @@ export async function startEtcd(cluster: Cluster): Promise<Interface & Disposabl
     });
   }
 
+  async function readKeys({ keys }: Case): Promise<number> {
+    const replies = chunksOf(keys, MAX_TRANSACTION_SIZE).map((chunk) =>
+      callKv(session, "Txn", {
+        success: chunk.map((key) => ({ requestRange: { key: bytesOf(key) } })),
+      }),
+    );
+    return (await Promise.all(replies)).flatMap(({ responses = [] }) => responses).length;
+  }
+
+  const creationOf = (keys: string[], value: string) => ({
+    compare: keys.map((key) => ({
+      key: bytesOf(key),
+      target: "Mod",
+      result: "Equal",
+      modRevision: 0,
+    })),
+    success: keys.map((key) => ({ requestPut: put(key, value) })),
+  });
+  async function createAll(keys: string[], value: string): Promise<void> {
+    const { succeeded } = await callKv(session, "Txn", creationOf(keys, value));
+    if (succeeded !== true) {
+      throw new Error(`Cannot create ${keys.join(", ")} in etcd: a key exists`);
+    }
+  }
+
   const runs: Interface["runs"] = {
+    ...createRuns({ create: (key, value) => createAll([key], value), createAll }),
+    ...counterRuns(({ key, value, counter }) =>
+      increment(session, bytesOf(counter), creationOf([key], value)),
+    ),
     get: ({ prefix }) => read({ key: bytesOf(singleKey(prefix)) }),
     put: ({ prefix, value }) => callKv(session, "Put", put(singleKey(prefix), value)),
     "put-if": ({ prefix, value }) =>
@@ -100,14 +131,8 @@ export async function startEtcd(cluster: Cluster): Promise<Interface & Disposabl
       const { key } = await callGateway("lock/lock", { name: btoa(singleKey(prefix)), lease });
       await callGateway("lock/unlock", { key });
     }),
-    "batch-get": async ({ keys }) => {
-      const replies = chunksOf(keys, MAX_TRANSACTION_SIZE).map((chunk) =>
-        callKv(session, "Txn", {
-          success: chunk.map((key) => ({ requestRange: { key: bytesOf(key) } })),
-        }),
-      );
-      return (await Promise.all(replies)).flatMap(({ responses = [] }) => responses).length;
-    },
+    "batch-get": readKeys,
+    "transaction-get": readKeys,
     "batch-put": storeKeys,
     import: storeKeys,
     list: async ({ prefix }) => (await listAll(prefix, { keysOnly: true })).length,

@@ -1,10 +1,11 @@
 // What `bench:features` times. Each system implements those of the features that it offers.
-import { randomBytes } from "node:crypto";
+import { randomBytes, randomUUID } from "node:crypto";
 
 export const PAGE_SIZE = 1_000;
 export const LAST_COUNT = 20;
 export const KEYS_PER_FOLDER = 10;
 const VALUE_BYTES = 200;
+const CALLER_COUNT = 30;
 
 /** The data of one measurement. */
 export interface Case {
@@ -29,6 +30,8 @@ export interface Feature {
   isDestructive?: boolean;
   /** The number that a run must return, as proof of its work. Default: any. */
   expected?: (size: number) => number;
+  /** Another feature, beside which each interface is also timed, on the same data. */
+  baseline?: "create" | "create-30" | "batch-get";
 }
 
 const onKeys = (usualSize: number, expected = (size: number) => size) =>
@@ -46,6 +49,12 @@ export const FEATURES = {
   lock: { unit: "calls", usualSize: 1 },
   "batch-get": onKeys(50),
   "batch-put": { unit: "keys", usualSize: 50 },
+  create: { unit: "calls", usualSize: 10 },
+  "create-30": { unit: "calls", usualSize: 300 },
+  "transaction-create": { unit: "calls", usualSize: 10, baseline: "create" },
+  "transaction-create-30": { unit: "calls", usualSize: 300, baseline: "create-30" },
+  "transaction-counter-30": { unit: "calls", usualSize: 150, expected: (size) => size },
+  "transaction-get": { ...onKeys(100), baseline: "batch-get" },
   list: onKeys(10_000),
   "list-values": onKeys(10_000),
   "list-folder": onKeys(10_000, () => KEYS_PER_FOLDER),
@@ -129,6 +138,10 @@ export function singleKey(prefix: string): string {
   return `${prefix}key`;
 }
 
+function newKey(prefix: string): string {
+  return `${prefix}${randomUUID()}`;
+}
+
 export function chunksOf<T>(items: readonly T[], length: number): T[][] {
   const count = Math.ceil(items.length / length);
   return Array.from({ length: count }, (_, index) =>
@@ -142,5 +155,62 @@ export function repeated(run: Run): Run {
     for (let call = 0; call < data.size; call++) {
       await run(data);
     }
+  };
+}
+
+/** Shares a case's number of calls among 30 callers, each of which awaits one at a time. */
+async function callConcurrently<T>(
+  size: number,
+  call: (caller: number) => Promise<T>,
+): Promise<T[]> {
+  const results: T[] = [];
+  let remaining = size;
+  const runCaller = async (caller: number) => {
+    while (remaining-- > 0) {
+      results.push(await call(caller));
+    }
+  };
+  await Promise.all(Array.from({ length: CALLER_COUNT }, (_, caller) => runCaller(caller)));
+  return results;
+}
+
+/** Conditional writes of new keys. Each rejects if one of its keys exists. */
+interface Creates {
+  create(this: void, key: string, value: string): Promise<unknown>;
+  /** Creates all the keys in one transaction. */
+  createAll(this: void, keys: string[], value: string): Promise<unknown>;
+}
+
+export function createRuns({ create, createAll }: Creates): Interface["runs"] {
+  const createOne: Run = ({ prefix, value }) => create(newKey(prefix), value);
+  const createThree: Run = ({ prefix, value }) =>
+    createAll([newKey(prefix), newKey(prefix), newKey(prefix)], value);
+  return {
+    create: repeated(createOne),
+    "create-30": (data) => callConcurrently(data.size, () => createOne(data)),
+    "transaction-create": repeated(createThree),
+    "transaction-create-30": (data) => callConcurrently(data.size, () => createThree(data)),
+  };
+}
+
+/** A transaction that creates a key, and increments a counter that all callers share. */
+interface SignUp {
+  key: string;
+  value: string;
+  counter: string;
+  /** Selects the node, where each has its own callers. */
+  caller: number;
+}
+
+/** @param signUp resolves to the new count */
+export function counterRuns(signUp: (call: SignUp) => Promise<number>): Interface["runs"] {
+  return {
+    async "transaction-counter-30"({ prefix, value, size }) {
+      const counter = newKey(prefix);
+      const counts = await callConcurrently(size, (caller) =>
+        signUp({ key: newKey(prefix), value, counter, caller }),
+      );
+      return Math.max(...counts);
+    },
   };
 }

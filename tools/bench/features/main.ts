@@ -23,9 +23,10 @@ import {
   waitUntilSettled,
 } from "@dnd/harness";
 import { createNode } from "@dnd/server";
+import { startingAt } from "../client_home.ts";
 import { startRedis } from "../comparison/systems/redis.ts";
 import { HOST, NODE_COUNT } from "../comparison/systems/system.ts";
-import { commandRuns, httpRuns, libraryRuns, runNode, storeIn } from "./dnd.ts";
+import { commandRuns, httpRuns, libraryRuns, runNode, spreadRuns, storeIn } from "./dnd.ts";
 import { startEtcd } from "./etcd.ts";
 import {
   type Case,
@@ -112,6 +113,17 @@ async function timeAll(
   return new Map([...samples].map(([via, timings]) => [via, summarize(timings)]));
 }
 
+/** Pairs an interface with itself, if it is to be timed beside another of its features. */
+function withBaseline({ via }: Pairing, name: FeatureName): Pairing[] {
+  const { baseline }: Feature = FEATURES[name];
+  if (baseline === undefined) {
+    return [];
+  }
+  return [
+    { via, rival: { ...via, name: `its ${baseline}`, runs: { [name]: via.runs[baseline] } } },
+  ];
+}
+
 /** Times features. Those that only read keys share them, which saves most of a run's time. */
 async function measure(
   pairings: readonly Pairing[],
@@ -126,7 +138,9 @@ async function measure(
   for (const name of names) {
     const feature: Feature = FEATURES[name];
     const offers = (via: Interface | undefined): via is Interface => via?.runs[name] !== undefined;
-    const offering = pairings.filter(({ via }) => offers(via));
+    const offering = pairings
+      .filter(({ via }) => offers(via))
+      .flatMap((pairing) => [pairing, ...withBaseline(pairing, name)]);
     const interfaces = [...new Set(offering.flatMap(({ via, rival }) => [via, rival]))].filter(
       offers,
     );
@@ -246,6 +260,10 @@ await runProgram(async () => {
     urls: [url],
     consistency: flags.quorum ? "quorum" : undefined,
   });
+  const urls = cluster.nodes.map((node) => node.url);
+  const homeClients = urls.map((_, home) =>
+    createClient({ urls: startingAt(urls, home), inOrder: true }),
+  );
   const pids = cluster.nodes.map(({ pid }) => pid);
   const dnd = { pids, store: (entries: Entries) => storeIn(client, entries) };
 
@@ -265,7 +283,10 @@ await runProgram(async () => {
 
   const commands = { ...dnd, name: "cli", runs: commandRuns(bin, url) };
   const pairings: Pairing[] = [
-    { via: { ...dnd, name: "client", runs: libraryRuns(client) }, rival: etcd },
+    {
+      via: { ...dnd, name: "client", runs: { ...libraryRuns(client), ...spreadRuns(homeClients) } },
+      rival: etcd,
+    },
     ...(embedded === undefined ? [] : [{ via: embedded, rival: etcd }]),
     { via: { ...dnd, name: "http", runs: httpRuns(url) }, rival: etcd },
     { via: commands, rival: afterNodeStart(commands, etcd) },
@@ -275,6 +296,7 @@ await runProgram(async () => {
   console.log(formatReport(await measure(chosen, features, { scales, seconds })));
 
   redisPort[Symbol.dispose]();
+  await Promise.all(homeClients.map((each) => each.close()));
   // A node writes its profile only if it exits by itself.
   await Promise.all(cluster.nodes.map((node) => node.stop()));
 });

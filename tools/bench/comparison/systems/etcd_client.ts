@@ -61,8 +61,16 @@ export const etcdWithClient: Driver = {
   },
 };
 
-/** Returns the new count. */
-export async function increment(session: ClientHttp2Session, key: Buffer): Promise<number> {
+/**
+ * Returns the new count.
+ *
+ * @param others further comparisons, which must hold, and writes for the same transaction
+ */
+export async function increment(
+  session: ClientHttp2Session,
+  key: Buffer,
+  others: { compare: object[]; success: object[] } = { compare: [], success: [] },
+): Promise<number> {
   for (;;) {
     // The read needs no quorum, because the comparison fails after a stale one.
     const { kvs } = await callKv(session, "Range", { key, serializable: true });
@@ -70,8 +78,8 @@ export async function increment(session: ClientHttp2Session, key: Buffer): Promi
     const count = Number(kvs?.[0]?.value.toString() ?? 0);
 
     const { succeeded } = await callKv(session, "Txn", {
-      compare: [{ key, target: "Mod", result: "Equal", modRevision }],
-      success: [{ requestPut: { key, value: Buffer.from(String(count + 1)) } }],
+      compare: [{ key, target: "Mod", result: "Equal", modRevision }, ...others.compare],
+      success: [{ requestPut: { key, value: Buffer.from(String(count + 1)) } }, ...others.success],
     });
     if (succeeded === true) {
       return count + 1;

@@ -38,6 +38,13 @@ export const dndWithClient: System = {
   },
 };
 
+export const dndWithTransactions: System = {
+  ...dndWithClient,
+  name: "dnd-transactions",
+  label: "dnd, transactions",
+  runsTransactions: true,
+};
+
 export const dndWithIoredis: System = {
   name: "dnd-ioredis",
   label: "dnd, ioredis with defaults",
@@ -66,6 +73,8 @@ function storeOf(client: Client): Store {
     get: (key) => client.get<number>(key),
     put: (key, value) => client.put(key, value),
     increment: (key, by) => client.increment(key, { by }),
+    incrementBoth: (keys, by) =>
+      client.transaction(keys.map((key) => ({ op: "increment", key, by }))),
     async compareAndSet(key, value, version) {
       const precondition = version === undefined ? { ifNoneMatch: "*" } : { ifMatch: version };
       try {

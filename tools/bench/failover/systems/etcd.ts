@@ -22,7 +22,7 @@ interface EtcdPut extends PromiseLike<unknown> {
 }
 
 interface EtcdTransaction {
-  then(put: EtcdPut): EtcdTransaction;
+  then(...puts: EtcdPut[]): EtcdTransaction;
   commit(): Promise<{ succeeded: boolean }>;
 }
 
@@ -61,6 +61,13 @@ export const etcd: System = {
   },
 };
 
+export const etcdWithTransactions: System = {
+  ...etcd,
+  name: "etcd-transactions",
+  label: "etcd, transactions, both tuned",
+  runsTransactions: true,
+};
+
 /**
  * Returns a factory of circuit breakers that stay closed unless another member works. During an
  * election, calls time out on every member. The default breakers would all open, and refuse calls
@@ -96,28 +103,35 @@ function createBreakers() {
 
 function storeOf(client: EtcdClient): Store {
   /** The value serves as the version. An absent key has the creation revision 0. */
-  const compareAndSet: Store["compareAndSet"] = async (key, value, version) => {
+  async function setAll(
+    keys: readonly [string, ...string[]],
+    value: number,
+    version: string | undefined,
+  ): Promise<boolean> {
     const transaction =
       version === undefined
-        ? client.if(key, "Create", "==", 0)
-        : client.if(key, "Value", "==", version);
-    const { succeeded } = await transaction.then(client.put(key).value(value)).commit();
-    return succeeded ? String(value) : undefined;
-  };
+        ? client.if(keys[0], "Create", "==", 0)
+        : client.if(keys[0], "Value", "==", version);
+    const puts = keys.map((key) => client.put(key).value(value));
+    return (await transaction.then(...puts).commit()).succeeded;
+  }
+
+  /** etcd has no increment, so an application reads, and repeats a compare-and-set that fails. */
+  async function incrementAll(keys: readonly [string, ...string[]], by: number): Promise<void> {
+    while (true) {
+      const count = (await client.get(keys[0])) ?? undefined;
+      if (await setAll(keys, Number(count ?? 0) + by, count)) {
+        return;
+      }
+    }
+  }
 
   return {
     get: async (key) => parseValue(await client.get(key)),
     put: async (key, value) => await client.put(key).value(value),
-    compareAndSet,
-
-    // etcd has no increment, so an application reads, and repeats a compare-and-set that fails.
-    async increment(key, by) {
-      while (true) {
-        const count = (await client.get(key)) ?? undefined;
-        if ((await compareAndSet(key, Number(count ?? 0) + by, count)) !== undefined) {
-          return;
-        }
-      }
-    },
+    compareAndSet: async (key, value, version) =>
+      (await setAll([key], value, version)) ? String(value) : undefined,
+    increment: (key, by) => incrementAll([key], by),
+    incrementBoth: incrementAll,
   };
 }

@@ -15,6 +15,8 @@ export interface Store {
    * version, if the key is absent. Returns the new version, or undefined after a conflict.
    */
   compareAndSet(key: string, value: number, version?: string): Promise<string | undefined>;
+  /** Increments two counters in one transaction. They are only ever changed together. */
+  incrementBoth?(keys: readonly [string, string], by: number): Promise<unknown>;
 }
 
 /** Running servers, and clients that are connected to them. */
@@ -35,6 +37,8 @@ export interface System {
   label: string;
   /** The programs that must be on the PATH. */
   programs: string[];
+  /** Whether the load consists of transactions, for which its stores need `incrementBoth`. */
+  runsTransactions?: boolean;
   /** Starts processes that belong to the cluster, each on a host of its own. */
   deploy(cluster: Cluster, network: NamespaceNetwork): Promise<Deployment>;
 }
