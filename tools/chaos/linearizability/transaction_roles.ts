@@ -1,4 +1,4 @@
-// The clients that work on groups of keys. They look for five kinds of violation.
+// The clients that work on groups of keys. They look for six kinds of violation.
 //
 // - An operation that falls between the steps of a commit needs overlap, so writers mix
 //   transactions with reads, unconditional writes and updates on one hot group.
@@ -6,6 +6,8 @@
 //   few unknown outcomes, and readers keep revisiting the earlier ones.
 // - A read of one new value and then one old value has only the time of a commit, so a prober reads
 //   the keys in turn while its transaction runs.
+// - A put that a transaction has missed comes after it, and so must a read that follows the put. A
+//   second prober therefore keeps writing a key that its transaction reads, and reading the others.
 // - A second winner needs coordinators that take their locks in different orders, so a racer claims
 //   overlapping keys through every node at the same moment.
 // - A transaction that @dnd/client applies twice shows best in a group with a single owner.
@@ -13,14 +15,14 @@ import { setTimeout } from "node:timers/promises";
 import { type Cluster, sample } from "@dnd/harness";
 import type { Application } from "./client_calls.ts";
 import type { Call, History } from "./history.ts";
-import type { KeyGroup } from "./keys.ts";
+import type { Key, KeyGroup } from "./keys.ts";
 import type { Invocation } from "./requests.ts";
 
 const WRITERS = 3;
 const APPLICATION_WRITERS = 2;
 const READERS = 2;
-/** How many clients read while the prober's transaction runs. */
-const PROBE_READERS = 2;
+/** How many clients are busy with the keys while a prober's transaction runs. */
+const PROBE_CLIENTS = 2;
 
 const TRANSACTION_PROBABILITY = 0.6;
 const RECENT_GROUP_COUNT = 5;
@@ -55,7 +57,8 @@ export class TransactionRoles {
     const roles: Role[] = [
       ...Array<Role>(WRITERS).fill((client) => this.#write(this.#hotGroup(), { client })),
       ...Array<Role>(READERS).fill((client) => this.#read(client)),
-      (client) => this.#probe(client),
+      (client) => this.#probeWithReads(client),
+      (client) => this.#probeWithPuts(client),
       (client) => this.#race(client),
     ];
     if (applications.length > 0) {
@@ -105,20 +108,42 @@ export class TransactionRoles {
     }
   }
 
-  /** Writes all keys of a new group, and meanwhile reads them. */
-  async #probe(client: number): Promise<void> {
+  async #probeWithReads(client: number): Promise<void> {
     const group = this.#dependencies.createGroup("probe");
+    await this.#probe(group, group.invokeEach("put"), client, () =>
+      this.#readInTurn(group, client),
+    );
+  }
+
+  async #probeWithPuts(client: number): Promise<void> {
+    const group = this.#dependencies.createGroup("probe");
+    const [source, ...targets] = group.keys as [Key, ...Key[]];
+    const transaction = [source.invoke("get"), ...targets.map((key) => key.invoke("put"))];
+
+    await this.#probe(group, transaction, client, async () => {
+      await this.#execute(group, [source.invoke("put")], { client });
+      await this.#execute(group, [sample(targets).invoke("get")], { client });
+    });
+  }
+
+  /** Runs a transaction, and meanwhile repeats a sequence of other requests. */
+  async #probe(
+    group: KeyGroup,
+    transaction: readonly Invocation[],
+    client: number,
+    sequence: () => Promise<void>,
+  ): Promise<void> {
     let isRunning = true;
-    const write = async () => {
-      await this.#execute(group, group.invokeEach("put"), { client, isTransaction: true });
+    const run = async () => {
+      await this.#execute(group, transaction, { client, isTransaction: true });
       isRunning = false;
     };
-    const read = async () => {
-      while (isRunning) {
-        await this.#readInTurn(group, client);
+    const repeat = async () => {
+      while (isRunning && !group.isExhausted) {
+        await sequence();
       }
     };
-    await Promise.all([write(), ...Array.from({ length: PROBE_READERS }, read)]);
+    await Promise.all([run(), ...Array.from({ length: PROBE_CLIENTS }, repeat)]);
   }
 
   /** Lets all nodes compete to create two of the three keys of a new group. */
