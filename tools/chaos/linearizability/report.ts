@@ -80,8 +80,8 @@ function transactionsByKind(operations: readonly Operation[]): Map<string, Opera
 
   const kinds = new Map<string, Operation[]>();
   for (const steps of transactions.values()) {
-    const step =
-      steps.find(({ outcome }) => outcome === "precondition-failed") ?? (steps[0] as Operation);
+    const [first] = steps as [Operation];
+    const step = steps.find(({ outcome }) => outcome === "precondition-failed") ?? first;
     const via = CLIENT_PROFILES.some(({ name }) => name === step.node) ? "client" : "HTTP";
     const kind = `${steps.every(isRead) ? "read-only" : "writing"} transaction, ${via}`;
     const members = kinds.get(kind) ?? [];
