@@ -43,7 +43,7 @@ const FOLDER_LAYERS = {
     ["maintenance.ts", "handlers.ts"],
     ["status/", "changes/", "gate/"],
     ["rebalance/", "horizon/"],
-    ["anti_entropy/"],
+    ["anti_entropy/", "backup/"],
     ["heartbeat/"],
     ["atomic/"],
     ["coordinator/"],

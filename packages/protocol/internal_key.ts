@@ -8,7 +8,8 @@
 /** Starts every internal key. U+FFFF is a noncharacter, which Unicode reserves for internal use. */
 const INTERNAL_PREFIX = "\uffffinternal/";
 
-const RECORD_PREFIX = `${INTERNAL_PREFIX}t`;
+/** Starts the key of every record. */
+export const RECORD_PREFIX: string = `${INTERNAL_PREFIX}t`;
 const PARTITION_DIGITS = 4;
 const RECORD_PATTERN = new RegExp(`^${RECORD_PREFIX}\\d{${PARTITION_DIGITS}}[0-9a-z]{19}$`);
 

@@ -98,6 +98,7 @@ export type Proposal = Messages["Proposal"];
 export type Lock = Messages["Lock"];
 export type KeyLock = Messages["KeyLock"];
 export type Decision = Messages["Decision"];
+export type JournalPage = Messages["JournalPage"];
 export type Attempt = Messages["Attempt"];
 export type Vote = Messages["Vote"];
 export type ListVersionsRequest = Messages["ListVersionsRequest"];

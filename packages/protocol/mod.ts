@@ -31,6 +31,7 @@ export {
   isInternalKey,
   isRecordKey,
   ownerOf,
+  RECORD_PREFIX,
   recordKey,
 } from "./internal_key.ts";
 export { KEY_BYTES, Keyring, type Psk } from "./keyring.ts";
@@ -42,6 +43,7 @@ export type {
   Entry,
   EntryHeader,
   Invitation,
+  JournalPage,
   KeyLock,
   KeyVersion,
   ListedEntry,

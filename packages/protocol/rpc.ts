@@ -13,6 +13,7 @@ export const RPC_NAMES = [
   "OpenSnapshot",
   "ReadSnapshot",
   "CloseSnapshot",
+  "ListRecords",
   "List",
   "Scan",
   "Count",

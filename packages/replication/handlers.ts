@@ -21,6 +21,7 @@ import { omitKnownValues } from "./replica/known_values.ts";
 import { listLocal } from "./replica/list_page.ts";
 import type { Quarantine } from "./replica/quarantine.ts";
 import { handleCopy, handleRead } from "./replica/read.ts";
+import { listRecords } from "./replica/record_page.ts";
 import { type ReplicaContext, replicaStatus } from "./replica/replica.ts";
 import { scanLocal } from "./replica/scan_page.ts";
 import type { SnapshotSource } from "./replica/snapshot_source.ts";
@@ -61,6 +62,7 @@ const handlers: Handlers = {
   OpenSnapshot: ({ snapshots }, request) => snapshots.open(request),
   ReadSnapshot: ({ snapshots }, request) => snapshots.read(request),
   CloseSnapshot: ({ snapshots }, request) => snapshots.close(request),
+  ListRecords: listRecords,
   Count: countLocal,
   GetDigests: handleGetDigests,
   PollChanges: ({ changeFeed }, request) => changeFeed.handlePoll(request),

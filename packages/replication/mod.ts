@@ -62,6 +62,8 @@ export type {
   TransactionResult,
 } from "./atomic/transaction/transact.ts";
 export type { BackupSync } from "./anti_entropy/backup_sync.ts";
+export { JOURNAL_SPAN_MS } from "./backup/journal.ts";
+export { type RestoredStore, rollForward } from "./backup/roll_forward.ts";
 export type { ChangeFeed } from "./changes/change_feed.ts";
 export type { KeyChange } from "./changes/key_change.ts";
 export {

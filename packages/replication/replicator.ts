@@ -1,6 +1,8 @@
 import { EventEmitter } from "node:events";
 import { Pacer, TaskList } from "@dnd/async";
+import type { JournalPage } from "@dnd/protocol";
 import { BackupSync } from "./anti_entropy/backup_sync.ts";
+import { type JournalOptions, readJournal } from "./backup/journal.ts";
 import type { ChangeFeed } from "./changes/change_feed.ts";
 import {
   type ComponentOptions,
@@ -98,6 +100,11 @@ export class Replicator {
   /** Begins to bring the local store up to date, so that a snapshot of it is a backup. */
   beginBackup(): BackupSync {
     return new BackupSync(this.#components);
+  }
+
+  /** Yields the recent transactions of the cluster. Call it after taking a backup's snapshot. */
+  readJournal(options: JournalOptions): AsyncGenerator<JournalPage, void> {
+    return readJournal(this.#components, options);
   }
 
   /**

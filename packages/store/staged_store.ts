@@ -7,13 +7,16 @@ import { Pacer, TaskList } from "@dnd/async";
 import {
   BUCKETS_PER_PARTITION,
   type Entry,
+  type EntryHeader,
   isInternalKey,
+  isRecordKey,
   PARTITION_COUNT,
   partitionOf,
 } from "@dnd/protocol";
 import type { Database } from "./database.ts";
 import { type Level, openDatabase } from "./leveldb/open_database.ts";
 import { Clock } from "./model/clock.ts";
+import { tombstoneOf } from "./model/header.ts";
 import { hasSoundFiles } from "./model/health.ts";
 import { assertInvariant } from "./model/invariant.ts";
 import type { StorePosition } from "./model/position.ts";
@@ -127,8 +130,7 @@ export class StagedStore {
     await removeAll(reader.scanInternalEntries());
     for (let partition = 0; partition < PARTITION_COUNT; partition++) {
       if (!partitions.has(partition) && digestTracker.digests?.partitions[partition] !== 0n) {
-        const firstBucket = partition * BUCKETS_PER_PARTITION;
-        await removeAll(reader.scanHeaderPages(firstBucket, firstBucket + BUCKETS_PER_PARTITION));
+        await removeAll(this.#scanPartition(partition));
       }
     }
     await writer.saveRepairedAt(0);
@@ -151,6 +153,24 @@ export class StagedStore {
       onCopied(entries.length);
     }
     source.verify();
+  }
+
+  /** Copies the tombstones of clients' keys, for a caller that will add older entries. */
+  async copyTombstonesFrom(source: StagedStore, partitions: ReadonlySet<number>): Promise<void> {
+    for (const partition of partitions) {
+      for await (const page of source.#scanPartition(partition)) {
+        const deleted = page.filter(({ key, size }) => size === undefined && !isRecordKey(key));
+        const tombstones = deleted.map((header) => tombstoneOf(header));
+        await this.overwrite(tombstones.map((entry) => ({ key: entry.key, entry })));
+      }
+    }
+    source.verify();
+  }
+
+  /** Returns the version of each key's value or tombstone. */
+  async versionsOf(keys: string[]): Promise<(string | undefined)[]> {
+    const headers = await this.#engine.reader.readAll(keys, "header");
+    return headers.map((header) => header?.version);
   }
 
   /** Replaces all rows of each key, whatever their version. A key without an entry is removed. */
@@ -193,6 +213,11 @@ export class StagedStore {
 
   close(): Promise<void> {
     return this.#engine.close();
+  }
+
+  #scanPartition(partition: number): AsyncGenerator<EntryHeader[]> {
+    const firstBucket = partition * BUCKETS_PER_PARTITION;
+    return this.#engine.reader.scanHeaderPages(firstBucket, firstBucket + BUCKETS_PER_PARTITION);
   }
 
   /** Loads the engine, and returns the snapshot's digests, or else those rebuilt from its index. */

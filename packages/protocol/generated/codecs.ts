@@ -5758,6 +5758,366 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             return CopyResponse;
         })();
 
+        v1.ListRecordsRequest = (function() {
+
+            const ListRecordsRequest = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            ListRecordsRequest.prototype.after = null;
+            ListRecordsRequest.prototype.since = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ListRecordsRequest.prototype, "_after", {
+                get: $util.oneOfGetter($oneOfFields = ["after"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            ListRecordsRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.after != null && $Object.hasOwnProperty.call(message, "after"))
+                    writer.uint32(10).string(message.after);
+                if (message.since != null && $Object.hasOwnProperty.call(message, "since") && (typeof message.since === "object" ? message.since.low || message.since.high : message.since !== 0))
+                    writer.uint32(16).uint64(message.since);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            ListRecordsRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.ListRecordsRequest();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            message.after = reader.stringVerify();
+                            message._after = "after";
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.since = value;
+                            else
+                                delete message.since;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            ListRecordsRequest.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.ListRecordsRequest)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.ListRecordsRequest: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.ListRecordsRequest();
+                if (object.after != null)
+                    message.after = $String(object.after);
+                if (object.since != null)
+                    if (typeof object.since === "object" ? object.since.low || object.since.high : $Number(object.since) !== 0)
+                        if ($util.Long)
+                            message.since = $util.Long.fromValue(object.since, true);
+                        else if (typeof object.since === "string")
+                            message.since = $parseInt(object.since, 10);
+                        else if (typeof object.since === "number")
+                            message.since = object.since;
+                        else if (typeof object.since === "object")
+                            message.since = new $util.LongBits(object.since.low >>> 0, object.since.high >>> 0).toNumber(true);
+                return message;
+            };
+
+            ListRecordsRequest.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults)
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.since = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.since = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                if (message.after != null && $Object.hasOwnProperty.call(message, "after"))
+                    object.after = message.after;
+                if (message.since != null && $Object.hasOwnProperty.call(message, "since"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.since = typeof message.since === "number" ? $BigInt(message.since) : $util.Long.fromBits(message.since.low >>> 0, message.since.high >>> 0, true).toBigInt();
+                    else if (typeof message.since === "number")
+                        object.since = options.longs === $String ? $String(message.since) : message.since;
+                    else
+                        object.since = options.longs === $String ? $util.Long.prototype.toString.call(message.since) : options.longs === $Number ? new $util.LongBits(message.since.low >>> 0, message.since.high >>> 0).toNumber(true) : message.since;
+                return object;
+            };
+
+            ListRecordsRequest.prototype.toJSON = function() {
+                return ListRecordsRequest.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return ListRecordsRequest;
+        })();
+
+        v1.ListRecordsResponse = (function() {
+
+            const ListRecordsResponse = function (properties) {
+                this.records = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            ListRecordsResponse.prototype.records = $util.emptyArray;
+            ListRecordsResponse.prototype.nextCursor = null;
+            ListRecordsResponse.prototype.locksUntil = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            ListRecordsResponse.prototype.status = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ListRecordsResponse.prototype, "_nextCursor", {
+                get: $util.oneOfGetter($oneOfFields = ["nextCursor"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ListRecordsResponse.prototype, "_status", {
+                get: $util.oneOfGetter($oneOfFields = ["status"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            ListRecordsResponse.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.records != null && message.records.length)
+                    for (let i = 0; i < message.records.length; ++i)
+                        writer.uint32(10).string(message.records[i]);
+                if (message.nextCursor != null && $Object.hasOwnProperty.call(message, "nextCursor"))
+                    writer.uint32(18).string(message.nextCursor);
+                if (message.locksUntil != null && $Object.hasOwnProperty.call(message, "locksUntil") && (typeof message.locksUntil === "object" ? message.locksUntil.low || message.locksUntil.high : message.locksUntil !== 0))
+                    writer.uint32(24).uint64(message.locksUntil);
+                if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
+                    $root.dnd.v1.ReplicaStatus.encode(message.status, writer.uint32(34).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            ListRecordsResponse.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.ListRecordsResponse();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.records && message.records.length))
+                                message.records = [];
+                            message.records.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            message.nextCursor = reader.stringVerify();
+                            message._nextCursor = "nextCursor";
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.locksUntil = value;
+                            else
+                                delete message.locksUntil;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            message.status = $root.dnd.v1.ReplicaStatus.decode(reader, reader.size(), $undefined, _depth + 1, message.status);
+                            message._status = "status";
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            ListRecordsResponse.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.ListRecordsResponse)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.ListRecordsResponse: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.ListRecordsResponse();
+                if (object.records) {
+                    if (!$Array.isArray(object.records))
+                        throw $TypeError(".dnd.v1.ListRecordsResponse.records: array expected");
+                    message.records = $Array(object.records.length);
+                    for (let i = 0; i < object.records.length; ++i)
+                        message.records[i] = $String(object.records[i]);
+                }
+                if (object.nextCursor != null)
+                    message.nextCursor = $String(object.nextCursor);
+                if (object.locksUntil != null)
+                    if (typeof object.locksUntil === "object" ? object.locksUntil.low || object.locksUntil.high : $Number(object.locksUntil) !== 0)
+                        if ($util.Long)
+                            message.locksUntil = $util.Long.fromValue(object.locksUntil, true);
+                        else if (typeof object.locksUntil === "string")
+                            message.locksUntil = $parseInt(object.locksUntil, 10);
+                        else if (typeof object.locksUntil === "number")
+                            message.locksUntil = object.locksUntil;
+                        else if (typeof object.locksUntil === "object")
+                            message.locksUntil = new $util.LongBits(object.locksUntil.low >>> 0, object.locksUntil.high >>> 0).toNumber(true);
+                if (object.status != null) {
+                    if (!$util.isObject(object.status))
+                        throw $TypeError(".dnd.v1.ListRecordsResponse.status: object expected");
+                    message.status = $root.dnd.v1.ReplicaStatus.fromObject(object.status, _depth + 1);
+                }
+                return message;
+            };
+
+            ListRecordsResponse.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults)
+                    object.records = [];
+                if (options.defaults)
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.locksUntil = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.locksUntil = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                if (message.records && message.records.length) {
+                    object.records = $Array(message.records.length);
+                    for (let j = 0; j < message.records.length; ++j)
+                        object.records[j] = message.records[j];
+                }
+                if (message.nextCursor != null && $Object.hasOwnProperty.call(message, "nextCursor"))
+                    object.nextCursor = message.nextCursor;
+                if (message.locksUntil != null && $Object.hasOwnProperty.call(message, "locksUntil"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.locksUntil = typeof message.locksUntil === "number" ? $BigInt(message.locksUntil) : $util.Long.fromBits(message.locksUntil.low >>> 0, message.locksUntil.high >>> 0, true).toBigInt();
+                    else if (typeof message.locksUntil === "number")
+                        object.locksUntil = options.longs === $String ? $String(message.locksUntil) : message.locksUntil;
+                    else
+                        object.locksUntil = options.longs === $String ? $util.Long.prototype.toString.call(message.locksUntil) : options.longs === $Number ? new $util.LongBits(message.locksUntil.low >>> 0, message.locksUntil.high >>> 0).toNumber(true) : message.locksUntil;
+                if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
+                    object.status = $root.dnd.v1.ReplicaStatus.toObject(message.status, options, _depth + 1);
+                return object;
+            };
+
+            ListRecordsResponse.prototype.toJSON = function() {
+                return ListRecordsResponse.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return ListRecordsResponse;
+        })();
+
         v1.OpenSnapshotRequest = (function() {
 
             const OpenSnapshotRequest = function (properties) {
@@ -10042,12 +10402,19 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             KeyDecision.prototype.key = "";
             KeyDecision.prototype.entry = null;
             KeyDecision.prototype.receipts = $util.emptyArray;
+            KeyDecision.prototype.readVersion = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(KeyDecision.prototype, "_entry", {
                 get: $util.oneOfGetter($oneOfFields = ["entry"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(KeyDecision.prototype, "_readVersion", {
+                get: $util.oneOfGetter($oneOfFields = ["readVersion"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -10065,6 +10432,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (message.receipts != null && message.receipts.length)
                     for (let i = 0; i < message.receipts.length; ++i)
                         $root.dnd.v1.Receipt.encode(message.receipts[i], writer.uint32(26).fork(), _depth + 1).ldelim();
+                if (message.readVersion != null && $Object.hasOwnProperty.call(message, "readVersion"))
+                    writer.uint32(34).string(message.readVersion);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -10122,6 +10491,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.receipts.push($root.dnd.v1.Receipt.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            message.readVersion = reader.stringVerify();
+                            message._readVersion = "readVersion";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -10167,6 +10543,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         message.receipts[i] = $root.dnd.v1.Receipt.fromObject(object.receipts[i], _depth + 1);
                     }
                 }
+                if (object.readVersion != null)
+                    message.readVersion = $String(object.readVersion);
                 return message;
             };
 
@@ -10191,6 +10569,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let j = 0; j < message.receipts.length; ++j)
                         object.receipts[j] = $root.dnd.v1.Receipt.toObject(message.receipts[j], options, _depth + 1);
                 }
+                if (message.readVersion != null && $Object.hasOwnProperty.call(message, "readVersion"))
+                    object.readVersion = message.readVersion;
                 return object;
             };
 
@@ -10199,6 +10579,204 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             };
 
             return KeyDecision;
+        })();
+
+        v1.JournalPage = (function() {
+
+            const JournalPage = function (properties) {
+                this.decisions = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            JournalPage.prototype.decisions = $util.emptyArray;
+            JournalPage.prototype.copiedAt = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            JournalPage.prototype.gapUntil = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+            JournalPage.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.decisions != null && message.decisions.length)
+                    for (let i = 0; i < message.decisions.length; ++i)
+                        $root.dnd.v1.Decision.encode(message.decisions[i], writer.uint32(10).fork(), _depth + 1).ldelim();
+                if (message.copiedAt != null && $Object.hasOwnProperty.call(message, "copiedAt") && (typeof message.copiedAt === "object" ? message.copiedAt.low || message.copiedAt.high : message.copiedAt !== 0))
+                    writer.uint32(16).uint64(message.copiedAt);
+                if (message.gapUntil != null && $Object.hasOwnProperty.call(message, "gapUntil") && (typeof message.gapUntil === "object" ? message.gapUntil.low || message.gapUntil.high : message.gapUntil !== 0))
+                    writer.uint32(24).uint64(message.gapUntil);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            JournalPage.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.JournalPage();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.decisions && message.decisions.length))
+                                message.decisions = [];
+                            message.decisions.push($root.dnd.v1.Decision.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.copiedAt = value;
+                            else
+                                delete message.copiedAt;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.gapUntil = value;
+                            else
+                                delete message.gapUntil;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            JournalPage.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.JournalPage)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.JournalPage: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.JournalPage();
+                if (object.decisions) {
+                    if (!$Array.isArray(object.decisions))
+                        throw $TypeError(".dnd.v1.JournalPage.decisions: array expected");
+                    message.decisions = $Array(object.decisions.length);
+                    for (let i = 0; i < object.decisions.length; ++i) {
+                        if (!$util.isObject(object.decisions[i]))
+                            throw $TypeError(".dnd.v1.JournalPage.decisions: object expected");
+                        message.decisions[i] = $root.dnd.v1.Decision.fromObject(object.decisions[i], _depth + 1);
+                    }
+                }
+                if (object.copiedAt != null)
+                    if (typeof object.copiedAt === "object" ? object.copiedAt.low || object.copiedAt.high : $Number(object.copiedAt) !== 0)
+                        if ($util.Long)
+                            message.copiedAt = $util.Long.fromValue(object.copiedAt, true);
+                        else if (typeof object.copiedAt === "string")
+                            message.copiedAt = $parseInt(object.copiedAt, 10);
+                        else if (typeof object.copiedAt === "number")
+                            message.copiedAt = object.copiedAt;
+                        else if (typeof object.copiedAt === "object")
+                            message.copiedAt = new $util.LongBits(object.copiedAt.low >>> 0, object.copiedAt.high >>> 0).toNumber(true);
+                if (object.gapUntil != null)
+                    if (typeof object.gapUntil === "object" ? object.gapUntil.low || object.gapUntil.high : $Number(object.gapUntil) !== 0)
+                        if ($util.Long)
+                            message.gapUntil = $util.Long.fromValue(object.gapUntil, true);
+                        else if (typeof object.gapUntil === "string")
+                            message.gapUntil = $parseInt(object.gapUntil, 10);
+                        else if (typeof object.gapUntil === "number")
+                            message.gapUntil = object.gapUntil;
+                        else if (typeof object.gapUntil === "object")
+                            message.gapUntil = new $util.LongBits(object.gapUntil.low >>> 0, object.gapUntil.high >>> 0).toNumber(true);
+                return message;
+            };
+
+            JournalPage.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults)
+                    object.decisions = [];
+                if (options.defaults) {
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.copiedAt = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.copiedAt = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.gapUntil = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.gapUntil = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                }
+                if (message.decisions && message.decisions.length) {
+                    object.decisions = $Array(message.decisions.length);
+                    for (let j = 0; j < message.decisions.length; ++j)
+                        object.decisions[j] = $root.dnd.v1.Decision.toObject(message.decisions[j], options, _depth + 1);
+                }
+                if (message.copiedAt != null && $Object.hasOwnProperty.call(message, "copiedAt"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.copiedAt = typeof message.copiedAt === "number" ? $BigInt(message.copiedAt) : $util.Long.fromBits(message.copiedAt.low >>> 0, message.copiedAt.high >>> 0, true).toBigInt();
+                    else if (typeof message.copiedAt === "number")
+                        object.copiedAt = options.longs === $String ? $String(message.copiedAt) : message.copiedAt;
+                    else
+                        object.copiedAt = options.longs === $String ? $util.Long.prototype.toString.call(message.copiedAt) : options.longs === $Number ? new $util.LongBits(message.copiedAt.low >>> 0, message.copiedAt.high >>> 0).toNumber(true) : message.copiedAt;
+                if (message.gapUntil != null && $Object.hasOwnProperty.call(message, "gapUntil"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.gapUntil = typeof message.gapUntil === "number" ? $BigInt(message.gapUntil) : $util.Long.fromBits(message.gapUntil.low >>> 0, message.gapUntil.high >>> 0, true).toBigInt();
+                    else if (typeof message.gapUntil === "number")
+                        object.gapUntil = options.longs === $String ? $String(message.gapUntil) : message.gapUntil;
+                    else
+                        object.gapUntil = options.longs === $String ? $util.Long.prototype.toString.call(message.gapUntil) : options.longs === $Number ? new $util.LongBits(message.gapUntil.low >>> 0, message.gapUntil.high >>> 0).toNumber(true) : message.gapUntil;
+                return object;
+            };
+
+            JournalPage.prototype.toJSON = function() {
+                return JournalPage.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return JournalPage;
         })();
 
         v1.Receipts = (function() {
@@ -16596,12 +17174,19 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             PlacementSnapshot.prototype.inSyncPartitions = $util.newBuffer([]);
             PlacementSnapshot.prototype.damagedPartitions = $util.newBuffer([]);
             PlacementSnapshot.prototype.copyCursors = $util.emptyArray;
+            PlacementSnapshot.prototype.locksUntil = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(PlacementSnapshot.prototype, "_table", {
                 get: $util.oneOfGetter($oneOfFields = ["table"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(PlacementSnapshot.prototype, "_locksUntil", {
+                get: $util.oneOfGetter($oneOfFields = ["locksUntil"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -16621,6 +17206,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (message.copyCursors != null && message.copyCursors.length)
                     for (let i = 0; i < message.copyCursors.length; ++i)
                         $root.dnd.v1.CopyCursor.encode(message.copyCursors[i], writer.uint32(34).fork(), _depth + 1).ldelim();
+                if (message.locksUntil != null && $Object.hasOwnProperty.call(message, "locksUntil"))
+                    writer.uint32(40).uint64(message.locksUntil);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -16687,6 +17274,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.copyCursors.push($root.dnd.v1.CopyCursor.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            message.locksUntil = reader.uint64();
+                            message._locksUntil = "locksUntil";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -16741,6 +17335,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         message.copyCursors[i] = $root.dnd.v1.CopyCursor.fromObject(object.copyCursors[i], _depth + 1);
                     }
                 }
+                if (object.locksUntil != null)
+                    if ($util.Long)
+                        message.locksUntil = $util.Long.fromValue(object.locksUntil, true);
+                    else if (typeof object.locksUntil === "string")
+                        message.locksUntil = $parseInt(object.locksUntil, 10);
+                    else if (typeof object.locksUntil === "number")
+                        message.locksUntil = object.locksUntil;
+                    else if (typeof object.locksUntil === "object")
+                        message.locksUntil = new $util.LongBits(object.locksUntil.low >>> 0, object.locksUntil.high >>> 0).toNumber(true);
                 return message;
             };
 
@@ -16781,6 +17384,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let j = 0; j < message.copyCursors.length; ++j)
                         object.copyCursors[j] = $root.dnd.v1.CopyCursor.toObject(message.copyCursors[j], options, _depth + 1);
                 }
+                if (message.locksUntil != null && $Object.hasOwnProperty.call(message, "locksUntil"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.locksUntil = typeof message.locksUntil === "number" ? $BigInt(message.locksUntil) : $util.Long.fromBits(message.locksUntil.low >>> 0, message.locksUntil.high >>> 0, true).toBigInt();
+                    else if (typeof message.locksUntil === "number")
+                        object.locksUntil = options.longs === $String ? $String(message.locksUntil) : message.locksUntil;
+                    else
+                        object.locksUntil = options.longs === $String ? $util.Long.prototype.toString.call(message.locksUntil) : options.longs === $Number ? new $util.LongBits(message.locksUntil.low >>> 0, message.locksUntil.high >>> 0).toNumber(true) : message.locksUntil;
                 return object;
             };
 

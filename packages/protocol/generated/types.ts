@@ -1912,6 +1912,108 @@ export declare namespace dnd {
         }
 
         /**
+         * Properties of a ListRecordsRequest.
+         * @deprecated Use dnd.v1.ListRecordsRequest.$Properties instead.
+         */
+        interface IListRecordsRequest extends dnd.v1.ListRecordsRequest.$Properties {
+        }
+
+        /** The request of PeerService.ListRecords. */
+        class ListRecordsRequest {
+
+            /**
+             * Constructs a new ListRecordsRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.ListRecordsRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The `next_cursor` of the previous page, which may have come from another node. */
+            after: (string|null);
+
+            /** Leaves out the records that have a tombstone, and whose proposal is older than this time. */
+            since: number;
+        }
+
+        namespace ListRecordsRequest {
+
+            /** Properties of a ListRecordsRequest. */
+            interface $Properties {
+
+                /** The `next_cursor` of the previous page, which may have come from another node. */
+                after?: (string|null);
+
+                /** Leaves out the records that have a tombstone, and whose proposal is older than this time. */
+                since?: number;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ListRecordsRequest. */
+            type $Shape = dnd.v1.ListRecordsRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ListRecordsResponse.
+         * @deprecated Use dnd.v1.ListRecordsResponse.$Properties instead.
+         */
+        interface IListRecordsResponse extends dnd.v1.ListRecordsResponse.$Properties {
+        }
+
+        /** The response of PeerService.ListRecords. */
+        class ListRecordsResponse {
+
+            /**
+             * Constructs a new ListRecordsResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.ListRecordsResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The keys of the records, in order. A page may be empty. */
+            records: string[];
+
+            /** The last record that this page covers. Absent on the last page. */
+            nextCursor: (string|null);
+
+            /** The receiver has had no lock after this time. 0 if it has never had one. */
+            locksUntil: number;
+
+            /** The state of the receiver. The page covers only the partitions that are in sync. */
+            status: (dnd.v1.ReplicaStatus|null);
+        }
+
+        namespace ListRecordsResponse {
+
+            /** Properties of a ListRecordsResponse. */
+            interface $Properties {
+
+                /** The keys of the records, in order. A page may be empty. */
+                records?: string[];
+
+                /** The last record that this page covers. Absent on the last page. */
+                nextCursor?: (string|null);
+
+                /** The receiver has had no lock after this time. 0 if it has never had one. */
+                locksUntil?: number;
+
+                /** The state of the receiver. The page covers only the partitions that are in sync. */
+                status?: (dnd.v1.ReplicaStatus.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ListRecordsResponse. */
+            type $Shape = dnd.v1.ListRecordsResponse.$Properties;
+        }
+
+        /**
          * Properties of an OpenSnapshotRequest.
          * @deprecated Use dnd.v1.OpenSnapshotRequest.$Properties instead.
          */
@@ -3238,7 +3340,7 @@ export declare namespace dnd {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** The keys that get an entry or a receipt. */
+            /** The keys that get an entry or a receipt, or that have been read. */
             keys: dnd.v1.KeyDecision[];
         }
 
@@ -3247,7 +3349,7 @@ export declare namespace dnd {
             /** Properties of a Decision. */
             interface $Properties {
 
-                /** The keys that get an entry or a receipt. */
+                /** The keys that get an entry or a receipt, or that have been read. */
                 keys?: dnd.v1.KeyDecision.$Properties[];
 
                 /** Unknown fields preserved while decoding when enabled */
@@ -3285,6 +3387,9 @@ export declare namespace dnd {
 
             /** The receipts to add to those of its lock. */
             receipts: dnd.v1.Receipt[];
+
+            /** Without an entry: the version that was read, if any. A restore keeps what has produced it. */
+            readVersion: (string|null);
         }
 
         namespace KeyDecision {
@@ -3301,12 +3406,66 @@ export declare namespace dnd {
                 /** The receipts to add to those of its lock. */
                 receipts?: dnd.v1.Receipt.$Properties[];
 
+                /** Without an entry: the version that was read, if any. A restore keeps what has produced it. */
+                readVersion?: (string|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a KeyDecision. */
             type $Shape = dnd.v1.KeyDecision.$Properties;
+        }
+
+        /**
+         * Properties of a JournalPage.
+         * @deprecated Use dnd.v1.JournalPage.$Properties instead.
+         */
+        interface IJournalPage extends dnd.v1.JournalPage.$Properties {
+        }
+
+        /** A part of the journal of a backup, which has the recent transactions of the whole cluster. */
+        class JournalPage {
+
+            /**
+             * Constructs a new JournalPage.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.JournalPage.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Transactions that have been committed, without their receipts. */
+            decisions: dnd.v1.Decision[];
+
+            /** When the store was copied. */
+            copiedAt: number;
+
+            /** The journal may lack transactions that had ended by this time. */
+            gapUntil: number;
+        }
+
+        namespace JournalPage {
+
+            /** Properties of a JournalPage. */
+            interface $Properties {
+
+                /** Transactions that have been committed, without their receipts. */
+                decisions?: dnd.v1.Decision.$Properties[];
+
+                /** When the store was copied. */
+                copiedAt?: number;
+
+                /** The journal may lack transactions that had ended by this time. */
+                gapUntil?: number;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a JournalPage. */
+            type $Shape = dnd.v1.JournalPage.$Properties;
         }
 
         /**
@@ -5250,6 +5409,9 @@ export declare namespace dnd {
 
             /** How far the bulk copy of the bootstrapping partitions has come. */
             copyCursors: dnd.v1.CopyCursor[];
+
+            /** The node has had no lock of a transaction after this time. Absent if it has never had one. */
+            locksUntil: (number|null);
         }
 
         namespace PlacementSnapshot {
@@ -5268,6 +5430,9 @@ export declare namespace dnd {
 
                 /** How far the bulk copy of the bootstrapping partitions has come. */
                 copyCursors?: dnd.v1.CopyCursor.$Properties[];
+
+                /** The node has had no lock of a transaction after this time. Absent if it has never had one. */
+                locksUntil?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

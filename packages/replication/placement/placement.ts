@@ -22,6 +22,9 @@ import { ALL_PARTITIONS, PartitionSet } from "./partition_set.ts";
 import { PartitionStates, type Transition } from "./partition_state.ts";
 import { RoutingTable } from "./routing_table.ts";
 
+/** How often `locksUntil` is saved while transactions run. It is up to this far ahead. */
+const LOCKS_SAVE_INTERVAL_MS = 60_000;
+
 const PARTITIONS_PER_SLICE = 128;
 
 export interface PlacementOptions {
@@ -56,6 +59,7 @@ export class Placement {
   readonly #latestLists: (readonly string[])[] = [];
   #isLeaving = false;
   #hasUnsavedChanges = false;
+  #locksUntil: number | undefined;
   #savedHorizon = 0;
   #assignment: Assignment | undefined;
 
@@ -118,6 +122,20 @@ export class Placement {
   /** The purge horizon that this node would know after a crash, or 0. */
   get savedHorizon(): number {
     return this.#savedHorizon;
+  }
+
+  /** This node has stored no lock of a transaction after this time. 0 if it never has. */
+  get locksUntil(): number {
+    return this.#locksUntil ?? 0;
+  }
+
+  /** Notes that a lock is stored now. Backups must know that even after its record is swept. */
+  recordLock(now: number): void {
+    if (now >= this.locksUntil) {
+      this.#locksUntil = Math.ceil(now) + LOCKS_SAVE_INTERVAL_MS;
+      // Ignoring a failure is safe, because the maintenance loop retries the save.
+      this.save().catch(() => undefined);
+    }
   }
 
   findPeer(id: string): Peer | undefined {
@@ -346,6 +364,7 @@ export class Placement {
       inSyncPartitions: this.#states.inSync.toBytes(),
       damagedPartitions: this.#states.damaged.toBytes(),
       copyCursors: this.copyCursors,
+      locksUntil: this.#locksUntil,
     });
 
     try {
@@ -360,11 +379,12 @@ export class Placement {
   }
 
   #restore(savedPlacement: Uint8Array): void {
-    const { table, inSyncPartitions, damagedPartitions, copyCursors } = decode(
+    const { table, inSyncPartitions, damagedPartitions, copyCursors, locksUntil } = decode(
       "PlacementSnapshot",
       savedPlacement,
     );
     this.copyCursors = copyCursors;
+    this.#locksUntil = locksUntil;
     this.#states.markDamaged(PartitionSet.fromBytes(damagedPartitions).toArray());
     if (table !== undefined) {
       this.#routingTable.restore(table);

@@ -84,6 +84,7 @@ export async function voteOnAll(
     }
   });
   if (locked.length > 0) {
+    placement.recordLock(clock.latest());
     await addNewerEntries(context, locked, votes, onUnreadable);
   }
 

@@ -132,6 +132,7 @@ export const RPCS: { readonly [Name in RpcName]: RpcPolicy<Name> } = {
     },
   },
   Copy: { ...PAGE, priority: "paced", limits: { bytes: 64 * KIB } },
+  ListRecords: { ...PAGE, priority: "unpaced", limits: { bytes: KIB } },
   Count: { ...PAGE, priority: "paced", limits: { bytes: 4 * MIB, check: checkBuckets } },
   ListVersions: { ...PAGE, priority: "paced", limits: { bytes: 64 * KIB, check: checkBuckets } },
   GetDigests: {

@@ -3,14 +3,14 @@ import { type ConsistencyLevel, DndError, invalidArgument } from "@dnd/api";
 import { PARTITION_COUNT } from "@dnd/protocol";
 import { strictLevel } from "@dnd/replication";
 import type { Core } from "../core/core.ts";
-import { writeArchive } from "../snapshot/archive.ts";
-import { SNAPSHOT_FORMAT } from "../snapshot/metadata.ts";
+import { type ArchiveFile, writeArchive } from "../snapshot/archive.ts";
+import { toJournalFile } from "../snapshot/journal.ts";
 import { requestFor, requireCluster } from "./execute.ts";
 
 interface SnapshotRequest {
   r?: ConsistencyLevel;
   partial?: boolean;
-  /** Ends the wait for the peers. */
+  /** Ends the waits for the peers. */
   signal: AbortSignal;
   /** The client's address. It is logged, because a snapshot has the data of all tenants. */
   caller: string;
@@ -20,7 +20,7 @@ interface SnapshotRequest {
  * Yields a snapshot file.
  *
  * @throws {DndError} `invalid-argument` or `not-ready` if this node lacks partitions;
- *   `quorum-unavailable`; the errors of `VersionedMap.streamSnapshot`
+ *   `quorum-unavailable` or `timeout`; the errors of `VersionedMap.streamSnapshot`
  */
 export async function* streamSnapshot(
   core: Core,
@@ -30,6 +30,7 @@ export async function* streamSnapshot(
   const r = strictLevel(level);
   await requireCluster(core, requestFor({ signal }));
 
+  const startedAt = Math.floor(map.clock.now());
   const sync = replicator.beginBackup();
   requireCoverage(core, sync.checkCoverage(), { partial });
   await sync.pull(r, signal);
@@ -48,19 +49,31 @@ export async function* streamSnapshot(
       `took a snapshot for ${caller}`,
     );
 
+    // Send the journal first, because its records may be swept before the store has been sent.
+    const journal = replicator.readJournal({ r, startedAt, isPartial: !hasAllKeys, signal });
+    const firstPage = await journal.next();
+    async function* files(): AsyncGenerator<ArchiveFile> {
+      let position = 0;
+      for (let page = firstPage; page.done !== true; page = await journal.next()) {
+        yield toJournalFile(page.value, position++);
+      }
+      yield* snapshot.files;
+    }
+
     const metadata = {
-      format: SNAPSHOT_FORMAT,
+      format: firstPage.done === true ? 1 : 2,
       cluster: settings.cluster,
       clusterId: gossip.clusterId ?? "",
       node: core.name,
       time,
+      startedAt: new Date(startedAt).toISOString(),
       consistency: String(r),
       replicationFactor: replicator.membership.replicationFactor ?? settings.replicas,
       partitions,
       keys,
       bytes,
     } as const;
-    for await (const chunk of writeArchive(metadata, snapshot.files)) {
+    for await (const chunk of writeArchive(metadata, files())) {
       yield chunk;
       snapshot.keepAlive();
       task.advance(Math.min(chunk.length, task.total - task.done));

@@ -1,6 +1,7 @@
 // A snapshot file is an uncompressed tar, so that backup tools can deduplicate its tables:
 //
 //     snapshot.json    the metadata
+//     map/journal-<n>  the recent transactions, if the cluster has had any (journal.ts)
 //     map/<name>       the files of a closed store
 //     checksums.json   the CRC-32 of each of those files
 //
@@ -17,6 +18,7 @@ const METADATA_ENTRY = "snapshot.json";
 const CHECKSUMS_ENTRY = "checksums.json";
 const ERROR_ENTRY = "error.json";
 const STORE_PREFIX = "map/";
+export const JOURNAL_FILE_PREFIX = "journal-";
 
 /** Above the largest commit of a store. It bounds the memory that a forged header can claim. */
 const MAX_ENTRY_BYTES = 512 * 1024 * 1024;
@@ -41,13 +43,17 @@ export interface Archive {
   /** Names the archive in errors. */
   source: string;
   metadata: SnapshotMetadata;
-  /** Yields the store's files, once. They match their checksums only if it ends normally. */
+  /** Yields the files, once. They match their checksums only if it ends normally. */
   readFiles: (options?: ReadOptions) => AsyncIterable<ArchiveFile>;
 }
 
 interface ReadOptions {
   /** Called in place of the error if a file does not match its checksum. */
   onDamagedFile?: () => void;
+}
+
+export function isJournalFile(name: string): boolean {
+  return name.startsWith(JOURNAL_FILE_PREFIX);
 }
 
 /** Yields the bytes of an archive. If `files` throws, it yields the error's entry and rethrows. */
@@ -145,7 +151,7 @@ async function* readStoreFiles(
       );
     } else if (entry.name.startsWith(STORE_PREFIX) && !checksums.has(name)) {
       checksums.set(name, crc32(entry.content));
-      bytes += entry.content.length;
+      bytes += isJournalFile(name) ? 0 : entry.content.length;
       yield { name, content: entry.content };
     } else {
       throw damageError(source, `it has the unexpected entry ${JSON.stringify(entry.name)}`);

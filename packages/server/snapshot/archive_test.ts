@@ -78,7 +78,7 @@ describe("A snapshot file", () => {
   });
 
   it("asks for an upgrade if its format is newer", async () => {
-    await rejects(verify(await archiveOf([], { ...METADATA, format: 2 as 1 })), /Upgrade/);
+    await rejects(verify(await archiveOf([], { ...METADATA, format: 3 as 1 })), /Upgrade/);
   });
 
   it("carries the error of its node, although the connection then breaks", async () => {

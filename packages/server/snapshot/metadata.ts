@@ -4,16 +4,20 @@ import { invalidArgument } from "@dnd/api";
 import { PARTITION_COUNT } from "@dnd/protocol";
 import { z } from "zod";
 
-export const SNAPSHOT_FORMAT = 1;
+/** Format 2 adds a journal. A snapshot that needs none has format 1. */
+const LATEST_FORMAT = 2;
 
 const metadataSchema = z.object({
-  format: z.literal(SNAPSHOT_FORMAT),
+  format: z.literal([1, LATEST_FORMAT]),
   /** The name of the cluster, which its nodes are started with. */
   cluster: z.string(),
   clusterId: z.string(),
   /** The name of the node. */
   node: z.string(),
+  /** When the store was copied. */
   time: z.iso.datetime(),
+  /** When the backup began. It has every write that a majority had by then. */
+  startedAt: z.iso.datetime().optional(),
   consistency: z.string(),
   replicationFactor: z.union([z.int().positive(), z.literal("all")]),
   /** The covered partitions. The store may also have remnants of others. */
@@ -34,9 +38,9 @@ export function serializeMetadata(metadata: SnapshotMetadata): string {
 /** @throws {Error} if the text is damaged, and a `DndError` if it has another format */
 export function parseMetadata(text: string, source: string): SnapshotMetadata {
   const { checksum, ...fields } = JSON.parse(text) as Record<string, unknown>;
-  if (typeof fields.format === "number" && fields.format > SNAPSHOT_FORMAT) {
+  if (typeof fields.format === "number" && fields.format > LATEST_FORMAT) {
     throw invalidArgument(
-      `Cannot read ${source}: it has snapshot format ${fields.format}, but this release supports only ${SNAPSHOT_FORMAT}. Upgrade dnd. If no later release wrote it, it is damaged`,
+      `Cannot read ${source}: it has snapshot format ${fields.format}, but this release supports at most ${LATEST_FORMAT}. Upgrade dnd. If no later release wrote it, it is damaged`,
     );
   }
 

@@ -8,15 +8,28 @@ import { mkdtemp, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type DndError, hasCode, invalidArgument } from "@dnd/api";
 import { type Entry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
-import { saveFirstPlacement } from "@dnd/replication";
+import { rollForward, saveFirstPlacement } from "@dnd/replication";
 import { isSnapshotFile, type SalvageLosses, salvageSnapshot, StagedStore } from "@dnd/store";
 import { createDirectories, PRIVATE_FILE_MODE, syncDirectory } from "@dnd/store/directory";
 import { type DataDirectory, restorePath, storePath } from "../core/data_directory.ts";
 import { newNodeState } from "../core/node_state.ts";
-import { type Archive, damageError, describeUnusable, PARTIAL_ADVICE } from "./archive.ts";
+import {
+  type Archive,
+  damageError,
+  describeUnusable,
+  isJournalFile,
+  PARTIAL_ADVICE,
+} from "./archive.ts";
 import { isFullStore } from "./full_disk.ts";
+import { describeGap, type Journal, openJournal, readPages } from "./journal.ts";
 import type { SnapshotMetadata } from "./metadata.ts";
-import { checkRescues, describeConflicts, missingPartitions, rankSnapshots } from "./selection.ts";
+import {
+  checkRescues,
+  describeConflicts,
+  isRescue,
+  missingPartitions,
+  rankSnapshots,
+} from "./selection.ts";
 
 export interface RestoreOptions {
   /** Whether to restore what is intact, instead of refusing missing partitions and damage. */
@@ -35,13 +48,21 @@ export interface RestoreResult
   warnings: string[];
 }
 
+/** An intact archive, extracted. */
+interface Staged {
+  store: StagedStore;
+  journal: Journal;
+}
+
 /**
  * Checks every name, block, row and checksum of an archive. The rows can be read only from a store,
  * so it extracts the archive into `scratch`, and then removes that directory.
  */
-export async function verifyArchive(archive: Archive, scratch: string): Promise<void> {
+export async function verifyArchive(archive: Archive, scratch: string): Promise<Journal> {
   try {
-    await (await stage(archive, scratch)).close();
+    const { store, journal } = await stage(archive, join(scratch, "map"));
+    await store.close();
+    return journal;
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }
@@ -52,7 +73,8 @@ export async function verifyArchive(archive: Archive, scratch: string): Promise<
  * clear the directory.
  *
  * @throws {DndError} `invalid-argument` if the archives are from several clusters, or conflict;
- *   without `partial`, also if one is damaged, or they lack partitions
+ *   without `partial`, also if one is damaged, they lack partitions, or they may have part of a
+ *   transaction
  */
 export async function restoreArchives(
   archives: readonly Archive[],
@@ -73,13 +95,14 @@ export async function restoreArchives(
   const scratch = restorePath(directory.path);
   await createDirectories(scratch);
 
-  const assembly = new Assembly(scratch, options);
+  const assembly = new Assembly(scratch, ranked, options);
   const clusterId = randomBytes(8).toString("hex");
   let result: RestoreResult;
   try {
     for (const archive of ranked) {
       await assembly.add(archive);
     }
+    await assembly.completeTransactions();
     result = { clusterId, ...assembly.finish(ranked) };
     await foundCluster(assembly.target.store, directory, result);
   } finally {
@@ -100,9 +123,15 @@ class Assembly {
   readonly #used: Archive[] = [];
   readonly #unusable = new Map<Archive, DndError>();
   readonly #losses: SalvageLosses[] = [];
+  readonly #journals = new Map<Archive, Journal>();
+  /** The partitions that have come from intact archives, and thus with their tombstones. */
+  readonly #intactPartitions = new Set<number>();
+  readonly #transactionWarnings: string[] = [];
+  readonly #hasJournals: boolean;
   #target: { store: StagedStore; path: string } | undefined;
 
-  constructor(scratch: string, options: RestoreOptions) {
+  constructor(scratch: string, archives: readonly Archive[], options: RestoreOptions) {
+    this.#hasJournals = archives.some(({ metadata }) => metadata.format > 1);
     this.#scratch = scratch;
     this.#options = options;
   }
@@ -131,7 +160,9 @@ class Assembly {
     if (source === "damaged") {
       await this.#salvage(archive, path, partitions);
     } else if (source !== "unusable") {
-      await this.#take(source, path, partitions);
+      await this.#take(source.store, path, partitions);
+      this.#journals.set(archive, source.journal);
+      partitions.forEach((partition) => this.#intactPartitions.add(partition));
     }
 
     if (!this.#unusable.has(archive)) {
@@ -140,6 +171,41 @@ class Assembly {
     if (path !== this.#target?.path) {
       await rm(path, { recursive: true });
     }
+  }
+
+  /**
+   * Adds the entries that the store lacks of the transactions that it has in part.
+   *
+   * @throws {DndError} `invalid-argument` if a journal does not reach back far enough
+   */
+  async completeTransactions(): Promise<void> {
+    const { store } = this.target;
+    const gap = describeGap(this.#journals);
+    // Whoever has saved a rescue has already settled for what is left.
+    if (gap !== undefined && !this.#options.partial && !this.#used.some(isRescue)) {
+      throw invalidArgument(
+        `Cannot restore. ${gap}. Use files that were saved at the same time, or accept that with --partial`,
+      );
+    }
+    const damaged = this.#used.filter((each) => this.#hasJournals && !this.#journals.has(each));
+    this.#transactionWarnings.push(
+      ...(gap === undefined ? [] : [gap]),
+      ...damaged.map(
+        ({ source }) => `Transactions may be restored in part, because ${source} is damaged`,
+      ),
+    );
+
+    // Leave the other partitions alone, in which an entry could replace a lost value or tombstone.
+    const write = (entries: Entry[]) =>
+      store.overwrite(
+        entries
+          .filter(({ key }) => this.#intactPartitions.has(partitionOf(key)))
+          .map((entry) => ({ key: entry.key, entry })),
+      );
+    const paths = [...this.#journals.values()].flatMap((journal) => journal.paths);
+    await rollForward({ versionsOf: (keys) => store.versionsOf(keys), write }, () =>
+      readPages(paths),
+    );
   }
 
   /** @param ranked the archives that were added */
@@ -164,6 +230,7 @@ class Assembly {
         ...[...this.#unusable.values()].map(describeUnusable),
         ...unread.map(({ source }) => `Did not read ${source}: later files have its partitions`),
         ...describeConflicts(usable),
+        ...this.#transactionWarnings,
       ],
     };
   }
@@ -172,13 +239,11 @@ class Assembly {
     await this.#target?.store.close();
   }
 
-  async #stageIfIntact(
-    archive: Archive,
-    path: string,
-  ): Promise<StagedStore | "damaged" | "unusable"> {
+  async #stageIfIntact(archive: Archive, path: string): Promise<Staged | "damaged" | "unusable"> {
     let isDamaged = false;
+    let journalPaths: string[];
     try {
-      await extract(archive, path, () => (isDamaged = true));
+      journalPaths = await extract(archive, path, () => (isDamaged = true));
     } catch (error) {
       if (!hasCode(error, "invalid-argument")) {
         throw error;
@@ -188,7 +253,7 @@ class Assembly {
     }
 
     try {
-      return isDamaged ? "damaged" : await StagedStore.open(path);
+      return isDamaged ? "damaged" : await openExtracted(path, journalPaths);
     } catch (error) {
       if (isFullStore(error) || hasCode(error, "unsupported-format")) {
         throw error;
@@ -202,8 +267,15 @@ class Assembly {
       this.#target = { store: source, path };
       await source.retain(partitions);
     } else {
-      const copied = this.#target.store.copyFrom(source, partitions, this.#options.onCopied);
-      await copied.finally(() => source.close());
+      try {
+        await this.#target.store.copyFrom(source, partitions, this.#options.onCopied);
+        if (this.#hasJournals) {
+          // A journal could otherwise bring back a key that was deleted after its transaction.
+          await this.#target.store.copyTombstonesFrom(source, partitions);
+        }
+      } finally {
+        await source.close();
+      }
     }
   }
 
@@ -241,18 +313,35 @@ class Assembly {
 }
 
 /** Extracts an archive, and opens its store if every row is intact. */
-async function stage(archive: Archive, path: string): Promise<StagedStore> {
-  await extract(archive, path);
-  return StagedStore.open(path).catch((error: unknown) => {
+async function stage(archive: Archive, path: string): Promise<Staged> {
+  const journalPaths = await extract(archive, path);
+  return openExtracted(path, journalPaths).catch((error: unknown) => {
     throw hasCode(error, "invalid-argument")
       ? damageError(archive.source, "a row is corrupted or missing", { isSalvageable: true })
       : error;
   });
 }
 
-async function extract(archive: Archive, path: string, onDamagedFile?: () => void): Promise<void> {
+async function openExtracted(path: string, journalPaths: string[]): Promise<Staged> {
+  const journal = await openJournal(journalPaths);
+  return { store: await StagedStore.open(path), journal };
+}
+
+/** Writes the store's files into `path`, and those of the journal beside it. Returns the latter. */
+async function extract(
+  archive: Archive,
+  path: string,
+  onDamagedFile?: () => void,
+): Promise<string[]> {
+  const journalPaths: string[] = [];
   await createDirectories(path);
   for await (const { name, content } of archive.readFiles({ onDamagedFile })) {
+    if (isJournalFile(name)) {
+      const journalPath = `${path}-journal-${journalPaths.length}`;
+      await writeFile(journalPath, content, { flag: "wx", mode: PRIVATE_FILE_MODE });
+      journalPaths.push(journalPath);
+      continue;
+    }
     if (!isSnapshotFile(name)) {
       throw damageError(archive.source, `the file ${JSON.stringify(name)} is no part of a store`);
     }
@@ -262,6 +351,7 @@ async function extract(archive: Archive, path: string, onDamagedFile?: () => voi
       flush: true,
     });
   }
+  return journalPaths;
 }
 
 /** Writes the files that make a node with this store the only member of a cluster. */

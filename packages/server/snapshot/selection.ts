@@ -41,6 +41,16 @@ export function rankSnapshots<T extends Snapshot>(snapshots: readonly T[]): T[] 
   );
 }
 
+/**
+ * Returns the snapshots from which a restore takes partitions.
+ *
+ * @param ranked the result of {@linkcode rankSnapshots}
+ */
+export function usedSnapshots<T extends Snapshot>(ranked: readonly T[]): T[] {
+  const missingAmong = (count: number) => missingPartitions(ranked.slice(0, count)).length;
+  return ranked.filter((_, position) => missingAmong(position + 1) < missingAmong(position));
+}
+
 /** Returns the partitions that none of the snapshots covers, in ascending order. */
 export function missingPartitions(snapshots: readonly Snapshot[]): number[] {
   const covered = new Set(snapshots.flatMap(({ metadata }) => metadata.partitions));
@@ -99,6 +109,6 @@ function describeConflict({ rescue, older }: Conflict): string {
   );
 }
 
-function isRescue({ metadata }: Snapshot): boolean {
+export function isRescue({ metadata }: Snapshot): boolean {
   return metadata.consistency === "one" || metadata.consistency === "1";
 }

@@ -1,8 +1,10 @@
 import type { Mutant } from "./mutant.ts";
 
 const file = "replication/anti_entropy/backup_sync.ts";
+const JOURNAL = "replication/backup/journal.ts";
+const ROLL_FORWARD = "replication/backup/roll_forward.ts";
 
-/** Bugs in bringing a store up to date for a backup. */
+/** Bugs in bringing a store up to date for a backup, and in keeping its transactions whole. */
 export const BACKUP_MUTANTS: Record<string, Mutant> = {
   "backup: a session only pushes": {
     file,
@@ -123,5 +125,85 @@ export const BACKUP_MUTANTS: Record<string, Mutant> = {
     original: "|| hasStalled",
     replacement: "",
     caughtBy: "backup-out-of-sync-peer",
+  },
+  "backup: a restore adds nothing": {
+    file: ROLL_FORWARD,
+    original: "shown.push(shortfall);",
+    replacement: "",
+    caughtBy: "backup-transfers-in-groups",
+  },
+  "backup: a restore adds all of a journal": {
+    file: ROLL_FORWARD,
+    original: "withPredecessors(shown, all)",
+    replacement: "all",
+    caughtBy: "backup-chains",
+  },
+  "backup: a restore leaves out what a transaction builds on": {
+    file: ROLL_FORWARD,
+    original: "[...written, ...read]",
+    replacement: "read",
+    caughtBy: "backup-chains",
+  },
+  "backup: a restore leaves out what a transaction has read": {
+    file: ROLL_FORWARD,
+    original: "[...written, ...read]",
+    replacement: "written",
+    caughtBy: "backup-chains",
+  },
+  "backup: a restore ignores an overwritten transaction": {
+    file: ROLL_FORWARD,
+    original: "(isDerived || hadBegun)",
+    replacement: "isDerived",
+    caughtBy: "backup-chains",
+  },
+  "backup: a failed write shows a later transaction": {
+    file: ROLL_FORWARD,
+    original: "(isDerived || hadBegun)",
+    replacement: "true",
+    caughtBy: "backup-chains",
+  },
+  "backup: a restore dates a transaction by its clock": {
+    file: ROLL_FORWARD,
+    original: "(isDerived || hadBegun)",
+    replacement: "hadBegun",
+    caughtBy: "backup-fast-clock",
+  },
+  "backup: a journal trusts a stored decision": {
+    file: JOURNAL,
+    original: "const register = found && toEntry(found);",
+    replacement: `const register = await context.map.reader.read(proposalKey(record), "entry");
+      const stored = register && proposalIn(register).decision;
+      if (stored) return decodeDecision(stored);`,
+    caughtBy: "backup-aborted-decision",
+  },
+  "backup: a journal skips a transaction that has not ended": {
+    file: JOURNAL,
+    original: "return context.settler.settle(record, signal);",
+    replacement: "return undefined;",
+    caughtBy: "backup-mid-commit",
+  },
+  "backup: a journal ends with its longest listing": {
+    file: JOURNAL,
+    original: "nextCursor ?? []).sort();",
+    replacement: "nextCursor ?? []).sort().reverse();",
+    caughtBy: "backup-long-journal",
+  },
+  "backup: a journal may begin after its backup": {
+    file: JOURNAL,
+    original: "if (gapUntil > startedAt)",
+    replacement: "if (false)",
+    caughtBy: "backup-outlasts-records",
+  },
+  "backup: a journal does without a group that is down": {
+    file: JOURNAL,
+    original: "needsQuorum(r) && locksUntil > startedAt",
+    replacement: "false",
+    caughtBy: "backup-without-group",
+  },
+  "backup: a restart forgets that there were transactions": {
+    file: "replication/placement/placement.ts",
+    original: "this.#locksUntil = locksUntil;",
+    replacement: "",
+    caughtBy: "backup-outlasts-records",
   },
 };

@@ -1,4 +1,5 @@
 import { ANTI_ENTROPY_SCENARIOS } from "./anti_entropy.ts";
+import { BACKUP_TRANSACTION_SCENARIOS } from "./backup_transactions.ts";
 import { BACKUP_SCENARIOS } from "./backups.ts";
 import { BULK_COPY_SCENARIOS } from "./bulk_copy.ts";
 import { CACHE_SCENARIOS } from "./cache.ts";
@@ -99,6 +100,7 @@ const TOPIC_SCENARIOS: readonly Scenario[] = [
   ...DATA_LOSS_SCENARIOS,
   ...REVEALED_VALUE_SCENARIOS.map(withoutCache),
   ...BACKUP_SCENARIOS,
+  ...BACKUP_TRANSACTION_SCENARIOS,
 ];
 
 /** For the scenarios of disk faults, which a cache would hide. Random runs combine the two. */

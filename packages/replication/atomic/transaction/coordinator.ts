@@ -258,8 +258,9 @@ export class TransactionCoordinator {
           failures.set(each.key, diskFullError());
         }
       }
-      if (entry !== undefined || state.addedReceipts.length > 0) {
-        decision.keys.push({ key, entry, receipts: state.addedReceipts });
+      const readVersion = entry === undefined ? entries[position]?.version : undefined;
+      if (entry !== undefined || readVersion !== undefined || state.addedReceipts.length > 0) {
+        decision.keys.push({ key, entry, readVersion, receipts: state.addedReceipts });
       }
       const final = entry ?? entries[position];
       if (final !== undefined) {

@@ -10,8 +10,14 @@ import { PARTITION_COUNT } from "@dnd/protocol";
 import { type Command, Option } from "commander";
 import { type Archive, describeUnusable, openArchive } from "../../snapshot/archive.ts";
 import { fullDiskError, isFullStore } from "../../snapshot/full_disk.ts";
+import type { Journal } from "../../snapshot/journal.ts";
 import type { RestoreResult } from "../../snapshot/restore.ts";
-import { describeConflicts, missingPartitions, rankSnapshots } from "../../snapshot/selection.ts";
+import {
+  describeConflicts,
+  missingPartitions,
+  rankSnapshots,
+  usedSnapshots,
+} from "../../snapshot/selection.ts";
 import { undoUnlessCompleted, writeBackup } from "../backup_file.ts";
 import {
   addClientCommand,
@@ -112,13 +118,14 @@ async function save(
 }
 
 async function inspect(files: string[], flags: { json?: true }): Promise<void> {
-  const archives = await withArchives(files, {}, async (opened) => {
-    await verifyAll(opened);
-    return opened;
-  });
+  const journals = await withArchives(files, {}, verifyAll);
+  const archives = [...journals.keys()];
   const ranked = rankSnapshots(archives);
   const missingCount = missingPartitions(ranked).length;
-  const conflicts = describeConflicts(ranked);
+  const { describeGap } = await import("../../snapshot/journal.ts");
+  const used = usedSnapshots(ranked);
+  const gap = describeGap(new Map([...journals].filter(([archive]) => used.includes(archive))));
+  const conflicts = [...describeConflicts(ranked), ...(gap === undefined ? [] : [gap])];
   conflicts.forEach((warning) => printWarning({ warning }));
   const coveredPartitions = PARTITION_COUNT - missingCount;
 
@@ -150,8 +157,9 @@ async function inspect(files: string[], flags: { json?: true }): Promise<void> {
   );
 }
 
-async function verifyAll(archives: Archive[]): Promise<void> {
+async function verifyAll(archives: Archive[]): Promise<Map<Archive, Journal>> {
   const { verifyArchive } = await import("../../snapshot/restore.ts");
+  const journals = new Map<Archive, Journal>();
   const scratch = mkdtempSync(join(tmpdir(), "dnd-inspect-"));
   // LevelDB may still be creating files when a signal arrives, so the removal needs retries.
   const removeScratch = () => rmSync(scratch, { recursive: true, force: true, maxRetries: 5 });
@@ -159,13 +167,14 @@ async function verifyAll(archives: Archive[]): Promise<void> {
   try {
     await undoUnlessCompleted(async () => {
       for (const archive of archives) {
-        await verifyArchive(archive, join(scratch, "map"));
+        journals.set(archive, await verifyArchive(archive, join(scratch, "archive")));
       }
     }, removeScratch);
   } catch (error) {
     throw isFullStore(error) ? fullDiskError(tmpdir(), "set TMPDIR to a larger disk") : error;
   }
   removeScratch();
+  return journals;
 }
 
 async function restore(

@@ -13,7 +13,7 @@ import {
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Readable } from "node:stream";
-import { partitionOf } from "@dnd/protocol";
+import { type JournalPage, partitionOf } from "@dnd/protocol";
 import { isSnapshotFile } from "@dnd/store";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
@@ -21,7 +21,8 @@ import { GENEROUS_TIMEOUT, waitUntil } from "../../_test_utils.ts";
 import { restorePath } from "../../core/data_directory.ts";
 import { createNode } from "../../node/create_node.ts";
 import type { DndNode } from "../../node/dnd_node.ts";
-import { openArchive, writeArchive } from "../../snapshot/archive.ts";
+import { type ArchiveFile, openArchive, writeArchive } from "../../snapshot/archive.ts";
+import { toJournalFile } from "../../snapshot/journal.ts";
 import type { SnapshotMetadata } from "../../snapshot/metadata.ts";
 import type { RestoreResult } from "../../snapshot/restore.ts";
 import { runDnd, runInProcess, spawnDnd, useTemporaryDirectory } from "../_test_utils.ts";
@@ -123,10 +124,18 @@ describe("dnd snapshot", () => {
     });
   }
 
-  /** Copies the snapshot with other metadata. */
-  async function relabel(name: string, changes: Partial<SnapshotMetadata>): Promise<string> {
+  /** Copies the snapshot with other metadata, and adds the pages of a journal. */
+  async function relabel(
+    name: string,
+    changes: Partial<SnapshotMetadata>,
+    pages: JournalPage[] = [],
+  ): Promise<string> {
     const { metadata, readFiles } = await openArchive(Readable.from([readFileSync(file)]), file);
-    await writeFile(join(scratch, name), writeArchive({ ...metadata, ...changes }, readFiles()));
+    async function* files(): AsyncGenerator<ArchiveFile> {
+      yield* pages.map(toJournalFile);
+      yield* readFiles();
+    }
+    await writeFile(join(scratch, name), writeArchive({ ...metadata, ...changes }, files()));
     return join(scratch, name);
   }
 
@@ -146,6 +155,20 @@ describe("dnd snapshot", () => {
     }
     const { stdout } = await runDnd("snapshot", "inspect", file, rescue, "--json");
     expect(JSON.parse(stdout)).to.include({ complete: false });
+  });
+
+  it("refuses files that are too far apart to keep transactions whole", async () => {
+    const page = { decisions: [], copiedAt: Date.parse(LATER), gapUntil: Date.now() };
+    const changes = { time: LATER, startedAt: LATER, partitions: [0] };
+    const late = await relabel("late.tar", { ...changes, format: 2 }, [page]);
+
+    const refusal = await runInProcess(`snapshot restore ${file} ${late} --data-dir ${dataDir}`);
+    const { stdout } = await runDnd("snapshot", "inspect", file, late, "--json");
+    const { warnings } = await restorePartially(file, late);
+
+    expect(refusal.stderr).to.match(/restored in part.*late\.tar.*5 minutes.*--partial/);
+    expect(JSON.parse(stdout)).to.include({ complete: false });
+    expect(warnings.join()).to.include("restored in part");
   });
 
   it("restores the partitions that it has with --partial, and reports the others", async () => {
