@@ -167,10 +167,13 @@ async function answerPrepares(
   const proposals = await reader.readAll(proposalKeys.slice(0, count), "entry", onUnreadable);
   const entries = await reader.readAll(keys.slice(0, count), "entry", onUnreadable);
 
-  // Look for a lock that has arrived between those reads, whose ballot then refuses the Prepare. The
-  // entry may be pending, and a round that changes nothing would report it without waiting.
+  // Look for a lock that has arrived between those reads, whose ballot then refuses the Prepare.
+  // The entry may be pending, and a round that changes nothing would report it without waiting.
   const lockedKeys = keys.slice(0, count).filter((key) => context.locks.mayHave(key));
-  const locks = await reader.readAll(lockedKeys.map(proposalKey), "header", onUnreadable);
+  const locks =
+    lockedKeys.length === 0
+      ? []
+      : await reader.readAll(lockedKeys.map(proposalKey), "header", onUnreadable);
   const lockBallots = new Map(lockedKeys.map((key, at) => [key, locks[at]?.version]));
 
   return proposals.map(unlessSuspect).map((accepted, position) => {
