@@ -314,6 +314,8 @@ export interface ReplicaVersion {
   deleted?: boolean;
   /** When the value expires, in RFC 3339 format. */
   expires?: string;
+  /** Set while the replica has a transaction's lock on the key: since when, in RFC 3339 format. */
+  transactionLockedAt?: string;
   /** Why the replica could not be read. */
   error?: string;
 }

@@ -34,10 +34,11 @@ export interface SlowOperation {
   api: string;
   /**
    * Such as `conditional put` or `INCR`. It begins with `contended` if other updates of the key
-   * have held it up. A batch is listed once, by the operation that has delayed it.
+   * have held it up, and ends with `(behind a transaction's lock)` if that has. A batch is listed
+   * once, by the operation that has delayed it.
    */
   command: string;
-  /** Its contended key or else its first, or null if it has none. */
+  /** Its contended or locked key or else its first, or null if it has none. */
   key: string | null;
   /** The size of the values that it sent, read or updated, in bytes. */
   sizeBytes: number;

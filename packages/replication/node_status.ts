@@ -68,6 +68,11 @@ export class NodeStatus {
     return this.#context.hints.size;
   }
 
+  /** For how long this node has had its oldest lock of a transaction. 0 if it has none. */
+  get oldestTransactionLockAgeMs(): number {
+    return this.#context.locks.oldestAgeMs;
+  }
+
   /**
    * Whether this node has caught up with its assigned partitions since it started. Once true, it
    * stays true, whatever rebalancing other members cause later.

@@ -330,7 +330,9 @@ export class RequestCoordinator {
     level: ConsistencyLevel = this.defaultLevel,
     work: (consistency: Consistency) => Promise<T>,
   ): Promise<T> {
-    const answer = this.#gate.run(request, (signal) => work({ level, signal }));
+    const answer = this.#gate.run(request, (signal) =>
+      work({ level, signal, trace: request.trace }),
+    );
     return this.#report(request, "read", answer);
   }
 

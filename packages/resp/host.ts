@@ -2,6 +2,7 @@
 // include the prefix of their database (see keys.ts).
 
 import type { ChangeFunction, LikelyEffect, StoredValue } from "@dnd/api";
+import type { Stopwatch } from "@dnd/async";
 import type { SlotMap } from "./cluster/slot_map.ts";
 
 export type { Changed, ChangeFunction, LikelyEffect, StoredValue } from "@dnd/api";
@@ -56,6 +57,8 @@ export interface Requester {
   recordQueuePosition?(position: number): void;
   /** Call this when a change starts over, because it has conflicted with another node's. */
   recordConflict?(): void;
+  /** Call this when the operation begins to wait for the store's lock of a transaction. */
+  recordLockWait?(key: string, ended: Promise<unknown>): void;
   /** Call this with the size of the value that the operation has sent, read or changed. */
   recordValue?(bytes: number): void;
   /** Whether nobody waits for a read any more. It may then be skipped, and find nothing. */
@@ -158,6 +161,13 @@ export interface Contention {
   conflictMs: number;
 }
 
+/** How a command has waited for the locks that the store's transactions have on its keys. */
+export interface LockWait {
+  /** The first such key. */
+  key: string;
+  stopwatch: Stopwatch;
+}
+
 export interface CommandReport {
   /** The lowercase name of the command. For an unsupported one, it may be the client's input. */
   name: string;
@@ -173,6 +183,7 @@ export interface CommandReport {
   sizeBytes: number;
   /** Set if it has competed with other changes of one of its keys. */
   contention?: Contention | undefined;
+  lockWait?: LockWait | undefined;
   /** The keys that it has used. Any `kind` but `read` may change its key. */
   keys: readonly { key: string; kind: string }[];
   /**

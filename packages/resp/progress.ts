@@ -1,6 +1,6 @@
 // Passes what the store reports about an operation on to the commands that are composed into it.
-import { performance } from "@dnd/async";
-import type { Contention, Requester } from "./host.ts";
+import { performance, Stopwatch } from "@dnd/async";
+import type { Contention, LockWait, Requester } from "./host.ts";
 
 /** What the report of a command, or of a transaction, says about its operations. */
 export interface Progress {
@@ -12,6 +12,7 @@ export interface Progress {
    */
   start?: { key: string; at: number | undefined };
   contention?: Contention;
+  lockWait?: LockWait;
   valueBytes?: number;
 }
 
@@ -48,6 +49,13 @@ export class KeyRequester implements Requester {
   recordConflict(): void {
     this.#recordContention(0, performance.now() - this.#startedAt);
     this.recordStart();
+  }
+
+  recordLockWait(key: string, ended: Promise<unknown>): void {
+    for (const transaction of this.#transactions) {
+      transaction.lockWait ??= { key, stopwatch: new Stopwatch() };
+      transaction.lockWait.stopwatch.time(ended);
+    }
   }
 
   recordValue(bytes: number): void {

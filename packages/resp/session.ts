@@ -204,7 +204,7 @@ export class Session {
     const encoded = encodeReply(reply, protocol);
     const endedAt = performance.now();
     const wasRefused = hasCode(cause, "too-many-requests");
-    const { start = { at: arrivedAt }, valueBytes = 0, contention } = context;
+    const { start = { at: arrivedAt }, valueBytes = 0, contention, lockWait } = context;
     this.#host.onCommand({
       name: unsupported ?? lookup.spec?.name ?? "unknown",
       status: unsupported === undefined ? statusOf(reply) : "unsupported",
@@ -214,6 +214,7 @@ export class Session {
       queuedMs: (wasRefused ? endedAt : (start.at ?? endedAt)) - arrivedAt,
       sizeBytes: valueBytes,
       contention,
+      lockWait,
       keys: Array.isArray(work) ? work.flatMap(usedKeysOf) : usedKeysOf(work),
       failure: cause ?? (reply instanceof ReplyError ? reply.cause : undefined),
       isQueued: reply === QUEUED,

@@ -226,6 +226,18 @@ groups:
             node.
           runbook_url: http://dnd:6080/docs/monitoring.md#dnddiskspacelow
 
+      - alert: DndTransactionStuck
+        # A large or distant transaction may keep its locks for up to a minute.
+        expr: dnd_transaction_oldest_lock_age_seconds{job="dnd"} > 60
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot release a transaction's lock"
+          description: >-
+            Updates of that key wait or fail until the transaction's keys have a majority. Run
+            `dnd status`, and restore the members that are down, cut off or full.
+          runbook_url: http://dnd:6080/docs/monitoring.md#dndtransactionstuck
+
       - alert: DndPurgeHorizonHeld
         # The second condition covers a horizon that is old although no node can name a holder.
         expr: |

@@ -52,6 +52,8 @@ tests:
         values: 0x43 1 1
       - series: dnd_backlog_seconds_total{job="dnd", instance="a"}
         values: 0x42 30 30 30
+      - series: dnd_transaction_oldest_lock_age_seconds{job="dnd", instance="a"}
+        values: 0.02x43 1.5 62
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 45m
@@ -307,6 +309,20 @@ tests:
         eval_time: 45m
         exp_samples:
           - { labels: '{alertname="DndPurgeHorizonHeld"}', value: 1 }
+
+  - name: A transaction that keeps a lock until its majority returns
+    interval: 1m
+    input_series:
+      - series: dnd_transaction_oldest_lock_age_seconds{job="dnd", instance="a"}
+        values: 10+60x5 0x5
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - { labels: '{alertname="DndTransactionStuck"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples: []
 
   - name: A wrong clock
     interval: 1m

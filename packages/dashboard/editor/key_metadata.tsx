@@ -51,6 +51,7 @@ export function KeyMetadata({ session, diagnostics, dispatch }: KeyMetadataProps
                 <li key={replica.node}>
                   <MemberSwatch memberId={replica.node} />
                   {replica.name} <ReplicaState replica={replica} latestEtag={diagnostics?.etag} />
+                  <TransactionLock replica={replica} />
                 </li>
               ))}
             </ul>
@@ -59,6 +60,14 @@ export function KeyMetadata({ session, diagnostics, dispatch }: KeyMetadataProps
       )}
     </dl>
   );
+}
+
+function TransactionLock({ replica }: { replica: ReplicaVersion }): JSX.Element | null {
+  if (replica.transactionLockedAt === undefined) {
+    return null;
+  }
+  const time = formatDateTime(Date.parse(replica.transactionLockedAt));
+  return <span class="warning">, locked by a transaction since {time}</span>;
 }
 
 function ReplicaState(props: {

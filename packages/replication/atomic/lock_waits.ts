@@ -3,15 +3,18 @@ import { versionTime } from "@dnd/store/replica";
 import type { CurrentState } from "../paxos/current_state.ts";
 import { type Settler, withReceipts } from "../paxos/transaction.ts";
 
+/** Is called at the start of each wait for the lock that a transaction has on a key. */
+export type OnLockWait = (key: string, ended: Promise<unknown>) => void;
+
 /** Remembers what the earlier rounds of one proposer have met. */
 export class LockWaits {
   readonly #settler: Settler;
   readonly #signal: AbortSignal;
-  readonly #onWait: (() => void) | undefined;
+  readonly #onWait: OnLockWait | undefined;
   readonly #endedRecords = new Set<string>();
   readonly #seenUnlocks = new Set<string>();
 
-  constructor(settler: Settler, signal: AbortSignal, onWait?: () => void) {
+  constructor(settler: Settler, signal: AbortSignal, onWait?: OnLockWait) {
     this.#settler = settler;
     this.#signal = signal;
     this.#onWait = onWait;
@@ -39,8 +42,9 @@ export class LockWaits {
     }
 
     if (!this.#endedRecords.has(lock.record)) {
-      this.#onWait?.();
-      await this.#settler.awaitEnd(lock, this.#signal);
+      const ended = this.#settler.awaitEnd(lock, this.#signal);
+      this.#onWait?.(key, ended);
+      await ended;
       this.#endedRecords.add(lock.record);
       return "prepare-again";
     }

@@ -25,7 +25,7 @@ import {
   type Results,
 } from "./evaluate.ts";
 import { KeyState } from "./key_state.ts";
-import { LockWaits } from "./lock_waits.ts";
+import { LockWaits, type OnLockWait } from "./lock_waits.ts";
 
 /** A key is contended if two nodes propose changes of it within this time. */
 const CONTENTION_WINDOW_MS = 250;
@@ -47,8 +47,7 @@ export interface ProposerOptions {
   signal: AbortSignal;
   /** Is called after each round that a competitor has outbid. */
   onRetry?: () => void;
-  /** Is called before each wait for the lock of a transaction. */
-  onLockWait?: () => void;
+  onLockWait?: OnLockWait;
   /** A ballot of the caller's own on the key, which may be a reservation. It is not waited for. */
   after?: string;
 }

@@ -9,7 +9,12 @@ import { type Entry, partitionOf } from "@dnd/protocol";
 import { assertInvariant } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import type { Run, RunResult, WriteAck, WriteOperation } from "../coordinator/operation.ts";
-import { needsQuorum, requiredResponses, strictLevel } from "../coordinator/policy/levels.ts";
+import {
+  type Consistency,
+  needsQuorum,
+  requiredResponses,
+  strictLevel,
+} from "../coordinator/policy/levels.ts";
 import { awaitSecondClock } from "../coordinator/policy/lookup.ts";
 import { Strict } from "../coordinator/policy/strict.ts";
 import type { Acks } from "../coordinator/replicas.ts";
@@ -30,6 +35,7 @@ export interface UpdateTicket extends UpdateGuard {
   readonly attempt: number | undefined;
   /** When the request was received, in milliseconds since the Unix epoch. */
   readonly arrivalTime: number;
+  readonly trace: Consistency["trace"];
   /** @throws {DndError} with the outcome `unknown` if the update may still take effect */
   submit(command: Command, signal: AbortSignal): Promise<CommittedResult>;
 }
@@ -72,7 +78,7 @@ export async function update(
   const confirmations = new Map<Entry, Promise<Acks[]>>();
   const confirm = async (committed: Entry | undefined) => {
     assertInvariant(committed !== undefined, "a round that reports a write has committed its key");
-    const replicas = new Strict(context, { level, signal: ticket.signal });
+    const replicas = new Strict(context, { level, signal: ticket.signal, trace: ticket.trace });
     const stored = confirmations.get(committed) ?? Promise.all(replicas.store([committed]));
     confirmations.set(committed, stored);
     const [{ acked }] = (await stored) as [Acks];

@@ -98,7 +98,8 @@ export class Gate {
 
     const start = (signal: AbortSignal, releaseKey?: () => void) => {
       const whileFetching = <R>(fetch: Promise<R>) => this.#limits.whileFetching(level, fetch);
-      const started = this.#start(request, set, { level, signal, whileFetching }, work);
+      const consistency = { level, signal, whileFetching, trace: request.trace };
+      const started = this.#start(request, set, consistency, work);
       return Promise.all(
         callers.map(({ resolve, reject }, position) =>
           (started[position] as Promise<T>).then(resolve, reject).then(releaseKey),

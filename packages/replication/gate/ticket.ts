@@ -8,7 +8,7 @@ import type { CommittedResult, UpdateTicket } from "../atomic/update.ts";
 import type { NodeContext } from "../context.ts";
 import type { WriteRun, WriteTicket } from "../coordinator/new_entries.ts";
 import type { Found } from "../coordinator/replicas.ts";
-import type { ClientRequest } from "./client_request.ts";
+import type { ClientRequest, RequestTrace } from "./client_request.ts";
 import type { OverdueWrites } from "./overdue_writes.ts";
 import type { UpdateQueue } from "./update_queue.ts";
 
@@ -41,6 +41,10 @@ export class Ticket implements WriteTicket, UpdateTicket {
 
   get attempt(): number | undefined {
     return this.#request.attempt;
+  }
+
+  get trace(): RequestTrace | undefined {
+    return this.#request.trace;
   }
 
   get arrivalTime(): number {

@@ -215,7 +215,10 @@ export class UpdateQueue {
   }
 
   async #decide(commands: readonly QueuedCommand[], signal: AbortSignal): Promise<Decided> {
-    const replicas = new Strict(this.#context, { level: "quorum", signal });
+    const onLockWait = (locked: string, ended: Promise<unknown>) =>
+      commands.forEach(({ clientRequest }) => clientRequest.trace?.recordLockWait?.(locked, ended));
+    const trace = { recordLockWait: onLockWait };
+    const replicas = new Strict(this.#context, { level: "quorum", signal, trace });
     const key = commands[0]?.keys[0] as string;
     const hasOneKey = commands.every(({ keys }) => keys.length === 1 && keys[0] === key);
 
@@ -237,8 +240,6 @@ export class UpdateQueue {
         }
       }
     };
-    const onLockWait = () =>
-      commands.forEach(({ clientRequest }) => clientRequest.trace?.recordLockWait?.());
     const options = { signal, onRetry, onLockWait };
     const proposer = hasOneKey
       ? new Proposer(this.#node, replicas, key, commands, options)

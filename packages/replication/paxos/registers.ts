@@ -30,8 +30,11 @@ export const BALLOT_LIFETIME_MS = 300_000;
 
 const EMPTY = new Uint8Array();
 
-/** The content type of a register with a lock, which is thus found without decoding all others. */
-const LOCK_TYPE = "lock";
+/**
+ * The content type of a register with a lock, which is thus found without decoding all others. It
+ * has the form of a media type, or the header that a peer returns would not show it.
+ */
+const LOCK_TYPE = "dnd/lock";
 
 const PROPOSAL_PREFIX = proposalKey("");
 
@@ -64,8 +67,12 @@ export function proposalIn({ value = EMPTY }: Entry): Proposal {
   return decode("Proposal", value);
 }
 
+export function isLock({ contentType }: Entry | EntryHeader): boolean {
+  return contentType === LOCK_TYPE;
+}
+
 export function lockIn(register: Entry): Lock | undefined {
-  return register.contentType === LOCK_TYPE ? proposalIn(register).lock : undefined;
+  return isLock(register) ? proposalIn(register).lock : undefined;
 }
 
 /**

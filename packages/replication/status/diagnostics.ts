@@ -1,10 +1,11 @@
 // What operators see of replication: the status of each member, and the replicas of a key.
 import type { Issue, TaskProgress } from "@dnd/api";
-import { type EntryHeader, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
-import { checkKey, headerOf, isLive, supersedes } from "@dnd/store/replica";
+import { type Entry, type EntryHeader, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
+import { checkKey, headerOf, isLive, supersedes, versionTime } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import type { DiskSample } from "./disk_sampler.ts";
 import { assessHealth, type ClusterHealth } from "./health.ts";
+import { isLock, proposalKey } from "../paxos/registers.ts";
 import { displayName } from "../peer.ts";
 import {
   fetchStatuses,
@@ -53,6 +54,8 @@ export interface ReplicaReport {
   /** Whether `header` wins over the other replicas', which its version alone does not show. */
   isNewest?: boolean;
   isInSync?: boolean;
+  /** When the transaction whose lock the replica has began, in milliseconds since the Unix epoch. */
+  lockedAt?: number | undefined;
   error?: Error;
 }
 
@@ -143,11 +146,13 @@ export async function inspectKey(context: NodeContext, key: string): Promise<Rep
   checkKey(key);
   const { map, placement, rpc } = context;
   const partition = partitionOf(key);
+  const registerKey = proposalKey(key);
 
   const inspect = async (id: string): Promise<ReplicaReport> => {
     if (id === placement.self.id) {
       const { record, isInSync } = await context.localReplica.read(key, "value");
-      return { id, header: record && headerOf(toEntry(record)), isInSync };
+      const lockedAt = lockTimeOf(await map.reader.read(registerKey, "entry"));
+      return { id, header: record && headerOf(toEntry(record)), isInSync, lockedAt };
     }
 
     const peer = placement.findPeer(id);
@@ -157,9 +162,11 @@ export async function inspectKey(context: NodeContext, key: string): Promise<Rep
 
     try {
       const options = { timeoutMs: STATUS_TIMEOUT_MS };
-      const response = await rpc.to(peer).call("Read", { headerKeys: [key] }, options);
+      const request = { headerKeys: [key], keys: [registerKey], omitValues: true };
+      const response = await rpc.to(peer).call("Read", request, options);
       const isInSync = inSyncPartitionsOf(response).has(partition);
-      return { id, header: response.headers[0], isInSync };
+      const headerFor = (wanted: string) => response.headers.find((each) => each.key === wanted);
+      return { id, header: headerFor(key), isInSync, lockedAt: lockTimeOf(headerFor(registerKey)) };
     } catch (error) {
       return { id, error: error as Error };
     }
@@ -180,6 +187,11 @@ export async function inspectKey(context: NodeContext, key: string): Promise<Rep
       header && toClientEntry({ ...header, size: isLive(header, now) ? header.size : undefined }),
     isNewest: header !== undefined && header.version === newest?.version,
   }));
+}
+
+/** Returns the time of a proposal register's ballot, if it holds the lock of a transaction. */
+function lockTimeOf(register: Entry | EntryHeader | undefined): number | undefined {
+  return register !== undefined && isLock(register) ? versionTime(register.version) : undefined;
 }
 
 function toMemberStatus(status: StatusResponse): MemberStatus {

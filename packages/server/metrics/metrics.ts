@@ -11,6 +11,7 @@ import { RedisMetrics } from "./redis_metrics.ts";
 import { registerReplicationMetrics } from "./replication_metrics.ts";
 import { registerTaskMetrics } from "./task_metrics.ts";
 import { TrafficHistory } from "./traffic_history.ts";
+import { registerTransactionMetrics } from "./transaction_metrics.ts";
 
 /** The Prometheus metrics of a node, in their own registry because nodes can share a process. */
 export class Metrics {
@@ -39,6 +40,7 @@ export class Metrics {
     registerMemberMetrics(this.#registry, core);
     registerHealthMetrics(this.#registry, core);
     registerReplicationMetrics(this.#registry, core);
+    registerTransactionMetrics(this.#registry, core);
     registerTaskMetrics(this.#registry, core);
   }
 

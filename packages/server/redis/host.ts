@@ -164,7 +164,7 @@ export class ConnectionHost implements Host {
   }
 
   #recordActivity(report: CommandReport): void {
-    const { name, keys, durationMs, queuedMs, sizeBytes, contention } = report;
+    const { name, keys, durationMs, queuedMs, sizeBytes, contention, lockWait } = report;
     const { activity } = this.#context.core;
     this.#clientName = report.clientName;
     for (const { key, kind } of keys) {
@@ -178,6 +178,7 @@ export class ConnectionHost implements Host {
         sizeBytes,
         queuedMs,
         ...contention,
+        ...(lockWait && { key: lockWait.key, lockWaitMs: lockWait.stopwatch.elapsedMs }),
       };
       activity.record(outcome, this.#origin, durationMs);
     }

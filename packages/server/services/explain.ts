@@ -32,7 +32,7 @@ export async function explainKey(core: Core, key: string): Promise<KeyDiagnostic
       const hasOtherKey = replica.error !== undefined && keyCheck.differs(report.id);
       return hasOtherKey ? { ...replica, error: "The member has a key mismatch" } : replica;
     }),
-    reason: summarize(winner, reports),
+    reason: summarize(winner, reports) + describeLock(reports),
   };
   if (winner !== undefined) {
     diagnostics.etag = writeEtag(winner.version);
@@ -40,7 +40,8 @@ export async function explainKey(core: Core, key: string): Promise<KeyDiagnostic
   return diagnostics;
 }
 
-function describeReplica({ id, header, error }: ReplicaReport, name = id): ReplicaVersion {
+function describeReplica(report: ReplicaReport, name = report.id): ReplicaVersion {
+  const { id, header, lockedAt, error } = report;
   const replica: ReplicaVersion = { node: id, name };
 
   if (header !== undefined) {
@@ -52,10 +53,21 @@ function describeReplica({ id, header, error }: ReplicaReport, name = id): Repli
       replica.expires = new Date(header.expiresAt).toISOString();
     }
   }
+  if (lockedAt !== undefined) {
+    replica.transactionLockedAt = new Date(lockedAt).toISOString();
+  }
   if (error !== undefined) {
     replica.error = error.message;
   }
   return replica;
+}
+
+/** Says nothing about the transaction's other keys, which the caller may not be allowed to read. */
+function describeLock(reports: readonly ReplicaReport[]): string {
+  return reports.some(({ lockedAt }) => lockedAt !== undefined)
+    ? ". A transaction has locked the key, and may still change it. If that lasts, " +
+        "`dnd status` shows the members that it lacks"
+    : "";
 }
 
 function summarize(winner: EntryHeader | undefined, reports: readonly ReplicaReport[]): string {

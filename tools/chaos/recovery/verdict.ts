@@ -25,6 +25,7 @@ export const RESTING_GAUGES: readonly string[] = [
   "dnd_partitions_under_replicated",
   "dnd_partitions_without_quorum",
   "dnd_peers_unreachable",
+  "dnd_transaction_oldest_lock_age_seconds",
 ];
 
 export const PACER_SHARE = "dnd_pacer_share_ratio";

@@ -100,7 +100,7 @@ export async function transact(
   };
 
   if (operations.every(isReadOnly)) {
-    const replicas = new Strict(context, { level: "quorum", signal });
+    const replicas = new Strict(context, { level: "quorum", signal, trace: ticket.trace });
     const entries = await readTogether(replicas, keys, checkSizes);
     if (entries !== undefined) {
       return answerWith(evaluateSteps(request, statesOf(keys, entries, map.clock)).outcome);
@@ -119,7 +119,7 @@ export async function transact(
   if (reportsWrite(result) && level !== "quorum") {
     // A round commits only to majorities. Send the entries again, and wait for more replicas.
     const entries = keys.flatMap((key) => result.committed.get(key) ?? []);
-    await Promise.all(new Strict(context, { level, signal }).store(entries));
+    await Promise.all(new Strict(context, { level, signal, trace: ticket.trace }).store(entries));
   }
   const repeatCount = Number(result.status === "repeated" && ticket.attempt === undefined);
   const isContended = keys.some((key) => result.contendedKeys.has(key));

@@ -49,7 +49,7 @@ export class Quorum {
     holderIds?: readonly string[],
   ): Promise<QuorumResult> {
     this.#context.hints.addForDownReplicas(entry.key);
-    return this.#run({
+    return this.#run(entry.key, {
       kind: "write",
       partition: partitionOf(entry.key),
       required,
@@ -107,13 +107,23 @@ export class Quorum {
 
   /** Waits for a quorum, and for the transactions that it meets. */
   #run<T extends ReplicaResponse>(
+    key: string,
     request: QuorumRequest<T>,
     ignoresLocks = false,
   ): Promise<QuorumResult<T>> {
     const result = this.call.add(request);
     return ignoresLocks || this.#consistency.ignoresLocks === true
       ? result
-      : result.then((each) => (isAnyPending(each) ? awaitPending(this.call, each) : each));
+      : result.then((each) => (isAnyPending(each) ? this.#awaitPending(key, each) : each));
+  }
+
+  #awaitPending<T extends ReplicaResponse>(
+    key: string,
+    result: QuorumResult<T>,
+  ): Promise<QuorumResult<T>> {
+    const ended = awaitPending(this.call, result);
+    this.#consistency.trace?.recordLockWait?.(key, ended);
+    return ended;
   }
 
   /** @param refusedVersion leaves out the replicas that have a value with at least this version */
@@ -172,6 +182,7 @@ export class Quorum {
     const options = { signal, isNeeded: () => !isDecided, priority };
 
     const { responses, required, reachedQuorum, isAccepted, shortfall } = await this.#run(
+      key,
       {
         kind: "query",
         partition,

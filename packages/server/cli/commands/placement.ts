@@ -112,7 +112,7 @@ async function explain(key: string, flags: ClientFlags): Promise<void> {
     replica.name,
     yesOrNo(preferenceList.includes(replica.node)),
     replica.error === undefined ? yesOrNo(inSyncReplicas.includes(replica.node)) : null,
-    describeVersion(replica),
+    describeVersion(replica) + describeLock(replica),
   ]);
   await printTable(["NAME", "ASSIGNED", "IN SYNC", "VERSION"], rows);
   await print("\n");
@@ -121,6 +121,10 @@ async function explain(key: string, flags: ClientFlags): Promise<void> {
 
 function yesOrNo(condition: boolean): string {
   return condition ? "yes" : "no";
+}
+
+function describeLock({ transactionLockedAt: time }: ReplicaVersion): string {
+  return time === undefined ? "" : `, locked by a transaction since ${time}`;
 }
 
 function describeVersion({ etag, deleted, error }: ReplicaVersion): string {

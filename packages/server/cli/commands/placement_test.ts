@@ -105,7 +105,7 @@ describe("dnd ring set", () => {
 });
 
 describe("dnd explain", () => {
-  it("distinguishes a value, a tombstone, an absent key and an unreachable replica", async () => {
+  it("distinguishes a value, a tombstone, an absent key, a lock and an unreachable replica", async () => {
     const diagnostics: KeyDiagnostics = {
       key: "cart",
       partition: 412,
@@ -115,7 +115,7 @@ describe("dnd explain", () => {
         { node: "a", name: "db1", etag: '"v1"' },
         { node: "b", name: "db2", etag: '"v2"', deleted: true },
         { node: "c", name: "db3", error: "Timed out" },
-        { node: "d", name: "db4" },
+        { node: "d", name: "db4", transactionLockedAt: "2027-01-05T09:30:00.000Z" },
       ],
       reason: "the key is deleted",
     };
@@ -128,7 +128,7 @@ describe("dnd explain", () => {
       'db1   yes       yes      "v1"',
       'db2   yes       yes      "v2" (tombstone)',
       "db3   yes       -        unknown (Timed out)",
-      "db4   no        no       none",
+      "db4   no        no       none, locked by a transaction since 2027-01-05T09:30:00.000Z",
       "",
       "The key is deleted",
     ]);

@@ -30,12 +30,15 @@ interface RedisDetails {
   scriptSha?: string | undefined;
 }
 
+/** What has held up a slow operation, if it is one of the causes that its name shows. */
+type Cause = "transaction-lock" | "contention" | undefined;
+
 /** A slow operation. Its `id` counts up from 0. */
-type SlowEntry = Messages["SlowOperation"] & RedisDetails & { id: number; isContended: boolean };
+type SlowEntry = Messages["SlowOperation"] & RedisDetails & { id: number; cause: Cause };
 
 /** An operation that has ended. */
 type Outcome = Pick<Trace, "command" | "key" | "sizeBytes" | "queuedMs"> &
-  Partial<Pick<Trace, "queuePosition" | "conflictMs">> &
+  Partial<Pick<Trace, "queuePosition" | "conflictMs" | "lockWaitMs">> &
   Pick<RedisDetails, "scriptSha">;
 
 /** Who has sent an operation. */
@@ -88,7 +91,15 @@ export class Activity {
   }
 
   record(outcome: Outcome, origin: Origin, durationMs: number): void {
-    const { command, key, scriptSha, sizeBytes, queuedMs, conflictMs = 0 } = outcome;
+    const {
+      command,
+      key,
+      scriptSha,
+      sizeBytes,
+      queuedMs,
+      conflictMs = 0,
+      lockWaitMs = 0,
+    } = outcome;
     // A conflict with another node does not show that this one has too much to do.
     if (queuedMs - conflictMs >= BACKLOG_WAIT_MS) {
       this.overload.recordBacklog();
@@ -106,8 +117,8 @@ export class Activity {
       scriptSha,
       sizeBytes,
       durationMs,
-      queuedMs: Math.min(queuedMs, durationMs),
-      isContended: isContended(outcome, durationMs),
+      queuedMs: Math.min(Math.max(queuedMs, lockWaitMs), durationMs),
+      cause: causeOf(outcome, durationMs),
     };
     this.#slowOperations.unshift(entry);
     this.#slowOperations.splice(MAX_SLOW_OPERATIONS);
@@ -155,6 +166,13 @@ export class Activity {
   }
 }
 
+function causeOf(outcome: Outcome, durationMs: number): Cause {
+  if ((outcome.lockWaitMs ?? 0) > durationMs / 2) {
+    return "transaction-lock";
+  }
+  return isContended(outcome, durationMs) ? "contention" : undefined;
+}
+
 /**
  * Whether other updates of its key explain an operation's duration. Meeting a few is not enough:
  * on a slow disk, updates overlap because they are slow, and clients add repeats of them.
@@ -167,8 +185,15 @@ function isContended(outcome: Outcome, durationMs: number): boolean {
 }
 
 /** SLOWLOG does not use this name, because Redis tools expect that of a command. */
-function nameOf({ command, isContended }: SlowEntry): string {
-  return isContended ? `contended ${command}` : command;
+function nameOf({ command, cause }: SlowEntry): string {
+  switch (cause) {
+    case "transaction-lock":
+      return `${command} (behind a transaction's lock)`;
+    case "contention":
+      return `contended ${command}`;
+    case undefined:
+      return command;
+  }
 }
 
 /** The key of a failed operation may be too long, or have lone surrogates. */

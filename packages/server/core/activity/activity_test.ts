@@ -38,7 +38,7 @@ describe("Activity", () => {
     }
   }
 
-  it("blames contention only if other updates of the key explain the duration", () => {
+  it("blames contention or a transaction's lock only if that explains the duration", () => {
     const cases = [
       [{ queuedMs: 950 }, "put"],
       [{ queuedMs: 950, conflictMs: 10 }, "put"],
@@ -46,6 +46,8 @@ describe("Activity", () => {
       [{ queuedMs: 950, queuePosition: 2 }, "contended put"],
       [{ queuedMs: 950, conflictMs: 950 }, "contended put"],
       [{ queuedMs: 0, queuePosition: 200 }, "contended put"],
+      [{ queuedMs: 0, lockWaitMs: 10 }, "put"],
+      [{ queuedMs: 950, conflictMs: 950, lockWaitMs: 900 }, "put (behind a transaction's lock)"],
     ] as const;
 
     for (const [waits, command] of cases) {

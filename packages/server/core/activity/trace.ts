@@ -2,7 +2,7 @@
 // an operation's last attempt counts as its own work, which a slow disk prolongs. The time before
 // it counts as queued, including the rounds that it has lost to other nodes.
 import type { Preconditions } from "@dnd/api";
-import { performance } from "@dnd/async";
+import { performance, Stopwatch } from "@dnd/async";
 import type { Operation, RequestTrace } from "@dnd/replication";
 
 /** The progress of one request, or of one run of a batch, by the monotonic clock. */
@@ -17,6 +17,7 @@ export class Trace implements RequestTrace {
   conflictMs = 0;
   readonly #queuedAt = performance.now();
   #startedAt: number | undefined;
+  #lockWaits: Stopwatch | undefined;
 
   constructor(command: string, key?: string) {
     this.command = command;
@@ -37,6 +38,11 @@ export class Trace implements RequestTrace {
     return this.#startedAt === undefined ? 0 : performance.now() - this.#startedAt;
   }
 
+  /** The time for which it has waited for the locks of transactions. */
+  get lockWaitMs(): number {
+    return this.#lockWaits?.elapsedMs ?? 0;
+  }
+
   recordStart(): void {
     this.#startedAt = performance.now();
   }
@@ -51,6 +57,11 @@ export class Trace implements RequestTrace {
     this.recordStart();
   }
 
+  recordLockWait(key: string, ended: Promise<unknown>): void {
+    this.key = key;
+    (this.#lockWaits ??= new Stopwatch()).time(ended);
+  }
+
   recordValue(bytes: number): void {
     this.sizeBytes = Math.max(this.sizeBytes, bytes);
   }
@@ -61,6 +72,7 @@ export class Trace implements RequestTrace {
     this.key = run.key;
     this.queuePosition = run.queuePosition;
     this.conflictMs = run.conflictMs;
+    this.#lockWaits = run.#lockWaits;
     this.#startedAt = performance.now() - runningMs;
   }
 }

@@ -119,6 +119,10 @@ const replicaVersionSchema = z.strictObject({
   etag: z.string().optional().describe("The version on this member; absent if it has none"),
   deleted: z.boolean().optional().describe("Whether that version is a tombstone"),
   expires: z.string().optional().describe("Expiry time (RFC 3339), if that version has a TTL"),
+  transactionLockedAt: z
+    .string()
+    .optional()
+    .describe("Since when (RFC 3339) a transaction has locked the key on this member"),
   error: z.string().optional().describe("Why the member could not be queried"),
 });
 

@@ -15,7 +15,7 @@ const slowOperationSchema = z.strictObject({
   node: z.string().describe("Name of the member that received it"),
   api: z.string().describe("http, redis or embedded"),
   command: z.string().describe("Its name. A batch is listed by the operation that delayed it"),
-  key: z.string().nullable().describe("Its contended or first key, if any"),
+  key: z.string().nullable().describe("Its contended, locked or first key, if any"),
   sizeBytes: z.int().describe("Size of its values"),
   client: z.string().describe("Address of the client"),
   durationMs: z.number().describe("Time from its arrival to its result"),
