@@ -50,8 +50,8 @@ export class LockWaits {
     }
 
     // The unlock has not come, so this proposer must carry the decision's receipts on.
-    const decision = await this.#settler.settle(lock.record, this.#signal);
-    const ofKey = decision?.keys.find((each) => each.key === key);
+    const decided = await this.#settler.findReceipts(lock.record, this.#signal);
+    const ofKey = decided.find((each) => each.key === key);
     return { ...current, receipts: withReceipts(current.receipts, ofKey, versionTime(ballot)) };
   }
 }

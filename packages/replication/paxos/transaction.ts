@@ -63,6 +63,9 @@ import { Receipts } from "./receipts.ts";
 const MIN_PATIENCE_MS = 100;
 const PATIENCE_PER_PREPARE = 6;
 
+/** The rate at which a decision and then its entries are assumed to be stored. */
+const PATIENCE_BYTES_PER_MS = 4_000;
+
 /** Bounds the wait for a faulty lock. */
 const MAX_PATIENCE_MS = 60_000;
 
@@ -79,6 +82,8 @@ export interface Settler {
   awaitEnd(lock: Lock, signal: AbortSignal): Promise<void>;
   /** Like `awaitEnd`, but does not wait for the coordinator, and returns the decision, if any. */
   settle(record: string, signal: AbortSignal): Promise<Decision | undefined>;
+  /** Like `settle`, but returns only the receipts, which it remembers for the other keys. */
+  findReceipts(record: string, signal: AbortSignal): Promise<readonly KeyDecision[]>;
   /** Step 6, in the background. */
   release(record: string, unlocks: readonly PaxosMessage[]): void;
 }
@@ -94,10 +99,12 @@ export interface PreparedKey {
  * How long a coordinator asks for, from the time of its ballot. It grows, so that a large or
  * distant transaction can finish.
  *
+ * @param inputBytes the size of its new values, which step 1 has not had to move
  * @param abortCount how many of its attempts others have aborted
  */
-export function patienceFor(prepareMs: number, abortCount: number): number {
-  const patienceMs = (MIN_PATIENCE_MS + PATIENCE_PER_PREPARE * prepareMs) * 2 ** abortCount;
+export function patienceFor(prepareMs: number, inputBytes: number, abortCount: number): number {
+  const workMs = PATIENCE_PER_PREPARE * prepareMs + inputBytes / PATIENCE_BYTES_PER_MS;
+  const patienceMs = (MIN_PATIENCE_MS + workMs) * 2 ** abortCount;
   return Math.min(Math.ceil(patienceMs), MAX_PATIENCE_MS);
 }
 

@@ -130,7 +130,8 @@ export class TransactionCoordinator {
       return "restart";
     }
     this.#ballots.recordPrepare();
-    const patienceMs = patienceFor(performance.now() - startedAt, this.#abortCount);
+    const bytes = this.#commands.reduce((sum, { request }) => sum + (request.inputBytes ?? 0), 0);
+    const patienceMs = patienceFor(performance.now() - startedAt, bytes, this.#abortCount);
 
     // 2. Lock, and 3. evaluate. Do not await anything between that and the decision. A command
     // could time out meanwhile and be reported as `not-applied`, although it will be decided.

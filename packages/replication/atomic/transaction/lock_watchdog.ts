@@ -5,6 +5,7 @@ import {
   performance,
   Semaphore,
   setInterval,
+  sleep,
   sleepInBackground,
   withTimeout,
 } from "@dnd/async";
@@ -29,7 +30,9 @@ const MAX_LOCK_AGE_MS = 1_000;
 const STAGGER_MS = 200;
 
 const ROUND_TIMEOUT_MS = 30_000;
-const CONCURRENCY = 256;
+
+/** Limits the rounds, which must leave the node to its clients. Ending a transaction needs none. */
+const CONCURRENCY = 32;
 
 export class LockWatchdog {
   readonly #context: NodeContext;
@@ -85,8 +88,8 @@ export class LockWatchdog {
             timeoutMs: ROUND_TIMEOUT_MS,
             signal,
           });
-        void this.#slots
-          .run(() => quarantine.guard(replace), { signal })
+        void quarantine
+          .guard(replace)
           // Ignoring a failure is safe: the lock stays, its age shows, and it is tried again.
           .catch(() => undefined)
           .then(() => this.#retryAt.set(key, performance.now() + MAX_LOCK_AGE_MS / 2));
@@ -108,9 +111,15 @@ export class LockWatchdog {
     if (locks.held.get(key) === held) {
       await settler.awaitEnd(held.lock, signal);
     }
-    if (locks.held.get(key) === held && isReplica) {
-      const replicas = new Strict(context, { level: "quorum", signal, awaitsOwnVote: true });
-      await new Proposer(proposerNodeOf(context), replicas, key, [], { signal }).decide();
-    }
+
+    // Take the keys in a random order. The replicas would otherwise compete for each of them.
+    await sleep(Math.random() * STAGGER_MS, signal);
+    const runRound = async () => {
+      if (locks.held.get(key) === held && isReplica) {
+        const replicas = new Strict(context, { level: "quorum", signal, awaitsOwnVote: true });
+        await new Proposer(proposerNodeOf(context), replicas, key, [], { signal }).decide();
+      }
+    };
+    await this.#slots.run(runRound, { signal });
   }
 }

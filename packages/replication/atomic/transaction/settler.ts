@@ -10,6 +10,7 @@ import {
   decodeDecision,
   entriesOf,
   findOutcome,
+  type KeyDecision,
   outcomeFor,
   remainingPatience,
   type Settler,
@@ -27,6 +28,9 @@ const MAX_POLL_DELAY_MS = 32;
 /** The reports of a lock follow its unlock only briefly. */
 const MAX_ENDED_RECORDS = 1_000;
 
+/** Few transactions are settled, and their locks are replaced soon afterwards. */
+const MAX_SETTLED_RECORDS = 100;
+
 /** Returns replicas that ignore locks, and that a signal stops. */
 type ReplicasFor = (signal: AbortSignal) => StrictReplicas;
 
@@ -37,6 +41,8 @@ export class RecordSettler implements Settler {
   readonly #waits = new InFlightMap<string, Promise<void>>();
   readonly #rounds = new InFlightMap<string, Promise<Decision | undefined>>();
   readonly #ended = new Set<string>();
+  /** Without these, each lock of a transaction would move its whole decision again. */
+  readonly #settledReceipts = new Map<string, readonly KeyDecision[]>();
 
   constructor(clock: Clock, events: ReplicationEmitter, replicasFor: ReplicasFor) {
     this.#clock = clock;
@@ -54,6 +60,10 @@ export class RecordSettler implements Settler {
   settle(record: string, signal: AbortSignal): Promise<Decision | undefined> {
     const round = share(this.#rounds, record, (own) => this.#settle(record, own));
     return withTimeout(round, { signal });
+  }
+
+  async findReceipts(record: string, signal: AbortSignal): Promise<readonly KeyDecision[]> {
+    return this.#settledReceipts.get(record) ?? receiptsOf(await this.settle(record, signal));
   }
 
   release(record: string, unlocks: readonly PaxosMessage[]): void {
@@ -111,6 +121,10 @@ export class RecordSettler implements Settler {
       }
       await replicas.store([tombstoneFor(record, ballot)])[0];
       this.#recordEnd(record);
+      if (this.#settledReceipts.size >= MAX_SETTLED_RECORDS) {
+        this.#settledReceipts.clear();
+      }
+      this.#settledReceipts.set(record, receiptsOf(decision));
       return decision;
     }
   }
@@ -121,6 +135,19 @@ export class RecordSettler implements Settler {
     }
     this.#ended.add(record);
   }
+}
+
+/** Copies the receipts, whose bytes would otherwise keep the whole decision in memory. */
+function receiptsOf(decision: Decision | undefined): KeyDecision[] {
+  const withReceipts = decision?.keys.filter(({ receipts }) => receipts.length > 0) ?? [];
+  return withReceipts.map(({ key, receipts }) => ({
+    key,
+    receipts: receipts.map(({ idempotencyKey, isFirst, response }) => ({
+      idempotencyKey: new Uint8Array(idempotencyKey),
+      isFirst,
+      response: new Uint8Array(response),
+    })),
+  }));
 }
 
 /** Starts work on a record, unless it is already running. */

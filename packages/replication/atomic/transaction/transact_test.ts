@@ -211,6 +211,37 @@ describe("A transaction", () => {
     await sleep(15_000);
   });
 
+  it("is not settled by others while its large values cross a narrow link", async () => {
+    const value = Buffer.alloc(2 ** 21);
+    cluster.network.intercept = ({ body }) => sleep(body.length / 9_000);
+    cluster.network.rpcs.length = 0;
+
+    await transact([0, 1, 2, 3].map((at) => ({ op: "put", key: `narrow/${at}`, value })));
+
+    const ballots = paxosMessages().flatMap(({ key, ballot }) => (isRecordKey(key) ? ballot : []));
+    expect(new Set(ballots).size).to.equal(1);
+  });
+
+  it("is not settled again for each lock that has lost its unlock", async () => {
+    const keys = Array.from({ length: 8 }, (_, at) => `lost/${at}`);
+    cluster.network.intercept = ({ from, name, body }) => {
+      const messages = name === "Paxos" ? decode("PaxosRequest", body).messages : [];
+      const isUnlock = messages.some(({ proposal }) => proposal?.unlockedVersion !== undefined);
+      assert(!(from === nodes[0].id && isUnlock));
+    };
+    await transact(keys.map((key) => put(key, "1")));
+    cluster.network.rpcs.length = 0;
+
+    for (const key of keys) {
+      await transact([add(key, 1)], 1);
+    }
+
+    const ballots = paxosMessages().flatMap(({ key, ballot }) => (isRecordKey(key) ? ballot : []));
+    expect(new Set(ballots).size).to.be.at.most(1);
+    cluster.network.intercept = () => {};
+    await sleep(3_000);
+  });
+
   it("becomes whole within two seconds if its coordinator is cut off after the decision", async () => {
     const [coordinator] = nodes;
     cluster.network.intercept = ({ from, name }) =>
