@@ -140,7 +140,7 @@ export class UpdateQueue {
       : this.#runRound(commands, keys, signal);
   }
 
-  /** Defers the commands that a round would defer only after it has loaded and locked their keys. */
+  /** Defers the commands that a round would defer only after loading and locking their keys. */
   async #runThoseThatFit(
     commands: QueuedCommand[],
     keys: readonly string[],
