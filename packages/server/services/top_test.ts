@@ -113,7 +113,9 @@ describe("The busiest keys and the slow operations", function () {
     await Promise.all(keys.map((key) => client.update(key, () => 1)));
     expect((await listCommands()).join()).not.to.include("contended");
 
-    await Promise.all(keys.map(() => client.update("hot", () => 1, GENEROUS_TIMEOUT)));
+    // With `update()`, the retries could displace the first batch from the log.
+    const condition = { ifNoneMatch: "*", ...GENEROUS_TIMEOUT };
+    await Promise.allSettled(keys.map(() => client.put("hot", 1, condition)));
     expect((await listCommands()).join()).to.match(/contended conditional put \(batch of \d+\)/);
   });
 
