@@ -135,11 +135,7 @@ export class Proposer {
       if (current.kind === "committed" && current.partialWrite !== undefined) {
         await replicas.writeBack(current.partialWrite);
       }
-      const isOutbid =
-        current.hasLock &&
-        (await this.#ballots.backOffIfOutbid(
-          await replicas.poll(lockReplacementFor({ key, ballot, current })),
-        ));
+      const isOutbid = current.hasLock && !(await this.#replaceLock(ballot, current));
       return isOutbid ? "restart" : { ...outcome, acked: 0 };
     }
 
@@ -190,6 +186,12 @@ export class Proposer {
       }
       return error as DndError;
     }
+  }
+
+  /** Ends a round that has changed nothing on a locked key. Returns false if it is outbid. */
+  async #replaceLock(ballot: string, current: CurrentState): Promise<boolean> {
+    const accept = lockReplacementFor({ key: this.#key, ballot, current });
+    return !(await this.#ballots.backOffIfOutbid(await this.#replicas.poll(accept)));
   }
 
   /** Returns the next state, the commands' results, and the proposal if they need one. */

@@ -22,8 +22,8 @@
 //
 // - Against updates and other transactions. A lock is a proposal, so every later Prepare of the key
 //   finds it. That proposer settles the transaction and prepares again, and so builds on its
-//   result. It always sends an Accept, which replaces the lock. So from step 2 to step 4, no key of
-//   a transaction that is decided has been updated.
+//   result. Even a round that changes nothing replaces the lock. So from step 2 to step 4, no key
+//   of a transaction that is decided has been updated.
 // - Against GET. Step 5 changes the keys one by one, so a reader could see one new value and then
 //   one old value. A replica therefore reports a key as *pending* while it has a lock and an entry
 //   that is newer than the base. The reader then waits until step 5 is done for all keys. A read of
@@ -175,8 +175,8 @@ export function unlockFor(
 }
 
 /**
- * Returns the Accept with which a round that changes nothing replaces a lock. Like an unlock, it has
- * no entry, so that a full disk can store it. The key's entry must be on a majority.
+ * Returns the Accept with which a round that changes nothing replaces a lock. Like an unlock, it
+ * has no entry, so that a full disk can store it. The key's entry must be on a majority.
  */
 export function lockReplacementFor(prepared: PreparedKey): PaxosMessage {
   return { ...unlockFor(prepared, undefined), ballot: prepared.ballot };

@@ -54,7 +54,9 @@ export interface ReplicaReport {
   /** Whether `header` wins over the other replicas', which its version alone does not show. */
   isNewest?: boolean;
   isInSync?: boolean;
-  /** When the transaction whose lock the replica has began, in milliseconds since the Unix epoch. */
+  /**
+   * When the transaction whose lock the replica has began, in milliseconds since the Unix epoch.
+   */
   lockedAt?: number | undefined;
   error?: Error;
 }

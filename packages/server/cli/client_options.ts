@@ -93,7 +93,9 @@ export function toClientOptions(flags: ClientFlags): ClientOptions {
   };
 }
 
-/** Warns once for a command, however many pages it lists, but each time that a watch starts over. */
+/**
+ * Warns once for a command, however many pages it lists, but each time that a watch starts over.
+ */
 function createDegradedWarner(): (answer: DegradedAnswer) => void {
   let hasWarned = false;
   return ({ op }) => {

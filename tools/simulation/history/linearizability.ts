@@ -9,8 +9,8 @@
 // - A degraded write is such a call. Moreover, an update or a transaction that was already running
 //   when the write took effect may have missed it, even if a read has returned it. If it changes
 //   the key, it discards the write.
-// - The moment at which a value expires is not linearizable, so any call may find a value with a TTL
-//   absent.
+// - The moment at which a value expires is not linearizable, so any call may find a value with a
+//   TTL absent.
 import {
   ABSENT,
   apply,

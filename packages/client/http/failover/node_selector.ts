@@ -28,8 +28,9 @@ import { PartitionMap } from "./partition_map.ts";
 const MAX_FAILED_CHANNELS = 3;
 
 /**
- * How many channels that lead to no further node end a search for a majority. The first search of an
- * outage has to find the nodes. Later ones know them, and only look out for one that has returned.
+ * How many channels that lead to no further node end a search for a majority. The first search of
+ * an outage has to find the nodes. Later ones know them, and only look out for one that has
+ * returned.
  */
 const MAX_FRUITLESS_CHANNELS = { first: 12, later: 2 };
 

@@ -40,8 +40,8 @@ export function hasNewMember({ placement }: NodeContext): boolean {
 }
 
 /**
- * Whether a peer is the only one that has just fallen silent, while others answer. This node is then
- * not cut off, and the peer has more likely paused than failed.
+ * Whether a peer is the only one that has just fallen silent, while others answer. This node is
+ * then not cut off, and the peer has more likely paused than failed.
  *
  * That matters while a dead member is being replaced. Until it is forgotten, it counts in the size
  * of its quorums, which therefore need the new member too, although two healthy nodes remain.

@@ -133,7 +133,8 @@ export const RECOVERY_SCENARIOS: readonly Scenario[] = [
 ];
 
 /**
- * Runs transactions on new keys, and lets each send one RPC more than the last, until one sends all.
+ * Runs transactions on new keys, and lets each send one RPC more than the last, until one sends
+ * all.
  *
  * @param strike crashes the coordinator at least, and checks how the others recover
  */
