@@ -14,7 +14,8 @@ import { entriesOf } from "../paxos/transaction.ts";
 export interface RestoredStore {
   /** Returns the version of each key's value or tombstone. */
   versionsOf(keys: string[]): Promise<(string | undefined)[]>;
-  write(entries: Entry[]): Promise<void>;
+  /** @param copiedAt that of the journal which has these entries */
+  write(entries: Entry[], copiedAt: number): Promise<void>;
 }
 
 /** The versions of a transaction that are newer than those in the store. */
@@ -47,9 +48,10 @@ export async function rollForward(
   }
 
   const wanted = newestVersionsOf(withPredecessors(shown, all));
-  for await (const { decisions } of readJournals()) {
+  for await (const { decisions, copiedAt } of readJournals()) {
     const entries = decisions.flatMap(entriesOf);
-    await store.write(entries.filter(({ key, version }) => wanted.get(key) === version));
+    const missing = entries.filter(({ key, version }) => wanted.get(key) === version);
+    await store.write(missing, copiedAt);
   }
 }
 

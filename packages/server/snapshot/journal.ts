@@ -33,9 +33,16 @@ export async function* readPages(paths: readonly string[]): AsyncGenerator<Journ
   }
 }
 
+/**
+ * Whether an archive may lack entries of a journal. One that was begun well after the journal was
+ * read has had them all. If it has no trace of a key, that was deleted, and its tombstone purged.
+ */
+export function mayLackEntries(archive: Archive, copiedAt: number): boolean {
+  return startOf(archive) <= copiedAt + 2 * JOURNAL_SPAN_MS;
+}
+
 /** Explains why the archives of a restore may have part of a transaction, if they may. */
 export function describeGap(used: ReadonlyMap<Archive, Journal>): string | undefined {
-  const startOf = ({ metadata }: Archive) => Date.parse(metadata.startedAt ?? metadata.time);
   const [first] = [...used.keys()].sort((a, b) => startOf(a) - startOf(b));
   const [late] = [...used].find(([, { gapUntil }]) => first && gapUntil > startOf(first)) ?? [];
   if (first === undefined || late === undefined) {
@@ -47,4 +54,8 @@ export function describeGap(used: ReadonlyMap<Archive, Journal>): string | undef
     : `${late.source} lacks transactions from after ${first.source} was begun, and reaches back ` +
       `at most ${JOURNAL_SPAN_MS / 60_000} minutes`;
   return `Transactions may be restored in part, because ${reason}`;
+}
+
+function startOf({ metadata }: Archive): number {
+  return Date.parse(metadata.startedAt ?? metadata.time);
 }

@@ -21,7 +21,7 @@ import {
   PARTIAL_ADVICE,
 } from "./archive.ts";
 import { isFullStore } from "./full_disk.ts";
-import { describeGap, type Journal, openJournal, readPages } from "./journal.ts";
+import { describeGap, type Journal, mayLackEntries, openJournal, readPages } from "./journal.ts";
 import type { SnapshotMetadata } from "./metadata.ts";
 import {
   checkRescues,
@@ -124,8 +124,8 @@ class Assembly {
   readonly #unusable = new Map<Archive, DndError>();
   readonly #losses: SalvageLosses[] = [];
   readonly #journals = new Map<Archive, Journal>();
-  /** The partitions that have come from intact archives, and thus with their tombstones. */
-  readonly #intactPartitions = new Set<number>();
+  /** The source of each partition that has come from an intact archive, with its tombstones. */
+  readonly #intactSources = new Map<number, Archive>();
   readonly #transactionWarnings: string[] = [];
   readonly #hasJournals: boolean;
   #target: { store: StagedStore; path: string } | undefined;
@@ -162,7 +162,7 @@ class Assembly {
     } else if (source !== "unusable") {
       await this.#take(source.store, path, partitions);
       this.#journals.set(archive, source.journal);
-      partitions.forEach((partition) => this.#intactPartitions.add(partition));
+      partitions.forEach((partition) => this.#intactSources.set(partition, archive));
     }
 
     if (!this.#unusable.has(archive)) {
@@ -196,12 +196,13 @@ class Assembly {
     );
 
     // Leave the other partitions alone, in which an entry could replace a lost value or tombstone.
-    const write = (entries: Entry[]) =>
-      store.overwrite(
-        entries
-          .filter(({ key }) => this.#intactPartitions.has(partitionOf(key)))
-          .map((entry) => ({ key: entry.key, entry })),
-      );
+    const write = (entries: Entry[], copiedAt: number) => {
+      const lacking = entries.filter(({ key }) => {
+        const source = this.#intactSources.get(partitionOf(key));
+        return source !== undefined && mayLackEntries(source, copiedAt);
+      });
+      return store.overwrite(lacking.map((entry) => ({ key: entry.key, entry })));
+    };
     const paths = [...this.#journals.values()].flatMap((journal) => journal.paths);
     await rollForward({ versionsOf: (keys) => store.versionsOf(keys), write }, () =>
       readPages(paths),

@@ -15,6 +15,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { type JournalPage, partitionOf } from "@dnd/protocol";
 import { isSnapshotFile } from "@dnd/store";
+import { nextVersion, withBallot } from "@dnd/store/replica";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
 import { GENEROUS_TIMEOUT, waitUntil } from "../../_test_utils.ts";
@@ -169,6 +170,29 @@ describe("dnd snapshot", () => {
     expect(refusal.stderr).to.match(/restored in part.*late\.tar.*5 minutes.*--partial/);
     expect(JSON.parse(stdout)).to.include({ complete: false });
     expect(warnings.join()).to.include("restored in part");
+  });
+
+  it("does not bring back a key that a much later file has deleted and purged", async () => {
+    // The file has a later version of "visits", and so shows this transaction.
+    const ballot = nextVersion(Date.now() - 3_600_000);
+    const version = withBallot(ballot, ballot);
+    const keys = ["visits", "purged", "missed"].map((key) => ({
+      key,
+      entry: { key, version, value: Buffer.from("1") },
+      receipts: [],
+    }));
+    const page = { decisions: [{ keys }], copiedAt: Date.now(), gapUntil: 0 };
+    const early = await relabel("early.tar", { format: 2 }, [page]);
+    const partitions = [partitionOf("purged")];
+    const late = await relabel("late.tar", { time: LATER, startedAt: LATER, partitions });
+
+    const result = await runInProcess(`snapshot restore ${early} ${late} --data-dir ${dataDir}`);
+    expect(result.exitCode, result.stderr).to.equal(0);
+
+    await using restored = await createNode({ dataDir });
+    await restored.ready(GENEROUS_TIMEOUT);
+    expect(await restored.entry("missed")).not.to.equal(undefined);
+    expect(await restored.entry("purged")).to.equal(undefined);
   });
 
   it("restores the partitions that it has with --partial, and reports the others", async () => {
