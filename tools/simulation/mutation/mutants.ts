@@ -22,6 +22,7 @@ import { QUORUM_MUTANTS } from "./quorum_mutants.ts";
 import { READ_MUTANTS } from "./read_mutants.ts";
 import { REPEAT_MUTANTS } from "./repeat_mutants.ts";
 import { STORAGE_MUTANTS } from "./storage_mutants.ts";
+import { TRANSACTION_MUTANTS } from "./transaction_mutants.ts";
 import { WATCH_MUTANTS } from "./watch_mutants.ts";
 
 /** All mutants, keyed by the faulty behaviour that they introduce. */
@@ -496,6 +497,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   ...DEGRADED_ORDER_MUTANTS,
   ...QUORUM_MUTANTS,
   ...READ_MUTANTS,
+  ...TRANSACTION_MUTANTS,
   ...LONG_WORK_MUTANTS,
   ...LINK_MUTANTS,
 

@@ -45,6 +45,32 @@ const PENDING_SCENARIOS = ["remote", "local"].flatMap((where) =>
 
 export const ISOLATION_SCENARIOS: readonly Scenario[] = [
   ...PENDING_SCENARIOS,
+  {
+    ...transactionScenario(
+      "lock-during-read",
+      "reports a lock that has arrived while a replica was reading the key",
+      async (stage, { x, y, onX: [reader, unlocked, away], coordinator, rival }) => {
+        stage.holdAntiEntropy();
+        stage.hold("lock", { to: [unlocked] });
+        stage.hold("read", { to: [away] });
+        const release = stage.hold("read", { to: [unlocked] });
+        const localRead = pauseBefore("read", reader, x);
+        const { outcome } = await stage.begin(reader, read(x));
+        invariant(localRead.isReached, "No read was paused");
+        const reaching = [reader, unlocked];
+        await stage.interrupt(coordinator, transaction(add(x), add(y)), {
+          step: "write",
+          reaching,
+        });
+
+        localRead.open();
+        release();
+        assertValues(await outcome, [1]);
+        await stage.expect(rival, read(y), 1);
+      },
+    ),
+    cacheBytes: 0,
+  },
   transactionScenario(
     "slow-commit",
     "shows no key of a transaction before all of them are committed",
@@ -116,7 +142,8 @@ export const ISOLATION_SCENARIOS: readonly Scenario[] = [
       stage.hold("write", { from: [rival] });
       await stage.begin(rival, add(x));
 
-      await stage.expect(coordinator, transaction(add(x), add(y)), 2, 1);
+      await stage.expect(coordinator, transaction(read(x), add(y)), 1, 1);
+      await stage.expect(coordinator, read(x), 1);
     },
   ),
   transactionScenario(
@@ -158,7 +185,7 @@ export const ISOLATION_SCENARIOS: readonly Scenario[] = [
         (isPaused ? "if the lock arrives during a vote" : "if the lock arrives between two votes"),
       async (stage, { x, y, onX: [early, late, away], onY: [writer], coordinator, rival }) => {
         stage.holdAntiEntropy();
-        const vote = isPaused ? pauseBeforeEntry(early, x) : undefined;
+        const vote = isPaused ? pauseBefore("readAll", early, x) : undefined;
         const resumeAway = stage.hold("prepare", { from: [rival], to: [away] });
         const prepare = stage.hold("prepare", { from: [rival], to: [late] });
         const { outcome } = await stage.begin(rival, peek(x));
@@ -199,6 +226,7 @@ export const ISOLATION_SCENARIOS: readonly Scenario[] = [
       const readY = stage.hold("read", { from: [rival], to: onY });
       const { outcome } = await stage.begin(rival, transaction(read(x), read(y)));
       await stage.expect(coordinator, transaction(add(x), add(y)), 1, 1);
+      await sleep(STEP_MS);
 
       const readX = stage.hold("read", { from: [rival], to: onX });
       readY();
@@ -225,17 +253,21 @@ export const ISOLATION_SCENARIOS: readonly Scenario[] = [
   ),
 ];
 
-/** Pauses a replica's next vote on a key after it has read the proposal, and before the entry. */
-function pauseBeforeEntry({ map: { reader } }: SimulatedNode, key: string): Gate {
-  const readAll = reader.readAll.bind(reader);
+/** Pauses a replica before it next reads a key's entry. A vote has read the proposal by then. */
+function pauseBefore(
+  method: "read" | "readAll",
+  { map: { reader } }: SimulatedNode,
+  key: string,
+): Gate {
+  const original = reader[method].bind(reader) as (...args: unknown[]) => Promise<unknown>;
   const gate = new Gate();
 
   Object.assign(reader, {
-    async readAll(...args: Parameters<typeof readAll>) {
-      if (!gate.isReached && args[0].includes(key) && args[1] === "entry") {
+    async [method](keys: string | string[], form: string, ...rest: unknown[]) {
+      if (!gate.isReached && [keys].flat().includes(key) && form === "entry") {
         await gate.pass();
       }
-      return readAll(...args);
+      return original(keys, form, ...rest);
     },
   });
   return gate;

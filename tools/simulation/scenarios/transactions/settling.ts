@@ -1,8 +1,10 @@
 // Who ends a transaction if its coordinator is slow or dead, and that it takes effect only once.
+import { decode, isRecordKey, ownerOf, type PaxosMessage } from "@dnd/protocol";
 import { nextVersion } from "@dnd/store/replica";
 import { tolerateFault } from "../../cluster/errors.ts";
+import { passHours } from "../../cluster/hours.ts";
 import type { SimulatedNode } from "../../cluster/node.ts";
-import { assertRegistersDisappear, expireRegisters } from "../../cluster/registers.ts";
+import { assertRegistersDisappear, expireRegisters, registersOf } from "../../cluster/registers.ts";
 import type { Transaction } from "../../history/linearizability.ts";
 import { idempotencyKeyAt } from "../../history/repeating_client.ts";
 import { toRequest } from "../../history/requests.ts";
@@ -40,10 +42,11 @@ export const SETTLING_SCENARIOS: readonly Scenario[] = [
     "abort-from-ahead",
     "aborts a transaction whose ballot is ahead of the settler's clock, which then starts again",
     async (stage, { x, y, onY, coordinator, rival }) => {
-      const ballot = nextVersion(Date.now() + 0.9 * SECOND_MS);
+      // Too far ahead for a reservation, which is waited for, and too near for a wrong clock.
+      const ballot = nextVersion(Date.now() + 1.8 * SECOND_MS);
       await Promise.all(onY.map((node) => sendPaxos(node, { key: y, ballot })));
       const release = stage.hold("decide", { from: [coordinator] });
-      const { outcome } = await stage.begin(coordinator, transaction(add(x), add(y)));
+      const { outcome } = await stage.begin(coordinator, transaction(add(x), add(y)), SETTLE_MS);
 
       // The write waits for the lock without a ballot of its own.
       await stage.expect(rival, { kind: "write", key: x, value: 5 }, 5);
@@ -116,15 +119,16 @@ export const SETTLING_SCENARIOS: readonly Scenario[] = [
       });
 
       const calls = [STEP_MS, SETTLE_MS].map((timeoutMs) => stage.call(rival, add(x), timeoutMs));
-      for (const { status } of await Promise.all(calls)) {
-        invariant(status === "not-applied", `An update behind a lock is ${status}`);
+      for (const result of await Promise.allSettled(calls)) {
+        const status = result.status === "fulfilled" ? result.value.status : String(result.reason);
+        invariant(status === "not-applied", `An update behind a lock has ended as ${status}`);
       }
     },
   ),
   transactionScenario(
     "aborted-decision-returns",
     "does not commit a decision that returns after its abort has been swept",
-    async (stage, { x, y, onX: [holder], coordinator, rival }) => {
+    async (stage, { x, y, onX: [holder, second], coordinator, rival }) => {
       const resumeRepair = stage.holdAntiEntropy();
       const request = transaction(add(x), add(y));
       await stage.interrupt(coordinator, request, { step: "decide", reaching: [holder] });
@@ -133,10 +137,45 @@ export const SETTLING_SCENARIOS: readonly Scenario[] = [
       await stage.expect(rival, add(x), 1);
       await sleep(RECOVERY_MS);
       await expireRegisters(stage.cluster);
+      const kept = await registersOf(second);
+      invariant(!kept.some(({ key }) => isRecordKey(ownerOf(key))), "The abort has not been swept");
 
+      stage.holdAntiEntropy();
+      stage.hold("end", { to: [holder] });
+      stage.hold("decide", { to: [holder] });
+      stage.hold("read", { from: [holder] });
       await stage.cluster.startAll();
-      await sleep(5 * SECOND_MS);
+      await sleep(10 * SECOND_MS);
+      await stage.finish(15 * SECOND_MS);
       await assertRegistersDisappear(stage.cluster);
+      await stage.expect(rival, read(y), undefined);
+    },
+  ),
+  transactionScenario(
+    "decision-after-purge",
+    "does not store a decision that arrives after the tombstone of its abort has been purged",
+    async (stage, { x, y, onX, coordinator, rival }) => {
+      const { cluster } = stage;
+      let decision: Uint8Array = new Uint8Array();
+      cluster.network.shouldDrop = (rpc) => {
+        const isDecision = rpc.from === coordinator.id && stepsOf(rpc).includes("decide");
+        decision = isDecision ? rpc.body : decision;
+        return isDecision;
+      };
+      await stage.interrupt(coordinator, transaction(add(x), add(y)), {
+        step: "write",
+        reaching: [],
+      });
+      cluster.network.heal();
+      await coordinator.start();
+      await stage.expect(rival, add(x), 1);
+      await sleep(RECOVERY_MS);
+      await passHours(4);
+      invariant(!onX.some(({ disk }) => disk.keys.some(isRecordKey)), "The record is not purged");
+
+      const message = decode("PaxosRequest", decision).messages[0] as PaxosMessage;
+      await Promise.all(onX.map((node) => sendPaxos(node, message)));
+      await assertRegistersDisappear(cluster);
       await stage.expect(rival, read(y), undefined);
     },
   ),

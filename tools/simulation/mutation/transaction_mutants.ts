@@ -1,0 +1,334 @@
+import type { Mutant } from "./mutant.ts";
+
+/** Bugs in transactions across keys. */
+export const TRANSACTION_MUTANTS: Readonly<Record<string, Mutant>> = {
+  // Pending keys
+  "transactions: a remote read reports no lock": {
+    file: "replication/replica/read.ts",
+    original: "mayBeLocked.length > 0",
+    replacement: "false",
+    caughtBy: "transaction-remote-read",
+  },
+  "transactions: a local read reports no lock": {
+    file: "replication/replica/local_replica.ts",
+    original: "return { pending, record:",
+    replacement: "return { record:",
+    caughtBy: "transaction-local-read",
+  },
+  "transactions: a read looks for a lock before the entry": {
+    file: "replication/replica/local_replica.ts",
+    original:
+      "const record = cached === undefined ? await map.reader.read(key, form, signal) : cached.record; const pending = locks.mayHave(key)",
+    replacement:
+      "const isLocked = locks.mayHave(key); const record = cached === undefined ? await map.reader.read(key, form, signal) : cached.record; const pending = isLocked",
+    caughtBy: "transaction-lock-during-read",
+  },
+  "transactions: a remote write reports no lock": {
+    file: "replication/replica/write.ts",
+    original: "mayBeLocked.length === 0",
+    replacement: "true",
+    caughtBy: "transaction-remote-read-repair",
+  },
+  "transactions: a local write reports no lock": {
+    file: "replication/replica/local_replica.ts",
+    original: "isInSync(partition), pending }",
+    replacement: "isInSync(partition) }",
+    caughtBy: "transaction-local-read-repair",
+  },
+  "transactions: a read does not wait for a pending key": {
+    file: "replication/coordinator/policy/quorum.ts",
+    original: "keyRead.isForWrite",
+    replacement: "true",
+    caughtBy: "transaction-remote-read",
+  },
+  "transactions: a write does not wait for a pending key": {
+    file: "replication/coordinator/policy/pending.ts",
+    original: "return reachedQuorum &&",
+    replacement: 'return responses.some((each) => "record" in each) && reachedQuorum &&',
+    caughtBy: "transaction-write-after-lock",
+  },
+  "transactions: a read of the old value waits": {
+    file: "replication/paxos/transaction.ts",
+    original: 'compareVersions(version ?? "", base) > 0',
+    replacement: 'compareVersions(version ?? "", base) >= 0',
+    caughtBy: "transaction-old-value",
+  },
+  "transactions: a round's write-back does not wait": {
+    file: "replication/atomic/proposer.ts",
+    original: "this.#replicas.writeBack(partialWrite)",
+    replacement: "this.#replicas.ignoringLocks().writeBack(partialWrite)",
+    caughtBy: "transaction-lock-between-votes",
+  },
+  "transactions: a vote misses a lock that arrives meanwhile": {
+    file: "replication/replica/acceptor.ts",
+    original: "lockBallots.get(message.key)",
+    replacement: "undefined",
+    caughtBy: "transaction-lock-during-vote",
+  },
+  "transactions: a pending key is answered although its transaction cannot end": {
+    file: "replication/coordinator/policy/pending.ts",
+    original: "return { ...result, reachedQuorum: false, isAccepted, shortfall };",
+    replacement: "return result;",
+    caughtBy: "transaction-full-after-decision",
+  },
+  "transactions: the locks from before a start are not loaded": {
+    file: "replication/replica/lock_table.ts",
+    original: ".forEach((register) => this.#record(register))",
+    replacement: "",
+    caughtBy: "transaction-lock-after-scan",
+  },
+  "transactions: no lock is reported until all are loaded": {
+    file: "replication/replica/lock_table.ts",
+    original: ": !isInternalKey(key)",
+    replacement: ": false",
+    caughtBy: "transaction-lock-before-scan",
+  },
+  "transactions: the lock table does not follow the store": {
+    file: "replication/replica/lock_table.ts",
+    original: "this.#record(entry);",
+    replacement: "",
+    caughtBy: "transaction-lock-on-new-replica",
+  },
+
+  // The coordinator
+  "transactions: a lock replaces an unfinished proposal": {
+    file: "replication/atomic/transaction/coordinator.ts",
+    original: "if (hasOpenProposal(current))",
+    replacement: "if (false)",
+    caughtBy: "transaction-unfinished-update",
+  },
+  "transactions: the base is not written back": {
+    file: "replication/atomic/transaction/coordinator.ts",
+    original: "await this.#ignoringLocks.writeBack(current.partialWrite);",
+    replacement: "",
+    caughtBy: "transaction-partial-write-at-prepare",
+  },
+  "transactions: a vote on a lock shows no entry": {
+    file: "replication/replica/acceptor.ts",
+    original: "if (locked.length > 0)",
+    replacement: "if (false)",
+    caughtBy: "transaction-write-before-lock",
+  },
+  "transactions: an entry that is read under the lock is not written back": {
+    file: "replication/atomic/transaction/coordinator.ts",
+    original: "await this.#ignoringLocks.writeBack(newest);",
+    replacement: "",
+    caughtBy: "transaction-partial-write-at-lock",
+  },
+  "transactions: an outbid lock counts": {
+    file: "replication/atomic/transaction/coordinator.ts",
+    original: "this.#poll(prepared.map((each) => lockFor(each, lock)))",
+    replacement: "forEachKey(prepared, (each) => this.#replicas.poll(lockFor(each, lock)))",
+    caughtBy: "transaction-outbid-lock",
+  },
+  "transactions: a refusal is not decided": {
+    file: "replication/atomic/transaction/coordinator.ts",
+    original: "if (highestStamp(votes) > ballot &&",
+    replacement: "if (decision.keys.length > 0 && highestStamp(votes) > ballot &&",
+    caughtBy: "transaction-refusal-after-abort",
+  },
+  "transactions: an outbid decision counts": {
+    file: "replication/atomic/transaction/coordinator.ts",
+    original: "highestStamp(votes) > ballot",
+    replacement: "false",
+    caughtBy: "transaction-abort-from-ahead",
+  },
+  "transactions: an outbid decision counts as aborted": {
+    file: "replication/atomic/transaction/coordinator.ts",
+    original: "&& !(await settler.settle(record, this.#signal))",
+    replacement: "",
+    caughtBy: "transaction-outbid-decision",
+  },
+  "transactions: the keys are unlocked before the commit": {
+    file: "replication/atomic/transaction/coordinator.ts",
+    original: "const acks = await",
+    replacement: "this.#unlock(record, prepared, decision); const acks = await",
+    caughtBy: "transaction-slow-commit",
+  },
+  "transactions: a decision that was sent is reported as not applied": {
+    file: "replication/atomic/transaction/coordinator.ts",
+    original: "this.#ownAttempts.set(ballot, results);",
+    replacement: "",
+    caughtBy: "transaction-timeout-after-decision",
+  },
+  "transactions: a lock never asks for more time": {
+    file: "replication/atomic/transaction/coordinator.ts",
+    original: "this.#abortCount++;",
+    replacement: "",
+    caughtBy: "transaction-slow-coordinator",
+  },
+  "transactions: the disks of a key are not checked for space": {
+    file: "replication/atomic/transaction/coordinator.ts",
+    original: "[{ key, votes }, prepared[0]]",
+    replacement: "[prepared[0]]",
+    caughtBy: "transaction-full-key",
+  },
+  "transactions: the disks of the record are not checked for space": {
+    file: "replication/atomic/transaction/coordinator.ts",
+    original: "[{ key, votes }, prepared[0]]",
+    replacement: "[{ key, votes }]",
+    caughtBy: "transaction-full-record",
+  },
+  "transactions: a wrong clock's ballot reaches all keys": {
+    file: "replication/atomic/transaction/key_ballots.ts",
+    original: "isFromWrongClock(highest, this.#clock.latest())",
+    replacement: "false",
+    caughtBy: "transaction-wrong-clock",
+  },
+  "transactions: one key fails all members of a shared round": {
+    file: "replication/gate/update_queue.ts",
+    original: "keys.find((key) => error.causes.has(key))",
+    replacement: "[...error.causes.keys()][0]",
+    caughtBy: "transaction-shared-round-with-down-key",
+  },
+  "transactions: a reading transaction does not compare its versions": {
+    file: "replication/atomic/transaction/read_only.ts",
+    original: "versionOf(found) === versionOf(later[at])",
+    replacement: "true",
+    caughtBy: "transaction-snapshot-of-returning-absence",
+  },
+  "transactions: a reading transaction takes a tombstone for no version": {
+    file: "replication/atomic/transaction/read_only.ts",
+    original: 'found?.record?.version ?? ""',
+    replacement:
+      '(found?.record?.value ?? found?.record?.size) === undefined ? "" : found.record.version',
+    caughtBy: "transaction-snapshot-of-returning-absence",
+  },
+  "transactions: a reading transaction never takes locks": {
+    file: "replication/atomic/transaction/read_only.ts",
+    original: "attempt < MAX_ATTEMPTS",
+    replacement: "true",
+    caughtBy: "transaction-snapshot-of-busy-keys",
+  },
+
+  // Rounds that meet a lock
+  "transactions: a round ignores a lock": {
+    file: "replication/atomic/lock_waits.ts",
+    original: "if (lock === undefined)",
+    replacement: "if (true)",
+    caughtBy: "transaction-update-meets-lock",
+  },
+  "transactions: a round does not prepare again after settling": {
+    file: "replication/atomic/lock_waits.ts",
+    original: 'this.#endedRecords.add(lock.record); return "prepare-again";',
+    replacement: "",
+    caughtBy: "transaction-update-meets-lock",
+  },
+  "transactions: an unlock names no version": {
+    file: "replication/paxos/transaction.ts",
+    original: "(decision?.entry ?? current.entry)?.version",
+    replacement: "undefined",
+    caughtBy: "transaction-votes-span-commit",
+  },
+  "transactions: a round drops the receipts of a decision": {
+    file: "replication/atomic/lock_waits.ts",
+    original: "withReceipts(current.receipts, ofKey, versionTime(ballot))",
+    replacement: "current.receipts",
+    caughtBy: "transaction-repeat-after-lost-write",
+  },
+  "transactions: an unlock drops the receipts of its decision": {
+    file: "replication/atomic/transaction/coordinator.ts",
+    original: "byKey.get(each.key)",
+    replacement: "byKey.has(each.key) ? { ...byKey.get(each.key), receipts: [] } : undefined",
+    caughtBy: "transaction-repeat-after-lost-end",
+  },
+  "transactions: a lock drops the key's receipts": {
+    file: "replication/paxos/transaction.ts",
+    original: "{ lock, attempts, receipts }",
+    replacement: "{ lock, attempts }",
+    caughtBy: "transaction-receipt-under-lock",
+  },
+  "transactions: an unlock drops the key's receipts": {
+    file: "replication/paxos/transaction.ts",
+    original: "withReceipts(current.receipts, decision,",
+    replacement: "withReceipts(undefined, decision,",
+    caughtBy: "transaction-receipt-under-unlock",
+  },
+  "transactions: a lock drops the key's attempts": {
+    file: "replication/paxos/transaction.ts",
+    original: "{ lock, attempts, receipts }",
+    replacement: "{ lock, attempts: [], receipts }",
+    caughtBy: "transaction-attempt-under-lock",
+  },
+  "transactions: an unlock drops the key's attempts": {
+    file: "replication/paxos/transaction.ts",
+    original: "attempts: current.attempts",
+    replacement: "attempts: []",
+    caughtBy: "transaction-attempt-under-unlock",
+  },
+  "transactions: a round that changes nothing leaves the lock": {
+    file: "replication/atomic/proposer.ts",
+    original: "current.hasLock &&",
+    replacement: "false &&",
+    caughtBy: "transaction-full-with-lock",
+  },
+  "transactions: a wait for a lock times out with a bare error": {
+    file: "replication/gate/update_queue.ts",
+    original:
+      'batch.abort(new DndError("timeout", "Timed out waiting for the transaction on a key"));',
+    replacement: "batch.abort();",
+    caughtBy: "transaction-timeout-behind-lock",
+  },
+
+  // Settling
+  "transactions: a settler's ballot may be below the record's": {
+    file: "replication/atomic/transaction/settler.ts",
+    original: "ballots.exceed(ballotOfRecord(record));",
+    replacement: "",
+    caughtBy: "transaction-abort-from-ahead",
+  },
+  "transactions: a settler ignores the decision": {
+    file: "replication/paxos/transaction.ts",
+    original: "highest.accepted?.decision",
+    replacement: "undefined",
+    caughtBy: "transaction-update-meets-lock",
+  },
+  "transactions: an abort needs no Accept": {
+    file: "replication/atomic/transaction/settler.ts",
+    original: "if (await ballots.backOffIfOutbid(await replicas.poll(",
+    replacement: "if (encoded && await ballots.backOffIfOutbid(await replicas.poll(",
+    caughtBy: "transaction-competing-settlers",
+  },
+  "transactions: a settler does not commit": {
+    file: "replication/atomic/transaction/settler.ts",
+    original: "if (!hasEnded)",
+    replacement: "if (false)",
+    caughtBy: "transaction-update-meets-lock",
+  },
+  "transactions: a settler commits the tombstone first": {
+    file: "replication/atomic/transaction/settler.ts",
+    original: "if (!hasEnded) {",
+    replacement: "await replicas.store([tombstoneFor(record, ballot)])[0]; if (!hasEnded) {",
+    caughtBy: "transaction-slow-settler",
+  },
+  "transactions: an abort leaves no tombstone": {
+    file: "replication/atomic/transaction/settler.ts",
+    original: "await replicas.store([tombstoneFor(record, ballot)])[0];",
+    replacement: "if (decision) await replicas.store([tombstoneFor(record, ballot)])[0];",
+    caughtBy: "transaction-aborted-decision-returns",
+  },
+  "transactions: a settler ignores the record's tombstone": {
+    file: "replication/paxos/transaction.ts",
+    original: "entry ? [ballotOf(entry.version)] : []",
+    replacement: "[]",
+    caughtBy: "transaction-aborted-decision-returns",
+  },
+  "transactions: an expired decision is stored": {
+    file: "replication/replica/acceptor.ts",
+    original: "proposal?.decision !== undefined &&",
+    replacement: "false &&",
+    caughtBy: "transaction-decision-after-purge",
+  },
+  "transactions: an old lock is swept": {
+    file: "replication/replica/register_expiry.ts",
+    original: "return lock === undefined;",
+    replacement: "return true;",
+    caughtBy: "transaction-old-lock",
+  },
+  "transactions: a replica keeps a lock until somebody meets it": {
+    file: "replication/atomic/transaction/lock_watchdog.ts",
+    original: "isDue &&",
+    replacement: "false &&",
+    caughtBy: "transaction-coordinator-dies-6",
+  },
+};
