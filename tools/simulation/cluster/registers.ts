@@ -1,5 +1,12 @@
 // Checks on the state of consensus: clients never see it, and an idle cluster does not keep it.
-import { decode, type Entry, isInternalKey, isRecordKey, type KeyVersion, ownerOf } from "@dnd/protocol";
+import {
+  decode,
+  type Entry,
+  isInternalKey,
+  isRecordKey,
+  type KeyVersion,
+  ownerOf,
+} from "@dnd/protocol";
 import { versionTime, withoutBallot } from "@dnd/store/replica";
 import { invariant } from "../invariant_violation.ts";
 import { MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
