@@ -20,6 +20,7 @@ import { NodeStatus, type StatusOptions } from "./node_status.ts";
 import { Placement } from "./placement/placement.ts";
 import { type SealOptions, PlacementSeal } from "./placement/placement_seal.ts";
 import type { Quarantine } from "./replica/quarantine.ts";
+import { listEndedRecords } from "./replica/record_page.ts";
 import { RequestCoordinator } from "./request_coordinator.ts";
 import type { RpcHandler } from "./rpc/transport.ts";
 
@@ -100,6 +101,11 @@ export class Replicator {
   /** Begins to bring the local store up to date, so that a snapshot of it is a backup. */
   beginBackup(): BackupSync {
     return new BackupSync(this.#components);
+  }
+
+  /** Returns the transactions that a backup need not read if it pulls afterwards. */
+  listEndedRecords(): Promise<Set<string>> {
+    return listEndedRecords(this.#components);
   }
 
   /** Yields the recent transactions of the cluster. Call it after taking a backup's snapshot. */

@@ -8,6 +8,9 @@
 // have been swept. These do no harm if they had ended before the first backup began, because the
 // pulls (anti_entropy/backup_sync.ts) have then brought all their entries. Each page states until
 // when transactions may be missing, so that a save or a restore can fail otherwise.
+//
+// For the same reason, a copy of all partitions leaves out the transactions that it knows to have
+// ended before its pull. Its journal then grows with the duration of the backup, and no further.
 import { type ConsistencyLevel, DndError } from "@dnd/api";
 import {
   type Decision,
@@ -41,6 +44,8 @@ export interface JournalOptions {
   startedAt: number;
   /** Whether the copy lacks partitions, so that a restore may combine it with earlier ones. */
   isPartial: boolean;
+  /** The result of `listEndedRecords` from before the pull. */
+  ended: ReadonlySet<string>;
   signal: AbortSignal;
 }
 
@@ -53,7 +58,7 @@ type Listing = RpcResponse<"ListRecords"> & { memberId: string; covered: Partiti
  */
 export async function* readJournal(
   context: NodeContext,
-  { r, startedAt, isPartial, signal }: JournalOptions,
+  { r, startedAt, isPartial, ended, signal }: JournalOptions,
 ): AsyncGenerator<JournalPage, void> {
   const { clock } = context.map;
   const copiedAt = Math.floor(clock.now());
@@ -83,7 +88,7 @@ export async function* readJournal(
     // End the page where the shortest listing ends.
     const [end] = listings.flatMap(({ nextCursor }) => nextCursor ?? []).sort();
     const records = [...new Set(listings.flatMap((listing) => listing.records))].filter(
-      (record) => end === undefined || record <= end,
+      (record) => (end === undefined || record <= end) && (isPartial || !ended.has(record)),
     );
     const decisions = await readDecisions(context, records, signal);
 

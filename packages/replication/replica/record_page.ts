@@ -39,3 +39,18 @@ export async function listRecords(
   const { locksUntil } = placement;
   return { records, nextCursor, locksUntil, status: replicaStatus(placement, covered()) };
 }
+
+/** Returns the records whose tombstones this replica has. All their entries are on majorities. */
+export async function listEndedRecords({ map }: ReplicaContext): Promise<Set<string>> {
+  const ended = new Set<string>();
+  for await (const page of map.reader.scanInternalEntries(REGISTER_PREFIX)) {
+    const registers = page.filter(({ key }) => key.startsWith(REGISTER_PREFIX));
+    const keys = registers.map(({ key }) => ownerOf(key));
+    const tombstones = await map.reader.readAll(keys, "header");
+    tombstones.forEach((tombstone) => tombstone && ended.add(tombstone.key));
+    if (registers.length < page.length) {
+      break;
+    }
+  }
+  return ended;
+}

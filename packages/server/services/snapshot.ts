@@ -33,6 +33,7 @@ export async function* streamSnapshot(
   const startedAt = Math.floor(map.clock.now());
   const sync = replicator.beginBackup();
   requireCoverage(core, sync.checkCoverage(), { partial });
+  const ended = await replicator.listEndedRecords();
   await sync.pull(r, signal);
 
   const time = new Date(map.clock.now()).toISOString();
@@ -50,7 +51,7 @@ export async function* streamSnapshot(
     );
 
     // Send the journal first, because its records may be swept before the store has been sent.
-    const journal = replicator.readJournal({ r, startedAt, isPartial: !hasAllKeys, signal });
+    const journal = replicator.readJournal({ r, startedAt, isPartial: !hasAllKeys, ended, signal });
     const firstPage = await journal.next();
     async function* files(): AsyncGenerator<ArchiveFile> {
       let position = 0;

@@ -182,6 +182,18 @@ export const BACKUP_MUTANTS: Record<string, Mutant> = {
     replacement: "return undefined;",
     caughtBy: "backup-mid-commit",
   },
+  "backup: a full journal reads the transactions that had ended": {
+    file: JOURNAL,
+    original: "isPartial || !ended.has(record)",
+    replacement: "true",
+    caughtBy: "backup-skips-ended",
+  },
+  "backup: a partial journal skips the transactions that had ended": {
+    file: JOURNAL,
+    original: "isPartial || !ended.has(record)",
+    replacement: "!ended.has(record)",
+    caughtBy: "backup-ended-between-files",
+  },
   "backup: a journal ends with its longest listing": {
     file: JOURNAL,
     original: "nextCursor ?? []).sort();",

@@ -99,6 +99,39 @@ export const BACKUP_TRANSACTION_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    id: "backup-skips-ended",
+    title: "reads no transaction for a full backup that had ended before",
+    size: 3,
+    replicationFactor: 3,
+    async run(_, [node]) {
+      await transact(node, add("a"), add("b"));
+      await sleep(SECOND_MS);
+      const backup = await backUp(node, ["a", "b"], async () => {
+        await transact(node, add("a"), add("c"));
+      });
+
+      const decisions = backup.pages.flatMap((page) => page.decisions);
+      const journal = decisions.map(({ keys }) => keys.map(({ key }) => key).join("+")).join();
+      invariant(journal === "a+c", `The journal has the transactions ${journal}`);
+      const restored = await restore([backup]);
+      invariant(countOf(restored.get("b")) === 1, "An ended transaction is missing");
+    },
+  },
+  {
+    id: "backup-ended-between-files",
+    title: "completes an older partial backup from a transaction that ended before a newer one",
+    ...GROUPS,
+    async run(_, [red, blue]) {
+      const [[redKey], [blueKey]] = [keysOn(red, 1), keysOn(blue, 1)];
+      const older = await backUp(red, [redKey]);
+      await transact(blue, add(blueKey), add(redKey));
+      await sleep(SECOND_MS);
+
+      const restored = await restore([older, await backUp(blue, [blueKey])]);
+      invariant(countOf(restored.get(redKey)) === 1, "Half of the transaction is missing");
+    },
+  },
+  {
     id: "backup-fast-clock",
     title: "restores a transaction whole whose keys are dated ahead",
     ...GROUPS,
@@ -271,8 +304,9 @@ async function backUp(
   afterCopy?: () => Promise<void>,
 ): Promise<Backup> {
   const startedAt = Date.now();
+  const ended = await node.replicator.listEndedRecords();
   await node.replicator.beginBackup().pull("quorum", abortAfter(MINUTE_MS));
-  return copy(node, keys, { startedAt, afterCopy });
+  return copy(node, keys, { startedAt, ended, afterCopy });
 }
 
 /** Takes a backup of some keys, without the pull. */
@@ -281,8 +315,9 @@ async function copy(
   keys: string[],
   {
     startedAt = Date.now(),
+    ended = new Set(),
     afterCopy,
-  }: { startedAt?: number; afterCopy?: () => Promise<void> } = {},
+  }: { startedAt?: number; ended?: Set<string>; afterCopy?: () => Promise<void> } = {},
 ): Promise<Backup> {
   const own = keys.filter((key) => isReplica(node, key));
   const entries = (await node.map.reader.readAll(own, "entry")).flatMap((entry) => entry ?? []);
@@ -291,7 +326,13 @@ async function copy(
 
   const pages: JournalPage[] = [];
   const isPartial = node.replicator.beginBackup().checkCoverage().length < PARTITION_COUNT;
-  const options = { r: "quorum", startedAt, isPartial, signal: abortAfter(MINUTE_MS) } as const;
+  const options = {
+    r: "quorum",
+    startedAt,
+    isPartial,
+    ended,
+    signal: abortAfter(MINUTE_MS),
+  } as const;
   for await (const page of node.replicator.readJournal(options)) {
     pages.push({ ...page, copiedAt });
   }
