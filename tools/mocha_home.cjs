@@ -5,11 +5,14 @@ const { existsSync, mkdtempSync, readdirSync, rmSync, symlinkSync } = require("n
 const { homedir, tmpdir } = require("node:os");
 const { join } = require("node:path");
 
+/** A shell's startup files may record the home's path, as `pyenv init` does in its shims. */
+const UNLINKED = /^\.(dnd\.key|profile|bash.*|zsh.*|zprofile)$/;
+
 module.exports = function isolateHome() {
   const realHome = homedir();
   const home = mkdtempSync(join(tmpdir(), "dnd-home-"));
   for (const name of existsSync(realHome) ? readdirSync(realHome) : []) {
-    if (name !== ".dnd.key") {
+    if (!UNLINKED.test(name)) {
       symlinkSync(join(realHome, name), join(home, name));
     }
   }
