@@ -55,6 +55,8 @@ export interface SourceSize {
   recordCount: number;
   partitionCount: number;
   wantedCount: number;
+  /** The partitions that this node is to inherit from a predecessor on its host. Default: 0. */
+  inheritedCount?: number;
 }
 
 interface Source extends SourceSize {
@@ -76,7 +78,7 @@ export function isWorthwhile(
 ): boolean {
   return (
     source.bytes > MIN_SOURCE_BYTES &&
-    wantsMost(source.wantedCount, source.partitionCount) &&
+    wantsMost(source.wantedCount, source) &&
     local.recordCount < MAX_OWN_FRACTION * source.recordCount &&
     local.availableBytes > SPACE_FACTOR * source.bytes
   );
@@ -88,8 +90,33 @@ export function isWanted({ placement }: NodeContext, partition: number): boolean
   return isBootstrapping && placement.isAssigned(partition);
 }
 
-function wantsMost(wantedCount: number, partitionCount: number): boolean {
-  return wantedCount > 0 && wantedCount >= MIN_WANTED_FRACTION * partitionCount;
+function wantsMost(
+  wantedCount: number,
+  { partitionCount, inheritedCount = 0 }: Pick<SourceSize, "partitionCount" | "inheritedCount">,
+): boolean {
+  return wantedCount > 0 && wantedCount + inheritedCount >= MIN_WANTED_FRACTION * partitionCount;
+}
+
+/**
+ * Returns the partitions that a member on this node's host has instead, although it is gone. Two
+ * members on one host split a replica, so a replacement has only half until the other is forgotten.
+ */
+async function findInherited(context: NodeContext, signal: AbortSignal): Promise<number[]> {
+  const { placement, rpc } = context;
+  const { host } = placement.self;
+  const unassigned = ALL_PARTITIONS.filter((partition) => !placement.isAssigned(partition));
+  const inherit = async (peer: Peer) => {
+    const held = unassigned.filter((each) => placement.preferenceList(each).includes(peer.id));
+    if (held.length === 0 || !peer.isAlive) {
+      return held;
+    }
+    // After a quick restart, gossip has not yet declared the predecessor dead.
+    const probe = rpc.to(peer).call("GetDigests", { partitions: [0] }, { signal });
+    return probe.then(() => []).catch(() => held);
+  };
+
+  const neighbours = placement.peers.filter((peer) => host !== undefined && peer.host === host);
+  return [...new Set((await Promise.all(neighbours.map(inherit))).flat())];
 }
 
 export class FileCopy {
@@ -161,11 +188,16 @@ export class FileCopy {
   async #chooseSource(wanted: number[], signal: AbortSignal): Promise<Source | undefined> {
     const { map, placement, rpc } = this.#context;
     const availableBytes = await map.disk.availableBytes();
+    const inherited = await findInherited(this.#context, signal);
     const sources: Source[] = [];
     const ask = async (peer: Peer) => {
       const registered = placement.routingTable.partitionsOf(peer.id);
       const shared = wanted.filter((partition) => registered.has(partition));
-      if (this.#smallPeerIds.has(peer.id) || !wantsMost(shared.length, registered.size)) {
+      const counts = {
+        partitionCount: registered.size,
+        inheritedCount: inherited.filter((partition) => registered.has(partition)).length,
+      };
+      if (this.#smallPeerIds.has(peer.id) || !wantsMost(shared.length, counts)) {
         return;
       }
 
@@ -182,7 +214,7 @@ export class FileCopy {
         peer,
         bytes,
         recordCount: response.keyCount + response.tombstoneCount,
-        partitionCount: registered.size,
+        ...counts,
         wantedCount: shared.filter((partition) => inSync.has(partition)).length,
       });
     };
@@ -367,7 +399,7 @@ class SnapshotTransfer {
     if (this.#countShared() > MAX_GAIN_FACTOR * this.#start.sharedCount) {
       throw new OutgrownError();
     }
-    if (!wantsMost(this.#partitions.length, this.#source.partitionCount)) {
+    if (!wantsMost(this.#partitions.length, this.#source)) {
       throw new Error(
         `This node needs only ${this.#partitions.length} of the snapshot's partitions`,
       );

@@ -10,6 +10,7 @@ describe("isWorthwhile", () => {
     ["a fourth node", { wantedCount: 768 }, {}, true],
     ["the second member of a group", { partitionCount: 512, wantedCount: 512 }, {}, true],
     ["a node that has received some writes", {}, { recordCount: 99_000 }, true],
+    ["a replacement on the same host", { wantedCount: 512, inheritedCount: 512 }, {}, true],
     ["the first member of a second group", { wantedCount: 512 }, {}, false],
     ["a source without partitions", { partitionCount: 0, wantedCount: 0 }, {}, false],
     ["a small source", { bytes: 60e6 }, {}, false],

@@ -221,7 +221,7 @@ export const FILE_COPY_MUTANTS: Record<string, Mutant> = {
   },
   "files: a snapshot is installed for few partitions": {
     file: FILE_COPY,
-    original: "!wantsMost(this.#partitions.length, this.#source.partitionCount)",
+    original: "!wantsMost(this.#partitions.length, this.#source)",
     replacement: "false",
     caughtBy: "install-after-losing-most",
   },
