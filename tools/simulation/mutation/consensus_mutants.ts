@@ -116,7 +116,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a refusal is reported without an Accept": {
     file: "replication/paxos/proposer.ts",
-    original: "needsDecision || hasOpenProposal",
+    original: "needsDecision || hasOpenProposal(current)",
     replacement: "needsDecision",
     caughtBy: "unfinished-proposal",
   },

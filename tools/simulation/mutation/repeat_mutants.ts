@@ -140,7 +140,7 @@ export const REPEAT_MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/atomic/proposer.ts",
     original: "new Receipts(current.receipts,",
     replacement:
-      "new Receipts(commands.some(({ request }) => !request.send) ? undefined : current.receipts,",
+      "new Receipts(pending.some(({ request }) => !request.send) ? undefined : current.receipts,",
     caughtBy: "repeat-after-other-writes",
   },
   "repeats: a sweep drops the receipts": {
