@@ -6,6 +6,7 @@
 import { createContext, Script as VmScript } from "node:vm";
 import { LUA_REGISTRYINDEX, LuaApi, LuaType } from "wasmoon-lua5.1";
 import { INTERRUPTED, OK, type Reply, ReplyError, toText } from "../reply.ts";
+import { loadCjson } from "./cjson.ts";
 import { LuaHeap, MAX_HEAP_BYTES, type WasmMemory } from "./heap.ts";
 import { type Invocation, memoryLimitError, SCRIPT_TIMEOUT_MS } from "./invocation.ts";
 import { PRELUDE } from "./prelude.ts";
@@ -136,6 +137,7 @@ export class LuaEngine {
     lua.luaopen_debug(state);
     lua.lua_settop(state, 0);
 
+    loadCjson(lua, state, (callback) => this.#toCFunction(callback));
     this.#compile(Buffer.from(PRELUDE), "=prelude");
     const callbacks = [
       () => (this.#callCommand() instanceof ReplyError ? lua.lua_error(state) : 1),

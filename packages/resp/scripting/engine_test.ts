@@ -20,6 +20,11 @@ const HOSTILE_SCRIPTS: Record<string, [source: string, error: RegExp]> = {
   "a growing string": ["local s = 'x' while true do s = s .. s end", MEMORY],
   "a memory error that is caught": ["pcall(string.rep, ('x'):rep(1e6), 1e3) return 1", MEMORY],
   "many small tables": ["local t while true do t = { t } end", MEMORY],
+  "exponential JSON": [
+    "local t = ('x'):rep(1e4) for _ = 1, 50 do t = { t, t } end pcall(cjson.encode, t)",
+    MEMORY,
+  ],
+  "JSON with many tables": ["pcall(cjson.decode, '[' .. ('[[[1]]],'):rep(2e5))", MEMORY],
   "a cyclic reply": ["local t = {} t[1] = t return t", MEMORY],
   "an exponential reply": ["local t = {} for _ = 1, 50 do t = { t, t } end return t", MEMORY],
   "a reply that repeats a string": [
@@ -70,7 +75,7 @@ describe("The Lua engine", () => {
     const list = "local t = {} for name in pairs(_G) do t[#t + 1] = name end table.sort(t) ";
 
     expect((await evaluate(`${list} return { ok = table.concat(t, ' ') }`))?.slice(1)).to.equal(
-      "ARGV KEYS _G _VERSION assert error getmetatable ipairs math next pairs pcall rawequal " +
+      "ARGV KEYS _G _VERSION assert cjson error getmetatable ipairs math next pairs pcall rawequal " +
         "rawget rawset redis select setmetatable string table tonumber tostring type unpack xpcall",
     );
     expect(await evaluate("return string.dump or pcall(math.random)")).to.equal("$-1");

@@ -61,7 +61,7 @@ describe("A script", () => {
   });
 
   for (const [feature, call] of Object.entries({
-    cjson: "cjson.encode({})",
+    cmsgpack: "cmsgpack.pack({})",
     bit: "bit.band(1, 1)",
     "math.random": "math.random()",
     coroutine: "coroutine.create(type)",

@@ -25,7 +25,7 @@ string.dump = nil
 -- lacks. If the script then fails, the host discards its writes and logs the feature.
 local reportUnsupported = protectedCall
 local MISSING_GLOBALS = {
-  bit = true, cjson = true, cmsgpack = true, coroutine = true, loadstring = true, struct = true,
+  bit = true, cmsgpack = true, coroutine = true, loadstring = true, struct = true,
 }
 
 function math.random()

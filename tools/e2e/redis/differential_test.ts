@@ -10,6 +10,7 @@ import { expect } from "chai";
 import fc from "fast-check";
 import { temporaryPath, useNodeProcesses } from "../support/fixtures.ts";
 import { requirePrograms, skip } from "../support/prerequisites.ts";
+import { CJSON_COMMANDS, cjsonDecoding } from "./_test_cjson.ts";
 import {
   collectionHistory,
   FIXED_TIME_MS,
@@ -155,6 +156,13 @@ describe("The Redis port of a node, compared with redis-server", function () {
       await expectSameReplies([[["HELLO", version]], SCRIPT_COMMANDS]);
     });
   }
+
+  it("encodes and decodes JSON in scripts alike", async () => {
+    await expectSameReplies([CJSON_COMMANDS]);
+    const property = fc.asyncProperty(cjsonDecoding, (commands) => expectSameReplies([commands]));
+
+    await fc.assert(property, { numRuns: PROPERTY_RUNS, includeErrorInReport: true });
+  });
 
   it("pages through large collections, trims them and empties them", async () => {
     using both = await connectToBoth();
