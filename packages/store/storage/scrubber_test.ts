@@ -177,9 +177,12 @@ describe("The scrub of a large store", () => {
   it("lets a script exit that has not closed its map", () => {
     const script = `
       import { VersionedMap } from ${JSON.stringify(MODULE_URL)};
-      import { TaskList } from ${JSON.stringify(import.meta.resolve("@dnd/async"))};
-      const tasks = new TaskList();
-      await VersionedMap.open(process.argv[1], { now: () => ${now + DAY_MS}, tasks });
+      import { Pacer, sleep, TaskList } from ${JSON.stringify(import.meta.resolve("@dnd/async"))};
+      const [pacer, tasks] = [new Pacer(), new TaskList()];
+      // Slow the scrub down, so that it outlasts all other work that keeps the process alive.
+      pacer.run = (slice) => sleep(200).then(slice);
+      const options = { now: () => ${now + DAY_MS}, pacer, tasks, testCacheBytes: 0 };
+      await VersionedMap.open(process.argv[1], options);
       const isScrubbing = () => tasks.running.some(({ kind }) => kind === "scrub");
       const timer = setInterval(() => isScrubbing() && clearInterval(timer), 1);
       process.on("exit", () => console.log(String(isScrubbing())));`;

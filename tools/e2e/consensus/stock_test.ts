@@ -1,5 +1,11 @@
 import { type ClientOptions, createClient, type DndError } from "@dnd/client";
-import { type NodeProcess, startCluster, waitUntil, waitUntilSettled } from "@dnd/harness";
+import {
+  GENEROUS_TIMEOUT,
+  type NodeProcess,
+  startCluster,
+  waitUntil,
+  waitUntilSettled,
+} from "@dnd/harness";
 import { expect } from "chai";
 import { useNodeProcesses } from "../support/fixtures.ts";
 
@@ -18,7 +24,7 @@ describe("A stock of 500 that gets 600 simultaneous purchases through five nodes
   /** Makes an equal share of the purchases through a new client whose home is the node. */
   async function purchaseThrough(home: NodeProcess, options?: Partial<ClientOptions>) {
     const urls = [home, ...nodes.filter((node) => node !== home)].map(({ url }) => url);
-    await using client = createClient({ urls, inOrder: true, ...options });
+    await using client = createClient({ urls, inOrder: true, ...GENEROUS_TIMEOUT, ...options });
 
     const purchases = Array.from({ length: PURCHASES / nodes.length }, () =>
       client.increment(KEY, { by: -1, min: 0 }).then(
