@@ -243,7 +243,12 @@ function hasLane(idempotencyKey: Uint8Array): boolean {
 
 /** Whether two idempotency keys differ at most in their time, as those of one lane do. */
 function haveSameEnd(a: Uint8Array, b: Uint8Array): boolean {
-  return a.findLastIndex((byte, at) => byte !== b[at]) < TIME_BYTES;
+  // Each new receipt is compared with the whole list, where a callback would be too slow.
+  let at = a.length - 1;
+  while (at >= TIME_BYTES && a[at] === b[at]) {
+    at--;
+  }
+  return at < TIME_BYTES;
 }
 
 /** Counts the latest receipts that together stay within {@linkcode MAX_RECEIPT_BYTES}. */
