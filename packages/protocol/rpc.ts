@@ -19,6 +19,7 @@ export const RPC_NAMES = [
   "Count",
   "PollChanges",
   "Paxos",
+  "ProbeTransaction",
   "GetDigests",
   "ListVersions",
   "AwaitHints",

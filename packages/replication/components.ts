@@ -75,9 +75,16 @@ export function createComponents(
   const replica = { locks: new LockTable(map), map, pacer, tasks, placement, publish, forward };
   const reports = new ReportTable(placement.self.id);
   const pauses = new PauseDetector(options);
-  const settler = new RecordSettler(map.clock, events, (signal) =>
-    new Strict(context, { level: "quorum", signal, awaitsOwnVote: true }).ignoringLocks(),
-  );
+  const settler: RecordSettler = new RecordSettler(map.clock, events, {
+    replicasFor: (signal) =>
+      new Strict(context, { level: "quorum", signal, awaitsOwnVote: true }).ignoringLocks(),
+    async probe(memberId, record, timeoutMs) {
+      const peer = placement.findPeer(memberId);
+      const response = await (peer &&
+        rpc.to(peer).call("ProbeTransaction", { record }, { timeoutMs }));
+      return response?.isRunning === true;
+    },
+  });
   const context: NodeContext = {
     settler,
     ...replica,

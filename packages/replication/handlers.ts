@@ -17,6 +17,7 @@ import { voteOnAll } from "./replica/acceptor.ts";
 import { countLocal } from "./replica/count_page.ts";
 import { handleGetDigests } from "./replica/digests.ts";
 import type { InboundValues } from "./replica/inbound_values.ts";
+import type { Settler } from "./paxos/transaction.ts";
 import { omitKnownValues } from "./replica/known_values.ts";
 import { listLocal } from "./replica/list_page.ts";
 import type { Quarantine } from "./replica/quarantine.ts";
@@ -39,6 +40,7 @@ export interface FoundingHandlers {
 interface HandlerContext extends ReplicaContext {
   readonly quarantine: Quarantine;
   readonly inbound: InboundValues;
+  readonly settler: Settler;
   readonly snapshots: SnapshotSource;
   readonly changeFeed: ChangeFeed;
   readonly hintDelivery: HintDelivery;
@@ -66,6 +68,7 @@ const handlers: Handlers = {
   Count: countLocal,
   GetDigests: handleGetDigests,
   PollChanges: ({ changeFeed }, request) => changeFeed.handlePoll(request),
+  ProbeTransaction: async ({ settler }, { record }) => ({ isRunning: settler.isRunning(record) }),
   GetStatus: (context) => context.localStatus(),
   GetActivity: async ({ activity }) => activity?.() ?? {},
   Echo: async (_context, { responseBytes }) => ({ padding: new Uint8Array(responseBytes) }),

@@ -9977,6 +9977,22 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             Lock.prototype.record = "";
             Lock.prototype.base = "";
             Lock.prototype.patienceMs = 0;
+            Lock.prototype.coordinatorId = null;
+            Lock.prototype.silenceMs = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Lock.prototype, "_coordinatorId", {
+                get: $util.oneOfGetter($oneOfFields = ["coordinatorId"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Lock.prototype, "_silenceMs", {
+                get: $util.oneOfGetter($oneOfFields = ["silenceMs"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
 
             Lock.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -9991,6 +10007,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(18).string(message.base);
                 if (message.patienceMs != null && $Object.hasOwnProperty.call(message, "patienceMs") && message.patienceMs !== 0)
                     writer.uint32(24).uint32(message.patienceMs);
+                if (message.coordinatorId != null && $Object.hasOwnProperty.call(message, "coordinatorId"))
+                    writer.uint32(34).string(message.coordinatorId);
+                if (message.silenceMs != null && $Object.hasOwnProperty.call(message, "silenceMs"))
+                    writer.uint32(40).uint32(message.silenceMs);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -10051,6 +10071,20 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 delete message.patienceMs;
                             continue;
                         }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            message.coordinatorId = reader.stringVerify();
+                            message._coordinatorId = "coordinatorId";
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            message.silenceMs = reader.uint32();
+                            message._silenceMs = "silenceMs";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -10087,6 +10121,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (object.patienceMs != null)
                     if ($Number(object.patienceMs) !== 0)
                         message.patienceMs = object.patienceMs >>> 0;
+                if (object.coordinatorId != null)
+                    message.coordinatorId = $String(object.coordinatorId);
+                if (object.silenceMs != null)
+                    message.silenceMs = object.silenceMs >>> 0;
                 return message;
             };
 
@@ -10109,6 +10147,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.base = message.base;
                 if (message.patienceMs != null && $Object.hasOwnProperty.call(message, "patienceMs"))
                     object.patienceMs = message.patienceMs;
+                if (message.coordinatorId != null && $Object.hasOwnProperty.call(message, "coordinatorId"))
+                    object.coordinatorId = message.coordinatorId;
+                if (message.silenceMs != null && $Object.hasOwnProperty.call(message, "silenceMs"))
+                    object.silenceMs = message.silenceMs;
                 return object;
             };
 
@@ -10117,6 +10159,240 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             };
 
             return Lock;
+        })();
+
+        v1.ProbeTransactionRequest = (function() {
+
+            const ProbeTransactionRequest = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            ProbeTransactionRequest.prototype.record = "";
+
+            ProbeTransactionRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.record != null && $Object.hasOwnProperty.call(message, "record") && message.record !== "")
+                    writer.uint32(10).string(message.record);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            ProbeTransactionRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.ProbeTransactionRequest();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.record = value;
+                            else
+                                delete message.record;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            ProbeTransactionRequest.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.ProbeTransactionRequest)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.ProbeTransactionRequest: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.ProbeTransactionRequest();
+                if (object.record != null)
+                    if (typeof object.record !== "string" || object.record.length)
+                        message.record = $String(object.record);
+                return message;
+            };
+
+            ProbeTransactionRequest.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults)
+                    object.record = "";
+                if (message.record != null && $Object.hasOwnProperty.call(message, "record"))
+                    object.record = message.record;
+                return object;
+            };
+
+            ProbeTransactionRequest.prototype.toJSON = function() {
+                return ProbeTransactionRequest.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return ProbeTransactionRequest;
+        })();
+
+        v1.ProbeTransactionResponse = (function() {
+
+            const ProbeTransactionResponse = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            ProbeTransactionResponse.prototype.isRunning = false;
+
+            ProbeTransactionResponse.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.isRunning != null && $Object.hasOwnProperty.call(message, "isRunning") && message.isRunning !== false)
+                    writer.uint32(8).bool(message.isRunning);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            ProbeTransactionResponse.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.ProbeTransactionResponse();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.isRunning = value;
+                            else
+                                delete message.isRunning;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            ProbeTransactionResponse.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.ProbeTransactionResponse)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.ProbeTransactionResponse: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.ProbeTransactionResponse();
+                if (object.isRunning != null)
+                    if (object.isRunning)
+                        message.isRunning = $Boolean(object.isRunning);
+                return message;
+            };
+
+            ProbeTransactionResponse.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults)
+                    object.isRunning = false;
+                if (message.isRunning != null && $Object.hasOwnProperty.call(message, "isRunning"))
+                    object.isRunning = message.isRunning;
+                return object;
+            };
+
+            ProbeTransactionResponse.prototype.toJSON = function() {
+                return ProbeTransactionResponse.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return ProbeTransactionResponse;
         })();
 
         v1.KeyLock = (function() {

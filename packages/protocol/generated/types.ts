@@ -3252,6 +3252,12 @@ export declare namespace dnd {
 
             /** For how long after the record's ballot others should let the coordinator go on. */
             patienceMs: number;
+
+            /** If set, that time applies only while this member confirms that it is running the transaction. */
+            coordinatorId: (string|null);
+
+            /** How long the coordinator may take for each confirmation. */
+            silenceMs: (number|null);
         }
 
         namespace Lock {
@@ -3268,12 +3274,96 @@ export declare namespace dnd {
                 /** For how long after the record's ballot others should let the coordinator go on. */
                 patienceMs?: number;
 
+                /** If set, that time applies only while this member confirms that it is running the transaction. */
+                coordinatorId?: (string|null);
+
+                /** How long the coordinator may take for each confirmation. */
+                silenceMs?: (number|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a Lock. */
             type $Shape = dnd.v1.Lock.$Properties;
+        }
+
+        /**
+         * Properties of a ProbeTransactionRequest.
+         * @deprecated Use dnd.v1.ProbeTransactionRequest.$Properties instead.
+         */
+        interface IProbeTransactionRequest extends dnd.v1.ProbeTransactionRequest.$Properties {
+        }
+
+        /** The request of PeerService.ProbeTransaction. */
+        class ProbeTransactionRequest {
+
+            /**
+             * Constructs a new ProbeTransactionRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.ProbeTransactionRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The record that a lock names. */
+            record: string;
+        }
+
+        namespace ProbeTransactionRequest {
+
+            /** Properties of a ProbeTransactionRequest. */
+            interface $Properties {
+
+                /** The record that a lock names. */
+                record?: string;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ProbeTransactionRequest. */
+            type $Shape = dnd.v1.ProbeTransactionRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ProbeTransactionResponse.
+         * @deprecated Use dnd.v1.ProbeTransactionResponse.$Properties instead.
+         */
+        interface IProbeTransactionResponse extends dnd.v1.ProbeTransactionResponse.$Properties {
+        }
+
+        /** The response of PeerService.ProbeTransaction. */
+        class ProbeTransactionResponse {
+
+            /**
+             * Constructs a new ProbeTransactionResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.ProbeTransactionResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Whether the receiver is still working towards the record's tombstone. */
+            isRunning: boolean;
+        }
+
+        namespace ProbeTransactionResponse {
+
+            /** Properties of a ProbeTransactionResponse. */
+            interface $Properties {
+
+                /** Whether the receiver is still working towards the record's tombstone. */
+                isRunning?: boolean;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ProbeTransactionResponse. */
+            type $Shape = dnd.v1.ProbeTransactionResponse.$Properties;
         }
 
         /**

@@ -16,7 +16,8 @@
 //
 // Anybody who meets a lock can *settle* its transaction, by a round on the record with a higher
 // ballot. That round finds the decision, or else prevents one. A dead coordinator therefore blocks
-// a key only for the time that its locks ask others to wait.
+// a key only for the time that its locks ask others to wait. If that is long, as for large values,
+// the settler also probes the coordinator, and waits only while that is alive.
 //
 // Why this is strictly serializable, together with all other operations:
 //
@@ -66,6 +67,9 @@ const PATIENCE_PER_PREPARE = 6;
 /** The rate at which a decision and then its entries are assumed to be stored. */
 const PATIENCE_BYTES_PER_MS = 4_000;
 
+/** How long the coordinator of a first attempt may be silent before others take it for dead. */
+const MAX_SILENCE_MS = 400;
+
 /** Bounds the wait for a faulty lock. */
 const MAX_PATIENCE_MS = 60_000;
 
@@ -84,8 +88,12 @@ export interface Settler {
   settle(record: string, signal: AbortSignal): Promise<Decision | undefined>;
   /** Like `settle`, but returns only the receipts, which it remembers for the other keys. */
   findReceipts(record: string, signal: AbortSignal): Promise<readonly KeyDecision[]>;
+  /** Runs steps 2 to 5 of an attempt. Others may wait for its record meanwhile. */
+  run<T>(record: string, steps: () => Promise<T>): Promise<T>;
   /** Step 6, in the background. */
   release(record: string, unlocks: readonly PaxosMessage[]): void;
+  /** Whether this node is at one of the steps 2 to 6 of an attempt. */
+  isRunning(record: string): boolean;
 }
 
 /** A key after step 1. */
@@ -95,17 +103,29 @@ export interface PreparedKey {
   current: CurrentState;
 }
 
+/** What a coordinator knows of an attempt after step 1. */
+interface Attempt {
+  coordinatorId: string;
+  prepareMs: number;
+  /** The size of its new values, which step 1 has not had to move. */
+  inputBytes: number;
+  /** How many of the earlier attempts others have aborted. */
+  abortCount: number;
+}
+
 /**
- * How long a coordinator asks for, from the time of its ballot. It grows, so that a large or
- * distant transaction can finish.
- *
- * @param inputBytes the size of its new values, which step 1 has not had to move
- * @param abortCount how many of its attempts others have aborted
+ * How long a coordinator asks for, from the time of its ballot. That grows, so that a large or
+ * distant transaction can finish. A long wait holds only while the coordinator answers probes.
  */
-export function patienceFor(prepareMs: number, inputBytes: number, abortCount: number): number {
+export function patienceFor(attempt: Attempt): Omit<Lock, "record" | "base"> {
+  const { coordinatorId, prepareMs, inputBytes, abortCount } = attempt;
+  const grow = (ms: number) => Math.min(Math.ceil(ms * 2 ** abortCount), MAX_PATIENCE_MS);
   const workMs = PATIENCE_PER_PREPARE * prepareMs + inputBytes / PATIENCE_BYTES_PER_MS;
-  const patienceMs = (MIN_PATIENCE_MS + workMs) * 2 ** abortCount;
-  return Math.min(Math.ceil(patienceMs), MAX_PATIENCE_MS);
+  const patienceMs = grow(MIN_PATIENCE_MS + workMs);
+
+  return patienceMs > MAX_SILENCE_MS
+    ? { patienceMs, coordinatorId, silenceMs: grow(MAX_SILENCE_MS) }
+    : { patienceMs };
 }
 
 /** How much longer a settler waits for the coordinator. Safety does not depend on it. */
@@ -117,10 +137,10 @@ export function remainingPatience({ record, patienceMs }: Lock, now: number): nu
 /** Step 2: returns the Accept that locks a key. */
 export function lockFor(
   { key, ballot, current }: PreparedKey,
-  { record, patienceMs }: Omit<Lock, "base">,
+  terms: Omit<Lock, "base">,
 ): PaxosMessage {
   const { entry, attempts, receipts } = current;
-  const lock = { record, patienceMs, base: entry?.version ?? "" };
+  const lock = { ...terms, base: entry?.version ?? "" };
   return { key, ballot, proposal: { lock, attempts, receipts } };
 }
 

@@ -193,6 +193,7 @@ export const RPCS: { readonly [Name in RpcName]: RpcPolicy<Name> } = {
   Heartbeat: { ...CONTROL, access: "metadata", reveals: "latency", limits: { bytes: 64 * KIB } },
   GetStatus: { ...CONTROL, access: "metadata", reveals: "failure", limits: { bytes: 64 * KIB } },
   GetActivity: { ...CONTROL, access: "metadata", reveals: "nothing", limits: { bytes: 64 * KIB } },
+  ProbeTransaction: { ...CONTROL, access: "metadata", reveals: "nothing", limits: { bytes: KIB } },
   Join: { ...CONTROL, access: "metadata", reveals: "failure", limits: { bytes: KIB } },
   PrepareInit: { ...CONTROL, access: "metadata", reveals: "failure", limits: { bytes: KIB } },
   GetTime: { ...CONTROL, access: "diagnostic", reveals: "nothing", limits: { bytes: 64 * KIB } },

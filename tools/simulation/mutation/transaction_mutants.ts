@@ -271,6 +271,36 @@ export const TRANSACTION_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
 
   // Settling
+  "transactions: a settler does not probe the coordinator": {
+    file: "replication/atomic/transaction/settler.ts",
+    original: "isAbandoned || performance.now() >= forcedAt",
+    replacement: "performance.now() >= forcedAt",
+    caughtBy: "transaction-large-coordinator-crashes",
+  },
+  "transactions: a settler waits for a probe as long as for the lock": {
+    file: "replication/atomic/transaction/settler.ts",
+    original: "Math.min(silenceMs, remainingMs)",
+    replacement: "remainingMs",
+    caughtBy: "transaction-slow-coordinator-hangs",
+  },
+  "transactions: a coordinator confirms every record": {
+    file: "replication/handlers.ts",
+    original: "isRunning: settler.isRunning(record)",
+    replacement: "isRunning: true",
+    caughtBy: "transaction-slow-coordinator-restarts",
+  },
+  "transactions: a coordinator confirms no record": {
+    file: "replication/handlers.ts",
+    original: "isRunning: settler.isRunning(record)",
+    replacement: "isRunning: false",
+    caughtBy: "transaction-slow-coordinator-lives",
+  },
+  "transactions: the time for a probe does not grow": {
+    file: "replication/paxos/transaction.ts",
+    original: "silenceMs: grow(MAX_SILENCE_MS)",
+    replacement: "silenceMs: MAX_SILENCE_MS",
+    caughtBy: "transaction-large-coordinator-is-silent",
+  },
   "transactions: a settler's ballot may be below the record's": {
     file: "replication/atomic/transaction/settler.ts",
     original: "ballots.exceed(ballotOfRecord(record));",

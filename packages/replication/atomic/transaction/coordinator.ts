@@ -5,6 +5,7 @@ import { performance } from "@dnd/async";
 import {
   type Decision,
   type Entry,
+  type Lock,
   partitionOf,
   type PaxosMessage,
   recordKey,
@@ -120,7 +121,7 @@ export class TransactionCoordinator {
   }
 
   async #attempt(ballot: string): Promise<Decided | "restart"> {
-    const { settler } = this.#node;
+    const { settler, selfId } = this.#node;
     const record = recordKey(partitionOf(this.#keys[0] as string), ballot);
 
     // 1. Prepare.
@@ -130,14 +131,31 @@ export class TransactionCoordinator {
       return "restart";
     }
     this.#ballots.recordPrepare();
-    const bytes = this.#commands.reduce((sum, { request }) => sum + (request.inputBytes ?? 0), 0);
-    const patienceMs = patienceFor(performance.now() - startedAt, bytes, this.#abortCount);
+    const patience = patienceFor({
+      coordinatorId: selfId,
+      prepareMs: performance.now() - startedAt,
+      inputBytes: this.#commands.reduce((sum, { request }) => sum + (request.inputBytes ?? 0), 0),
+      abortCount: this.#abortCount,
+    });
+
+    return settler.run(record, () =>
+      this.#lockAndCommit(ballot, prepared, { record, ...patience }),
+    );
+  }
+
+  async #lockAndCommit(
+    ballot: string,
+    prepared: readonly VotedKey[],
+    lock: Omit<Lock, "base">,
+  ): Promise<Decided | "restart"> {
+    const { settler } = this.#node;
+    const { record } = lock;
 
     // 2. Lock, and 3. evaluate. Do not await anything between that and the decision. A command
     // could time out meanwhile and be reported as `not-applied`, although it will be decided.
     let evaluation: Evaluation | undefined;
     try {
-      const locked = await this.#lock(prepared, { record, patienceMs });
+      const locked = await this.#lock(prepared, lock);
       evaluation = locked === "outbid" ? undefined : this.#evaluate(prepared, locked);
     } finally {
       if (evaluation === undefined) {
@@ -205,7 +223,7 @@ export class TransactionCoordinator {
   /** Step 2. Returns the entry of each key under its lock, which is on a majority. */
   async #lock(
     prepared: readonly PreparedKey[],
-    lock: { record: string; patienceMs: number },
+    lock: Omit<Lock, "base">,
   ): Promise<(Entry | undefined)[] | "outbid"> {
     const votes = await this.#poll(prepared.map((each) => lockFor(each, lock)));
     if (votes === "outbid") {

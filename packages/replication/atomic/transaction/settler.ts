@@ -31,23 +31,33 @@ const MAX_ENDED_RECORDS = 1_000;
 /** Few transactions are settled, and their locks are replaced soon afterwards. */
 const MAX_SETTLED_RECORDS = 100;
 
-/** Returns replicas that ignore locks, and that a signal stops. */
-type ReplicasFor = (signal: AbortSignal) => StrictReplicas;
+/** The calls that a settler makes to the members. */
+interface Calls {
+  /** Returns replicas that ignore locks, and that a signal stops. */
+  replicasFor: (signal: AbortSignal) => StrictReplicas;
+  /** Asks a peer whether it is running a transaction. False if the member is no peer. */
+  probe: (memberId: string, record: string, timeoutMs: number) => Promise<boolean>;
+}
 
 export class RecordSettler implements Settler {
   readonly #clock: Clock;
   readonly #events: ReplicationEmitter;
-  readonly #replicasFor: ReplicasFor;
+  readonly #replicasFor: Calls["replicasFor"];
+  readonly #probe: Calls["probe"];
+  /** The records of this node's own attempts, in steps 2 to 5 and in step 6. */
+  readonly #running = new Set<string>();
+  readonly #releasing = new Set<string>();
   readonly #waits = new InFlightMap<string, Promise<void>>();
   readonly #rounds = new InFlightMap<string, Promise<Decision | undefined>>();
   readonly #ended = new Set<string>();
   /** Without these, each lock of a transaction would move its whole decision again. */
   readonly #settledReceipts = new Map<string, readonly KeyDecision[]>();
 
-  constructor(clock: Clock, events: ReplicationEmitter, replicasFor: ReplicasFor) {
+  constructor(clock: Clock, events: ReplicationEmitter, { replicasFor, probe }: Calls) {
     this.#clock = clock;
     this.#events = events;
     this.#replicasFor = replicasFor;
+    this.#probe = probe;
   }
 
   async awaitEnd(lock: Lock, signal: AbortSignal): Promise<void> {
@@ -66,8 +76,18 @@ export class RecordSettler implements Settler {
     return this.#settledReceipts.get(record) ?? receiptsOf(await this.settle(record, signal));
   }
 
+  run<T>(record: string, steps: () => Promise<T>): Promise<T> {
+    this.#running.add(record);
+    return steps().finally(() => this.#running.delete(record));
+  }
+
+  isRunning(record: string): boolean {
+    return this.#running.has(record) || this.#releasing.has(record);
+  }
+
   release(record: string, unlocks: readonly PaxosMessage[]): void {
     this.#recordEnd(record);
+    this.#releasing.add(record);
     const send = (signal: AbortSignal) => {
       const replicas = this.#replicasFor(signal);
       const tombstone = tombstoneFor(record, ballotOfRecord(record));
@@ -75,7 +95,8 @@ export class RecordSettler implements Settler {
       return Promise.allSettled([...sent, ...replicas.store([tombstone])]);
     };
     // Ignoring a failure is safe: a replica that keeps a lock replaces it (lock_watchdog.ts).
-    withTimeout(send, { timeoutMs: RELEASE_TIMEOUT_MS }).catch(() => undefined);
+    const forget = () => this.#releasing.delete(record);
+    withTimeout(send, { timeoutMs: RELEASE_TIMEOUT_MS }).then(forget, forget);
   }
 
   /** Looks for the record's tombstone for as long as the lock asks, and then forces the outcome. */
@@ -85,14 +106,27 @@ export class RecordSettler implements Settler {
     const forcedAt = performance.now() + remainingPatience(lock, this.#clock.earliest());
 
     for (let delayMs = FIRST_POLL_DELAY_MS; !this.#ended.has(record); delayMs *= 2) {
+      // Probe first. A coordinator that has just finished has left the tombstone by then.
+      const isAbandoned = await this.#isAbandoned(lock, forcedAt - performance.now());
       if ((await replicas.lookUp([record], "version")[0])?.record !== undefined) {
         this.#recordEnd(record);
-      } else if (performance.now() >= forcedAt) {
+      } else if (isAbandoned || performance.now() >= forcedAt) {
         await this.settle(record, signal);
       } else {
         await sleep(Math.min(delayMs, MAX_POLL_DELAY_MS), signal);
       }
     }
+  }
+
+  /** Whether a lock asks for probes, and its coordinator fails to confirm the transaction. */
+  async #isAbandoned(lock: Lock, remainingMs: number): Promise<boolean> {
+    const { record, coordinatorId, silenceMs = 0 } = lock;
+    if (coordinatorId === undefined || remainingMs <= 0 || this.isRunning(record)) {
+      return false;
+    }
+    const probe = this.#probe(coordinatorId, record, Math.min(silenceMs, remainingMs));
+    // Take any failure for the coordinator's death. If it is alive, it only has to start again.
+    return !(await probe.catch(() => false));
   }
 
   async #settle(record: string, signal: AbortSignal): Promise<Decision | undefined> {

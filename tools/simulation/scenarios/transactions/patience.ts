@@ -1,0 +1,120 @@
+// Transactions whose locks ask others to wait for longer than a recovery may take.
+import type { SimulatedNode } from "../../cluster/node.ts";
+import { assertNoLocks } from "../../cluster/registers.ts";
+import { invariant } from "../../invariant_violation.ts";
+import { SECOND_MS, sleep } from "../../virtual_time.ts";
+import type { Scenario } from "../scenario.ts";
+import {
+  add,
+  assertValues,
+  type Cast,
+  read,
+  RECOVERY_MS,
+  SETTLE_MS,
+  STEP_MS,
+  stepsOf,
+  transaction,
+  transactionScenario,
+  type TransactionStage,
+  write,
+} from "./stage.ts";
+
+/** Two of these are close to the limit of a transaction. */
+const LARGE_VALUE_BYTES = 7.5 * 2 ** 20;
+
+const DEATHS: Record<string, (stage: TransactionStage, cast: Cast) => unknown> = {
+  crashes: (_, { coordinator }) => coordinator.crash(),
+  hangs: ({ cluster }, { coordinator }) => cluster.network.stall(coordinator, 5 * SECOND_MS),
+  async restarts(_, { coordinator }) {
+    coordinator.crash();
+    await coordinator.start();
+  },
+};
+
+export const PATIENCE_SCENARIOS: readonly Scenario[] = [
+  ...Object.entries(DEATHS).map(([death, strike]) =>
+    transactionScenario(
+      `slow-coordinator-${death}`,
+      `makes a slow transaction whole in two seconds if its coordinator ${death}`,
+      async (stage, cast) => {
+        const { x, y, onY, coordinator, rival } = cast;
+        const resume = stage.hold("write", { from: [coordinator], to: onY });
+        await beginSlowly(stage, cast);
+
+        await Promise.all([strike(stage, cast), sleep(RECOVERY_MS)]);
+        await assertNoLocks(stage.cluster.nodes, 0);
+        await stage.expect(rival, transaction(read(x), read(y)), 1, 1);
+        resume();
+      },
+    ),
+  ),
+  transactionScenario(
+    "large-coordinator-crashes",
+    "frees the keys of the largest transaction in two seconds if its coordinator crashes",
+    async (stage, { x, y, coordinator }) => {
+      stage.hold("decide", { from: [coordinator] });
+      void putLarge(coordinator, [x, y]);
+      await sleep(STEP_MS);
+
+      coordinator.crash();
+      await assertNoLocks(stage.cluster.nodes, RECOVERY_MS);
+    },
+  ),
+  transactionScenario(
+    "slow-coordinator-lives",
+    "does not abort a slow transaction while its coordinator answers probes",
+    async (stage, cast) => {
+      const { network } = stage.cluster;
+      let settleCount = 0;
+      network.shouldDrop = (rpc) => {
+        settleCount += Number(stepsOf(rpc).includes("settle"));
+        return false;
+      };
+      const resume = stage.hold("decide", { from: [cast.coordinator] });
+      const { outcome } = await beginSlowly(stage, cast);
+
+      await sleep(RECOVERY_MS);
+      resume();
+      assertValues(await outcome, [1, 1]);
+      invariant(settleCount === 0, "Others have settled the transaction of a live coordinator");
+    },
+  ),
+  transactionScenario(
+    "large-coordinator-is-silent",
+    "finishes a large transaction whose coordinator answers no probe",
+    async (stage, { x, y, coordinator, rival }) => {
+      const release = stage.cluster.network.hold(({ name }) => name === "ProbeTransaction");
+      let isCommitted: boolean | undefined;
+      void putLarge(coordinator, [x, y]).then((result) => (isCommitted = result));
+
+      // Delay each decision for longer than the replicas wait for a first attempt.
+      while (isCommitted === undefined) {
+        const resume = stage.hold("decide", { from: [coordinator] });
+        await sleep(RECOVERY_MS - SETTLE_MS);
+        resume();
+      }
+      release();
+      invariant(isCommitted, "Others have aborted every attempt");
+      await stage.expect(rival, transaction(write(x), write(y)), undefined, undefined);
+    },
+  ),
+];
+
+/** Puts large values, outside of the history. Resolves to whether that has succeeded. */
+function putLarge({ replicator }: SimulatedNode, keys: readonly string[]): Promise<boolean> {
+  const value = new Uint8Array(LARGE_VALUE_BYTES);
+  const committed = replicator.coordinator.transact(keys.map((key) => ({ op: "put", key, value })));
+  return committed.then(
+    () => true,
+    () => false,
+  );
+}
+
+/** Starts a transaction whose step 1 takes a second, so that its locks ask for about six. */
+async function beginSlowly(stage: TransactionStage, { x, y, coordinator }: Cast) {
+  const resume = stage.hold("prepare", { from: [coordinator] });
+  const begun = await stage.begin(coordinator, transaction(add(x), add(y)), SECOND_MS);
+  resume();
+  await sleep(STEP_MS);
+  return begun;
+}
