@@ -1,6 +1,12 @@
 // The import rules of the workspace, which `npm run lint` checks. Type-only imports count too.
 
-import { PROTOCOL_FILES } from "./protocol_files.mjs";
+/** A read, a write and a round of Paxos, which know no policy. .oxlintrc.json lists them too. */
+const PROTOCOL_FILES = [
+  "packages/replication/coordinator/read.ts",
+  "packages/replication/coordinator/write.ts",
+  "packages/replication/coordinator/new_entries.ts",
+  "packages/replication/atomic/proposer.ts",
+];
 
 /** The workspace packages that each package may import. No package imports a tool. */
 const ALLOWED_IMPORTS = {

@@ -107,7 +107,7 @@ function rehearse({ clone, tempDir, registry, nodeUrl }) {
   );
 
   appendFileSync(join(clone, "package-lock.json"), "\n");
-  appendFileSync(join(clone, "tools/eslint.config.mjs"), "\n");
+  appendFileSync(join(clone, ".oxlintrc.json"), "\n");
   inClone("git", "commit", "--all", "--message", "fix: change no package");
   assert.deepEqual(release(), [], "A repeated release must change nothing");
   // The next release starts with this, and so fails if the lockfile is out of date.
