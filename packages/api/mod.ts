@@ -201,4 +201,11 @@ export {
   writeEtag,
 } from "./wire/messages.ts";
 export { splitImportItem, splitLines } from "./wire/split_lines.ts";
-export type { Changed, ChangeFunction, LikelyEffect, StoredValue } from "./value/stored_value.ts";
+export type {
+  Changed,
+  ChangeFunction,
+  FoundKey,
+  KeysChangeFunction,
+  LikelyEffect,
+  StoredValue,
+} from "./value/stored_value.ts";

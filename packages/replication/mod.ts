@@ -61,6 +61,7 @@ export type {
   TransactionOptions,
   TransactionResult,
 } from "./atomic/transaction/transact.ts";
+export { TRANSACTION_LIMITS } from "./atomic/transaction/key_functions.ts";
 export type { BackupSync } from "./anti_entropy/backup_sync.ts";
 export { JOURNAL_SPAN_MS } from "./backup/journal.ts";
 export { type RestoredStore, rollForward } from "./backup/roll_forward.ts";

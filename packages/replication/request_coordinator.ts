@@ -5,12 +5,22 @@ import {
   checkLevel,
   type ConsistencyLevel,
   type DegradedRequests,
+  type FoundKey,
   hasCode,
   invalidArgument,
   isReadOnly,
+  type KeysChangeFunction,
 } from "@dnd/api";
 import { EwmaRate, performance } from "@dnd/async";
 import { type EntryHeader, partitionOf } from "@dnd/protocol";
+import {
+  checkKeys,
+  type FoundValue,
+  modifyKeys,
+  type ModifyKeysOptions,
+  readKeys,
+  type ReadKeysOptions,
+} from "./atomic/transaction/key_functions.ts";
 import {
   checkTransaction,
   transact,
@@ -18,7 +28,7 @@ import {
   type TransactionOptions,
   type TransactionResult,
 } from "./atomic/transaction/transact.ts";
-import { update, type UpdateOptions } from "./atomic/update.ts";
+import { update, type UpdateOptions, type UpdateTicket } from "./atomic/update.ts";
 import type { NodeContext } from "./context.ts";
 import type { WriteRun } from "./coordinator/new_entries.ts";
 import {
@@ -57,6 +67,7 @@ export interface ExecuteOptions extends UpdateOptions {
 }
 
 type ReadOptions = Pick<ExecuteOptions, "r" | "request">;
+type RequestOption = Pick<ExecuteOptions, "request">;
 
 /** What every result says of itself. */
 type Answer = Omit<RunResult<unknown>, "results">;
@@ -149,29 +160,47 @@ export class RequestCoordinator {
    */
   async transact(
     operations: readonly TransactionOperation[],
-    options: TransactionOptions & Pick<ExecuteOptions, "request"> = {},
+    options: TransactionOptions & RequestOption = {},
   ): Promise<TransactionResult[]> {
     const { request = new ClientRequest() } = options;
     checkLevel(options.w);
     checkTransaction(operations, options);
-    const [first] = operations;
-    if (first === undefined) {
+    if (operations.length === 0) {
       return [];
     }
 
-    // It passes the gate as a run on its first key.
-    const context = this.#begin(request);
-    const set: KeySet = {
-      kind: operations.every(isReadOnly) ? "read" : "update",
-      level: "quorum",
-      bytes: 0,
-      keyCount: Math.min(operations.length, MAX_SET_KEYS),
-      runs: [[{ op: "get", key: first.key }]],
-    };
-    const [answer] = this.#runEach(request, set, (_runs, ticket) => [
+    const kind = operations.every(isReadOnly) ? "read" : "update";
+    const keys = operations.map(({ key }) => key);
+    return this.#runTransaction(request, kind, keys, (context, ticket) =>
       transact(context, operations, ticket, options),
-    ]);
-    return soleResult((await answer)?.results ?? []);
+    );
+  }
+
+  /**
+   * Like {@linkcode transact}, for a function of distinct keys. Resolves to its result.
+   *
+   * @throws the error of the function, or as {@linkcode transact}
+   */
+  async modifyKeys<T>(
+    keys: readonly string[],
+    change: KeysChangeFunction<T>,
+    { request = new ClientRequest(), ...options }: ModifyKeysOptions & RequestOption = {},
+  ): Promise<T> {
+    checkKeys(keys);
+    return this.#runTransaction(request, "update", keys, (context, ticket) =>
+      modifyKeys(context, { ...options, keys, change }, ticket),
+    );
+  }
+
+  /** Reads distinct keys as of one moment. It fails as {@linkcode transact} does. */
+  async readKeys(
+    keys: readonly string[],
+    { request = new ClientRequest(), ...options }: ReadKeysOptions & RequestOption = {},
+  ): Promise<FoundKey<FoundValue>[]> {
+    checkKeys(keys);
+    return this.#runTransaction(request, "read", keys, (context, ticket) =>
+      readKeys(context, keys, ticket, options),
+    );
   }
 
   /**
@@ -323,6 +352,25 @@ export class RequestCoordinator {
     return this.#gate
       .runEach(request, set, work)
       .map((answer) => this.#report(request, access, answer));
+  }
+
+  /** A transaction passes the gate as a run on its first key. */
+  async #runTransaction<T>(
+    request: ClientRequest,
+    kind: "read" | "update",
+    keys: readonly string[],
+    work: (context: NodeContext, ticket: UpdateTicket) => Promise<RunResult<T>>,
+  ): Promise<T> {
+    const context = this.#begin(request);
+    const set: KeySet = {
+      kind,
+      level: "quorum",
+      bytes: 0,
+      keyCount: Math.min(keys.length, MAX_SET_KEYS),
+      runs: [[{ op: "get", key: keys[0] as string }]],
+    };
+    const [answer] = this.#runEach(request, set, (_runs, ticket) => [work(context, ticket)]);
+    return soleResult((await answer)?.results ?? []);
   }
 
   #runRange<T extends Answer>(

@@ -17,8 +17,27 @@ export interface Changed<T> {
    * one final. Default: the key stays as it is.
    */
   next?: StoredValue | null | undefined;
+  /**
+   * Whether deleting an absent key gives it a new version too, because the change stands for a
+   * write and a delete. Default: false.
+   */
+  leavesTombstone?: boolean | undefined;
   result: T;
 }
+
+/** A key as a transaction finds it. */
+export interface FoundKey<Value = StoredValue> {
+  /** Undefined if the key is absent, deleted or expired. */
+  current: Value | undefined;
+  /** The version of its value or of its tombstone, and empty if it has neither. */
+  version: string;
+}
+
+/** Like a {@linkcode ChangeFunction}, for several keys. It receives them in the given order. */
+export type KeysChangeFunction<T> = (
+  found: readonly FoundKey[],
+  now: number,
+) => { changes: ReadonlyMap<string, Omit<Changed<T>, "result">>; result: T };
 
 /**
  * Computes the next state of a key from its value and the time, in whole milliseconds since the

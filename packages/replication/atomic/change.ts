@@ -61,7 +61,11 @@ export function runChange(
   const current = currentValueOf(state);
 
   try {
-    const { next, result } = change(current && { ...current }, now, draft);
+    const {
+      next,
+      leavesTombstone = alwaysLeavesTombstone,
+      result,
+    } = change(current && { ...current }, now, draft);
     const outcome = { status: "fulfilled", value: result } as const;
     if (next === undefined) {
       return { outcome };
@@ -81,7 +85,7 @@ export function runChange(
     // proposal that renews its TTL on a minority of the replicas, and a later round would otherwise
     // commit that proposal and bring the value back.
     const needsTombstone =
-      alwaysLeavesTombstone || current !== undefined || state?.expiresAt !== undefined;
+      leavesTombstone || current !== undefined || state?.expiresAt !== undefined;
     return needsTombstone ? { outcome, next: null } : { outcome };
   } catch (cause) {
     // A change function that throws has no effect. Report `not-applied` even if its error states
@@ -94,7 +98,7 @@ export function runChange(
   }
 }
 
-function currentValueOf(state: Entry | undefined): StoredValue | undefined {
+export function currentValueOf(state: Entry | undefined): StoredValue | undefined {
   if (state?.value === undefined) {
     return undefined;
   }

@@ -46,7 +46,7 @@ export function keysOf(command: Command): readonly string[] {
 
 /** A transaction probably writes if it has only steps that do. */
 export function likelyEffectOf(command: Command): LikelyEffect | undefined {
-  if (!("steps" in command)) {
+  if (!("steps" in command) || typeof command.steps === "function") {
     return command.likelyEffect;
   }
   return command.steps.every(({ likelyEffect }) => likelyEffect === "write") ? "write" : undefined;

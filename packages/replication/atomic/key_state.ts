@@ -1,4 +1,5 @@
 // The state of one key while a round evaluates its commands (evaluate.ts).
+import type { FoundKey } from "@dnd/api";
 import type { Entry, Messages } from "@dnd/protocol";
 import {
   allowsShortTombstone,
@@ -12,10 +13,11 @@ import {
   stateForUpdate,
   versionTime,
   withBallot,
+  withoutBallot,
 } from "@dnd/store/replica";
 import { absentVersion } from "../coordinator/absent_key.ts";
 import type { Receipts, Send } from "../paxos/receipts.ts";
-import { type ChangeOutcome, runChange, type UpdateRequest } from "./change.ts";
+import { type ChangeOutcome, currentValueOf, runChange, type UpdateRequest } from "./change.ts";
 import { JsonDraft } from "./merge_patch.ts";
 
 /** What a command has returned, and the state of the key directly after it. */
@@ -72,6 +74,17 @@ export class KeyState {
 
   get isChanged(): boolean {
     return this.#replaced !== this.#initial;
+  }
+
+  /** The key as the next change will find it. Call `readClock` and `finish` first. */
+  get found(): FoundKey {
+    const version = withoutBallot(this.#replaced?.version ?? "");
+    return { current: currentValueOf(this.#visible), version };
+  }
+
+  /** The time that the next change will be given. */
+  get now(): number {
+    return this.#now;
   }
 
   get hasParsedDocument(): boolean {

@@ -74,7 +74,7 @@ const MAX_SILENCE_MS = 400;
 const MAX_PATIENCE_MS = 60_000;
 
 /** Far more than the keys and receipts of one round have. */
-const MAX_DECISION_FIELDS = 50_000;
+const MAX_DECISION_FIELDS = 500_000;
 
 /** Ends transactions on behalf of those who have met their locks. */
 export interface Settler {

@@ -18,10 +18,14 @@ export interface Step extends UpdateRequest {
 }
 
 /** A transaction as a command of a round. */
-export interface TransactionRequest extends Pick<UpdateRequest, "send" | "inputBytes"> {
+export interface TransactionRequest extends Pick<
+  UpdateRequest,
+  "send" | "inputBytes" | "likelyEffect"
+> {
   /** Each key once. The first one gets the receipt. */
   keys: readonly string[];
-  steps: readonly Step[];
+  /** A function derives them from the states of the keys. Such a command has no `send`. */
+  steps: readonly Step[] | ((states: readonly KeyState[]) => readonly Step[]);
 }
 
 export interface StepResult {
@@ -45,11 +49,12 @@ export function evaluateSteps(request: TransactionRequest, states: KeyStates): C
     return { status, outcome, entry: first.entry };
   };
 
+  const steps = typeof request.steps === "function" ? request.steps(ownStates) : request.steps;
   const results: StepResult[] = [];
   const bytesByKey = new Map<string, number>();
   let writtenBytes = 0;
   let returnedBytes = 0;
-  for (const [index, step] of request.steps.entries()) {
+  for (const [index, step] of steps.entries()) {
     const state = states.get(step.key) as KeyState;
     const { status, outcome } = state.apply(step);
     if (outcome.status === "rejected") {

@@ -2,32 +2,32 @@
 // then all of those values were there together, at a moment between the two reads (Afek et al.,
 // "Atomic Snapshots of Shared Memory", 1993). Versions never return, and a delete leaves a
 // tombstone, so a key cannot have changed and changed back.
-import type { Entry } from "@dnd/protocol";
 import { withoutBallot } from "@dnd/store/replica";
 import { read } from "../../coordinator/read.ts";
 import type { Found, StrictReplicas } from "../../coordinator/replicas.ts";
-import { toEntry } from "../../replica/replica.ts";
+import type { KeyRecord, ReadDetail } from "../../replica/replica.ts";
 
 /** After this many, the keys are too busy, and the transaction takes locks. */
 const MAX_ATTEMPTS = 3;
 
 /**
- * Returns the entries or tombstones of keys as of one moment, or undefined if they keep changing.
+ * Returns the records of keys as of one moment, or undefined if they keep changing.
  *
  * @param checkSizes receives the headers before any value is read, and may throw
  */
 export async function readTogether(
   replicas: StrictReplicas,
   keys: readonly string[],
+  detail: ReadDetail,
   checkSizes: (headers: readonly Found[]) => void,
-): Promise<(Entry | undefined)[] | undefined> {
+): Promise<(KeyRecord | undefined)[] | undefined> {
   let earlier = keys.length === 1 ? undefined : await Promise.all(read(replicas, keys, "header"));
 
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
     checkSizes(earlier ?? []);
-    const later = await Promise.all(read(replicas, keys, "value"));
+    const later = await Promise.all(read(replicas, keys, detail));
     if (earlier?.every((found, at) => versionOf(found) === versionOf(later[at])) ?? true) {
-      return later.map(({ record }) => record && toEntry(record));
+      return later.map(({ record }) => record);
     }
     earlier = later;
   }

@@ -56,7 +56,7 @@ export function replaySteps(
 
   const results: StepResult[] = [];
   for (const [position, step] of response.steps.entries()) {
-    const { key, returnsValue } = request.steps[position] as Step;
+    const { key, returnsValue } = (request.steps as Step[])[position] as Step;
     const { version, existed, expiresAt } = step;
     const current = (states.get(key) as KeyState).finish();
     const isCurrent = returnsValue !== "no" && withoutBallot(current.version) === version;

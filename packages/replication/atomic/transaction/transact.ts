@@ -3,6 +3,7 @@
 // decided like an update too. paxos/transaction.ts has the protocol for several.
 import {
   checkPreconditions,
+  type ConsistencyLevel,
   DndError,
   invalidArgument,
   isReadOnly,
@@ -24,22 +25,29 @@ import { One } from "../../coordinator/policy/one.ts";
 import { Strict } from "../../coordinator/policy/strict.ts";
 import type { Found } from "../../coordinator/replicas.ts";
 import { checkTag } from "../../coordinator/tags.ts";
-import { toClientEntry, valueSizeOf } from "../../replica/replica.ts";
+import { toClientEntry, toEntry, valueSizeOf } from "../../replica/replica.ts";
 import { reportsWrite } from "../evaluate.ts";
 import { toStep } from "../operations.ts";
 import { statesOf } from "../read_only_update.ts";
 import { keyedSendOfAll } from "../recorded_response.ts";
-import { awaitReplicas, type UpdateOptions, type UpdateTicket } from "../update.ts";
-import { evaluateSteps, type StepResult, type TransactionRequest } from "./evaluate_steps.ts";
+import {
+  awaitReplicas,
+  type CommittedResult,
+  type UpdateOptions,
+  type UpdateTicket,
+} from "../update.ts";
+import {
+  evaluateSteps,
+  MAX_TRANSACTION_BYTES,
+  type StepResult,
+  type TransactionRequest,
+} from "./evaluate_steps.ts";
 import { readTogether } from "./read_only.ts";
 
 const MAX_OPERATIONS = 1_000;
 
 /** The limit on the current values of a transaction's keys, all of which its coordinator loads. */
-const MAX_LOADED_BYTES = 64 * 1024 * 1024;
-
-/** Up to this many keys cannot exceed that limit. */
-const MAX_UNMEASURED_KEYS = 4;
+export const MAX_LOADED_BYTES: number = 64 * 1024 * 1024;
 
 /** A `check` changes nothing, and fails unless its precondition holds. */
 export type TransactionOperation = Operation | ({ op: "check"; key: string } & Preconditions);
@@ -78,7 +86,7 @@ export async function transact(
   ticket: UpdateTicket,
   options: TransactionOptions,
 ): Promise<RunResult<TransactionResult[]>> {
-  const { placement, map, events } = context;
+  const { placement, map } = context;
   const { signal } = ticket;
   const request = toRequest(operations, ticket, options);
   const { keys } = request;
@@ -101,21 +109,14 @@ export async function transact(
 
   if (operations.every(isReadOnly)) {
     const replicas = new Strict(context, { level: "quorum", signal, trace: ticket.trace });
-    const entries = await readTogether(replicas, keys, checkSizes);
-    if (entries !== undefined) {
+    const records = await readTogether(replicas, keys, "value", checkSizes);
+    if (records !== undefined) {
+      const entries = records.map((record) => record && toEntry(record));
       return answerWith(evaluateSteps(request, statesOf(keys, entries, map.clock)).outcome);
     }
-  } else if (keys.length > MAX_UNMEASURED_KEYS) {
-    checkSizes(
-      await Promise.all(new One(context, { level: "one", signal }).lookUp(keys, "version")),
-    );
   }
 
-  await awaitReplicas(context, keys, level, signal);
-  const result = await ticket.submit(request, signal);
-  if (result.status === "applied") {
-    events.emit("transactionCommit");
-  }
+  const result = await submit(context, request, ticket, { ...options, level });
   if (reportsWrite(result) && level !== "quorum") {
     // A round commits only to majorities. Send the entries again, and wait for more replicas.
     const entries = keys.flatMap((key) => result.committed.get(key) ?? []);
@@ -124,6 +125,31 @@ export async function transact(
   const repeatCount = Number(result.status === "repeated" && ticket.attempt === undefined);
   const isContended = keys.some((key) => result.contendedKeys.has(key));
   return { ...answerWith(result.outcome, result.acked), isContended, repeatCount };
+}
+
+/** Has a transaction decided in a round, unless the values of its keys are too large to load. */
+export async function submit(
+  context: NodeContext,
+  request: TransactionRequest,
+  ticket: UpdateTicket,
+  {
+    level,
+    maxValueBytes = MAX_TRANSACTION_BYTES,
+  }: { level: ConsistencyLevel; maxValueBytes?: number },
+): Promise<CommittedResult> {
+  const { keys } = request;
+  const { signal } = ticket;
+  if (keys.length * maxValueBytes > MAX_LOADED_BYTES) {
+    const replicas = new One(context, { level: "one", signal });
+    checkSizes(await Promise.all(replicas.lookUp(keys, "version")));
+  }
+
+  await awaitReplicas(context, keys, level, signal);
+  const result = await ticket.submit(request, signal);
+  if (result.status === "applied") {
+    context.events.emit("transactionCommit");
+  }
+  return result;
 }
 
 function checkStep(operation: TransactionOperation, maxValueBytes: number | undefined): void {
@@ -163,7 +189,8 @@ function toRequest(
   };
 }
 
-function checkSizes(found: readonly Found[]): void {
+/** Returns the size of the values that were found, if a transaction may load that much. */
+export function checkSizes(found: readonly Found[]): number {
   const bytes = found.reduce((sum, { record }) => sum + (record ? valueSizeOf(record) : 0), 0);
   if (bytes > MAX_LOADED_BYTES) {
     const message =
@@ -171,6 +198,7 @@ function checkSizes(found: readonly Found[]): void {
       `${MAX_LOADED_BYTES}. Use fewer keys`;
     throw new DndError("value-too-large", message);
   }
+  return bytes;
 }
 
 function toResult(
