@@ -7,7 +7,6 @@ import {
   type DegradedRequests,
   type FoundKey,
   hasCode,
-  invalidArgument,
   isReadOnly,
   type KeysChangeFunction,
 } from "@dnd/api";
@@ -28,31 +27,28 @@ import {
   type TransactionOptions,
   type TransactionResult,
 } from "./atomic/transaction/transact.ts";
-import { update, type UpdateOptions, type UpdateTicket } from "./atomic/update.ts";
+import type { UpdateOptions, UpdateTicket } from "./atomic/update.ts";
 import type { NodeContext } from "./context.ts";
-import type { WriteRun } from "./coordinator/new_entries.ts";
 import {
   checkOperation,
-  continuesRun,
   type Operation,
   type ResultOf,
   type Run,
   type RunResult,
   soleResult,
-  type WriteOperation,
 } from "./coordinator/operation.ts";
 import { replicasAt } from "./coordinator/policy/choose.ts";
 import type { Consistency } from "./coordinator/policy/levels.ts";
 import { count, type CountRequest } from "./coordinator/ranges/count.ts";
 import { list } from "./coordinator/ranges/list.ts";
 import { scan, type ScanResult } from "./coordinator/ranges/scan.ts";
-import { liveEntryOf, liveHeaderOf, read } from "./coordinator/read.ts";
+import { liveHeaderOf, read } from "./coordinator/read.ts";
 import type { Found } from "./coordinator/replicas.ts";
-import { write } from "./coordinator/write.ts";
 import { paceWrites } from "./gate/bulk_writes.ts";
 import { ClientRequest } from "./gate/client_request.ts";
 import type { Gate, KeySet, SetWork } from "./gate/gate.ts";
 import { divideIntoSets, MAX_SET_KEYS } from "./gate/key_sets.ts";
+import { checkRun, pathOf } from "./gate/paths.ts";
 import type { KeyCount } from "./replica/count_page.ts";
 import { estimateCount } from "./replica/index_walk.ts";
 import type { ListRequest, ListResult } from "./replica/list_page.ts";
@@ -422,39 +418,5 @@ export class RequestCoordinator {
       }
       throw error;
     });
-  }
-}
-
-/** Returns the read, the write or the update path. */
-function pathOf(
-  context: NodeContext,
-  { kind }: KeySet,
-  options: UpdateOptions,
-): SetWork<RunResult<unknown>> {
-  switch (kind) {
-    case "read":
-      return (runs, { clock }, consistency) => {
-        const keys = runs.map(([{ key }]) => key);
-        return read(replicasAt(context, consistency), keys, "value").map(async (pending, at) => {
-          const found = await pending;
-          const result = { status: "fulfilled", value: liveEntryOf(found, clock) } as const;
-          return { results: (runs[at] as Run).map(() => result), isDegraded: found.isDegraded };
-        });
-      };
-    case "write":
-      return (runs, ticket, consistency) =>
-        write(replicasAt(context, consistency), runs as WriteRun[], ticket);
-    case "update":
-      return (runs, ticket) =>
-        runs.map((run) => update(context, run as Run<WriteOperation>, ticket, options));
-  }
-}
-
-function checkRun(run: Run, maxValueBytes: number | undefined): void {
-  for (const [position, operation] of run.entries()) {
-    checkOperation(operation, maxValueBytes);
-    if (position > 0 && !continuesRun(run[position - 1] as Operation, operation)) {
-      throw invalidArgument("Cannot execute a run whose keys, kinds or timestamps do not fit");
-    }
   }
 }
