@@ -1,12 +1,17 @@
 import { setImmediate } from "node:timers/promises";
 import { BUCKETS_PER_PARTITION, hashKey } from "@dnd/api";
 import type {
+  Changed,
   ChangeFunction,
   ChangeHints,
   ClusterState,
   CommandReport,
   Flush,
+  FoundKey,
   FullScan,
+  KeysChangeFunction,
+  ReadOptions,
+  TransactionLimits,
   Host,
   KeyCount,
   Keyspace,
@@ -18,12 +23,17 @@ import type {
   KeySelection,
   StoredValue,
 } from "./host.ts";
-import { Session } from "./session.ts";
+import { Session } from "./session/session.ts";
 
 /** A store in memory, with a clock that stands still. */
 export class MemoryKeyspace implements Keyspace {
   readonly maxKeyBytes = 2048;
   readonly maxValueBytes = 10_000;
+  readonly transactionLimits: TransactionLimits = {
+    maxKeys: 20_000,
+    maxWrittenBytes: 1_000_000,
+    maxLoadedBytes: 10_000_000,
+  };
   readonly values: Map<string, StoredValue> = new Map();
   /** Each operation so far, as in `put redis/0/a`. */
   readonly operations: string[] = [];
@@ -51,7 +61,7 @@ export class MemoryKeyspace implements Keyspace {
   async delete(key: string): Promise<boolean> {
     await this.#begin(`delete ${key}`);
     const existed = this.#live(key) !== undefined;
-    this.values.delete(key);
+    this.#apply(key, { next: null });
     return existed;
   }
 
@@ -60,15 +70,34 @@ export class MemoryKeyspace implements Keyspace {
     await this.#begin(`modify ${key}`);
     // A consensus round that has lost a race evaluates the change again.
     change(undefined, this.time);
-    const current = this.#live(key);
-    const version = String(this.#versions.get(key));
-    const { next, result } = change(current && { ...current, version }, this.time);
+    const changed = change(this.#live(key), this.time);
+    this.#apply(key, changed);
+    return changed.result;
+  }
 
-    if (next === null) {
-      this.values.delete(key);
-    } else if (next !== undefined) {
-      this.#store(key, next);
-    }
+  async getAll(keys: readonly string[], { beforeLoad }: ReadOptions): Promise<FoundKey[]> {
+    await this.#begin(`getAll ${keys.join(" ")}`);
+    const found = keys.map((key) => this.#find(key));
+    beforeLoad?.(found.reduce((sum, { current }) => sum + (current?.value.length ?? 0), 0));
+    return found;
+  }
+
+  async modifyAll<T>(
+    keys: readonly string[],
+    change: KeysChangeFunction<T>,
+    hints?: ChangeHints,
+  ): Promise<T> {
+    this.lastHints = hints;
+    await this.#begin(`modifyAll ${keys.join(" ")}`);
+    change(
+      keys.map(() => ({ current: undefined, version: "stale" })),
+      this.time,
+    );
+    const { changes, result } = change(
+      keys.map((key) => this.#find(key)),
+      this.time,
+    );
+    changes.forEach((each, key) => this.#apply(key, each));
     return result;
   }
 
@@ -96,6 +125,18 @@ export class MemoryKeyspace implements Keyspace {
       .filter((key) => partitions?.has(Math.floor(hashKey(key) / BUCKETS_PER_PARTITION)) ?? true);
     const expiring = keys.filter((key) => this.#live(key)?.expiresAt !== undefined);
     return { keyCount: keys.length, expiringCount: expiring.length };
+  }
+
+  #find(key: string): FoundKey {
+    return { current: this.#live(key), version: String(this.#versions.get(key) ?? "") };
+  }
+
+  #apply(key: string, { next, leavesTombstone }: Omit<Changed<unknown>, "result">): void {
+    if (next) {
+      this.#store(key, next);
+    } else if (next === null && (this.values.delete(key) || leavesTombstone === true)) {
+      this.#versions.set(key, (this.#versions.get(key) ?? 0) + 1);
+    }
   }
 
   async #begin(operation: string): Promise<void> {

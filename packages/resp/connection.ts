@@ -21,7 +21,7 @@ import { clearTimeout, performance, setImmediate, setTimeout } from "@dnd/async"
 import { PipelineDetector } from "./cluster/pipeline_detector.ts";
 import type { Reserve } from "./host.ts";
 import { type Parsed, RequestParser } from "./parser.ts";
-import type { Session } from "./session.ts";
+import type { Session } from "./session/session.ts";
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -342,7 +342,7 @@ export class Connection {
 
   #hasRoom(): boolean {
     const { length } = this.#pending;
-    if (!this.#session.isAuthenticated && length > 0) {
+    if ((!this.#session.isAuthenticated || this.#session.isBlocked) && length > 0) {
       return false;
     }
 

@@ -3,7 +3,7 @@ import { setImmediate, setTimeout } from "node:timers/promises";
 import { expect } from "chai";
 import { Connection, type MemoryLease } from "./connection.ts";
 import type { Keyspace } from "./host.ts";
-import { Session } from "./session.ts";
+import { Session } from "./session/session.ts";
 
 const MAX_VALUE_BYTES = 1024;
 
@@ -28,6 +28,7 @@ class Fixture {
     const keyspace: Keyspace = {
       maxKeyBytes: 100,
       maxValueBytes: MAX_VALUE_BYTES,
+      transactionLimits: { maxKeys: 10, maxWrittenBytes: 100, maxLoadedBytes: 100 },
       now: () => 0,
       get: (key) =>
         new Promise((resolve) => {
@@ -37,6 +38,8 @@ class Fixture {
       put: unused,
       delete: unused,
       modify: unused,
+      getAll: unused,
+      modifyAll: unused,
       scan: unused,
       scanAll: () => expect.fail(),
       deletePrefix: unused,

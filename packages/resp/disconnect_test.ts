@@ -4,7 +4,7 @@ import { setImmediate, setTimeout } from "node:timers/promises";
 import { expect } from "chai";
 import { MemoryHost } from "./_test_host.ts";
 import { Connection } from "./connection.ts";
-import { Session } from "./session.ts";
+import { Session } from "./session/session.ts";
 
 async function until(condition: () => boolean): Promise<void> {
   for (let attempt = 0; attempt < 2_000 && !condition(); attempt++) {
@@ -63,7 +63,7 @@ describe("An orderly close during a long read", () => {
     expect(host.keyspace.values).to.include.keys(keys.map((key) => `redis/0/${key}`));
   });
 
-  for (const read of ["KEYS *", "EVAL_RO return 1 b", "EVAL return 0", "SCRIPT EXISTS a b"]) {
+  for (const read of ["KEYS *", "EVAL return 0", "SCRIPT EXISTS a b"]) {
     it(`stops ${read} in a transaction whose script writes`, async () => {
       const host = new MemoryHost();
 

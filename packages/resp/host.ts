@@ -1,11 +1,24 @@
 // What the commands need from the server that runs them. Keys here are those of the store, which
 // include the prefix of their database (see keys.ts).
 
-import type { ChangeFunction, LikelyEffect, StoredValue } from "@dnd/api";
+import type {
+  ChangeFunction,
+  FoundKey,
+  KeysChangeFunction,
+  LikelyEffect,
+  StoredValue,
+} from "@dnd/api";
 import type { Stopwatch } from "@dnd/async";
 import type { SlotMap } from "./cluster/slot_map.ts";
 
-export type { Changed, ChangeFunction, LikelyEffect, StoredValue } from "@dnd/api";
+export type {
+  Changed,
+  ChangeFunction,
+  FoundKey,
+  KeysChangeFunction,
+  LikelyEffect,
+  StoredValue,
+} from "@dnd/api";
 
 /** What is known of a value without its bytes. */
 export interface ValueHeader extends Omit<StoredValue, "value"> {
@@ -87,6 +100,25 @@ export interface ChangeHints {
   inputBytes?: number | undefined;
 }
 
+/** What a read needs of a value: its header, that with its content type, or also its bytes. */
+export type ReadDetail = "header" | "type" | "value";
+
+export interface ReadOptions {
+  detail: ReadDetail;
+  requester?: Requester | undefined;
+  /** Call this with the size of the values before loading them. If it throws, reject with that. */
+  beforeLoad?: ((bytes: number) => void) | undefined;
+}
+
+/** What one call of `getAll` or `modifyAll` may have. */
+export interface TransactionLimits {
+  maxKeys: number;
+  /** The size of the new values. */
+  maxWrittenBytes: number;
+  /** The size of the current values. */
+  maxLoadedBytes: number;
+}
+
 /**
  * The store behind a connection. Methods reject with a `DndError`, whose `outcome` is reported.
  * Once a `signal` has aborted, they read no further page, and reject with its reason.
@@ -96,10 +128,12 @@ export interface Keyspace {
   readonly maxKeyBytes: number;
   /** The largest value, in bytes. */
   readonly maxValueBytes: number;
+  /** Beyond these, `getAll` and `modifyAll` reject with `value-too-large`. */
+  readonly transactionLimits: TransactionLimits;
   /**
    * Whether `get`, `put` and `delete` keep working in outages in which `modify` fails. Commands
-   * then avoid `modify` where they can: DEL uses `delete`, and a pipeline is not combined into one
-   * change. Default: false.
+   * then avoid `modify` and transactions where they can: DEL uses `delete`, MSET is not atomic, and
+   * a pipeline is not combined into one change. Default: false.
    */
   readonly isAlwaysWritable?: boolean;
   /** The time by which values expire, in Unix milliseconds. */
@@ -117,11 +151,19 @@ export interface Keyspace {
   put(key: string, value: StoredValue, ttlMs?: number, requester?: Requester): Promise<void>;
   /** Deletes a key, and resolves to whether it existed. That need not be atomic with the delete. */
   delete(key: string, requester?: Requester): Promise<boolean>;
-  /**
-   * Applies a change atomically and at most once, and resolves to its result. RENAME notices a
-   * concurrent write only if the change is given the `version` of the value.
-   */
+  /** Applies a change atomically and at most once, and resolves to its result. */
   modify<T>(key: string, change: ChangeFunction<T>, hints?: ChangeHints): Promise<T>;
+  /** Reads distinct keys as of one moment. Each write and delete gives a key a new version. */
+  getAll(
+    keys: readonly string[],
+    options: ReadOptions,
+  ): Promise<FoundKey<StoredValue | ValueHeader>[]>;
+  /** Like `modify`, for distinct keys. It changes all of them or none. */
+  modifyAll<T>(
+    keys: readonly string[],
+    change: KeysChangeFunction<T>,
+    hints?: ChangeHints,
+  ): Promise<T>;
   /** Lists a page of keys. A key that exists throughout a scan is on one of its pages. */
   scan(request: KeyScan, signal?: AbortSignal): Promise<ScanPage>;
   /** Lists all pages of keys. Like the two methods below, it is long work, and may be paced. */

@@ -10,17 +10,35 @@
  * // A store in memory, which ignores expiry.
  * const values = new Map<string, StoredValue>();
  * const keysOf = (prefix: string) => [...values.keys()].filter((key) => key.startsWith(prefix));
+ * const versions = new Map<string, string>();
+ * const find = (key: string) => ({ current: values.get(key), version: versions.get(key) ?? "" });
+ * function store(key: string, next: StoredValue | null | undefined): void {
+ *   if (next === null) {
+ *     values.delete(key);
+ *   } else if (next !== undefined) {
+ *     values.set(key, next);
+ *   }
+ *   if (next !== undefined) {
+ *     versions.set(key, crypto.randomUUID());
+ *   }
+ * }
+ *
  * const keyspace: Keyspace = {
  *   maxKeyBytes: 2048,
  *   maxValueBytes: 1024,
+ *   transactionLimits: { maxKeys: 1000, maxWrittenBytes: 2 ** 20, maxLoadedBytes: 2 ** 20 },
  *   now: Date.now,
  *   get: async (key) => values.get(key),
- *   put: async (key, value) => void values.set(key, value),
- *   delete: async (key) => values.delete(key),
+ *   put: async (key, value) => store(key, value),
+ *   async delete(key) {
+ *     const existed = values.has(key);
+ *     store(key, null);
+ *     return existed;
+ *   },
  *   async deletePrefix(prefix, { except, beforePage }) {
  *     beforePage?.();
  *     for (const key of keysOf(prefix).filter((each) => !except?.has(each))) {
- *       values.delete(key);
+ *       store(key, null);
  *     }
  *   },
  *   scan: async ({ prefix }) => ({ keys: keysOf(prefix) }),
@@ -33,11 +51,13 @@
  *   },
  *   async modify(key, change) {
  *     const { next, result } = change(values.get(key), Date.now());
- *     if (next === null) {
- *       values.delete(key);
- *     } else if (next !== undefined) {
- *       values.set(key, next);
- *     }
+ *     store(key, next);
+ *     return result;
+ *   },
+ *   getAll: async (keys) => keys.map(find),
+ *   async modifyAll(keys, change) {
+ *     const { changes, result } = change(keys.map(find), Date.now());
+ *     changes.forEach(({ next }, key) => store(key, next));
  *     return result;
  *   },
  * };
@@ -62,6 +82,11 @@ export type {
   CommandReport,
   CommandStatus,
   FlushRecord,
+  FoundKey,
+  KeysChangeFunction,
+  ReadDetail,
+  ReadOptions,
+  TransactionLimits,
   Flush,
   FullScan,
   Host,
@@ -83,4 +108,4 @@ export { buildSlotMap, type ClusterNode, hasLostMaster, type SlotMap } from "./c
 export type { CommandSpec } from "./commands/command.ts";
 export { SUPPORTED_COMMANDS } from "./commands/table.ts";
 export { Connection, type ConnectionOptions, type MemoryLease } from "./connection.ts";
-export { Session } from "./session.ts";
+export { Session } from "./session/session.ts";

@@ -33,18 +33,22 @@ describe("Permissions", () => {
   const isIn = (prefixes: readonly string[], key = "") => prefixes.some((p) => key.startsWith(p));
   const deletedKeys = () => STORE_KEYS.filter((key) => !host.keyspace.values.has(key));
 
-  for (const { name, group, arity, access, keys } of SUPPORTED_COMMANDS) {
+  for (const { name, group, arity, access, keys, keyCountAt } of SUPPORTED_COMMANDS) {
+    const countsKeys = keyCountAt !== undefined && group !== "scripting";
+    const namesKeys = keys !== undefined || countsKeys;
+
     it(`confines ${name} to the keys of each password`, async () => {
       for (const [password, { read, write }] of Object.entries(PASSWORDS)) {
         const permitted = access === "write" ? write : read;
 
-        for (const key of keys === undefined ? [name === "keys" ? "*" : "0"] : KEYS) {
+        for (const key of namesKeys ? KEYS : [name === "keys" ? "*" : "0"]) {
           const words = name.split("|");
           const operand = name.includes("lex") ? "[7" : "7";
-          const args = [key, name === "rename" ? key : operand, operand].slice(
-            0,
-            Math.abs(arity) - words.length,
-          );
+          const args = [key, keys?.[1] === 1 || keys?.[2] === 2 ? operand : `${key}:2`, operand];
+          if (countsKeys) {
+            args.splice(keyCountAt - 1, 2, "1", key);
+          }
+          args.splice(Math.abs(arity) - words.length);
           const command = [...words, ...args].join(" ");
           const label = `${command} as ${password}`;
 
@@ -53,18 +57,25 @@ describe("Permissions", () => {
             host.keyspace.values.clear();
           }
           const [alone] = await send(command);
+          if (name.startsWith("rename")) {
+            host.keyspace.values.set(`redis/0/${key}`, { value: Buffer.from("1") });
+          }
           const [, queued, executed] = await send("multi", command, "exec");
 
           const isOnScripts = (operation: string) => operation.includes(" redis/scripts/");
           for (const operation of host.keyspace.operations.filter((each) => !isOnScripts(each))) {
-            expect(isIn(permitted, operation.split(" ")[1]), `${label}: ${operation}`).to.equal(
-              true,
-            );
+            const [, ...used] = operation.split(" ");
+            expect(
+              used.filter((each) => !isIn(permitted, each)),
+              label,
+            ).to.deep.equal([]);
           }
-          if (keys === undefined) {
+          if (!namesKeys) {
             continue;
           }
-          if (isIn(permitted, `redis/0/${key}`)) {
+          if (name === "watch") {
+            expect(alone, label).to.match(isIn(read, `redis/0/${key}`) ? /^\+OK/ : /^-NOPERM/);
+          } else if (isIn(permitted, `redis/0/${key}`)) {
             expect([alone, queued, executed].join(), label).not.to.match(/-[A-Z]{3}/);
           } else {
             expect([alone, queued, executed].join(), label).to.match(
@@ -98,6 +109,29 @@ describe("Permissions", () => {
     expect(replies.slice(0, 2)).to.deep.equal([":2", "$1 1"]);
     replies.slice(2).forEach((reply) => expect(reply).to.match(/^-NOPERM/));
     expect(host.keyspace.operations).not.to.include("modify redis/0/shared:a");
+  });
+
+  it("needs only the permission to read the source of a copy, and each key of a script", async () => {
+    const send = await signIn("mixed");
+    const run = (source: string, key: string) => ["eval", source, "2", "own:a", key];
+
+    const replies = await send(
+      "copy shared:a own:b",
+      "sunionstore own:c shared:b",
+      run("return redis.call('incrby', KEYS[1], redis.call('get', KEYS[2]))", "shared:a"),
+      run("return 7", "secret"),
+      "copy own:a shared:b",
+      "copy secret own:d",
+      "copy own:a own:d db 1",
+      "zunionstore own:c 2 own:e secret",
+      run("return redis.call('del', KEYS[1], KEYS[2])", "shared:a"),
+      run("redis.call('del', KEYS[1]) redis.pcall('get', KEYS[2])", "secret"),
+    );
+
+    expect(replies.slice(0, 4)).to.deep.equal([":1", ":0", ":2", ":7"]);
+    replies.slice(4).forEach((reply) => expect(reply).to.match(/^-NOPERM/));
+    expect(deletedKeys()).to.deep.equal([]);
+    expect(host.keyspace.operations.join()).not.to.include("secret");
   });
 
   it("refuses the whole of a command with one forbidden key", async () => {

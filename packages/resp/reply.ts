@@ -20,8 +20,8 @@ export type ProtocolVersion = 2 | 3;
 export class ReplyError extends Error {}
 
 /**
- * An error for a use of a command that Redis supports and dnd does not, such as MSETNX with several
- * keys. It is also reported to the operator.
+ * An error for a use of a command that Redis supports and dnd does not, such as a script that calls
+ * LPUSH. It is also reported to the operator.
  */
 export class UnsupportedError extends ReplyError {
   /** A few lowercase words for the log. */
@@ -45,7 +45,7 @@ export class RefusalError extends ReplyError implements Refusal {
 
 /**
  * Strings and bytes are bulk strings, and numbers are integers. In RESP2, a `double` is a bulk
- * string, and `pairs` are one flat array. An `encoded` reply must be valid in both versions.
+ * string, and `pairs` are one flat array. An `encoded` reply is sent as it is.
  */
 export type Reply =
   | null
@@ -64,6 +64,12 @@ export type Reply =
   | { encoded: Uint8Array };
 
 export const OK: Reply = { simple: "OK" };
+
+/** RESP2 tells this from the null of a bulk string. */
+export const NULL_ARRAY: Record<ProtocolVersion, Reply> = {
+  2: { encoded: Buffer.from("*-1\r\n") },
+  3: null,
+};
 
 /** Estimates the memory that a reply takes until it has been sent, in bytes. */
 export function sizeOf(reply: Reply): number {
@@ -139,10 +145,7 @@ export function toText(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");
 }
 
-/**
- * A command has exceeded a limit on time or memory. All changes that its transaction has made to
- * the command's key are discarded.
- */
+/** A command has exceeded a limit. All changes of its transaction are discarded. */
 export class LimitError extends RefusalError {
   constructor(message: string) {
     super("execution", message);
@@ -151,3 +154,6 @@ export class LimitError extends RefusalError {
 
 /** The result of a script that has changed nothing and must run again. No client receives it. */
 export const INTERRUPTED: ReplyError = new ReplyError("ERR the script was interrupted");
+
+/** The result of the step that aborts EXEC after WATCH. No client receives it. */
+export const WATCHED_KEY_CHANGED: ReplyError = new ReplyError("ERR a watched key has changed");

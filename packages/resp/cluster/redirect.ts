@@ -9,7 +9,7 @@
 // Many clients do not follow a redirect within a pipeline or a transaction, so neither starts one.
 import { DndError, slotOf } from "@dnd/api";
 import { performance } from "@dnd/async";
-import type { CommandSpec } from "../commands/command.ts";
+import { type CommandSpec, keyArguments } from "../commands/command.ts";
 import type { ClusterState } from "../host.ts";
 import { ReplyError } from "../reply.ts";
 import { type ClusterNode, endpointOf, partitionOfSlot, type SlotMap } from "./slot_map.ts";
@@ -119,7 +119,7 @@ export class Router {
   route(
     request: readonly Buffer[],
     spec: CommandSpec,
-    { isLone, isQueued }: { isLone: boolean; isQueued: boolean },
+    { isLone, isInTransaction }: { isLone: boolean; isInTransaction: boolean },
   ): ReplyError | undefined {
     const wasAsking = this.#isAsking;
     this.#isAsking = spec.name === "asking";
@@ -135,7 +135,7 @@ export class Router {
     }
 
     const [slot, ...otherSlots] = new Set(keys.map(slotOf));
-    if (slot === undefined || otherSlots.length > 0 || isQueued || wasAsking) {
+    if (slot === undefined || otherSlots.length > 0 || isInTransaction || wasAsking) {
       return undefined;
     }
 
@@ -179,19 +179,4 @@ export class Router {
 export function clusterDownError({ reason }: { reason: string }): ReplyError {
   const cause = new DndError("unavailable", reason, { status: 503 });
   return new ReplyError(`CLUSTERDOWN ${reason}`, { cause });
-}
-
-/** Returns the arguments by which a client routes a request. */
-function keyArguments(request: readonly Buffer[], { name, keys }: CommandSpec): Buffer[] {
-  if (name.startsWith("eval")) {
-    const keyCount = Number(request[2]?.toString());
-    return keyCount > 0 ? request.slice(3, 3 + keyCount) : [];
-  }
-  if (keys === undefined) {
-    return [];
-  }
-
-  const [first, last, step] = keys;
-  const end = (last < 0 ? request.length + last : last) + 1;
-  return request.slice(first, end).filter((_, index) => index % step === 0);
 }

@@ -94,12 +94,12 @@ export class Planner<Value> {
 
   /** Keeps the expiry time, and deletes the key with its last member. */
   edit(key: Buffer, client: ClientState, edit: Edit<Value>): Plan {
-    return modifyKey(toKey(key, client), (current) => this.#apply(edit, current, client));
+    return modifyKey(toKey(key, client), (current) => this.apply(edit, current, client));
   }
 
   /** Like {@linkcode edit}, for a command that nearly always changes the collection. */
   rewrite(key: Buffer, client: ClientState, edit: Edit<Value>): Plan {
-    return rewriteKey(toKey(key, client), (current) => this.#apply(edit, current, client));
+    return rewriteKey(toKey(key, client), (current) => this.apply(edit, current, client));
   }
 
   /** HDEL, SREM and ZREM. */
@@ -130,7 +130,17 @@ export class Planner<Value> {
     });
   }
 
-  #apply(edit: Edit<Value>, current: StoredValue | undefined, client: ClientState): Changed<Reply> {
+  /** Returns a new collection, or null if it has no members. */
+  create(members: Members<Value>, client: ClientState): StoredValue | null {
+    const fill = (editor: Editor<Value>) => {
+      members.forEach((value, name) => editor.set(name, value));
+      return null;
+    };
+    return this.apply(fill, undefined, client).next ?? null;
+  }
+
+  /** Returns what an edit makes of a value. */
+  apply(edit: Edit<Value>, current: StoredValue | undefined, client: ClientState): Changed<Reply> {
     const previous = collectionOf(current, this.#type);
     const editor = new Editor(previous.members, (bytes) => this.#checkLength(bytes, client));
     const result = edit(editor);

@@ -19,13 +19,16 @@ export function parseDouble(text: string): number | undefined {
   return DECIMAL.test(text) ? Number(text) : undefined;
 }
 
-export function toScore(argument: Buffer): number {
+export function toScore(
+  argument: Buffer,
+  complaint: string = "value is not a valid float",
+): number {
   const text = toText(argument);
   const score = parseDouble(text);
   const hasNonZeroDigit = /^[^e]*[1-9]/i.test(text);
   const isOutOfRange = hasNonZeroDigit && (score === 0 || !Number.isFinite(score));
   if (score === undefined || isOutOfRange) {
-    throw new ReplyError("ERR value is not a valid float");
+    throw new ReplyError(`ERR ${complaint}`);
   }
   return score;
 }

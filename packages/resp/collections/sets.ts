@@ -1,12 +1,51 @@
-import { type Command, FIRST_KEY } from "../commands/command.ts";
+import { toKey } from "../commands/arguments.ts";
+import {
+  type Args,
+  type ClientState,
+  type Command,
+  FIRST_KEY,
+  onKeys,
+  type Plan,
+} from "../commands/command.ts";
+import { collectionOf } from "../commands/types.ts";
 import { fromStored, SET, toStored } from "./encoding.ts";
-import { namesOf, Planner } from "./plans.ts";
+import { type Editor, namesOf, Planner } from "./plans.ts";
 import { sample, toPopCount, toSampler } from "./sampling.ts";
 
 const READS_SET = { group: "set", access: "read", keys: FIRST_KEY } as const;
 const WRITES_SET = { group: "set", access: "write", keys: FIRST_KEY } as const;
 
 const sets = new Planner(SET);
+
+function planMove([from, to, member]: Args, client: ClientState): Plan {
+  const [source, destination, name] = [toKey(from, client), toKey(to, client), toStored(member)];
+  const remove = (editor: Editor<true>) => editor.delete([name]);
+  const add = (editor: Editor<true>) => Number(editor.members.has(name) || editor.set(name, true));
+
+  return onKeys({
+    keys: [source, destination],
+    kind: "modify",
+    run(workspace) {
+      const [giver, taker] = [workspace.get(source), workspace.get(destination)];
+      if (giver === undefined) {
+        return 0;
+      }
+      collectionOf(taker, SET);
+      const isMember = collectionOf(giver, SET).members.has(name);
+      if (!isMember || source === destination) {
+        return Number(isMember);
+      }
+
+      // Add first, because the destination may be full.
+      const added = sets.apply(add, taker, client).next;
+      if (added !== undefined) {
+        workspace.set(destination, added);
+      }
+      workspace.set(source, sets.apply(remove, giver, client).next ?? null);
+      return 1;
+    },
+  });
+}
 
 export const SET_COMMANDS: Command[] = [
   {
@@ -27,6 +66,14 @@ export const SET_COMMANDS: Command[] = [
     summary: "Removes members, and with the last one the key.",
     arity: -3,
     plan: (args, client) => sets.remove(args, client),
+  },
+  {
+    ...WRITES_SET,
+    name: "smove",
+    summary: "Moves a member from one set to another.",
+    arity: 4,
+    keys: [1, 2, 1],
+    plan: planMove,
   },
   {
     ...WRITES_SET,

@@ -5,22 +5,26 @@
 import { startStopwatch } from "../stopwatch.ts";
 
 /**
- * One decoding, two orders and one copy. Commands can cause more, for example by discarding their
+ * One decoding, two orders and one copy of each key. Commands can cause more, for example by discarding their
  * edits, and that counts as their own work.
  */
-const MAX_SETUP_STEPS = 4;
+const SETUP_STEPS_PER_KEY = 4;
+
+/** An operation keeps this many decoded collections, for a script that alternates between them. */
+const MAX_DECODED = 16;
 
 export interface Setup {
-  stepCount: number;
+  remainingSteps: number;
   cpuMs: number;
+  decoded?: Map<object, unknown>;
 }
 
 /** Operations compute synchronously, so only one is measured at a time. */
 let current: Setup | undefined;
 
 /** Runs the commands of an operation, and keeps `setup` up to date meanwhile. */
-export function measureSetup<T>(run: (setup: Readonly<Setup>) => T): T {
-  current = { stepCount: 0, cpuMs: 0 };
+export function measureSetup<T>(keyCount: number, run: (setup: Readonly<Setup>) => T): T {
+  current = { remainingSteps: SETUP_STEPS_PER_KEY * keyCount, cpuMs: 0 };
   try {
     return run(current);
   } finally {
@@ -28,15 +32,30 @@ export function measureSetup<T>(run: (setup: Readonly<Setup>) => T): T {
   }
 }
 
+/** Returns what `decode` has made of a value earlier in the same operation, or else calls it. */
+export function decodeOnce<T>(value: object, decode: () => T): T {
+  if (current === undefined) {
+    return decode();
+  }
+
+  const decoded = (current.decoded ??= new Map());
+  const members = (decoded.get(value) as T | undefined) ?? decode();
+  if (decoded.size >= MAX_DECODED && !decoded.has(value)) {
+    decoded.clear();
+  }
+  decoded.set(value, members);
+  return members;
+}
+
 /** Runs one step of the setup. Steps must not be nested. */
 export function asSetup<T>(step: () => T): T {
-  if (current === undefined || current.stepCount >= MAX_SETUP_STEPS) {
+  if (current === undefined || current.remainingSteps === 0) {
     return step();
   }
 
   const readCpuMs = startStopwatch();
   const result = step();
-  current.stepCount++;
+  current.remainingSteps--;
   current.cpuMs += readCpuMs();
   return result;
 }

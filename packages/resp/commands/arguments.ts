@@ -50,12 +50,18 @@ export function toInteger(
   return integer;
 }
 
-/** Returns the store's key for a key in the client's database. */
-export function toKey(key: Buffer, { database, host }: ClientState): string {
+/** Like {@linkcode toKey}, but returns undefined for a key that is too long. */
+export function toKeyIfValid(key: Buffer, { database, host }: ClientState): string | undefined {
   const { maxKeyBytes } = host.keyspace;
   const storeKey = databasePrefix(database) + escapeKey(key.subarray(0, maxKeyBytes));
-  if (Buffer.byteLength(storeKey) > maxKeyBytes) {
-    const limit = maxKeyBytes - databasePrefix(database).length;
+  return Buffer.byteLength(storeKey) > maxKeyBytes ? undefined : storeKey;
+}
+
+/** Returns the store's key for a key in the client's database. */
+export function toKey(key: Buffer, client: ClientState): string {
+  const storeKey = toKeyIfValid(key, client);
+  if (storeKey === undefined) {
+    const limit = client.host.keyspace.maxKeyBytes - databasePrefix(client.database).length;
     throw new RefusalError(
       "key-size",
       `ERR key of ${key.length} bytes is too long: the limit is ${limit} bytes, and a byte that ` +

@@ -1,8 +1,7 @@
-// A command turns its arguments into a plan without any I/O. Most plans are pure functions from the
-// state of one key to the next. Several of those compose into one, which is all that a transaction
-// or a script needs to be atomic on that key.
+// A command turns its arguments into a plan without any I/O. Most plans consist of *steps*, which
+// are pure functions of the keys that they name. Several of those compose into one, which is all
+// that a transaction or a script needs to be atomic.
 import type {
-  Changed,
   ChangeFunction,
   FlushRecord,
   Host,
@@ -12,22 +11,25 @@ import type {
   Reserve,
   ScanPage,
   StoredValue,
-  Requester,
 } from "../host.ts";
 import { type ProtocolVersion, type Reply, ReplyError } from "../reply.ts";
 import type { ScriptClient } from "../scripting/script_client.ts";
+import type { Workspace } from "./workspace.ts";
 
-/** What a command does to one key. `change` may throw a `ReplyError`, and then has no effect. */
+/** What a command does to its keys. */
 export interface Step {
-  key: string;
+  keys: readonly string[];
+  /** The keys that need the permission of the command, if the others are only read. Default: all. */
+  writtenKeys?: readonly string[];
   /**
    * A `read` changes nothing, and a `write` ignores the old state. A `delete` needs that state only
    * for its reply. Only a `modify`, whose new state depends on the old one, always needs consensus.
    */
   kind: "read" | "write" | "delete" | "modify";
-  change: ChangeFunction<Reply>;
-  /** For a `read` that ignores the bytes: whether it needs only the header, or also the type. */
-  needs?: "header" | "type" | undefined;
+  /** May throw a `ReplyError`, but only before it has changed a key. */
+  run(workspace: Workspace): Reply;
+  /** For a `read` that ignores the bytes: the header, and with it the type or the version. */
+  needs?: "header" | "type" | "version" | undefined;
   /** For a `write`: whether its expiry time is a Unix time, instead of relative to `now`. */
   hasAbsoluteExpiry?: boolean;
   /** For a `modify`: what it nearly always does, if that is known when the step is about to run. */
@@ -46,7 +48,7 @@ export interface Gate {
   prepare(): void;
   /** Resolves when `tryEnter` is worth calling. */
   wait(): Promise<void>;
-  /** Whether `change` may be called now. */
+  /** Whether the step may run now. */
   tryEnter(): boolean;
 }
 
@@ -81,16 +83,11 @@ export interface DatabasePlan {
   checkPermissions?: () => void;
 }
 
-/** A command that takes several operations of the store, or none on a key of a database. */
+/** A command that uses no key of a database, but has to wait for something else. */
 export interface TaskPlan {
   type: "task";
-  /** The keys that it changes. No other command of its connection uses them meanwhile. */
-  keys: string[];
-  /**
-   * Runs the command, and must call `onWrite` as soon as it has changed a key. If `keys` is empty,
-   * this is called at once, without waiting for earlier commands. The signal stops reads.
-   */
-  run(onWrite: () => void, signal: AbortSignal, requester: Requester): Promise<Reply>;
+  /** Is called at once, without waiting for earlier commands. The signal stops reads. */
+  run(signal: AbortSignal): Promise<Reply>;
 }
 
 export type Plan = (KeyPlan | DatabasePlan | TaskPlan) & {
@@ -136,6 +133,8 @@ export interface CommandSpec {
   access: "public" | "read" | "write";
   /** The positions of the first and the last key, and the distance between keys. */
   keys?: [first: number, last: number, step: number];
+  /** The position of a number, after which that many further keys follow. */
+  keyCountAt?: number;
 }
 
 /** The arguments of a command after its name. The arity guarantees the ones that it requires. */
@@ -169,34 +168,41 @@ export function replyWith(reply: Reply): Plan {
   return { type: "keys", steps: [], combine: () => reply };
 }
 
-/** The plan of a command on one key. */
-export function onKey(step: Step): Plan {
+/** The plan of a command with one step. */
+export function onKeys(step: Step): Plan {
   return { type: "keys", steps: [step], combine: ([reply = null]) => reply };
 }
 
 /** The plan of a command that has to wait for something other than a key. */
 export function task(run: (signal: AbortSignal) => Promise<Reply>): Plan {
-  return { type: "task", keys: [], run: (_onWrite, signal) => run(signal) };
+  return { type: "task", run };
 }
 
 type ReplyOf = (current: StoredValue | undefined, now: number) => Reply;
 
 export function readStep(key: string, replyOf: ReplyOf, needs?: Step["needs"]): Step {
-  return {
-    key,
-    kind: "read",
-    needs,
-    change: (current, now) => ({ result: replyOf(current, now) }),
-  };
+  return { keys: [key], kind: "read", needs, run: (each) => replyOf(each.get(key), each.now) };
 }
 
 /** Replies with the number of keys that it has deleted. */
 export function deleteStep(key: string): Step {
-  return { key, kind: "delete", change: (current) => ({ next: null, result: current ? 1 : 0 }) };
+  const run = changing(key, (current) => ({ next: null, result: current ? 1 : 0 }));
+  return { keys: [key], kind: "delete", run };
+}
+
+/** Returns the `run` of a step that applies a change to one key. */
+export function changing(key: string, change: ChangeFunction<Reply>): Step["run"] {
+  return (workspace) => {
+    const { next, leavesTombstone, result } = change(workspace.get(key), workspace.now);
+    if (next !== undefined) {
+      workspace.set(key, next, leavesTombstone);
+    }
+    return result;
+  };
 }
 
 export function readKey(key: string, replyOf: ReplyOf, needs?: Step["needs"]): Plan {
-  return onKey(readStep(key, replyOf, needs));
+  return onKeys(readStep(key, replyOf, needs));
 }
 
 export function modifyKey(
@@ -204,7 +210,7 @@ export function modifyKey(
   change: ChangeFunction<Reply>,
   likelyEffect?: LikelyEffect,
 ): Plan {
-  return onKey({ key, kind: "modify", change, likelyEffect });
+  return onKeys({ keys: [key], kind: "modify", run: changing(key, change), likelyEffect });
 }
 
 /** The plan of a command that changes its key unless it fails. */
@@ -220,16 +226,12 @@ export function renewKey(key: string, slackMs: number, change: ChangeFunction<Re
  * Applies a step, and returns a `ReplyError` as its reply instead of throwing it. As in Redis, a
  * step that fails does not undo the other steps of its transaction.
  */
-export function tryChange(
-  step: Step,
-  current: StoredValue | undefined,
-  now: number,
-): Changed<Reply> {
+export function tryStep(step: Step, workspace: Workspace): Reply {
   try {
-    return step.change(current, now);
+    return step.run(workspace);
   } catch (error) {
     if (error instanceof ReplyError) {
-      return { result: error };
+      return error;
     }
     throw error;
   }
@@ -239,10 +241,27 @@ export function hasArity({ length }: readonly Buffer[], { arity }: CommandSpec):
   return arity < 0 ? length >= -arity : length === arity;
 }
 
+/** Whether a command itself reads or writes the keys that it names, unlike EVAL and WATCH. */
+export function usesKeys(spec: Pick<CommandSpec, "keys" | "keyCountAt" | "group">): boolean {
+  const namesKeys = spec.keys !== undefined || spec.keyCountAt !== undefined;
+  return namesKeys && spec.group !== "scripting" && spec.group !== "transactions";
+}
+
 /** The keys that a plan names. */
 export function keysOf(plan: Plan): string[] {
-  if (plan.type === "databases") {
-    return [];
+  return plan.type === "keys" ? plan.steps.flatMap(({ keys }) => keys) : [];
+}
+
+/** Returns the arguments of a request that are keys. */
+export function keyArguments(request: readonly Buffer[], spec: CommandSpec): Buffer[] {
+  const { keys, keyCountAt } = spec;
+  const [first, last, step] = keys ?? [0, 0, 1];
+  const end = (last < 0 ? request.length + last : last) + 1;
+  const fixed = keys ? request.slice(first, end).filter((_, index) => index % step === 0) : [];
+  if (keyCountAt === undefined) {
+    return fixed;
   }
-  return plan.type === "task" ? plan.keys : plan.steps.map(({ key }) => key);
+
+  const count = Math.max(0, Number(request[keyCountAt]?.toString()));
+  return fixed.concat(request.slice(keyCountAt + 1, keyCountAt + 1 + count));
 }

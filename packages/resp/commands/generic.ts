@@ -152,7 +152,7 @@ function countOnes(replies: Reply[]): Reply {
 const DELETE: Command = {
   name: "del",
   group: "generic",
-  summary: "Deletes keys, each on its own, and returns how many existed.",
+  summary: "Deletes keys, and returns how many existed.",
   arity: -2,
   access: "write",
   keys: EVERY_ARGUMENT,

@@ -18,7 +18,7 @@ describe("Commands on all databases", () => {
     expect(info).to.include("db0:keys=1").and.not.include("db1");
   });
 
-  for (const commands of [["FLUSHALL"], ["MULTI", "DEL b", "FLUSHALL", "FLUSHALL", "EXEC"]]) {
+  for (const commands of [["FLUSHALL"], ["MULTI", "GET a", "FLUSHALL", "EXEC"]]) {
     it(`record what ${commands.join(", ")} has deleted before a failure`, async () => {
       let deletedCount = 0;
       const outcomes: string[] = [];

@@ -1,81 +1,121 @@
-// RENAME, as a copy and a delete. The source is deleted only after the copy is durable, and only if
-// it is still the version that was copied. A failure or a race can therefore leave the value under
-// both keys, but never under neither.
-import type { Keyspace, Requester, StoredValue } from "../host.ts";
+// Moving and copying a value of any type, with its expiry time.
+import type { StoredValue } from "../host.ts";
+import { DATABASE_COUNT } from "../keys.ts";
 import { OK, type Reply, ReplyError } from "../reply.ts";
-import { toKey } from "./arguments.ts";
-import type { Command } from "./command.ts";
-import { withExpiry } from "./expiry.ts";
+import { syntaxError, toInteger, toKey, toKeyword } from "./arguments.ts";
+import { type Args, type ClientState, type Command, onKeys, type Plan } from "./command.ts";
 
-interface Renaming {
-  source: string;
-  destination: string;
-  requester: Requester;
-  onWrite: () => void;
+const MAX_INT32 = 2 ** 31 - 1;
+
+/** A draft must not be shared, because its later versions reuse its memory. */
+function copyOf({ value, contentType, expiresAt }: StoredValue): StoredValue {
+  return { value, contentType, expiresAt };
 }
 
-async function rename(
-  keyspace: Keyspace,
-  { source, destination, requester, onWrite }: Renaming,
-): Promise<Reply> {
-  // Read through `modify` instead of `get`, because `Keyspace` promises the `version` of a value
-  // only to a change function. The delete below compares that version.
-  const copied = await keyspace.modify(source, (current) => ({ result: current }), {
-    likelyEffect: "read",
-  });
-  if (copied === undefined) {
-    throw new ReplyError("ERR no such key");
-  }
-  if (source === destination) {
-    return OK;
-  }
+function planRename([from, to]: Args, client: ClientState, mayReplace: boolean): Plan {
+  const [source, destination] = [toKey(from, client), toKey(to, client)];
+  const replyOf = (isRenamed: boolean): Reply => (mayReplace ? OK : Number(isRenamed));
 
-  await copyTo(keyspace, destination, copied, requester);
-  onWrite();
-
-  // If another client has written the source since the copy, deleting it would lose that write.
-  // The value then stays under both keys.
-  return keyspace.modify(
-    source,
-    (current) => {
-      const isRewritten = current !== undefined && current.version !== copied.version;
-      return { next: isRewritten ? undefined : null, result: OK };
+  return onKeys({
+    keys: [source, destination],
+    kind: "modify",
+    run(workspace) {
+      const value = workspace.get(source);
+      if (value === undefined) {
+        throw new ReplyError("ERR no such key");
+      }
+      if (source === destination || (!mayReplace && workspace.get(destination) !== undefined)) {
+        return replyOf(false);
+      }
+      workspace.set(destination, value);
+      workspace.set(source, null);
+      return replyOf(true);
     },
-    { likelyEffect: "write", requester },
-  );
+  });
 }
 
-/** Resolves once a majority has the copy, which a plain `put` on some stores does not ensure. */
-function copyTo(
-  keyspace: Keyspace,
-  destination: string,
-  copied: StoredValue,
-  requester: Requester,
-): Promise<void> {
-  if (keyspace.isAlwaysWritable !== true) {
-    return keyspace.put(destination, copied, undefined, requester);
+function parseCopyOptions(
+  args: readonly Buffer[],
+  client: ClientState,
+): { database: number; mayReplace: boolean } {
+  const options = { database: client.database, mayReplace: false };
+  for (let index = 0; index < args.length; index++) {
+    const keyword = toKeyword(args[index] as Buffer);
+    if (keyword === "replace") {
+      options.mayReplace = true;
+    } else if (keyword === "db" && index + 1 < args.length) {
+      options.database = toDatabase(args[++index] as Buffer);
+    } else {
+      throw syntaxError();
+    }
   }
-  return keyspace.modify(
-    destination,
-    (_, now) => ({ next: withExpiry(copied, copied.expiresAt, now), result: undefined }),
-    { likelyEffect: "write", inputBytes: copied.value.length, requester },
-  );
+
+  if (options.database !== 0 && client.host.clusterState !== undefined) {
+    throw new ReplyError("ERR Copying to another database is not allowed in cluster mode");
+  }
+  return options;
 }
 
-export const RENAME_COMMAND: Command = {
-  name: "rename",
+function toDatabase(argument: Buffer): number {
+  const database = Number(toInteger(argument));
+  if (database > MAX_INT32 || database < -MAX_INT32 - 1) {
+    const range = `${-MAX_INT32 - 1} and ${MAX_INT32}`;
+    throw new ReplyError(`ERR value is out of range, value must between ${range}`);
+  }
+  if (database < 0 || database >= DATABASE_COUNT) {
+    throw new ReplyError("ERR DB index is out of range");
+  }
+  return database;
+}
+
+function planCopy([from, to, ...options]: Args, client: ClientState): Plan {
+  const { database, mayReplace } = parseCopyOptions(options, client);
+  const [source, destination] = [toKey(from, client), toKey(to, { ...client, database })];
+  if (source === destination) {
+    throw new ReplyError("ERR source and destination objects are the same");
+  }
+
+  return onKeys({
+    keys: [source, destination],
+    writtenKeys: [destination],
+    kind: "modify",
+    run(workspace) {
+      const value = workspace.get(source);
+      if (value === undefined || (!mayReplace && workspace.get(destination) !== undefined)) {
+        return 0;
+      }
+      workspace.set(destination, copyOf(value));
+      return 1;
+    },
+  });
+}
+
+const ON_TWO_KEYS: Pick<Command, "group" | "access" | "keys"> = {
   group: "generic",
-  summary: "Copies a key to another name, and then deletes it. It is not atomic.",
-  arity: 3,
   access: "write",
   keys: [1, 2, 1],
-  plan([from, to], client) {
-    const [source, destination] = [toKey(from, client), toKey(to, client)];
-    return {
-      type: "task",
-      keys: [source, destination],
-      run: (onWrite, _signal, requester) =>
-        rename(client.host.keyspace, { source, destination, requester, onWrite }),
-    };
-  },
 };
+
+export const RENAME_COMMANDS: Command[] = [
+  {
+    ...ON_TWO_KEYS,
+    name: "rename",
+    summary: "Renames a key, and replaces any key of the new name.",
+    arity: 3,
+    plan: (args, client) => planRename(args, client, true),
+  },
+  {
+    ...ON_TWO_KEYS,
+    name: "renamenx",
+    summary: "Renames a key, unless a key of the new name exists.",
+    arity: 3,
+    plan: (args, client) => planRename(args, client, false),
+  },
+  {
+    ...ON_TWO_KEYS,
+    name: "copy",
+    summary: "Copies a key. Options: DB, REPLACE.",
+    arity: -3,
+    plan: planCopy,
+  },
+];

@@ -1,5 +1,3 @@
-import { setImmediate } from "node:timers/promises";
-import { DndError } from "@dnd/api";
 import { expect } from "chai";
 import { connect, MemoryHost, type Send } from "../_test_host.ts";
 
@@ -13,12 +11,6 @@ describe("RENAME", () => {
     await send("set a 1 px 5000");
   });
 
-  /** Runs an action before the nth operation of the store from now, counted from 0. */
-  function before(operationIndex: number, action: () => unknown): void {
-    let index = 0;
-    host.keyspace.intercept = () => (index++ === operationIndex ? action() : setImmediate());
-  }
-
   it("keeps its place among the commands on both keys, also in a transaction", async () => {
     const commands = ["incr a", "set b 9", "rename a b", "incr b", "exists a", "pttl b"];
 
@@ -27,34 +19,18 @@ describe("RENAME", () => {
     expect(replies.at(-1)).to.equal("*3 +OK *1 $1 a :4");
   });
 
-  for (const [index, outcome, values] of [
-    [0, "not applied", "*2 $1 1 $-1"],
-    [1, "not applied", "*2 $1 1 $-1"],
-    [2, "outcome unknown", "*2 $1 1 $1 1"],
-  ] as const) {
-    it(`keeps the value if operation ${index} fails`, async () => {
-      before(index, () => {
-        throw new DndError("quorum-unavailable", "No quorum", { outcome: "not-applied" });
-      });
+  it("succeeds for only one of several clients", async () => {
+    const replies = await Promise.all([1, 2, 3].map((n) => connect(host)(`rename a claimed${n}`)));
 
-      expect((await send("rename a b"))[0]).to.include(outcome);
-      expect(await send("mget a b")).to.deep.equal([values]);
-    });
-  }
-
-  it("keeps the writes that arrive between the copy and the delete", async () => {
-    before(2, () => connect(host)("set a 2", "set b 3"));
-
-    expect(await send("rename a b", "mget a b")).to.deep.equal(["+OK", "*2 $1 2 $1 3"]);
+    expect(replies.flat().sort()).to.deep.equal(["+OK", "-ERR no such key", "-ERR no such key"]);
   });
 
-  it("keeps the value while another client renames it back", async () => {
-    for (const index of [0, 1, 2]) {
-      await send("set a 1", "del b");
-      before(index, () => connect(host)("rename b a"));
+  it("and COPY leave values that later commands of a transaction change separately", async () => {
+    const strings = ["append a x", "copy a b", "append a y", "append b z", "mget a b"];
+    const sets = ["sadd s m", "copy s t", "sadd s n", "rename t u", "sadd u o", "sdiff s u"];
 
-      const [, existing] = await send("rename a b", "exists a b");
-      expect(existing, `before operation ${index}`).to.equal(":1");
-    }
+    const replies = await send("multi", ...strings, ...sets, "exec");
+
+    expect(replies.at(-1)).to.match(/ \$3 1xy \$3 1xz .* \*1 \$1 n$/);
   });
 });

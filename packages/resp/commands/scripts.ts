@@ -1,18 +1,16 @@
 // EVAL and SCRIPT. The folder scripting/ has what runs and stores the scripts.
 import { isUnderAny } from "../permissions.ts";
 import { OK, RefusalError, ReplyError } from "../reply.ts";
-import { type EvalRequest, Evaluation, READ_ONLY_SCRIPT } from "../scripting/evaluation.ts";
+import { type EvalRequest, Evaluation } from "../scripting/evaluation.ts";
 import { noScriptError } from "../scripting/script_client.ts";
 import { type Script, SCRIPTS_PREFIX, sha1Hex } from "../scripting/script_store.ts";
-import { toInteger, toKey, toKeyword } from "./arguments.ts";
-import { type Args, type ClientState, type Command, onKey, type Plan, task } from "./command.ts";
+import { toInteger, toKey, toKeyIfValid, toKeyword } from "./arguments.ts";
+import { type Args, type ClientState, type Command, onKeys, type Plan, task } from "./command.ts";
 
 const SHA_LENGTH = 40;
 
 /** Limits the arguments of SCRIPT EXISTS, which reads the store once for each of them. */
 const MAX_QUERIED_SCRIPTS = 1000;
-
-const NO_WRITE_PERMISSION = "NOPERM No permissions to write the key of the script";
 
 /** A script that only reads needs no more than a password that can read. */
 const SCRIPTING = { group: "scripting", access: "read" } as const;
@@ -64,31 +62,54 @@ function planEval(
 ): Plan {
   const findScript = find(script, client);
   const keys = rest.splice(0, toKeyCount(keyCount, rest.length));
-  const key = keys[0] && toKey(keys[0], client);
-  const isForbidden = key !== undefined && !mayWrite(client, key);
-  const writeRefusal = isReadOnly
-    ? READ_ONLY_SCRIPT
-    : isForbidden
-      ? NO_WRITE_PERMISSION
-      : undefined;
+  const { storeKeys, forbiddenKeys } = resolveKeys(keys, client);
+  const writableKeys = new Set(storeKeys.filter((key) => mayWrite(client, key)));
 
   // The script gets a copy of the client's state. It runs later, and by then a pipelined SELECT may
   // have changed the connection's database.
-  const request = { findScript, lookUp, keys, key, args: rest, writeRefusal };
-  const evaluation = new Evaluation({ ...request, client: { ...client, isScript: true } });
+  const request = { findScript, lookUp, keys, args: rest, isReadOnly };
+  const access = { storeKeys: new Set(storeKeys), writableKeys, forbiddenKeys };
+  const evaluation = new Evaluation({
+    ...request,
+    ...access,
+    client: { ...client, isScript: true },
+  });
 
-  if (key === undefined) {
+  if (storeKeys.length === 0) {
     return task((signal) => evaluation.runWithoutKey(signal));
   }
-  return onKey({
-    key,
-    kind: writeRefusal === undefined ? "modify" : "read",
-    change: (current, now) => evaluation.change(current, now),
+  return onKeys({
+    keys: storeKeys,
+    kind: isReadOnly || writableKeys.size === 0 ? "read" : "modify",
+    run: (workspace) => evaluation.run(workspace),
     gate: evaluation,
     get likelyEffect() {
       return evaluation.likelyEffect;
     },
   });
+}
+
+/**
+ * Some applications declare other arguments as further keys. One that is too long or not permitted
+ * is therefore left out, and fails the script only if that uses it.
+ */
+function resolveKeys(
+  declared: readonly Buffer[],
+  client: ClientState,
+): { storeKeys: string[]; forbiddenKeys: Set<string> } {
+  const readable = client.host.authenticate(client.password)?.read ?? [];
+  const storeKeys: string[] = [];
+  const forbiddenKeys = new Set<string>();
+
+  for (const [position, argument] of declared.entries()) {
+    const key = position === 0 ? toKey(argument, client) : toKeyIfValid(argument, client);
+    if (key !== undefined && (position === 0 || isUnderAny(readable, key))) {
+      storeKeys.push(key);
+    } else if (key !== undefined) {
+      forbiddenKeys.add(key);
+    }
+  }
+  return { storeKeys, forbiddenKeys };
 }
 
 /** @param lookUp finds the commands of `redis.call` in the table that these become part of */
@@ -98,14 +119,15 @@ export function scriptCommands(lookUp: LookUp): Command[] {
     name,
     summary,
     arity: -3,
+    keyCountAt: 2,
     scriptShaOf: ([script]) => script && (find === bySource ? sha1Hex(script) : parseSha(script)),
     plan: (args, client) =>
       planEval(args, client, { find, isReadOnly: name.endsWith("_ro"), lookUp }),
   });
 
   return [
-    evalCommand("eval", bySource, "Runs a Lua script, which may use only its first key."),
-    evalCommand("evalsha", bySha, "Runs a stored script, which may use only its first key."),
+    evalCommand("eval", bySource, "Runs a Lua script on the keys that it declares."),
+    evalCommand("evalsha", bySha, "Runs a stored script on the keys that it declares."),
     evalCommand("eval_ro", bySource, "Runs a Lua script that does not write."),
     evalCommand("evalsha_ro", bySha, "Runs a stored script that does not write."),
     {

@@ -1,6 +1,6 @@
 // Reading and writing values.
 import type { StoredValue } from "../host.ts";
-import { OK, UnsupportedError } from "../reply.ts";
+import { OK } from "../reply.ts";
 import { AppendedString } from "./appended_string.ts";
 import {
   arityError,
@@ -9,14 +9,16 @@ import {
   toInteger,
   toKey,
   toKeyword,
+  toPairs,
 } from "./arguments.ts";
 import {
+  changing,
   type ClientState,
   type Command,
   EVERY_ARGUMENT,
   FIRST_KEY,
   modifyKey,
-  onKey,
+  onKeys,
   type Plan,
   readKey,
   readStep,
@@ -86,12 +88,13 @@ function set(
 
   const { condition, reply } = options;
   const isBlind = !condition && !reply && options.expiry !== "keepttl";
+  const storeKey = toKey(key, client);
   return {
-    key: toKey(key, client),
+    keys: [storeKey],
     kind: isBlind ? "write" : "modify",
     hasAbsoluteExpiry: options.expiry === "exat" || options.expiry === "pxat",
     likelyEffect: condition === undefined ? "write" : undefined,
-    change(current, now) {
+    run: changing(storeKey, (current, now) => {
       const isRefused = condition === (current === undefined ? "xx" : "nx");
       if (isRefused) {
         return { result: reply === "get" ? valueOf(current) : null };
@@ -103,8 +106,8 @@ function set(
         options.expiry === "keepttl"
           ? { ...stored, expiresAt: current?.expiresAt }
           : withExpiry(stored, expiry?.(now), now);
-      return { next, result: reply === "get" ? valueOf(current) : OK };
-    },
+      return { next, leavesTombstone: true, result: reply === "get" ? valueOf(current) : OK };
+    }),
   };
 }
 
@@ -112,13 +115,29 @@ function valueOf(current: StoredValue | undefined): Uint8Array | null {
   return current ? stringOf(current).subarray() : null;
 }
 
-/** The plan of SETNX, and of MSETNX with one key. */
-function setIfAbsent(args: readonly [Buffer, Buffer], client: ClientState): Plan {
-  return {
-    type: "keys",
-    steps: [set("setnx", args, { condition: "nx" }, client)],
-    combine: ([reply]) => (reply === null ? 0 : 1),
-  };
+/** The steps that set pairs of a key and a value. */
+function setAll(commandName: string, args: readonly Buffer[], client: ClientState): Step[] {
+  if (args.length % 2 === 1) {
+    throw arityError(commandName);
+  }
+  return toPairs(args).map((pair) => set(commandName, pair, {}, client));
+}
+
+/** The plan of SETNX and MSETNX. */
+function setIfAbsent(commandName: string, args: readonly Buffer[], client: ClientState): Plan {
+  const steps = setAll(commandName, args, client);
+  const keys = steps.flatMap((step) => step.keys);
+  return onKeys({
+    keys,
+    kind: "modify",
+    run(workspace) {
+      if (keys.some((key) => workspace.get(key) !== undefined)) {
+        return 0;
+      }
+      steps.forEach((step) => step.run(workspace));
+      return 1;
+    },
+  });
 }
 
 /** Negative offsets count from the end. Redis moves those before the start to the first byte. */
@@ -162,7 +181,7 @@ export const STRING_COMMANDS: Command[] = [
   {
     ...READS_KEY,
     name: "mget",
-    summary: "Returns the values of several keys, each read on its own.",
+    summary: "Returns the values of several keys, as of one moment.",
     arity: -2,
     keys: EVERY_ARGUMENT,
     plan: (keys, client) => ({
@@ -182,7 +201,7 @@ export const STRING_COMMANDS: Command[] = [
     summary: "Sets the value of a key. Options: NX, XX, GET, EX, PX, EXAT, PXAT, KEEPTTL.",
     arity: -3,
     plan: ([key, value, ...options], client) =>
-      onKey(set("set", [key, value], parseOptions(options, SET_OPTIONS), client)),
+      onKeys(set("set", [key, value], parseOptions(options, SET_OPTIONS), client)),
   },
   {
     ...WRITES_KEY,
@@ -190,7 +209,7 @@ export const STRING_COMMANDS: Command[] = [
     summary: "Sets the value of a key, and its time to live in seconds.",
     arity: 4,
     plan: ([key, time, value], client) =>
-      onKey(set("setex", [key, value], { expiry: "ex", time }, client)),
+      onKeys(set("setex", [key, value], { expiry: "ex", time }, client)),
   },
   {
     ...WRITES_KEY,
@@ -198,55 +217,41 @@ export const STRING_COMMANDS: Command[] = [
     summary: "Sets the value of a key, and its time to live in milliseconds.",
     arity: 4,
     plan: ([key, time, value], client) =>
-      onKey(set("psetex", [key, value], { expiry: "px", time }, client)),
+      onKeys(set("psetex", [key, value], { expiry: "px", time }, client)),
   },
   {
     ...WRITES_KEY,
     name: "setnx",
     summary: "Sets the value of a key if it does not exist.",
     arity: 3,
-    plan: ([key, value], client) => setIfAbsent([key, value], client),
+    plan: ([key, value], client) => setIfAbsent("setnx", [key, value], client),
   },
   {
     ...WRITES_KEY,
     name: "msetnx",
-    summary: "The same as SETNX. More than one key is an error.",
+    summary: "Sets the values of several keys if none of them exists.",
     arity: -3,
-    plan([key, value, ...others], client) {
-      if (others.length % 2 === 1) {
-        throw arityError("msetnx");
-      }
-      if (others.length > 0) {
-        const message = "ERR MSETNX takes only one key, because several cannot be set atomically";
-        throw new UnsupportedError("msetnx with several keys", message);
-      }
-      return setIfAbsent([key, value], client);
-    },
+    keys: [1, -1, 2],
+    plan: (args, client) => setIfAbsent("msetnx", args, client),
   },
   {
     ...WRITES_KEY,
     name: "getset",
     summary: "Sets the value of a key, and returns the previous one.",
     arity: 3,
-    plan: ([key, value], client) => onKey(set("getset", [key, value], { reply: "get" }, client)),
+    plan: ([key, value], client) => onKeys(set("getset", [key, value], { reply: "get" }, client)),
   },
   {
     ...WRITES_KEY,
     name: "mset",
-    summary: "Sets the values of several keys, each on its own.",
+    summary: "Sets the values of several keys.",
     arity: -3,
     keys: [1, -1, 2],
-    plan(args, client) {
-      if (args.length % 2 === 1) {
-        throw arityError("mset");
-      }
-
-      const steps: Step[] = [];
-      for (let index = 0; index < args.length; index += 2) {
-        steps.push(set("mset", args.slice(index, index + 2) as [Buffer, Buffer], {}, client));
-      }
-      return { type: "keys", steps, combine: () => OK };
-    },
+    plan: (args, client) => ({
+      type: "keys",
+      steps: setAll("mset", args, client),
+      combine: () => OK,
+    }),
   },
   {
     ...WRITES_KEY,

@@ -1,17 +1,27 @@
 // The table of all commands, and COMMAND, which describes it.
 import { CLUSTER_COMMANDS } from "../cluster/commands.ts";
+import { ALGEBRA_COMMANDS } from "../collections/algebra.ts";
 import { HASH_COMMANDS } from "../collections/hashes.ts";
 import { SET_COMMANDS } from "../collections/sets.ts";
 import { SORTED_SET_COMMANDS } from "../collections/sorted_sets.ts";
-import { RefusalError, type Reply, ReplyError } from "../reply.ts";
+import { OK, RefusalError, type Reply, ReplyError } from "../reply.ts";
 import { arityError, MAX_QUOTED_BYTES, quote, toKeyword } from "./arguments.ts";
 import { CLIENT_COMMANDS } from "./client.ts";
-import { type Command, type CommandLookup, type CommandSpec, replyWith } from "./command.ts";
+import {
+  type Command,
+  type CommandLookup,
+  type CommandSpec,
+  EVERY_ARGUMENT,
+  hasArity,
+  keyArguments,
+  replyWith,
+  usesKeys,
+} from "./command.ts";
 import { COUNTER_COMMANDS } from "./counters.ts";
 import { DIAGNOSTIC_COMMANDS } from "./diagnostics.ts";
 import { EXPIRY_COMMANDS } from "./expiry.ts";
 import { GENERIC_COMMANDS } from "./generic.ts";
-import { RENAME_COMMAND } from "./rename.ts";
+import { RENAME_COMMANDS } from "./rename.ts";
 import { scriptCommands } from "./scripts.ts";
 import { STRING_COMMANDS } from "./strings.ts";
 
@@ -23,8 +33,19 @@ const TRANSACTION = { group: "transactions", arity: 1, access: "read" } as const
 /** The commands that the session carries out itself, and that a transaction does not queue. */
 const SESSION_COMMANDS: CommandSpec[] = [
   { ...TRANSACTION, name: "multi", summary: "Starts a transaction." },
-  { ...TRANSACTION, name: "exec", summary: "Runs a transaction, atomically for each of its keys." },
+  {
+    ...TRANSACTION,
+    name: "exec",
+    summary: "Runs a transaction, unless a watched key has changed.",
+  },
   { ...TRANSACTION, name: "discard", summary: "Abandons a transaction." },
+  {
+    ...TRANSACTION,
+    name: "watch",
+    summary: "Makes the next EXEC depend on keys staying as they are.",
+    arity: -2,
+    keys: EVERY_ARGUMENT,
+  },
   {
     name: "reset",
     group: "connection",
@@ -40,6 +61,14 @@ const SESSION_COMMANDS: CommandSpec[] = [
     access: "public",
   },
 ];
+
+/** A transaction queues it. Otherwise the session also forgets the watched keys. */
+const UNWATCH: Command = {
+  ...TRANSACTION,
+  name: "unwatch",
+  summary: "Stops watching all keys.",
+  plan: () => replyWith(OK),
+};
 
 const INTROSPECTION = { group: "server", access: "read", isCostly: true } as const;
 
@@ -65,6 +94,14 @@ const INTROSPECTION_COMMANDS: Command[] = [
     summary: "Describes the named commands.",
     arity: -2,
     plan: (names) => replyWith(named(names, "command|info").map((spec) => spec && describe(spec))),
+  },
+  {
+    ...INTROSPECTION,
+    name: "command|getkeys",
+    summary: "Returns the keys of a command.",
+    arity: -3,
+    isCostly: false,
+    plan: (request) => replyWith(findKeys(request)),
   },
   {
     ...INTROSPECTION,
@@ -123,10 +160,12 @@ export const SUPPORTED_COMMANDS: readonly CommandSpec[] = [
   ...HASH_COMMANDS,
   ...SET_COMMANDS,
   ...SORTED_SET_COMMANDS,
+  ...ALGEBRA_COMMANDS,
   ...GENERIC_COMMANDS,
-  RENAME_COMMAND,
+  ...RENAME_COMMANDS,
   ...EXPIRY_COMMANDS,
   ...SESSION_COMMANDS,
+  UNWATCH,
   ...scriptCommands(lookUp),
   ...CLIENT_COMMANDS,
   ...DIAGNOSTIC_COMMANDS,
@@ -169,6 +208,21 @@ export function unsupportedError([name = Buffer.alloc(0), ...args]: readonly Buf
   );
 }
 
+/** Cluster clients ask for the keys of a command that has the flag `movablekeys`. */
+function findKeys(request: readonly Buffer[]): Buffer[] {
+  const { spec } = lookUp(request);
+  if (spec === undefined) {
+    throw new ReplyError("ERR Invalid command specified");
+  }
+  if (spec.keys === undefined && spec.keyCountAt === undefined) {
+    throw new ReplyError("ERR The command has no key arguments");
+  }
+  if (!hasArity(request, spec)) {
+    throw new ReplyError("ERR Invalid number of arguments specified for command");
+  }
+  return keyArguments(request, spec);
+}
+
 function topLevelCommands(): CommandSpec[] {
   return [...COMMANDS.values()].filter(({ name }) => !name.includes("|"));
 }
@@ -198,10 +252,11 @@ function named(names: readonly Buffer[], commandName: string): (CommandSpec | nu
 }
 
 /** The ten fields of https://redis.io/docs/latest/commands/command/. */
-function describe({ name, arity, access, keys }: CommandSpec): Reply {
-  const flag = { public: "no_auth", read: keys && "readonly", write: "write" }[access];
+function describe({ name, arity, access, keys, keyCountAt, group }: CommandSpec): Reply {
+  const readsKeys = usesKeys({ keys, keyCountAt, group }) ? "readonly" : undefined;
+  const flag = { public: "no_auth", read: readsKeys, write: "write" }[access];
   const flags = new Set(flag === undefined ? [] : [{ simple: flag }]);
-  if (name.startsWith("eval")) {
+  if (keyCountAt !== undefined) {
     // Without this flag, key positions of zero would mean that the command has no keys.
     flags.add({ simple: "movablekeys" });
   }

@@ -3,6 +3,7 @@ import { isUtf8 } from "node:buffer";
 import { BINARY_TYPE, TEXT_TYPE } from "@dnd/api";
 import { type Collection, EditedCollection } from "../collections/edited_collection.ts";
 import { type CollectionType, decode, TYPES_BY_MEDIA_TYPE } from "../collections/encoding.ts";
+import { decodeOnce } from "../collections/setup.ts";
 import type { StoredValue, ValueHeader } from "../host.ts";
 import { ReplyError } from "../reply.ts";
 import { AppendedString } from "./appended_string.ts";
@@ -94,7 +95,10 @@ export function collectionOf<Value>(
   if (content instanceof EditedCollection) {
     return content as EditedCollection<Value>;
   }
-  const members = current === undefined ? new Map<string, Value>() : decode(type, current.value);
+  const members =
+    current === undefined
+      ? new Map<string, Value>()
+      : decodeOnce(current, () => decode(type, current.value));
   return { type, members, length: content.length };
 }
 

@@ -15,12 +15,12 @@ import {
   type Plan,
   readStep,
   type Step,
-} from "./commands/command.ts";
-import { typeOf } from "./commands/types.ts";
-import type { Flush, KeyCount, Keyspace, Reserve } from "./host.ts";
-import { intersect } from "./permissions.ts";
+} from "../commands/command.ts";
+import { typeOf } from "../commands/types.ts";
+import type { Flush, KeyCount, Keyspace, Reserve } from "../host.ts";
+import { intersect } from "../permissions.ts";
 import type { Progress } from "./progress.ts";
-import type { Reply } from "./reply.ts";
+import type { Reply } from "../reply.ts";
 import type { Scheduler } from "./scheduler.ts";
 
 export interface Context {
@@ -95,7 +95,7 @@ export class DatabaseView {
   /**
    * Deletes the other keys under the prefixes of a plan, and records the flush.
    *
-   * @param ownReplies those of the steps on the own keys: 1 or 0, unless a step has failed
+   * @param ownReplies those of the steps on the own keys: 1 or 0
    */
   async flush(
     plan: DatabasePlan,
@@ -130,7 +130,7 @@ export class DatabaseView {
       record?.end("failed");
       throw error;
     }
-    record?.end(ownReplies.every((reply) => typeof reply === "number") ? "completed" : "failed");
+    record?.end("completed");
   }
 
   /** Returns what a plan may read. The own keys that exist are added to its first page. */

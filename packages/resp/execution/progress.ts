@@ -1,6 +1,6 @@
 // Passes what the store reports about an operation on to the commands that are composed into it.
 import { performance, Stopwatch } from "@dnd/async";
-import type { Contention, LockWait, Requester } from "./host.ts";
+import type { Contention, LockWait, Requester } from "../host.ts";
 
 /** What the report of a command, or of a transaction, says about its operations. */
 export interface Progress {

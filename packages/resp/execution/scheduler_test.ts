@@ -1,7 +1,8 @@
 import { mock } from "node:test";
 import { setImmediate } from "node:timers/promises";
+import { DndError } from "@dnd/api";
 import { expect } from "chai";
-import { connect, MemoryHost } from "./_test_host.ts";
+import { connect, MemoryHost } from "../_test_host.ts";
 
 describe("Scheduler", () => {
   const keys = Array.from({ length: 500 }, (_, index) => `key${index}`);
@@ -10,14 +11,13 @@ describe("Scheduler", () => {
     MULTI: ["MULTI", ...keys.map((key) => `GET ${key}`), "EXEC"],
   };
   for (const [name, commands] of Object.entries(requests)) {
-    it(`stops reading once the reply to ${name} has run out of memory`, async () => {
+    it(`loads no value if the reply to ${name} would not fit into memory`, async () => {
       const host = new MemoryHost();
       const value = Buffer.alloc(9_999);
       keys.forEach((key) => host.keyspace.values.set(`redis/0/${key}`, { value }));
-      const send = connect(host, (bytes) => bytes !== value.length);
+      const send = connect(host, (bytes) => bytes !== keys.length * value.length);
 
-      expect((await send(...commands)).at(-1)).to.match(/^-/);
-      expect(host.keyspace.operations.length).to.be.within(1, 70);
+      expect((await send(...commands)).at(-1)).to.match(/^-OOM not applied/);
       expect(await send("STRLEN key499")).to.deep.equal([":9999"]);
     });
   }
@@ -114,6 +114,33 @@ describe("Scheduler", () => {
     expect([await acquire("first"), await acquire("first")]).to.deep.equal(["write", undefined]);
   });
 
+  it("composes the waiting blocks that share a key, but apart from reads and single keys", async () => {
+    const host = new MemoryHost();
+    const block = (key: string) => ["MULTI", "INCR n", `INCR ${key}`, "EXEC"];
+
+    const replies = await connect(host)(...block("a"), ...block("b"), "MGET n b", "INCR n");
+
+    expect(replies.slice(-3)).to.deep.equal(["*2 :2 :1", "*2 $1 2 $1 1", ":3"]);
+    expect(host.keyspace.operations.map((each) => each.replaceAll("redis/0/", ""))).to.deep.equal([
+      "modifyAll n a b",
+      "getAll n b",
+      "modify n",
+    ]);
+  });
+
+  it("runs blocks one by one if the store finds them too large together", async () => {
+    const host = new MemoryHost();
+    host.keyspace.intercept = (operation) => {
+      if (operation.includes("/large")) {
+        throw new DndError("value-too-large", "Too large");
+      }
+    };
+
+    const replies = await connect(host)("DEL n a", "DEL n large", "DEL n b");
+
+    expect(replies.join()).to.match(/^:0,-ERR too large for one transaction.*,:0$/);
+  });
+
   describe("on a store that is always writable", () => {
     async function run(...commands: string[]) {
       const host = new MemoryHost();
@@ -137,6 +164,27 @@ describe("Scheduler", () => {
       expect(operations).to.deep.equal(["put", "modify", "put", "get"]);
     });
 
+    it("needs no transaction for keys that are only read, only set or only deleted", async () => {
+      const commands = ["MSET a 1 b 2", "MGET a b", "DEL a b", "MULTI", "SET a 1", "DEL b", "EXEC"];
+
+      const { replies, operations } = await run(...commands);
+
+      expect(replies.join()).to.equal("+OK,*2 $1 1 $1 2,:2,+OK,+QUEUED,+QUEUED,*2 +OK :0");
+      expect(new Set(operations)).to.deep.equal(new Set(["put", "get", "delete"]));
+    });
+
+    it("runs a block as a transaction if any of its keys needs a majority", async () => {
+      const { operations } = await run("MULTI", "SET a 1", "INCR b", "EXEC");
+
+      expect(operations).to.deep.equal(["modifyAll"]);
+    });
+
+    it("reads from a majority while it watches", async () => {
+      const { operations } = await run("WATCH a", "GET a", "MULTI", "SET a 1", "EXEC", "GET a");
+
+      expect(operations).to.deep.equal(["getAll", "getAll", "modifyAll", "get"]);
+    });
+
     it("keeps a transaction atomic on its key", async () => {
       const { operations } = await run("GET k", "MULTI", "GET k", "DEL k", "EXEC", "DEL k");
 
@@ -148,7 +196,7 @@ describe("Scheduler", () => {
     const host = new MemoryHost();
     host.keyspace.intercept = () => new Promise(() => undefined);
 
-    void connect(host)(["MGET", ...keys], "DBSIZE");
+    void connect(host)(...keys.map((key) => `GET ${key}`), "DBSIZE");
     await setImmediate();
 
     expect(host.keyspace.operations).to.have.length(64);

@@ -1,12 +1,18 @@
 // Runs the plans of a transaction. A command outside of MULTI is a transaction of one.
 import { DndError } from "@dnd/api";
-import { keysOf, type Plan } from "./commands/command.ts";
+import { type DatabasePlan, keysOf, type Plan, type Step } from "../commands/command.ts";
+import { OK, type Reply, ReplyError, sizeOf } from "../reply.ts";
 import { type Context, DatabaseView } from "./database_view.ts";
-import { KeyRequester } from "./progress.ts";
-import { LimitError, OK, type Reply, ReplyError, sizeOf } from "./reply.ts";
-import { OUT_OF_MEMORY, type Transaction } from "./scheduler.ts";
+import {
+  Job,
+  type JobResult,
+  kindOf,
+  OUT_OF_MEMORY,
+  tooLargeError,
+  type Transaction,
+} from "./job.ts";
 
-/** The memory that a step takes while it waits. */
+/** The memory that a step, or each of its keys, takes while it waits. */
 const STEP_BYTES = 2048;
 
 /** A failure of the store, and whether the transaction can have changed anything. */
@@ -19,98 +25,195 @@ export class StoreFailure extends Error {
   }
 }
 
+/** Collects the failures of a transaction's parts, so that it ends only once all of them have. */
+class Outcome {
+  readonly failures: unknown[] = [];
+  mayHaveApplied = false;
+
+  /** Resolves to null after a failure. */
+  async track<T>(work: Promise<T>, isWrite: boolean): Promise<T | null> {
+    try {
+      const result = await work;
+      this.mayHaveApplied ||= isWrite;
+      return result;
+    } catch (error) {
+      const isUnapplied = error instanceof DndError && error.outcome === "not-applied";
+      this.mayHaveApplied ||= isWrite && !isUnapplied;
+      this.failures.push(error);
+      return null;
+    }
+  }
+}
+
 /**
- * Resolves to one reply for each plan, once all of them have ended.
+ * Resolves to one reply for each plan, or to the reason for which none has changed a key.
  *
  * @throws {StoreFailure}
  */
 export async function runTransaction(
   plans: readonly Plan[],
   context: Context & Transaction,
-): Promise<Reply[]> {
+): Promise<JobResult> {
   const { scheduler, reserve } = context;
-  const keys = plans.flatMap(keysOf);
-  const view = new DatabaseView(plans.some(({ type }) => type === "databases") ? keys : []);
-  const planned = plans.map((plan) => ({ plan, steps: view.stepsOf(plan) }));
-  const stepCount = planned.reduce((count, { steps }) => count + steps.length, 0);
-  if (!reserve(Math.max(keys.length, stepCount) * STEP_BYTES)) {
+  const hasDatabasePlan = plans.some(({ type }) => type === "databases");
+  const view = new DatabaseView(hasDatabasePlan ? plans.flatMap(keysOf) : []);
+  const steps: Step[] = [];
+  const planned = plans.map((plan) => {
+    const start = steps.length;
+    view.stepsOf(plan).forEach((step) => steps.push(step));
+    return { plan, start, end: steps.length };
+  });
+
+  const jobs = toJobs(steps, context);
+  const excess = jobs.length === 1 ? excessOf(jobs[0] as Job, context) : undefined;
+  if (excess !== undefined) {
+    return tooLargeError(excess);
+  }
+  if (!reserve(steps.reduce((count, { keys }) => count + keys.length, 0) * STEP_BYTES)) {
     throw new StoreFailure(OUT_OF_MEMORY, { mayHaveApplied: false });
   }
 
-  const failures: unknown[] = [];
-  let mayHaveApplied = false;
-  const onWrite = () => void (mayHaveApplied = true);
-  const track = async (work: Promise<Reply>, isWrite: boolean): Promise<Reply> => {
-    try {
-      const reply = await work;
-      mayHaveApplied ||= isWrite;
-      return reply;
-    } catch (error) {
-      if (error instanceof ReplyError) {
-        return error;
-      }
-      mayHaveApplied ||= isWrite && !(error instanceof DndError && error.outcome === "not-applied");
-      failures.push(error);
-      return null;
+  // Start the tasks and look for the scripts in the order of the commands, so that EVALSHA finds
+  // what SCRIPT LOAD has stored before it.
+  const outcome = new Outcome();
+  const tasks = plans.map((plan) => {
+    if (plan.type === "keys") {
+      plan.steps.forEach(({ gate }) => gate?.prepare());
     }
-  };
-
-  const withinMemory = (reply: Reply) => {
-    if (!reserve(sizeOf(reply))) {
-      throw OUT_OF_MEMORY;
-    }
-    return reply;
-  };
-
-  // A command on whole databases is a barrier in the scheduler. All steps are submitted before any
-  // such barrier, which would otherwise split the steps on one key into two operations, and so
-  // break the transaction's atomicity on that key.
-  const submitted = planned.map(({ plan, steps }) => {
-    if (plan.type === "task") {
-      const requester = new KeyRequester(plan.keys[0] ?? "", [context]);
-      const run = () => plan.run(onWrite, context.signal, requester);
-      const changesKeys = plan.keys.length > 0;
-      const reply = changesKeys ? scheduler.withKeys(plan.keys, run) : run();
-      return { plan, parts: Promise.all([track(reply.then(withinMemory), changesKeys)]) };
-    }
-
-    const replies = steps.map((step) =>
-      track(scheduler.submit(step, context), step.kind !== "read"),
-    );
-    return { plan, parts: Promise.all(replies) };
+    return plan.type === "task" ? outcome.track(runTask(plan, context), false) : undefined;
   });
 
-  const isLimitError = (reply: Reply) => reply instanceof LimitError;
-  // A key that has exceeded a limit is missing from the view for the rest of the transaction.
-  let viewError: Reply | undefined;
-  const replies = await Promise.all(
-    submitted.map(async ({ plan, parts }) => {
-      if (plan.type === "task") {
-        return (await parts)[0] ?? null;
-      }
-      if (plan.type === "keys") {
-        return (await parts).find(isLimitError) ?? plan.combine(await parts);
-      }
+  // The jobs are submitted before the barriers of the commands on whole databases.
+  const stepReplies = runJobs(jobs, steps, context, outcome);
+  const others = planned.map(({ plan, start, end }, position) => {
+    if (plan.type !== "databases") {
+      return tasks[position];
+    }
+    const run = async () => {
+      const replies = await stepReplies;
+      const ownReplies = Array.isArray(replies) ? replies.slice(start, end) : undefined;
+      return ownReplies ? runOnDatabases(plan, view, context, { ownReplies, outcome }) : null;
+    };
+    return outcome.track(scheduler.exclusively(run).catch(asReply), plan.action === "flush");
+  });
 
-      const { action } = plan;
-      const run = async () => {
-        const ownReplies = await parts;
-        view.update(ownReplies);
-        viewError ??= ownReplies.find(isLimitError);
-        if (action === "flush") {
-          await view.flush(plan, context, { ownReplies, onWrite });
-          return viewError ?? OK;
-        }
-
-        plan.checkPermissions?.();
-        return viewError ?? action(view.open(plan, context));
-      };
-      return track(scheduler.exclusively(run), action === "flush");
-    }),
-  );
-
-  if (failures.length > 0) {
-    throw new StoreFailure(failures[0], { mayHaveApplied });
+  const replies = await stepReplies;
+  const otherReplies = others.some((each) => each !== undefined) ? await Promise.all(others) : [];
+  if (replies === null || outcome.failures.length > 0) {
+    throw new StoreFailure(outcome.failures[0], outcome);
   }
-  return replies;
+  if (!Array.isArray(replies)) {
+    return replies;
+  }
+  return planned.map(({ plan, start, end }, position) =>
+    plan.type === "keys"
+      ? plan.combine(replies.slice(start, end))
+      : (otherReplies[position] ?? null),
+  );
+}
+
+/**
+ * A transaction is one job, unless the store is always writable and could do without a majority for
+ * each of its keys. It then gives up its atomicity to stay available, with a job for each key.
+ */
+function toJobs(steps: readonly Step[], context: Context & Transaction): Job[] {
+  const isPlain = ({ keys, needs }: Step) => keys.length === 1 && needs !== "version";
+  if (
+    context.keyspace.isAlwaysWritable === true &&
+    !context.needsMajority &&
+    steps.every(isPlain)
+  ) {
+    const stepsByKey = new Map<string | undefined, Step[]>();
+    for (const step of steps) {
+      const group = stepsByKey.get(step.keys[0]) ?? [];
+      stepsByKey.set(step.keys[0], group);
+      group.push(step);
+    }
+    const groups = [...stepsByKey.values()];
+    if (groups.every((group) => kindOf(group) !== "modify")) {
+      return groups.map((group) => new Job(group, context));
+    }
+  }
+  return steps.length === 0 ? [] : [new Job(steps, context)];
+}
+
+/** Describes how a job is too large for the store, if that is known before any key is read. */
+function excessOf({ keys, steps }: Job, { keyspace }: Context): string | undefined {
+  if (keys.length === 1) {
+    return undefined;
+  }
+  const { maxKeys, maxWrittenBytes } = keyspace.transactionLimits;
+  if (keys.length > maxKeys) {
+    return `it has ${keys.length} keys, and the limit is ${maxKeys}`;
+  }
+
+  const bytesByKey = new Map<string | undefined, number>();
+  for (const step of steps.filter(({ kind }) => kind !== "read")) {
+    bytesByKey.set(step.keys[0], step.kind === "write" ? (step.inputBytes ?? 0) : 0);
+  }
+  const bytes = [...bytesByKey.values()].reduce((sum, each) => sum + each, 0);
+  return bytes > maxWrittenBytes
+    ? `it writes ${bytes} bytes, and the limit is ${maxWrittenBytes}`
+    : undefined;
+}
+
+/** Resolves to the replies in the order of the steps, or to null after a failure. */
+function runJobs(
+  jobs: readonly Job[],
+  steps: readonly Step[],
+  { scheduler }: Context,
+  outcome: Outcome,
+): Promise<JobResult | null> {
+  const running = jobs.map((job) => outcome.track(scheduler.submit(job), job.kind !== "read"));
+  if (running.length === 1) {
+    return running[0] as Promise<JobResult | null>;
+  }
+
+  return Promise.all(running).then((results) => {
+    // The other keys have been changed, so a key that exceeds a limit fails only its own steps.
+    const replies = new Map<Step, Reply>();
+    jobs.forEach((job, position) => {
+      const result = results[position] as Reply;
+      job.steps.forEach((step, at) => {
+        replies.set(step, Array.isArray(result) ? (result[at] ?? null) : result);
+      });
+    });
+    return results.includes(null) ? null : steps.map((step) => replies.get(step) ?? null);
+  });
+}
+
+async function runTask(
+  plan: Extract<Plan, { type: "task" }>,
+  { signal, reserve }: Context,
+): Promise<Reply> {
+  const reply = await plan.run(signal).catch(asReply);
+  if (!reserve(sizeOf(reply))) {
+    throw OUT_OF_MEMORY;
+  }
+  return reply;
+}
+
+async function runOnDatabases(
+  plan: DatabasePlan,
+  view: DatabaseView,
+  context: Context & Transaction,
+  { ownReplies, outcome }: { ownReplies: Reply[]; outcome: Outcome },
+): Promise<Reply> {
+  view.update(ownReplies);
+  if (plan.action === "flush") {
+    const onWrite = () => void (outcome.mayHaveApplied = true);
+    await view.flush(plan, context, { ownReplies, onWrite });
+    return OK;
+  }
+
+  plan.checkPermissions?.();
+  return plan.action(view.open(plan, context));
+}
+
+/** An error reply fails only its own command. */
+function asReply(error: unknown): Reply {
+  if (error instanceof ReplyError) {
+    return error;
+  }
+  throw error;
 }

@@ -1,6 +1,6 @@
 import { mock } from "node:test";
 import { expect } from "chai";
-import { connect, MemoryHost } from "./_test_host.ts";
+import { connect, MemoryHost } from "../_test_host.ts";
 
 type Commands = (string | string[])[];
 
@@ -69,18 +69,49 @@ describe("A transaction", () => {
     });
   }
 
-  it("fails every command that involves a key on which it has exceeded a limit", async () => {
+  it("changes nothing, and flushes nothing, once it has exceeded a limit", async () => {
     const send = connect(new MemoryHost());
     await send("MSET k old other 1");
-    const onKey = ["SETNX k 1", "MSET k 2", "EXISTS k", "DEL k"];
-    const onDatabase = ["DBSIZE", "KEYS *", "FLUSHDB", "FLUSHDB"];
     const endless = ["EVAL", "while true do end", "1", "k"];
 
-    const replies = await send("MULTI", ...onKey, ...onDatabase, endless, "INCR n", "EXEC");
+    const replies = await send("MULTI", "MSET k 2 n 2", "FLUSHDB", endless, "INCR n", "EXEC");
 
-    expect(replies.at(-1)).to.match(/^\*10 (-ERR [\w ,]+ changed nothing ){9}:1$/);
-    expect(await send("GET k", "EXISTS other")).to.deep.equal(["$3 old", ":0"]);
+    expect(replies.at(-1)).to.match(/^-EXECABORT .* changed nothing$/);
+    expect(await send("MGET k other n")).to.deep.equal(["*3 $3 old $1 1 $-1"]);
   });
+
+  it("keeps the other writes if one of its commands fails", async () => {
+    const send = connect(new MemoryHost());
+
+    const replies = await send(
+      "MULTI",
+      "SET a x",
+      "INCR a",
+      "RENAME c b",
+      "INCR b",
+      "EXEC",
+      "MGET a b",
+    );
+
+    expect(replies.at(-2)).to.match(/^\*4 \+OK -ERR value .* -ERR no such key :1$/);
+    expect(replies.at(-1)).to.equal("*2 $1 x $1 1");
+  });
+
+  for (const [excess, count, value] of [
+    ["20001 keys", 20_001, "1"],
+    ["writes \\d+ bytes", 101, "x".repeat(10_000)],
+  ] as const) {
+    it(`is refused without a call of the store if it has ${count} such keys`, async () => {
+      const host = new MemoryHost();
+      const commands = repeat(count, (index) => [`SET key${index} ${value}`]);
+
+      const replies = await connect(host)("MULTI", ...commands, "EXEC");
+
+      expect(replies.at(-1)).to.match(new RegExp(`^-EXECABORT .*${excess}.*without MULTI`));
+      expect(host.keyspace.operations).to.deep.equal([]);
+      expect(host.refusals).to.deep.equal(["execution"]);
+    });
+  }
 
   it("counts the keys that it does not name until it flushes them", async () => {
     const send = connect(new MemoryHost());

@@ -1,5 +1,5 @@
 // One EVAL. The script runs inside a change function, and `redis.call` applies the steps of the
-// ordinary commands to a local copy of the key. The store sees only the final state, so a script
+// ordinary commands to a local copy of its keys. The store sees only the final state, so a script
 // has the same guarantees as INCR.
 import { HASH, SET, SORTED_SET } from "../collections/encoding.ts";
 import { hashRankingOf, rankingOf } from "../collections/ranking.ts";
@@ -11,11 +11,15 @@ import {
   type ClientState,
   type CommandLookup,
   type Gate,
+  type KeyPlan,
   hasArity,
-  tryChange,
+  type Step,
+  tryStep,
+  usesKeys,
 } from "../commands/command.ts";
 import { collectionOf, contentOf, typeOf } from "../commands/types.ts";
-import type { Changed, LikelyEffect, StoredValue } from "../host.ts";
+import { Workspace } from "../commands/workspace.ts";
+import type { LikelyEffect, StoredValue } from "../host.ts";
 import {
   INTERRUPTED,
   RefusalError,
@@ -40,6 +44,12 @@ const NEEDS_HASH_RANKING = /[hsz]scan|spop|rand(member|field)/i;
  */
 const MIN_CONSECUTIVE_WRITES = 16;
 
+/** How many large collections are decoded before a script starts, which may use none of them. */
+const MAX_SET_UP_KEYS = 8;
+
+const READ_ONLY_SCRIPT = "ERR Write commands are not allowed from read-only scripts.";
+const NO_WRITE_PERMISSION = "NOPERM No permissions to write the key of the script";
+
 const NO_WRITES_SHEBANG = /^#!lua .*\bno-writes\b/;
 const MAX_SHEBANG_BYTES = 256;
 
@@ -47,24 +57,24 @@ export interface EvalRequest {
   /** Returns the script, or a promise of it. It is called in the order of the commands. */
   findScript(): Script | Promise<Script>;
   lookUp(request: readonly Buffer[]): CommandLookup;
-  /** Only the first may be used as a key. Some applications pass other arguments here. */
   keys: Buffer[];
-  /** The store's key for the first declared key, if there is one. */
-  key: string | undefined;
   args: Buffer[];
-  /** Why the script may not write, if it may not. */
-  writeRefusal: string | undefined;
+  /** The store's keys for the declared keys that the script may read. */
+  storeKeys: ReadonlySet<string>;
+  /** Those of them that it may write. */
+  writableKeys: ReadonlySet<string>;
+  /** The declared keys that it may not read. */
+  forbiddenKeys: ReadonlySet<string>;
+  isReadOnly: boolean;
   client: ClientState;
 }
 
 /** What the commands of one run have done so far. */
 interface Effects {
-  readonly now: number;
-  current: StoredValue | undefined;
-  next?: StoredValue | null;
+  readonly workspace: Workspace;
   /**
-   * Set if the script has tried to use another key than its first. The script then fails, even if
-   * it catches the error.
+   * Set if the script has tried to use a key that is not part of its transaction. The script then
+   * fails, even if it catches the error.
    */
   violation?: ReplyError;
   /** The name of an unsupported command that the script has tried. */
@@ -124,17 +134,20 @@ export class Evaluation implements Gate {
   }
 
   /** Call it only after `tryEnter` has succeeded. The result may be `INTERRUPTED`. */
-  change(current: StoredValue | undefined, now: number): Changed<Reply> {
-    const { client, keys, args } = this.#request;
+  run(workspace: Workspace): Reply {
+    const { client, keys, args, storeKeys } = this.#request;
     if (this.#failure !== undefined) {
       throw this.#failure;
     }
 
     const script = this.#script as Script;
-    const isLarge = current !== undefined && contentOf(current).length > SMALL_COLLECTION_BYTES;
-    const memberCount = isLarge ? setUpCollection(current, script) : 0;
+    const memberCount = [...storeKeys]
+      .flatMap((key) => workspace.get(key) ?? [])
+      .filter((current) => contentOf(current).length > SMALL_COLLECTION_BYTES)
+      .slice(0, MAX_SET_UP_KEYS)
+      .reduce((count, current) => count + setUpCollection(current, script), 0);
 
-    const effects: Effects = { now: Math.floor(now), current };
+    const effects: Effects = { workspace: workspace.fork() };
     const call = (request: Buffer[]) => this.#call(request, effects);
     const isFirstRun = !this.#hasRun;
     this.#hasRun = true;
@@ -142,12 +155,12 @@ export class Evaluation implements Gate {
     const reply = client.scripts.runner.run(script, this.#usage, invocation);
     if (reply === INTERRUPTED) {
       this.#hasRun = false;
-      return { result: reply };
+      return reply;
     }
 
     const { consecutiveWrites = 0 } = script;
     script.consecutiveWrites =
-      effects.next === undefined ? 0 : consecutiveWrites + Number(isFirstRun);
+      effects.workspace.changes.size === 0 ? 0 : consecutiveWrites + Number(isFirstRun);
 
     if (effects.violation !== undefined) {
       throw effects.violation;
@@ -158,7 +171,8 @@ export class Evaluation implements Gate {
       throw new UnsupportedError(effects.unsupported, reply.message);
     }
     // As in Redis, any other error leaves the earlier writes of the script in place.
-    return { next: effects.next, result: reply };
+    workspace.merge(effects.workspace);
+    return reply;
   }
 
   /** A script without a key cannot write, so it stops with the other reads. */
@@ -168,7 +182,7 @@ export class Evaluation implements Gate {
     await this.#finding;
     return scripts.runner.runWhenReady(this.#script, () => {
       signal.throwIfAborted();
-      return this.change(undefined, host.keyspace.now()).result;
+      return this.run(new Workspace({ get: () => undefined }, host.keyspace.now()));
     });
   }
 
@@ -192,7 +206,7 @@ export class Evaluation implements Gate {
   }
 
   #runCommand(request: Buffer[], effects: Effects): Reply {
-    const { client, key } = this.#request;
+    const { client } = this.#request;
     if (request[0] === undefined) {
       throw new ReplyError("ERR Please specify at least one argument for this redis lib call");
     }
@@ -205,7 +219,7 @@ export class Evaluation implements Gate {
     if (!hasArity(request, spec)) {
       throw new ReplyError("ERR Wrong number of args calling Redis command from script");
     }
-    if (!("plan" in spec) || (spec.keys === undefined && !KEYLESS_COMMANDS.includes(name))) {
+    if (!("plan" in spec) || (!usesKeys(spec) && !KEYLESS_COMMANDS.includes(name))) {
       effects.unsupported = toKeyword(request[0]);
       throw new ReplyError("ERR This Redis command is not allowed from script");
     }
@@ -213,31 +227,36 @@ export class Evaluation implements Gate {
       this.#checkMayWrite();
     }
     if (name === "time") {
-      return timeReply(effects.now);
+      return timeReply(Math.floor(effects.workspace.now));
     }
 
-    const plan = spec.plan(args as readonly Buffer[] as Args, client);
-    if (plan.type !== "keys" || plan.steps.some((step) => step.key !== key)) {
-      const rule = "a script can only use the first key that it declares, and has changed nothing";
-      effects.violation = new UnsupportedError("eval on another key", `ERR ${name}: ${rule}`);
+    const plan = spec.plan(args as readonly Buffer[] as Args, client) as KeyPlan;
+    plan.steps.forEach((step) => this.#checkKeys(name, step, effects));
+    return plan.combine(plan.steps.map((step) => tryStep(step, effects.workspace)));
+  }
+
+  #checkKeys(name: string, { keys, writtenKeys = keys, kind }: Step, effects: Effects): void {
+    const { storeKeys, writableKeys, forbiddenKeys } = this.#request;
+    const foreign = keys.find((key) => !storeKeys.has(key));
+    if (foreign !== undefined) {
+      const rule = "a script can only use the keys that it declares, and has changed nothing";
+      effects.violation = forbiddenKeys.has(foreign)
+        ? new ReplyError("NOPERM No permissions to access a key")
+        : new UnsupportedError("eval on an undeclared key", `ERR ${name}: ${rule}`);
       throw effects.violation;
     }
-
-    const replies = plan.steps.map((step) => {
-      const { next, result } = tryChange(step, effects.current, effects.now);
-      if (next !== undefined) {
-        effects.next = next;
-        effects.current = next ?? undefined;
-      }
-      return result;
-    });
-    return plan.combine(replies);
+    if (kind !== "read" && !writtenKeys.every((key) => writableKeys.has(key))) {
+      throw new ReplyError(NO_WRITE_PERMISSION);
+    }
   }
 
   #checkMayWrite(): void {
-    const { writeRefusal } = this.#request;
-    if (writeRefusal !== undefined) {
-      throw new ReplyError(writeRefusal);
+    const { isReadOnly, storeKeys, writableKeys } = this.#request;
+    if (isReadOnly) {
+      throw new ReplyError(READ_ONLY_SCRIPT);
+    }
+    if (storeKeys.size > 0 && writableKeys.size === 0) {
+      throw new ReplyError(NO_WRITE_PERMISSION);
     }
 
     const { source } = this.#script as Script;
@@ -277,5 +296,3 @@ function setUpCollection(current: StoredValue, { source }: Script): number {
     return 0;
   }
 }
-
-export const READ_ONLY_SCRIPT = "ERR Write commands are not allowed from read-only scripts.";

@@ -2,7 +2,7 @@ import { mock } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { expect } from "chai";
 import { connect, MemoryHost, type Send } from "../_test_host.ts";
-import { Session } from "../session.ts";
+import { Session } from "../session/session.ts";
 import { LuaEngine } from "./engine.ts";
 
 const INCREMENT = ["eval", "return redis.call('incr', KEYS[1])", "1", "key"];
@@ -40,12 +40,12 @@ describe("A script", () => {
     ]);
   });
 
-  it("changes nothing if it touches another key, even if it catches the error", async () => {
+  it("changes nothing if it touches an undeclared key, even if it catches the error", async () => {
     for (const call of ["'get', 'other'", "'del', KEYS[1], 'other'", "'rename', KEYS[1], 'b'"]) {
       const source = `redis.call('set', KEYS[1], 1) redis.pcall(${call}) return 1`;
 
       const replies = await send(["eval", source, "1", "key"], "dbsize");
-      expect(replies[0], call).to.include("can only use the first key that it declares");
+      expect(replies[0], call).to.include("can only use the keys that it declares");
       expect(replies[1]).to.equal(":0");
     }
   });
@@ -109,13 +109,13 @@ describe("A script", () => {
     expect(await send(["eval", source, "3", "a", "5", "x".repeat(3000)])).to.deep.equal([":5"]);
   });
 
-  it("changes nothing if it uses its second key, even if it catches the error", async () => {
-    const source = "redis.call('set', KEYS[1], 1) redis.pcall('get', KEYS[2])";
+  it("uses every key that it declares, in one operation of the store", async () => {
+    const source = "return redis.call('incrby', KEYS[2], redis.call('incr', KEYS[1]) + 1)";
 
-    const replies = await send(["eval", source, "2", "a", "b"], "exists a");
+    const replies = await send(["eval", source, "2", "a", "key"], "mget a key");
 
-    expect(replies.join()).to.match(/^-ERR get: .*first key.*,:0$/);
-    expect(host.reports[0]).to.include({ name: "eval on another key", status: "unsupported" });
+    expect(replies).to.deep.equal([":2", "*2 $1 1 $1 2"]);
+    expect(operationsOnKey()[0]).to.equal("modifyAll redis/0/a redis/0/key");
   });
 
   it("commits although each of its runs is slow", async () => {
@@ -125,13 +125,13 @@ describe("A script", () => {
     expect(await send(slow, slow, slow, slow)).to.deep.equal([":1", ":2", ":3", ":4"]);
   });
 
-  it("that is stopped fails the other commands of its transaction on its key", async () => {
+  it("that is stopped fails its whole transaction", async () => {
     const transaction = ["set key 5", "set other 1", ["eval", LOOP, "1", "key"], INCREMENT];
 
     const replies = await send("multi", ...transaction, "exec", "mget key other");
 
-    expect(replies.at(-2)).to.match(/^\*4 -ERR .+ \+OK( -ERR the script has exceeded [^:-]+){2}$/);
-    expect(replies.at(-1)).to.equal("*2 $-1 $1 1");
+    expect(replies.at(-2)).to.match(/^-EXECABORT .* the script has exceeded/);
+    expect(replies.at(-1)).to.equal("*2 $-1 $-1");
   });
 
   it("is not applied in part if its transaction takes too long", async () => {
@@ -140,7 +140,7 @@ describe("A script", () => {
 
     const replies = await send("multi", ...transaction, "exec", "exists key");
 
-    expect(replies.at(-2)).to.match(/^\*5000 -ERR the commands of the transaction on this key/);
+    expect(replies.at(-2)).to.match(/^-EXECABORT .* the transaction have exceeded 500 ms/);
     expect(replies.at(-1)).to.equal(":0");
   });
 

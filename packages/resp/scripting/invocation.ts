@@ -19,7 +19,7 @@ export interface Invocation {
   call(request: Buffer[]): Reply;
 }
 
-/** Returns the time limit of a script whose key has a collection of this size, which may be 0. */
+/** Returns the time limit of a script whose keys have this many members, which may be 0. */
 export function scriptTimeoutMs(memberCount: number): number {
   const neededMs = Math.floor(memberCount / MEMBERS_PER_MS);
   return Math.min(Math.max(neededMs, SCRIPT_TIMEOUT_MS), MAX_SCRIPT_TIMEOUT_MS);

@@ -1,66 +1,29 @@
 import { DndError, hasCode, invalidArgument } from "@dnd/api";
 import { performance } from "@dnd/async";
-import { topologyError } from "./cluster/commands.ts";
-import { Redirect, Router } from "./cluster/redirect.ts";
-import { arityError } from "./commands/arguments.ts";
-import {
-  type Args,
-  type ClientState,
-  type Command,
-  type CommandLookup,
-  type CommandSpec,
-  hasArity,
-  keysOf,
-  type Plan,
-  type ReplyType,
-  replyWith,
-} from "./commands/command.ts";
-import { lookUp, unsupportedError } from "./commands/table.ts";
-import type { Context } from "./database_view.ts";
-import type { CommandReport, CommandStatus, Host, Refusal, Reserve } from "./host.ts";
-import { confine, isUnderAny } from "./permissions.ts";
+import { Redirect } from "../cluster/redirect.ts";
+import type { CommandLookup, Plan, ReplyType } from "../commands/command.ts";
+import { lookUp } from "../commands/table.ts";
+import type { Context } from "../execution/database_view.ts";
+import { type JobResult, OUT_OF_MEMORY, type Transaction } from "../execution/job.ts";
+import { MAX_CONCURRENT_OPERATIONS, Scheduler } from "../execution/scheduler.ts";
+import { runTransaction, StoreFailure } from "../execution/transaction.ts";
+import type { CommandReport, CommandStatus, Host, Refusal, Reserve } from "../host.ts";
 import {
   encodeReply,
-  OK,
+  NULL_ARRAY,
+  type ProtocolVersion,
   RefusalError,
   type Reply,
   ReplyError,
   toText,
   UnsupportedError,
-} from "./reply.ts";
-import { MAX_CONCURRENT_KEYS, OUT_OF_MEMORY, Scheduler, type Transaction } from "./scheduler.ts";
-import { ScriptClient } from "./scripting/script_client.ts";
-import { runTransaction, StoreFailure } from "./transaction.ts";
-
-/** The memory that a queued argument takes, besides its bytes. */
-const ARGUMENT_BYTES = 128;
-
-/**
- * Limits the commands with `isCostly` in one transaction, because EXEC plans all its commands at
- * once, without yielding and before it reserves memory.
- */
-const MAX_COSTLY_COMMANDS = 8;
+} from "../reply.ts";
+import { abortError, QUEUED, RequestPlanner, type Work } from "./planner.ts";
 
 /** The HTTP statuses of transient failures, after which a client may retry automatically. */
 const TRANSIENT_STATUSES = [429, 503, 504];
 
-const QUEUED: Reply = { simple: "QUEUED" };
-
 const CLIENT_GONE = invalidArgument("The client has disconnected");
-
-/** The commands since MULTI. */
-interface Queue {
-  commands: { command: Command; args: Buffer[] }[];
-  bytes: number;
-  costlyCount: number;
-  /** The client as the next command will find it, after any queued SELECT. */
-  client: ClientState;
-  /** Whether a command was refused, in which case EXEC runs none. */
-  hasErrors: boolean;
-}
-
-/** What a request has to run. EXEC has a plan for each queued command. */
-type Work = Plan | Plan[];
 
 interface RequestOptions {
   /** Whether the request is no part of a pipeline, and so may be redirected. Default: false. */
@@ -70,8 +33,6 @@ interface RequestOptions {
   /** Is told at once how the reply will begin, if the request can read for long. */
   onLongRead?: (replyType: ReplyType) => void;
 }
-
-let lastClientId = 0;
 
 /**
  * The commands of one Redis connection, without its socket: the protocol version, the database, the
@@ -90,11 +51,10 @@ let lastClientId = 0;
 export class Session {
   readonly #host: Host;
   readonly #scheduler: Scheduler;
-  readonly #router: Router | undefined;
+  readonly #planner: RequestPlanner;
   readonly #reads = new AbortController();
-  #client: ClientState;
-  #queue: Queue | undefined;
-  #isClosing = false;
+  /** An EXEC whose outcome determines the settings of the next request. It never rejects. */
+  #awaitedBlock: Promise<void> | undefined;
   #hasInputEnded = false;
   #startedCount = 0;
   #runningCount = 0;
@@ -102,9 +62,7 @@ export class Session {
   constructor(host: Host) {
     this.#host = host;
     this.#scheduler = new Scheduler(host.keyspace, this.#reads.signal);
-    this.#router = host.clusterState && new Router(host.clusterState);
-    const scripts = new ScriptClient(host);
-    this.#client = createClient({ id: ++lastClientId, host, scripts });
+    this.#planner = new RequestPlanner(host);
   }
 
   /** Notes that the client sends nothing more, which is also how it gives up on a command. */
@@ -114,22 +72,27 @@ export class Session {
 
   /** Whether the client has given a password that is still valid, or needs none. */
   get isAuthenticated(): boolean {
-    return this.#host.authenticate(this.#client.password) !== undefined;
+    return this.#host.authenticate(this.#planner.client.password) !== undefined;
   }
 
   /** Whether the client has given a password that is no longer valid. */
   get isRevoked(): boolean {
-    return this.#client.password !== undefined && !this.isAuthenticated;
+    return this.#planner.client.password !== undefined && !this.isAuthenticated;
   }
 
   /** Whether the client has sent QUIT. Later requests must not be executed. */
   get isClosing(): boolean {
-    return this.#isClosing;
+    return this.#planner.isClosing;
   }
 
-  /** The memory that the commands since MULTI take, in bytes. */
+  /** The memory that the commands since MULTI and the watched keys take, in bytes. */
   get queuedBytes(): number {
-    return this.#queue?.bytes ?? 0;
+    return this.#planner.queuedBytes;
+  }
+
+  /** Whether a request would have to wait for the reply to an earlier one before it is accepted. */
+  get isBlocked(): boolean {
+    return this.#awaitedBlock !== undefined;
   }
 
   /** Makes running and later reads fail, because nobody receives their replies. Writes go on. */
@@ -140,7 +103,7 @@ export class Session {
   /** Call this after a reset of the connection. Stops reads, and also slow scripts that write. */
   close(): void {
     this.stopReads();
-    this.#client.scripts.runner.close();
+    this.#planner.client.scripts.runner.close();
   }
 
   /**
@@ -152,6 +115,10 @@ export class Session {
     reserve: Reserve,
     { isLone = false, receivedAt, onLongRead }: RequestOptions = {},
   ): Promise<Uint8Array[]> {
+    while (this.#awaitedBlock !== undefined) {
+      await this.#awaitedBlock;
+    }
+
     const arrivedAt = performance.now();
     const lookup = lookUp(request);
     // Unsupported commands are logged by name. Those of unauthenticated clients are not reported,
@@ -159,30 +126,34 @@ export class Session {
     let unsupported = lookup.spec === undefined && this.isAuthenticated ? lookup.name : undefined;
     const wasIdle = this.#runningCount++ === 0;
     const number = ++this.#startedCount;
-    const { name: clientName } = this.#client;
-    let { protocol } = this.#client;
+    const { name: clientName } = this.#planner.client;
+    let { protocol } = this.#planner.client;
     let reply: Reply;
     let cause: unknown;
-    let work: Work = [];
+    let plans: readonly Plan[] = [];
     const context: Context & Transaction = {
       keyspace: this.#host.keyspace,
       scheduler: this.#scheduler,
       reserve,
+      // A stale read would let a client overwrite a change that has preceded its WATCH.
+      needsMajority: this.#planner.isWatching && this.#host.keyspace.isAlwaysWritable === true,
       receivedAt: receivedAt ?? arrivedAt,
       signal: this.#reads.signal,
       hasHungUp: () => this.#hasInputEnded || this.#reads.signal.aborted,
     };
 
     try {
-      work = this.#accept(request, lookup, isLone);
-      protocol = this.#client.protocol;
+      const work = this.#planner.accept(request, lookup, isLone);
+      plans = plansOf(work);
+      protocol = this.#planner.client.protocol;
       const replyType = replyTypeOf(work);
       if (replyType !== undefined) {
         onLongRead?.(replyType);
       }
 
-      const replies = await runTransaction(Array.isArray(work) ? work : [work], context);
-      reply = Array.isArray(work) ? replies : (replies[0] ?? null);
+      const result = await this.#run(work, context);
+      reply = replyTo(work, result, protocol);
+      const replies = Array.isArray(result) ? result : [result];
       unsupported = replies.find((each) => each instanceof UnsupportedError)?.feature;
       this.#reportRefusals(replies);
     } catch (error) {
@@ -215,7 +186,7 @@ export class Session {
       sizeBytes: valueBytes,
       contention,
       lockWait,
-      keys: Array.isArray(work) ? work.flatMap(usedKeysOf) : usedKeysOf(work),
+      keys: usedKeysOf(plans),
       failure: cause ?? (reply instanceof ReplyError ? reply.cause : undefined),
       isQueued: reply === QUEUED,
     });
@@ -224,210 +195,59 @@ export class Session {
 
   /** Call this for a request that was refused before it could be executed. EXEC then runs none. */
   recordRefusal(refusal: Refusal): void {
-    this.#failTransaction();
+    this.#planner.failTransaction();
     this.#host.onRefusal?.(refusal);
   }
 
   #reportRefusals(replies: readonly Reply[]): void {
-    // All commands of a transaction that is out of time share one error.
-    for (const reply of replies.length > 1 ? new Set(replies) : replies) {
+    for (const reply of replies) {
       if (reply instanceof RefusalError) {
         this.#host.onRefusal?.(reply);
       }
     }
   }
 
-  #failTransaction(): void {
-    if (this.#queue !== undefined) {
-      this.#queue.hasErrors = true;
-    }
-  }
-
-  /**
-   * Does the synchronous part of a request: checks it, and applies its changes to the session, such
-   * as SELECT or MULTI, before the next request is accepted. Returns the work that is left.
-   */
-  #accept(request: readonly Buffer[], { name, spec, args }: CommandLookup, isLone: boolean): Work {
-    const isQueued = this.#queue !== undefined;
-    // Clients retry a transaction whose commands got CLUSTERDOWN only after the usual EXECABORT.
-    const router = name === "exec" && this.#queue?.hasErrors === true ? undefined : this.#router;
-    const refusal =
-      this.#refusalOf(request, { name, spec }) ??
-      (spec && router?.route(request, spec, { isLone, isQueued }));
-    if (refusal !== undefined) {
-      throw this.#refuse(name, refusal);
-    }
-    if (spec === undefined || !("plan" in spec)) {
-      return this.#runOwnCommand(name);
-    }
-    if (this.#queue === undefined) {
-      return this.#plan(spec, args, this.#client, this.#host.renewalSlackMs);
-    }
-
-    if (spec.isCostly === true && ++this.#queue.costlyCount > MAX_COSTLY_COMMANDS) {
-      const limit = `${MAX_COSTLY_COMMANDS} commands like '${name}'`;
-      throw this.#refuse(
-        name,
-        new RefusalError("request-size", `ERR a transaction can have at most ${limit}`),
-      );
-    }
-
-    // As in Redis, a forbidden key is reported when its command is queued. If the password is
-    // limited to prefixes, the command is therefore planned now, only to check its keys. SELECT is
-    // planned too, because it determines the database of the keys that follow.
-    const { client } = this.#queue;
-    if (
-      name === "select" ||
-      (spec.keys !== undefined && !isUnderAny(this.#permitted(spec)(), ""))
-    ) {
-      this.#refuseOnError(name, () => this.#plan(spec, args, client));
-    }
-
-    this.#queue.commands.push({ command: spec, args });
-    this.#queue.bytes += request.reduce((bytes, { length }) => bytes + length + ARGUMENT_BYTES, 0);
-    return replyWith(QUEUED);
-  }
-
-  /** The checks that Redis makes before it runs or queues a command. */
-  #refusalOf(
-    request: readonly Buffer[],
-    { name, spec }: Omit<CommandLookup, "args">,
-  ): ReplyError | undefined {
-    if (spec !== undefined && !hasArity(request, spec)) {
-      return arityError(spec.name);
-    }
-
-    const permissions = this.#host.authenticate(this.#client.password);
-    if (permissions === undefined && spec?.access !== "public") {
-      return new ReplyError("NOAUTH Authentication required.");
-    }
-    if (spec === undefined) {
-      return topologyError(name) ?? unsupportedError(request);
-    }
-    if (spec.access === "write" && permissions?.write.length === 0) {
-      const reason = `has no permissions to run the '${spec.name}' command`;
-      return new ReplyError(`NOPERM User default ${reason}`);
-    }
-
-    // Refuse AUTH and HELLO after MULTI, so that a transaction runs with one password and is
-    // answered in one version of the protocol.
-    if (this.#queue !== undefined && spec.access === "public" && "plan" in spec) {
-      return new ReplyError("ERR Command not allowed inside a transaction");
-    }
-    return undefined;
-  }
-
-  /** Marks the open transaction as failed, or discards it on EXEC. Returns the error reply. */
-  #refuse(name: string, refusal: ReplyError): ReplyError {
-    if (name === "exec") {
-      this.#queue = undefined;
-      const reason = refusal.message.replace(/^ERR /, "");
-      return new ReplyError(`EXECABORT Transaction discarded because of: ${reason}`, {
-        cause: refusal.cause,
-      });
-    }
-
-    this.#failTransaction();
-    return refusal;
-  }
-
-  #runOwnCommand(name: string): Work {
-    const queue = this.#queue;
-
-    if (name === "quit") {
-      this.#isClosing = true;
-      return replyWith(OK);
-    }
-    if (name === "reset") {
-      this.#queue = undefined;
-      this.#client = createClient(this.#client);
-      return replyWith({ simple: "RESET" });
-    }
-    if (name === "multi") {
-      this.#queue ??= {
-        commands: [],
-        bytes: 0,
-        costlyCount: 0,
-        client: { ...this.#client },
-        hasErrors: false,
+  /** Runs the work of a request. The next one may have to wait for its outcome. */
+  #run(work: Work, context: Context & Transaction): Promise<JobResult> {
+    const running = runTransaction(plansOf(work), context);
+    if (work.type === "block" && work.applySettings !== undefined) {
+      const end = (result: unknown) => {
+        this.#awaitedBlock = undefined;
+        if (result !== "watched-key-changed") {
+          work.applySettings?.();
+        }
       };
-      return replyWith(queue ? new ReplyError("ERR MULTI calls can not be nested") : OK);
+      this.#awaitedBlock = running.then(end, end);
     }
-
-    this.#queue = undefined;
-    if (queue === undefined) {
-      throw new ReplyError(`ERR ${name.toUpperCase()} without MULTI`);
-    }
-    if (name === "discard") {
-      return replyWith(OK);
-    }
-    if (queue.hasErrors) {
-      throw new ReplyError("EXECABORT Transaction discarded because of previous errors.");
-    }
-    if (queue.commands.some(({ command }) => this.#permitted(command)().length === 0)) {
-      throw this.#refuse(name, new ReplyError("NOPERM the permissions changed after MULTI"));
-    }
-
-    // A transaction that is refused must not leave its SELECT in effect.
-    const client = { ...this.#client };
-    const plans = this.#refuseOnError(name, () =>
-      queue.commands.map(({ command, args }) => this.#plan(command, args, client)),
-    );
-    this.#client = client;
-    return plans;
-  }
-
-  #refuseOnError<T>(name: string, plan: () => T): T {
-    try {
-      return plan();
-    } catch (error) {
-      throw error instanceof ReplyError ? this.#refuse(name, error) : error;
-    }
-  }
-
-  /** Returns a lookup of the prefixes that a command may reach. A later AUTH does not affect it. */
-  #permitted({ access }: CommandSpec): () => readonly string[] {
-    const { password } = this.#client;
-    return () => this.#host.authenticate(password)?.[access === "write" ? "write" : "read"] ?? [];
-  }
-
-  /**
-   * An invalid argument fails only its own command, also in a transaction.
-   *
-   * @throws {ReplyError} NOPERM if the command names a key that the password does not permit
-   */
-  #plan(
-    command: Command,
-    args: readonly Buffer[],
-    client: ClientState,
-    renewalSlackMs?: number,
-  ): Plan {
-    let plan: Plan;
-    try {
-      plan = command.plan(args as Args, client, renewalSlackMs);
-    } catch (error) {
-      if (error instanceof ReplyError) {
-        return replyWith(error);
-      }
-      throw error;
-    }
-
-    if (plan.type === "keys") {
-      const bytes = totalLength(args);
-      for (const step of plan.steps) {
-        step.inputBytes = Math.ceil(bytes / plan.steps.length);
-      }
-    }
-    return confine(plan, this.#permitted(command));
+    return running;
   }
 }
 
-function totalLength(chunks: readonly Uint8Array[]): number {
-  return chunks.reduce((sum, { length }) => sum + length, 0);
+function plansOf(work: Work): readonly Plan[] {
+  return work.type === "block" ? work.plans : [work];
 }
 
-function usedKeysOf(plan: Plan): CommandReport["keys"] {
-  return plan.type === "keys" ? plan.steps : keysOf(plan).map((key) => ({ key, kind: "modify" }));
+function replyTo(work: Work, result: JobResult, protocol: ProtocolVersion): Reply {
+  if (result === "watched-key-changed") {
+    return NULL_ARRAY[protocol];
+  }
+  if (work.type !== "block") {
+    return Array.isArray(result) ? (result[0] ?? null) : result;
+  }
+  if (!Array.isArray(result)) {
+    return abortError(result);
+  }
+  return work.isWatched ? result.slice(1) : result;
+}
+
+function usedKeysOf(plans: readonly Plan[]): CommandReport["keys"] {
+  const used: { key: string; kind: string }[] = [];
+  for (const plan of plans) {
+    for (const { keys, kind } of plan.type === "keys" ? plan.steps : []) {
+      keys.forEach((key) => used.push({ key, kind }));
+    }
+  }
+  return used;
 }
 
 function scriptShaOf({ spec, args }: CommandLookup): CommandReport["scriptSha"] {
@@ -444,21 +264,13 @@ function statusOf(reply: Reply): CommandStatus {
 
 /** Returns the first byte of the reply, if the work is worth stopping once its client has gone. */
 function replyTypeOf(work: Work): ReplyType | undefined {
-  if (Array.isArray(work)) {
+  if (work.type === "block") {
     const mayRead = (plan: Plan) =>
       plan.type !== "keys" || plan.steps.some(({ kind }) => kind === "read");
-    return work.some(mayRead) ? "*" : undefined;
+    return !work.isWatched && work.plans.some(mayRead) ? "*" : undefined;
   }
-  const isShort = work.type === "keys" && work.steps.length <= MAX_CONCURRENT_KEYS;
+  const isShort = work.type === "keys" && work.steps.length <= MAX_CONCURRENT_OPERATIONS;
   return isShort ? undefined : work.replyType;
-}
-
-function createClient({
-  id,
-  host,
-  scripts,
-}: Pick<ClientState, "id" | "host" | "scripts">): ClientState {
-  return { id, host, scripts, protocol: 2, database: 0, name: undefined, password: undefined };
 }
 
 /**

@@ -4,7 +4,7 @@ import { setImmediate } from "node:timers/promises";
 import { DndError } from "@dnd/api";
 import { expect } from "chai";
 import fc from "fast-check";
-import { connect, MemoryHost, type Send } from "./_test_host.ts";
+import { connect, MemoryHost, type Send } from "../_test_host.ts";
 
 describe("Session", () => {
   let host: MemoryHost;

@@ -2,33 +2,31 @@
 // with the same checks and deadline.
 //
 // Admission control applies to each operation, or to the reads that start together, rather than to
-// each command, because one MGET can have any number of them. Unlike HTTP requests, operations are
+// each command, because the commands of a pipeline share them. Unlike HTTP requests, operations are
 // not shed on arrival: Redis clients do not retry, and the window of each connection already slows
 // its client down. An operation is rejected only when it has waited too long.
-//
-// KEYS, DBSIZE and FLUSHDB are paced instead. They join no queue, and may wait for any time.
 import {
   type ChangeFunction,
-  DndError,
+  DEFAULT_TIMEOUT_MS,
+  type FoundKey,
+  type KeysChangeFunction,
   kindOf,
   MAX_KEY_BYTES,
-  PACED_TIMEOUT_MS,
   type StoredValue,
 } from "@dnd/api";
-import { gathered, Semaphore, withTimeout } from "@dnd/async";
-import { type Entry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
+import { gathered } from "@dnd/async";
+import type { Entry } from "@dnd/protocol";
 import {
   checkOperation,
   classOf,
   ClientRequest,
-  type ListedEntry,
   type Operation,
-  partitionAt,
   REJECTIONS,
   type RunResult,
   soleResult,
   type RequestClass,
   type ResultOf,
+  TRANSACTION_LIMITS,
   valueBytesOf,
 } from "@dnd/replication";
 import type {
@@ -39,50 +37,34 @@ import type {
   Keyspace,
   KeyScan,
   KeySelection,
+  ReadOptions,
   Requester,
+  TransactionLimits,
   ScanPage,
   ValueHeader,
 } from "@dnd/resp";
-import { detachedClient } from "../services/bulk_batch.ts";
 import { toDndError } from "../services/errors.ts";
-import { execute } from "../services/execute.ts";
-import { scanEntries } from "../services/list.ts";
-import { deletePages, finishDelete } from "../services/prefix_delete.ts";
+import { execute, runOnCoordinator } from "../services/execute.ts";
 import type { RedisContext } from "./context.ts";
+import { LongWork } from "./long_work.ts";
 
-const PAGE_KEYS = 1000;
-
-/** Bounds the memory of long work, which an idle node's pacer does not. */
-const MAX_CONCURRENT_PAGES = 4;
-const MAX_CONCURRENT_FLUSHES = 4;
-
-/** Listing a key costs about as much as counting this many index rows, and more with its size. */
-const ROWS_PER_LISTED_KEY = 10;
-const LISTED_BYTES_PER_ROW = 256;
+/** A transaction gets this much longer for each of its keys than an operation on one. */
+const TIMEOUT_PER_KEY_MS = 2;
 
 interface KeyRead {
   key: string;
   requester: Requester | undefined;
 }
 
-interface SharedCount {
-  result: Promise<KeyCount>;
-  controller: AbortController;
-  clientCount: number;
-}
-
 /** The keyspace that all connections of a node share. */
 export class ReplicatedKeyspace implements Keyspace {
   readonly maxKeyBytes: number = MAX_KEY_BYTES;
   readonly maxValueBytes: number;
+  readonly transactionLimits: TransactionLimits = TRANSACTION_LIMITS;
   readonly isAlwaysWritable: boolean;
   readonly #context: RedisContext;
   readonly #level: "quorum" | "one";
-  readonly #pages = new Semaphore(MAX_CONCURRENT_PAGES);
-  readonly #flushes = new Semaphore(MAX_CONCURRENT_FLUSHES);
-  /** One count already keeps every replica busy. */
-  readonly #counts = new Semaphore(1);
-  readonly #waitingCounts = new Map<string, SharedCount>();
+  readonly #longWork: LongWork;
   readonly #read = gathered((reads: KeyRead[]) => this.#startReads(reads));
 
   constructor(context: RedisContext) {
@@ -90,6 +72,7 @@ export class ReplicatedKeyspace implements Keyspace {
     this.maxValueBytes = core.settings.maxValueBytes;
     this.#context = context;
     this.#level = core.settings.redisConsistency;
+    this.#longWork = new LongWork(core, this.#report);
     this.isAlwaysWritable = this.#level === "one";
   }
 
@@ -141,6 +124,37 @@ export class ReplicatedKeyspace implements Keyspace {
     return this.#execute({ op: "modify", key, change, likelyEffect, inputBytes }, hints?.requester);
   }
 
+  async getAll(
+    keys: readonly string[],
+    { requester, ...options }: ReadOptions,
+  ): Promise<FoundKey<StoredValue | ValueHeader>[]> {
+    const { coordinator } = this.#context.core.replicator;
+    const found = await this.#transact(
+      keys,
+      classOf("read", { r: "quorum" }),
+      requester,
+      (request) => coordinator.readKeys(keys, { ...options, request }),
+    );
+    const sizeOf = ({ current }: (typeof found)[number]) =>
+      current !== undefined && "value" in current ? current.value.length : 0;
+    requester?.recordValue?.(found.reduce((sum, each) => sum + sizeOf(each), 0));
+    return found as FoundKey<StoredValue | ValueHeader>[];
+  }
+
+  modifyAll<T>(
+    keys: readonly string[],
+    change: KeysChangeFunction<T>,
+    { requester, likelyEffect, inputBytes: carriedBytes = 0 }: ChangeHints = {},
+  ): Promise<T> {
+    const { coordinator } = this.#context.core.replicator;
+    const { maxValueBytes } = this;
+    const inputBytes = Math.min(carriedBytes, keys.length * maxValueBytes);
+    const requestClass = classOf("update", { w: "quorum" }, inputBytes);
+    return this.#transact(keys, requestClass, requester, (request) =>
+      coordinator.modifyKeys(keys, change, { inputBytes, likelyEffect, maxValueBytes, request }),
+    );
+  }
+
   scan(query: KeyScan, clientSignal?: AbortSignal): Promise<ScanPage> {
     const { replicator } = this.#context.core;
     return this.#admit("list", (request) => {
@@ -149,137 +163,16 @@ export class ReplicatedKeyspace implements Keyspace {
     });
   }
 
-  async *scanAll(
-    { prefix, substring }: FullScan,
-    clientSignal?: AbortSignal,
-  ): AsyncGenerator<string[], void> {
-    const { tasks, replicator } = this.#context.core;
-    const query = { prefix, substring, position: 0, count: PAGE_KEYS };
-    const task = tasks.start("scan", PARTITION_COUNT);
-
-    try {
-      while (true) {
-        const { keys, next } = await this.#readPage(clientSignal, (request) =>
-          replicator.coordinator.scan(query, { r: this.#level, request }),
-        );
-        yield keys;
-        if (next === undefined) {
-          return;
-        }
-        query.position = next;
-        task.advance(partitionAt(next) - task.done);
-      }
-    } finally {
-      task.end();
-    }
+  scanAll(query: FullScan, clientSignal?: AbortSignal): AsyncIterable<string[]> {
+    return this.#longWork.scanAll(query, clientSignal);
   }
 
-  async deletePrefix(prefix: string, { startedAt, hasHungUp, ...flush }: Flush): Promise<void> {
-    const client = detachedClient(() => hasHungUp?.() === true, startedAt);
-    const options = { ...flush, kind: "flush", w: this.#level, client } as const;
-    try {
-      await this.#flushes.run(() => finishDelete(deletePages(this.#context.core, prefix, options)));
-    } catch (error) {
-      // `beforePage` throws a Redis error, which must reach the client as it is.
-      throw error instanceof DndError ? this.#report(error) : error;
-    }
+  deletePrefix(prefix: string, flush: Flush): Promise<void> {
+    return this.#longWork.deletePrefix(prefix, flush);
   }
 
-  async count(selection: KeySelection, clientSignal?: AbortSignal): Promise<KeyCount> {
-    const { replicator } = this.#context.core;
-    const { prefix } = selection;
-    const r = this.#level;
-
-    // A count reads the index of all databases, so one that fits on a page is listed instead.
-    const query = { prefix, after: "", limit: PAGE_KEYS, includeValues: false, r };
-    const { entries, nextCursor } = await this.#readPage(clientSignal, (request) =>
-      replicator.coordinator.list(query, request),
-    );
-    if (nextCursor === undefined) {
-      return countEntries(entries, selection);
-    }
-    return this.#countInTurn(selection, clientSignal).catch(this.#report);
-  }
-
-  /**
-   * A count reads every tombstone and register, and a list reads every value instead. This lists
-   * for as long as the values seem few and small enough for that to be cheaper.
-   */
-  async #countAll(selection: KeySelection, signal: AbortSignal): Promise<KeyCount> {
-    const { core } = this.#context;
-    const r = this.#level;
-    const pages = scanEntries(core, selection.prefix, {
-      r,
-      signal,
-      priority: "paced",
-      timeoutMs: PACED_TIMEOUT_MS,
-    });
-    const total = { keyCount: 0, expiringCount: 0 };
-    let listedCount = 0;
-    let bytes = 0;
-    const listCostInRows = () =>
-      Math.max(core.map.size, listedCount, PAGE_KEYS) *
-      (ROWS_PER_LISTED_KEY + bytes / (listedCount + 1) / LISTED_BYTES_PER_ROW);
-
-    while (listCostInRows() < core.map.recordCount) {
-      const page = await pages.next();
-      if (page.done === true) {
-        return total;
-      }
-      const { keyCount, expiringCount } = countEntries(page.value.entries, selection);
-      total.keyCount += keyCount;
-      total.expiringCount += expiringCount;
-      listedCount += page.value.entries.length;
-      bytes += page.value.entries.reduce((sum, { size }) => sum + size, 0);
-    }
-    return core.replicator.coordinator.count({ ...selection, r, signal });
-  }
-
-  /**
-   * Callers share a count that has not started, and so begins after their writes. A monitor
-   * that times out and retries would otherwise queue counts faster than they end. The count stops
-   * when its last caller has gone.
-   */
-  async #countInTurn(
-    selection: KeySelection,
-    clientSignal: AbortSignal | undefined,
-  ): Promise<KeyCount> {
-    const { prefix, except, partitions } = selection;
-    const id = JSON.stringify([prefix, partitions && [...partitions], ...except]);
-    let count = this.#waitingCounts.get(id);
-    if (count === undefined) {
-      const controller = new AbortController();
-      const { signal } = controller;
-      const start = () => {
-        signal.throwIfAborted();
-        this.#waitingCounts.delete(id);
-        return this.#countAll(selection, signal);
-      };
-      const result = Promise.resolve().then(() => this.#counts.run(start, { signal }));
-      count = { result, controller, clientCount: 0 };
-      this.#waitingCounts.set(id, count);
-    }
-
-    count.clientCount++;
-    try {
-      return await withTimeout(count.result, { signal: clientSignal });
-    } finally {
-      if (--count.clientCount === 0) {
-        count.controller.abort();
-        if (this.#waitingCounts.get(id) === count) {
-          this.#waitingCounts.delete(id);
-        }
-      }
-    }
-  }
-
-  /** A page that has started keeps its place even if its client goes, because it holds memory. */
-  #readPage<T>(
-    clientSignal: AbortSignal | undefined,
-    read: (request: ClientRequest) => Promise<T>,
-  ): Promise<T> {
-    const start = () => read(new ClientRequest({ timeoutMs: PACED_TIMEOUT_MS, priority: "paced" }));
-    return this.#pages.run(start, { signal: clientSignal }).catch(this.#report);
+  count(selection: KeySelection, clientSignal?: AbortSignal): Promise<KeyCount> {
+    return this.#longWork.count(selection, clientSignal);
   }
 
   #execute<T extends Operation>(
@@ -291,6 +184,20 @@ export class ReplicatedKeyspace implements Keyspace {
     const work = (request: ClientRequest) =>
       execute(this.#context.core, operation, { r: level, w: level, request });
     return this.#admit(operationClass, work, requester);
+  }
+
+  #transact<T>(
+    keys: readonly string[],
+    requestClass: RequestClass,
+    requester: Requester | undefined,
+    work: (request: ClientRequest) => Promise<T>,
+  ): Promise<T> {
+    const run = (request: ClientRequest) => runOnCoordinator(request, () => work(request));
+    // Whole seconds let the small transactions share their deadlines.
+    const extraMs = Math.floor((keys.length * TIMEOUT_PER_KEY_MS) / 1000) * 1000;
+    return this.#start(requestClass, run, requester, DEFAULT_TIMEOUT_MS + extraMs).catch(
+      this.#report,
+    );
   }
 
   #startReads(reads: KeyRead[]): Promise<Promise<RunResult<Entry | undefined>>[]> {
@@ -321,13 +228,13 @@ export class ReplicatedKeyspace implements Keyspace {
 
   /**
    * Creates the request for an operation, and runs it once it is admitted. A write is completed
-   * even if its client has gone, so that a disconnection cannot interrupt a command between two
-   * keys.
+   * even if its client has gone.
    */
   #start<T>(
     requestClass: RequestClass,
     work: (request: ClientRequest) => Promise<T>,
     requester?: Requester,
+    timeoutMs?: number,
   ): Promise<T> {
     const { admission, core } = this.#context;
     core.replicator.recordProgress();
@@ -336,6 +243,7 @@ export class ReplicatedKeyspace implements Keyspace {
       client: { hasBackpressure: true, hasLeft },
       receivedAt: requester?.receivedAt,
       trace: requester,
+      timeoutMs,
     });
     return admission.run(request, () => work(request), { requestClass });
   }
@@ -354,15 +262,4 @@ export class ReplicatedKeyspace implements Keyspace {
     }
     throw error;
   };
-}
-
-function countEntries(
-  entries: readonly ListedEntry[],
-  { except, partitions }: KeySelection,
-): KeyCount {
-  const counted = entries.filter(
-    ({ key }) => !except.has(key) && (partitions?.has(partitionOf(key)) ?? true),
-  );
-  const expiring = counted.filter(({ expiresAt }) => expiresAt !== undefined);
-  return { keyCount: counted.length, expiringCount: expiring.length };
 }

@@ -157,7 +157,7 @@ describe("The Redis port", function () {
     for (const probe of ["CLIENT MAINT_NOTIFICATIONS ON", "LATENCY LATEST", "MEMORY STATS"]) {
       expect(await client.call(...probe.split(" "))).to.match(/^-ERR/);
     }
-    for (const name of ["WATCH", "FUNCTION", "LPUSH", "XADD", "XADD", "forged\nline"]) {
+    for (const name of ["SUBSCRIBE", "FUNCTION", "LPUSH", "XADD", "XADD", "forged\nline"]) {
       expect(await client.call(name)).to.match(/^-ERR/);
     }
     for (let index = 0; index < 200; index++) {

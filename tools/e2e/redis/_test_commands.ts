@@ -17,14 +17,14 @@ const INT64_MIN = -(2n ** 63n);
 
 type Argument = string | fc.Arbitrary<string | Command>;
 
-const oneOf = (...choices: string[]) => fc.constantFrom(...choices);
-const mostly = <T>(usual: fc.Arbitrary<T>, rare: fc.Arbitrary<T>) =>
+export const oneOf = (...choices: string[]) => fc.constantFrom(...choices);
+export const mostly = <T>(usual: fc.Arbitrary<T>, rare: fc.Arbitrary<T>) =>
   fc.oneof({ arbitrary: usual, weight: 5 }, { arbitrary: rare, weight: 1 });
-const upTo = (maxLength: number, item: fc.Arbitrary<string | Command>) =>
+export const upTo = (maxLength: number, item: fc.Arbitrary<string | Command>) =>
   fc.array(item, { maxLength }).map((items) => items.flat());
 
 /** Concatenates arguments. Literal ones are names, which Redis accepts in either case. */
-function words(...parts: Argument[]): fc.Arbitrary<Command> {
+export function words(...parts: Argument[]): fc.Arbitrary<Command> {
   const arbitraries = parts.map((part) =>
     typeof part === "string" ? mostly(oneOf(part), oneOf(part.toLowerCase())) : part,
   );
@@ -40,7 +40,18 @@ const unusualKey = oneOf(
 );
 const key = mostly(oneOf("a", "b", "c"), unusualKey);
 
-const notInteger = oneOf("", "x", "1.5", "+1", "01", "-0", " 1", "1 ", "1e3", `${INT64_MAX + 1n}`);
+export const notInteger = oneOf(
+  "",
+  "x",
+  "1.5",
+  "+1",
+  "01",
+  "-0",
+  " 1",
+  "1 ",
+  "1e3",
+  `${INT64_MAX + 1n}`,
+);
 const integer = fc.oneof(
   fc.integer({ min: -9, max: 9 }).map(String),
   fc.constantFrom(INT64_MAX, INT64_MAX - 1n, INT64_MIN, INT64_MIN + 1n, 2n ** 53n).map(String),
@@ -52,7 +63,7 @@ const float = fc.oneof(
   oneOf("0.1", "-0.1", ".5", "5.", "5.0e3", "1E-20", "-0.0", "1e", ".", "inf", "-inf", "nan"),
   oneOf("1e400", "1e4932", "1e5000", "1e-5000", "1\0"),
 );
-const value = fc.oneof(integer, integer, float, notInteger, bytes);
+export const value = fc.oneof(integer, integer, float, notInteger, bytes);
 
 const offset = mostly(fc.integer({ min: -12, max: 12 }).map(String), fc.oneof(integer, notInteger));
 const field = mostly(oneOf("f", "2", "1"), fc.oneof(oneOf("__proto__", '"', "\\"), bytes));
@@ -71,12 +82,12 @@ const unixSeconds = mostly(
   fc.nat(1).map((n) => String(FIXED_TIME_MS / 1000 + n)),
   fc.oneof(invalidTime, oneOf("1", `${INT64_MAX}`)),
 );
-const unixMilliseconds = mostly(
+export const unixMilliseconds = mostly(
   fc.constantFrom(0, 499, 500, 1000).map((n) => String(FIXED_TIME_MS + n)),
   fc.oneof(invalidTime, oneOf("1")),
 );
 
-const flag = (...names: string[]) => fc.oneof(...names.map((name) => words(name)));
+export const flag = (...names: string[]) => fc.oneof(...names.map((name) => words(name)));
 const expiry = fc.oneof(
   words("EX", seconds),
   words("PX", milliseconds),
@@ -93,7 +104,7 @@ export const glob = fc.string({
   maxLength: 5,
 });
 
-const stringCommand = (key: fc.Arbitrary<string>) =>
+export const stringCommand = (key: fc.Arbitrary<string>) =>
   fc.oneof(
     words("SET", key, value),
     words("SET", key, value, expiry),
@@ -124,13 +135,13 @@ const hashCommand = (key: fc.Arbitrary<string>) =>
   );
 
 /** None is an integer, for which Redis has another encoding. The last ones sort unlike escapes. */
-const member = mostly(
+export const member = mostly(
   oneOf("a", "b", "c", "d"),
   oneOf("", "__proto__", '"', "\x80", "\xc3\xa9", "\xff"),
 );
-const smallInteger = fc.integer({ min: -3, max: 4 }).map(String);
+export const smallInteger = fc.integer({ min: -3, max: 4 }).map(String);
 const count = mostly(smallInteger, notInteger);
-const score = mostly(
+export const score = mostly(
   smallInteger,
   fc.oneof(float, integer, notInteger, oneOf("1700000000.00390625")),
 );
@@ -152,7 +163,7 @@ const collectionScan = words(
   upTo(1, fc.oneof(words("MATCH", oneOf("*", "[a-b]", "?", "")), words("TYPE", oneOf("set")))),
 );
 
-const setCommand = (key: fc.Arbitrary<string>) =>
+export const setCommand = (key: fc.Arbitrary<string>) =>
   fc.oneof(
     words("SADD", key, member, upTo(3, member)),
     words(flag("SREM", "SMISMEMBER"), key, member, upTo(2, member)),
@@ -161,7 +172,7 @@ const setCommand = (key: fc.Arbitrary<string>) =>
     words("SSCAN", key, collectionScan),
   );
 
-const sortedSetCommand = (key: fc.Arbitrary<string>) =>
+export const sortedSetCommand = (key: fc.Arbitrary<string>) =>
   fc.oneof(
     words("ZADD", key, score, member, upTo(4, words(smallInteger, member))),
     words(
@@ -185,7 +196,7 @@ const sortedSetCommand = (key: fc.Arbitrary<string>) =>
     words(flag("ZSCAN", "HSCAN"), key, collectionScan),
   );
 
-const keyCommand = (key: fc.Arbitrary<string>) =>
+export const keyCommand = (key: fc.Arbitrary<string>) =>
   fc.oneof(
     words(flag("DEL", "UNLINK", "EXISTS"), key, upTo(2, key)),
     words(flag("TYPE", "PERSIST"), key),
@@ -226,7 +237,7 @@ const connectionCommand = fc.oneof(
   words("INFO", oneOf("server")),
   words("RESET"),
   words("NOSUCHCOMMAND", upTo(2, key)),
-  flag("MULTI", "EXEC", "DISCARD"),
+  flag("MULTI", "EXEC", "DISCARD", "UNWATCH"),
 );
 
 /** Runs a command on a key from a script. TTL is left out, as it needs a tolerance. */
@@ -244,7 +255,7 @@ const wellFormed = fc.oneof(
   { arbitrary: hashCommand(key), weight: 7 },
   { arbitrary: setCommand(key), weight: 4 },
   { arbitrary: sortedSetCommand(key), weight: 7 },
-  { arbitrary: words("RENAME", key, key), weight: 2 },
+  { arbitrary: words(flag("RENAME", "RENAMENX", "COPY"), key, key), weight: 2 },
   { arbitrary: key.chain((name) => inScript(name, hashCommand(oneOf(name)))), weight: 2 },
   { arbitrary: databaseCommand, weight: 2 },
   { arbitrary: connectionCommand, weight: 2 },
@@ -346,7 +357,7 @@ export function nameOf(command: Command): string {
   return command[0]?.toUpperCase() ?? "";
 }
 
-function withDistinctTtls(pipelines: Command[][]): Command[][] {
+export function withDistinctTtls(pipelines: Command[][]): Command[][] {
   let serial = 0;
 
   function fillIn(argument: string): string {

@@ -28,6 +28,7 @@ import {
   scanAll,
   textOf,
 } from "./_test_connection.ts";
+import { severalKeys, type Turn, watchSequences } from "./_test_transactions.ts";
 import { SCRIPT_COMMANDS } from "./_test_scripts.ts";
 
 const PROPERTY_RUNS = Number(process.env["PROPERTY_RUNS"] ?? 40);
@@ -110,12 +111,18 @@ describe("The Redis port of a node, compared with redis-server", function () {
     };
   }
 
-  async function expectSameReplies(pipelines: readonly Command[][]): Promise<void> {
-    using servers = await connectToBoth();
+  function expectSameReplies(pipelines: readonly Command[][]): Promise<void> {
+    return expectSameTurns(pipelines.map((pipeline) => ({ client: 0, pipeline })));
+  }
+
+  async function expectSameTurns(turns: readonly Turn[]): Promise<void> {
+    using first = await connectToBoth();
+    using second = turns.some(({ client }) => client === 1) ? await connectToBoth() : undefined;
     const startedAt = performance.now();
     let queued: Command[] = [];
 
-    for (const pipeline of pipelines) {
+    for (const { client, pipeline } of turns) {
+      const servers = (client === 1 ? second : undefined) ?? first;
       const [actuals, expecteds] = await Promise.all([
         servers.dnd.pipeline(pipeline),
         servers.redis.pipeline(pipeline),
@@ -147,6 +154,26 @@ describe("The Redis port of a node, compared with redis-server", function () {
     it(`edits and queries a collection alike in RESP${version}`, async () => {
       const property = fc.asyncProperty(collectionHistory, (pipelines) =>
         expectSameReplies([[["HELLO", version]], ...pipelines, INSPECTION]),
+      );
+
+      await fc.assert(property, { numRuns: PROPERTY_RUNS, includeErrorInReport: true });
+    });
+
+    it(`runs commands, blocks and scripts on several keys alike in RESP${version}`, async () => {
+      const property = fc.asyncProperty(severalKeys, (pipelines) =>
+        expectSameReplies([[["HELLO", version]], ...pipelines, INSPECTION]),
+      );
+
+      await fc.assert(property, { numRuns: PROPERTY_RUNS, includeErrorInReport: true });
+    });
+
+    it(`aborts the same transactions after WATCH in RESP${version}`, async () => {
+      const property = fc.asyncProperty(watchSequences, (turns) =>
+        expectSameTurns([
+          { client: 0, pipeline: [["HELLO", version]] },
+          ...turns,
+          { client: 0, pipeline: INSPECTION },
+        ]),
       );
 
       await fc.assert(property, { numRuns: PROPERTY_RUNS, includeErrorInReport: true });
@@ -320,6 +347,9 @@ function expectSameReply(exchange: Exchange, context: { queued: Command[]; elaps
 
     case "KEYS":
     case "SMEMBERS":
+    case "SUNION":
+    case "SINTER":
+    case "SDIFF":
       expectEqual(sorted);
       break;
 
