@@ -160,6 +160,7 @@ export {
 } from "./value/codec.ts";
 export {
   checkJsonDepth,
+  findJsonError,
   hasInexactNumber,
   inexactNumbersOf,
   MAX_JSON_DEPTH,

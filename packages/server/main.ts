@@ -10,9 +10,12 @@ process.on("SIGUSR1", () => {});
 process.stderr.on("error", () => {});
 
 // A static import would delay the listeners above.
-const { IGNORES_HANGUP } = await import("./cli/signals.ts");
+const { exitOnUnhandledSignals, IGNORES_HANGUP } = await import("./cli/signals.ts");
 if (IGNORES_HANGUP) {
   process.on("SIGHUP", () => {});
+}
+if (process.pid === 1) {
+  exitOnUnhandledSignals();
 }
 
 const args = process.argv.slice(2);

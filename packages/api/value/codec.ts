@@ -2,7 +2,7 @@
 // in order to converge, so readers cannot rely on validation, and one malformed value must not
 // break every list that contains it.
 import { DndError, invalidArgument } from "../errors.ts";
-import { parseJson, stringifyJson, tagOf } from "./json.ts";
+import { findJsonError, parseJson, stringifyJson, tagOf } from "./json.ts";
 import {
   BINARY_TYPE,
   isJsonType,
@@ -137,7 +137,8 @@ function checkJson(text: string, describe: (reason: string) => string): void {
   try {
     parseJson(text);
   } catch (cause) {
-    const reason = cause instanceof RangeError ? cause.message : "it is not valid JSON";
+    const reason =
+      cause instanceof RangeError ? cause.message : `it is not valid JSON (${findJsonError(text)})`;
     throw new DndError("invalid-json", describe(reason), { cause });
   }
 }

@@ -9,6 +9,9 @@ export const MAX_JSON_DEPTH = 512;
 /** A double preserves every decimal number with this many significant digits. */
 const EXACT_DIGITS = 15;
 
+/** How much of the text before a typo an error quotes. */
+const EXCERPT_LENGTH = 30;
+
 /**
  * Visits the tokens of valid JSON text in order, without recursion. `depth` counts the arrays and
  * objects around the token; a bracket belongs to the container that it opens or closes.
@@ -110,6 +113,49 @@ function significantDigits(literal: string): string {
 export function parseJson(text: string): unknown {
   checkJsonDepth(text);
   return JSON.parse(text);
+}
+
+/** Returns why a text is not valid JSON, or `undefined` if it is. It has no limit of depth. */
+export function findJsonError(text: string): string | undefined {
+  const parserError = tryParse(text);
+  if (parserError === undefined) {
+    return undefined;
+  }
+
+  // The parser's message does not name a trailing comma. That is the cause only if the text is
+  // valid without such commas.
+  const commas = findTrailingCommas(text);
+  const [first] = commas;
+  const pieces = [-1, ...commas].map((comma, index) => text.slice(comma + 1, commas[index]));
+  if (first === undefined || tryParse(pieces.join("")) !== undefined) {
+    return parserError;
+  }
+
+  const before = text.slice(Math.max(0, first - EXCERPT_LENGTH), first).replace(/\s+/g, " ");
+  return `it has a trailing comma after \`${before.trim()}\``;
+}
+
+function tryParse(text: string): string | undefined {
+  try {
+    JSON.parse(text);
+    return undefined;
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
+/** Returns the indexes of the commas that precede a closing bracket, or the end of the text. */
+function findTrailingCommas(text: string): number[] {
+  const commas: number[] = [];
+  let comma: number | undefined;
+  scanJson(text, (start) => {
+    const token = text.charAt(start);
+    if (comma !== undefined && "]}".includes(token)) {
+      commas.push(comma);
+    }
+    comma = token === "," ? start : undefined;
+  });
+  return comma === undefined ? commas : [...commas, comma];
 }
 
 /**

@@ -5,6 +5,7 @@ import {
   type BatchResult,
   checkLevel,
   DndError,
+  findJsonError,
   isReadOnly,
   mapOperations,
   rethrowUnapplied,
@@ -73,7 +74,7 @@ export async function sendTransactionText(
   try {
     ops = (JSON.parse(text) as { ops?: unknown } | null)?.ops;
   } catch (cause) {
-    throw new DndError("invalid-json", `Invalid JSON: ${(cause as Error).message}`);
+    throw new DndError("invalid-json", `Invalid JSON: ${findJsonError(text)}`, { cause });
   }
 
   const given = (Array.isArray(ops) ? ops : []) as (Record<string, unknown> | null)[];

@@ -9,7 +9,7 @@ import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { run } from "./run.ts";
 
-const PROGRAM_URL = new URL("../../bin/dnd.js", import.meta.url);
+export const PROGRAM = fileURLToPath(new URL("../../bin/dnd.js", import.meta.url));
 
 /**
  * Makes the child listen on its IPC channel, as a process manager's agent does. The channel then
@@ -33,7 +33,7 @@ export interface DndProcess {
 /** Starts the real `dnd` program in a child process. */
 export function spawnDnd(...args: string[]): DndProcess {
   const options = { silent: true, execArgv: LISTEN_ON_IPC };
-  return collectOutput(fork(PROGRAM_URL, args, options) as ChildProcessWithoutNullStreams);
+  return collectOutput(fork(PROGRAM, args, options) as ChildProcessWithoutNullStreams);
 }
 
 /** Starts a shell script, in which `dnd` is the real program, and talks to the node at `url`. */
@@ -43,8 +43,18 @@ export function spawnShell(
 ): DndProcess {
   const env = { ...process.env, DND_URL: url };
   const prelude = 'program=$1; dnd() { "$0" "$program" "$@"; }';
-  const args = ["-c", `${prelude}; ${script}`, process.execPath, fileURLToPath(PROGRAM_URL)];
+  const args = ["-c", `${prelude}; ${script}`, process.execPath, PROGRAM];
   return collectOutput(spawn("sh", args, { env, cwd }));
+}
+
+/**
+ * Runs `dnd` as `kubectl exec -it` does: it sees a terminal, and `stdout` of the result has both of
+ * its output streams.
+ */
+export function runOnTerminal(...args: string[]): Promise<CommandResult> {
+  const streams = "process.stdin.isTTY = process.stdout.isTTY = process.stderr.isTTY = true";
+  const command = [process.execPath, `--import=data:text/javascript,${streams}`, PROGRAM, ...args];
+  return collectOutput(spawn("sh", ["-c", 'exec "$@" 2>&1', "sh", ...command])).result;
 }
 
 function collectOutput(child: ChildProcessWithoutNullStreams): DndProcess {

@@ -1,13 +1,12 @@
 import { randomBytes } from "node:crypto";
 import { closeSync, existsSync, fsync, openSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { constants } from "node:os";
 import process from "node:process";
 import { promisify } from "node:util";
 import { invalidArgument } from "@dnd/api";
 import { commitFile, PRIVATE_FILE_MODE } from "@dnd/store/directory";
 import { fullDiskError, isFullDisk } from "../snapshot/full_disk.ts";
 import { print } from "./output.ts";
-import { TERMINATION_SIGNALS } from "./signals.ts";
+import { exitCodeOfSignal, TERMINATION_SIGNALS } from "./signals.ts";
 
 /** One flush of a whole backup would hold up the commits of a node on the same disk. */
 const FLUSH_BYTES = 16 * 1024 * 1024;
@@ -83,7 +82,7 @@ export async function undoUnlessCompleted<T>(work: () => Promise<T>, undo: () =>
     // Without its listener, raising the signal again terminates the process. The kernel ignores it
     // for the first process of a container, so exit with the code that a shell would report.
     process.off(signal, onSignal).kill(process.pid, signal);
-    process.exit(128 + constants.signals[signal]);
+    process.exit(exitCodeOfSignal(signal));
   };
   TERMINATION_SIGNALS.forEach((signal) => process.on(signal, onSignal));
 

@@ -1,4 +1,5 @@
 // The options shared by every command that sends requests to a running node.
+import process from "node:process";
 import {
   type ConsistencyLevel,
   DEFAULT_TIMEOUT_MS,
@@ -89,21 +90,28 @@ export function toClientOptions(flags: ClientFlags): ClientOptions {
     ca: readOptionalFile(flags.tlsCa),
     cert: readOptionalFile(flags.tlsCert),
     key: readOptionalFile(flags.tlsKey),
-    onDegraded: createDegradedWarner(),
+    onDegraded: createDegradedWarner(flags),
   };
 }
 
 /**
  * Warns once for a command, however many pages it lists, but each time that a watch starts over.
+ *
+ * On a terminal, the warning would land among the lines of `--json`, which say `degraded`
+ * themselves. There it is printed only if the command ends without any such line.
  */
-function createDegradedWarner(): (answer: DegradedAnswer) => void {
+function createDegradedWarner({ json }: ClientFlags): (answer: DegradedAnswer) => void {
   let hasWarned = false;
   return ({ op }) => {
-    if (!hasWarned || op === "watch") {
-      hasWarned = true;
-      const isWrite = op === "put" || op === "delete";
-      printWarning({ warning: DEGRADED_WARNINGS[isWrite ? "write" : "read"] });
+    const warning = DEGRADED_WARNINGS[op === "put" || op === "delete" ? "write" : "read"];
+    if (json && process.stdout.isTTY) {
+      if (!hasWarned) {
+        process.once("exit", () => process.stdout.bytesWritten === 0 && printWarning({ warning }));
+      }
+    } else if (!hasWarned || op === "watch") {
+      printWarning({ warning });
     }
+    hasWarned = true;
   };
 }
 

@@ -4,6 +4,7 @@ import {
   addImportFailure,
   decodeText,
   ExportVerifier,
+  findJsonError,
   type ImportResult,
   invalidArgument,
   splitLines,
@@ -12,6 +13,17 @@ import type { Progress } from "./progress.ts";
 
 /** Turns indented entries, arrays and the pages of a list into one entry per line. */
 const JQ_COMMAND = "jq -c '[.] | flatten[] | (.items // [.])[]'";
+
+const EXAMPLE_ENTRY = '{"key": "user/1", "encoding": "json", "value": {"name": "Jack"}}';
+
+/** The first bytes of the formats in which a backup is commonly compressed, read as Latin-1. */
+const COMPRESSIONS = [
+  { magic: "\x1f\x8b", command: "gzip -dc" },
+  { magic: "\x28\xb5\x2f\xfd", command: "zstd -dc" },
+  { magic: "\xfd7zXZ", command: "xz -dc" },
+  { magic: "BZh", command: "bzip2 -dc" },
+  { magic: "PK\x03\x04", command: "unzip -p" },
+];
 
 /**
  * Yields the entries of the input. Markers and entries without the prefix become blank lines, which
@@ -34,10 +46,13 @@ export async function* readEntryLines(
     lineNumber++;
     progress.add(bytes.length + 1);
 
+    if (lineNumber === 1) {
+      checkUncompressed(rawLine);
+    }
     const line = decodeText(bytes, `Cannot import: line ${lineNumber}`).trim();
     const isEntry = verifier.read(line) === "entry";
     if (isEmpty && line !== "") {
-      checkFirstLine(line);
+      checkFirstLine(line, lineNumber);
       isEmpty = false;
     }
     yield isEntry && (prefix === undefined || mayHavePrefix(line, prefix)) ? line : "";
@@ -91,19 +106,41 @@ function mayHavePrefix(line: string, prefix: string): boolean {
   return typeof key !== "string" || key.startsWith(prefix);
 }
 
-/** An indented array would otherwise be imported in part, as far as its lines are entries. */
-function checkFirstLine(line: string): void {
-  const { key, dnd } = parseFields(line);
-  if (key === undefined && dnd === undefined) {
+/** Compressed input would otherwise be reported as text in the wrong encoding. */
+function checkUncompressed(start: string): void {
+  const compression = COMPRESSIONS.find(({ magic }) => start.startsWith(magic));
+  if (compression !== undefined) {
     throw invalidArgument(
-      `Cannot import: expected one JSON entry per line, but the first line begins with ` +
-        `${JSON.stringify(line.slice(0, 40))}. To convert an array, a page of a list or indented ` +
-        `JSON, run: ${JQ_COMMAND} <file> | dnd import`,
+      `Cannot import: the input is compressed. Run: ${compression.command} <file> | dnd import`,
     );
   }
 }
 
-function parseFields(line: string): { key?: unknown; dnd?: unknown } {
+/** An indented array would otherwise be imported in part, as far as its lines are entries. */
+function checkFirstLine(line: string, lineNumber: number): void {
+  const { key, dnd, items } = parseFields(line);
+  if (key !== undefined || dnd !== undefined) {
+    return;
+  }
+
+  const beginsDocument = /^\[\s*(?:[{\]]|$)|^\{$|^\{\s*"items"\s*:/.test(line);
+  if (beginsDocument || items !== undefined) {
+    throw invalidArgument(
+      `Cannot import: expected one JSON entry per line, but line ${lineNumber} begins with ` +
+        `${JSON.stringify(line.slice(0, 40))}. To convert an array, a page of a list or indented ` +
+        `JSON, run: ${JQ_COMMAND} <file> | dnd import`,
+    );
+  }
+
+  const syntaxError = findJsonError(line);
+  const reason =
+    syntaxError === undefined ? 'has no field "key"' : `is not valid JSON: ${syntaxError}`;
+  throw invalidArgument(
+    `Cannot import: line ${lineNumber} ${reason}. Each line must be one entry, such as ${EXAMPLE_ENTRY}`,
+  );
+}
+
+function parseFields(line: string): { key?: unknown; dnd?: unknown; items?: unknown } {
   try {
     return (JSON.parse(line) as object | null) ?? {};
   } catch {

@@ -12,11 +12,11 @@ import {
   readdirSync,
   readFileSync,
 } from "node:fs";
-import { constants } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import type { Writable } from "node:stream";
 import { sleep } from "@dnd/async";
+import { exitCodeOfSignal } from "./signals.ts";
 
 const HAS_GROUPS = process.platform !== "win32";
 const POLL_INTERVAL_MS = 20;
@@ -45,11 +45,6 @@ const WATCHDOG_SCRIPT = `
       read -r stat < "$file" && set -- \${stat##*) } && [ "$4" = "$0" ] && kill -s KILL -- "-$3"
     done
   done`;
-
-/** Returns the exit code by which a shell reports that a signal has ended a command. */
-export function exitCodeOfSignal(signal: NodeJS.Signals): number {
-  return 128 + constants.signals[signal];
-}
 
 /** A command and its descendants. Until it is disposed, they do not outlive this process. */
 export class ProcessSession implements Disposable {

@@ -1,3 +1,5 @@
+import { constants } from "node:os";
+import process from "node:process";
 import { isatty } from "node:tty";
 
 /**
@@ -11,3 +13,22 @@ export const IGNORES_HANGUP: boolean = ![0, 1, 2].some((descriptor) => isatty(de
 export const TERMINATION_SIGNALS: readonly NodeJS.Signals[] = IGNORES_HANGUP
   ? ["SIGINT", "SIGTERM"]
   : ["SIGINT", "SIGTERM", "SIGHUP"];
+
+/** Returns the exit code by which a shell reports that a signal has ended a command. */
+export function exitCodeOfSignal(signal: NodeJS.Signals): number {
+  return 128 + constants.signals[signal];
+}
+
+/**
+ * Lets the termination signals end a command that has no handler of its own. The kernel does not
+ * do so for the first process of a container.
+ */
+export function exitOnUnhandledSignals(): void {
+  for (const signal of TERMINATION_SIGNALS) {
+    process.on(signal, () => {
+      if (process.listenerCount(signal) === 1) {
+        process.exit(exitCodeOfSignal(signal));
+      }
+    });
+  }
+}

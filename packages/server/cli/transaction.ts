@@ -4,6 +4,8 @@ import {
   type BytesAsText,
   type ConsistencyLevel,
   decodeText,
+  DndError,
+  findJsonError,
   JSON_TYPE,
   textToBytes,
   type WireOperation,
@@ -28,6 +30,12 @@ export async function transaction(
   flags: TransactionFlags,
 ): Promise<void> {
   const text = decodeText(await readValue(argument, flags), "The transaction");
+  // Check the text before it is wrapped, so that an error's position is that in the user's input.
+  const syntaxError = findJsonError(text);
+  if (syntaxError !== undefined) {
+    throw new DndError("invalid-json", `Invalid JSON: ${syntaxError}`);
+  }
+
   const body = text.trimStart().startsWith("[") ? `{"ops":${text}}` : text;
   const response = await postTransaction(toClientOptions(flags), body, { w: flags.consistency });
 

@@ -1,13 +1,8 @@
 // Where the value of `dnd put` and `dnd patch` comes from, and which media type it gets.
-//
-// A shell drops an unquoted variable that is empty, so `dnd put $key $value` can arrive without a
-// value. Standard input is then the rest of the enclosing loop's input, or nothing. Neither may
-// replace the key's value.
 import { isUtf8 } from "node:buffer";
-import { fstatSync, readFileSync, statSync } from "node:fs";
-import process from "node:process";
 import { buffer } from "node:stream/consumers";
-import { BINARY_TYPE, invalidArgument, JSON_TYPE, TEXT_TYPE } from "@dnd/api";
+import { BINARY_TYPE, findJsonError, invalidArgument, JSON_TYPE, TEXT_TYPE } from "@dnd/api";
+import { defaultToStandardInput, isStandardInput, openInput } from "./standard_input.ts";
 
 /** The byte order marks of UTF-16, in hexadecimal. */
 const UTF16_MARKS = ["fffe", "feff"];
@@ -24,44 +19,19 @@ export async function readValue(
   if (argument !== undefined && file !== undefined) {
     throw invalidArgument("Pass either a value or --file, not both");
   }
-  if (file !== undefined) {
-    return readFileSync(file);
-  }
   if (argument !== undefined && argument !== "-") {
     return Buffer.from(argument);
   }
 
-  if (argument === undefined && !hasOwnInput()) {
+  const source = file ?? argument ?? defaultToStandardInput("value");
+  const bytes = await buffer(openInput(source));
+  // An empty pipe usually means that its writer has failed, which must not erase a value.
+  if (bytes.length === 0 && isStandardInput(source)) {
     throw invalidArgument(
-      "The value is missing. Pass it as an argument, in quotes if it may be empty, or pass - to " +
-        "read standard input",
-    );
-  }
-  const bytes = await buffer(process.stdin);
-  if (bytes.length === 0) {
-    throw invalidArgument(
-      'The value is missing: standard input is empty. Pass "" if you mean that',
+      'The value is missing, and standard input is empty. For an empty value, pass ""',
     );
   }
   return bytes;
-}
-
-/**
- * Whether standard input was redirected for this command: it is a file that nobody has begun to
- * read, or a pipe that the parent process does not read as well.
- */
-function hasOwnInput(): boolean {
-  try {
-    const input = fstatSync(process.stdin.fd);
-    if (input.isFile()) {
-      return /^pos:\s+0$/m.test(readFileSync("/proc/self/fdinfo/0", "latin1"));
-    }
-    const parentInput = statSync(`/proc/${process.ppid}/fd/0`);
-    return input.dev !== parentInput.dev || input.ino !== parentInput.ino;
-  } catch {
-    // Only Linux can tell, and only for a parent of the same user. Otherwise, `-` is required.
-    return false;
-  }
 }
 
 /**
@@ -85,8 +55,8 @@ export function detectContentType(bytes: Uint8Array, { file }: { file?: string }
 
   if (!isJson && isMeantAsJson(text, file)) {
     throw invalidArgument(
-      "The value looks like JSON, but is not valid. Check it for comments, trailing commas or a " +
-        "missing end. To store it as text, pass --type text/plain",
+      `The value looks like JSON, but is not valid: ${findJsonError(text)}. Correct it, or pass ` +
+        "--type text/plain to store it as text",
     );
   }
   return isJson ? JSON_TYPE : TEXT_TYPE;

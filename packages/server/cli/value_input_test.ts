@@ -1,11 +1,14 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
+import { gzipSync } from "node:zlib";
 import { expect } from "chai";
 import { useNode } from "../http/_test_utils.ts";
 import {
   type CommandResult,
   runInProcess,
+  runOnTerminal,
+  spawnDnd,
   spawnShell,
   useTemporaryDirectory,
 } from "./_test_utils.ts";
@@ -75,6 +78,60 @@ describe("The input of dnd put", () => {
     expect(await api.node.get("commit")).to.equal("12e3456");
   });
 
+  it("may be a socket, also under the name of a file", async () => {
+    const send = (input: string, ...args: string[]) => {
+      const { child, result } = spawnDnd(...args, "--url", api.address);
+      child.stdin.end(input);
+      return result;
+    };
+
+    await Promise.all([
+      send("1", "put", "s/a"),
+      send('{"n": 2}', "patch", "s/b", "--file", "/dev/stdin"),
+      send('[{"op": "put", "key": "s/c", "value": 3}]', "transaction", "--file", "-"),
+      send('{"key": "s/d", "value": "4"}', "import", "/dev/stdin"),
+    ]);
+
+    const values = await Promise.all([..."abcd"].map((key) => api.node.get(`s/${key}`)));
+    expect(values).to.deep.equal([1, { n: 2 }, 3, 4]);
+  });
+
+  it("is not awaited from a terminal", async () => {
+    const results = await Promise.all([runOnTerminal("put", "kept"), runOnTerminal("import")]);
+
+    for (const { exitCode, stdout } of results) {
+      expect(exitCode).to.equal(2);
+      expect(stdout).to.include("is missing. Pass it as an argument");
+    }
+  });
+
+  it("has its typo named, as has that of a patch, a transaction and an import", async () => {
+    const entry = '{"key": "a", "value": "1"}';
+    const cases = [
+      ["put kept", '{"limit": 3,}', 'trailing comma after `{"limit": 3`'],
+      ["put kept --type application/json", "[1, [2,],]", "trailing comma after `[1, [2`"],
+      ["patch kept", '{"limit": 3,}', "trailing comma"],
+      ["transaction", '[{"op": "get", "key": "a"},]', "trailing comma"],
+      ["transaction", '[{"op" "get"}]', "position 7"],
+      ["transaction", '[{"op" "get",}]', "position 7"],
+      ["import", `\n${entry},\n${entry}`, "line 2 is not valid JSON: it has a trailing comma"],
+      ["import", entry.replace("}", ",}"), "line 1 is not valid JSON: it has a trailing comma"],
+      ["import", entry.replace(",", ""), "position 12"],
+      ["import", entry.replace("key", "Key"), 'line 1 has no field "key"'],
+      ["import", "key,value\na,1", "line 1 is not valid JSON"],
+      ["import", gzipSync(entry), "gzip -dc"],
+    ] as const;
+
+    for (const [command, content, cause] of cases) {
+      const file = join(directory(), "input");
+      writeFileSync(file, content);
+      const fileArgument = command === "import" ? file : `--file ${file}`;
+      const { stderr } = await runInProcess(`${command} ${fileArgument} --url ${api.address}`);
+
+      expect(stderr, command).to.include(cause).and.not.to.include("jq");
+    }
+  });
+
   describe("in a shell", () => {
     before(function () {
       if (process.platform !== "linux") {
@@ -86,29 +143,27 @@ describe("The input of dnd put", () => {
       return spawnShell(script, { url: api.address, cwd: directory() }).result;
     }
 
-    it("is never the rest of a loop's input, or nothing", async () => {
-      const loop = "while read k v; do dnd put $k $v; done";
-
-      await Promise.all([
-        shell(`printf 'kept\\npiped 1\\n' | ${loop}`),
-        shell(`printf 'kept\\nfiled 2\\n' > lines; ${loop} < lines`),
+    it("is never an empty pipe", async () => {
+      const results = await Promise.all([
+        shell("false | dnd put kept"),
         shell("false | dnd put kept -"),
       ]);
 
-      const values = await Promise.all(["kept", "piped", "filed"].map((key) => api.node.get(key)));
-      expect(values).to.deep.equal(["old", 1, 2]);
+      results.forEach((result) => expect(result).to.include({ exitCode: 2 }));
+      expect(await api.node.get("kept")).to.equal("old");
     });
 
-    it("may be a pipe, a file or an empty argument", async () => {
+    it("may be a pipe, also one that is shared or slow, a file or an empty argument", async () => {
       await Promise.all([
         shell('printf 1 | "$0" "$program" put a'),
         shell("printf 2 > two; dnd put b < two"),
-        shell("printf 3 | { dnd put c -; true; }"),
+        // The subshell has the same input as dnd, as npx and sudo do.
+        shell("{ printf 3; sleep 1; printf 4; } | { dnd put c; true; }"),
         shell("dnd put d ''"),
       ]);
 
       const values = await Promise.all([..."abcd"].map((key) => api.node.get(key)));
-      expect(values).to.deep.equal([1, 2, 3, ""]);
+      expect(values).to.deep.equal([1, 2, 34, ""]);
     });
 
     it("has no key in Windows-1252, but may have one with a replacement character", async () => {

@@ -1,7 +1,8 @@
 // How the command line prints stored values. JSON is never parsed and serialized again, which would
 // round 64-bit ids, turn `1.10` into `1.1`, and reorder the members whose names are integers.
-import { decodeValue, hasInexactNumber, isJsonType, scanJson } from "@dnd/api";
-import { escapeControls, escapeJson, toEscapedJson } from "./escape.ts";
+import { isUtf8 } from "node:buffer";
+import { decodeValue, hasInexactNumber, invalidArgument, isJsonType, scanJson } from "@dnd/api";
+import { escapeControls, escapeJson, escapeLines, toEscapedJson } from "./escape.ts";
 import { formatCount } from "./output.ts";
 
 /** An item whose value was read with the option `raw`. */
@@ -16,6 +17,24 @@ export function formatValue(item: RawItem): string {
   return content.kind === "binary"
     ? formatCount(content.bytes.length, "byte")
     : escapeControls(content.kind === "json" ? toOneLine(content.text) : content.text);
+}
+
+/**
+ * Formats a whole value for a terminal, which would obey the control characters in it.
+ *
+ * @throws {DndError} `invalid-argument` for binary data. What a terminal shows may be saved, as
+ * with `kubectl exec -t`, and would be a damaged copy.
+ */
+export function formatForTerminal(key: string, item: Required<RawItem>): string {
+  const text = Buffer.from(item.value).toString();
+  const escaped = escapeLines(text);
+  if (contentOf(item).kind === "binary" && (escaped !== text || !isUtf8(item.value))) {
+    throw invalidArgument(
+      `Cannot print ${JSON.stringify(key)} on a terminal: it has ${formatValue(item)} of binary ` +
+        "data. Pass --json, use a pipe, or omit the -t of kubectl, docker or ssh",
+    );
+  }
+  return `${escaped}\n`;
 }
 
 /**

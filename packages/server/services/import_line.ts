@@ -1,6 +1,15 @@
 // One line of an import. It is an entry of an export, or an item of a list with values: in the form
 // of the HTTP API, or in that of the client and of `dnd ls --values --json`.
-import { encodeValue, invalidArgument, isJsonType, scanJson, type StoredValue } from "@dnd/api";
+import {
+  DndError,
+  encodeValue,
+  findJsonError,
+  hasCode,
+  invalidArgument,
+  isJsonType,
+  scanJson,
+  type StoredValue,
+} from "@dnd/api";
 import { checkValueSize } from "@dnd/replication";
 import { z } from "zod";
 import { decodeBytes } from "./item.ts";
@@ -8,6 +17,9 @@ import { type JsonLimits, parseBoundedJson, validate } from "./validation.ts";
 
 /** An entry has about twenty tokens. The margin lets the schema explain ordinary mistakes. */
 const LINE_LIMITS: JsonLimits = { maxTokens: 1_000, remedy: "each line must be one entry" };
+
+/** A longer line is not parsed a second time to explain its error. */
+const MAX_EXPLAINED_LENGTH = 65_536;
 
 const timeSchema = z.iso.datetime({
   offset: true,
@@ -41,6 +53,7 @@ const importLineSchema = exportEntrySchema.extend({
   size: z.int().optional(),
   modified: z.string().optional(),
   modifiedAt: z.number().optional(),
+  degraded: z.boolean().optional(),
 });
 
 /** @throws {DndError} if the line is not a valid entry */
@@ -49,7 +62,7 @@ export function parseImportLine(
   maxValueBytes: number,
 ): StoredValue & { key: string } {
   const { fields, valueText } = cutOutValue(text);
-  const line = validate(importLineSchema, parseBoundedJson(fields, LINE_LIMITS));
+  const line = validate(importLineSchema, parseFields(fields, text));
   const { key, contentType, expires, version } = line;
   if (valueText === undefined) {
     const message = "The entry has no value: list with values=true, or with `dnd ls --values`";
@@ -68,6 +81,17 @@ export function parseImportLine(
   const expiresAt =
     typeof expires === "string" ? Date.parse(expires) : (line.expiresAt ?? undefined);
   return { key, ...encodeValue(bytes, contentType), expiresAt };
+}
+
+/** Reports a syntax error as it is in the whole line, where its position is a different one. */
+function parseFields(fields: string, line: string): unknown {
+  try {
+    return parseBoundedJson(fields, LINE_LIMITS);
+  } catch (error) {
+    const isExplained = hasCode(error, "invalid-json") && line.length <= MAX_EXPLAINED_LENGTH;
+    const reason = isExplained ? findJsonError(line) : undefined;
+    throw reason === undefined ? error : new DndError("invalid-json", `Invalid JSON: ${reason}`);
+  }
 }
 
 function withFullOffset(time: string): string {

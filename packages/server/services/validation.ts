@@ -1,4 +1,4 @@
-import { checkJsonDepth, DndError, scanJson } from "@dnd/api";
+import { checkJsonDepth, DndError, findJsonError, scanJson } from "@dnd/api";
 import type { z } from "zod";
 
 /** Longer values are left out of error messages. */
@@ -66,7 +66,8 @@ export function parseBoundedJson(
     checkJsonDepth(text, MAX_DOCUMENT_DEPTH);
     return JSON.parse(text);
   } catch (error) {
-    throw new DndError("invalid-json", `Invalid JSON: ${(error as Error).message}`);
+    const reason = error instanceof RangeError ? error.message : findJsonError(text);
+    throw new DndError("invalid-json", `Invalid JSON: ${reason}`);
   }
 }
 

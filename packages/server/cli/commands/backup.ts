@@ -1,4 +1,4 @@
-import { createReadStream, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import process from "node:process";
 import { Readable } from "node:stream";
 import { finished } from "node:stream/promises";
@@ -23,6 +23,7 @@ import { ExitCode } from "../exit_code.ts";
 import { checkEntries, readEntryLines } from "../import_input.ts";
 import { formatCount, print, printJson, printNotice, printWarning } from "../output.ts";
 import { Progress } from "../progress.ts";
+import { defaultToStandardInput, isStandardInput, openInput } from "../standard_input.ts";
 
 /** `--json` reports up to 1,000 failed lines; the text output stops after this many. */
 const MAX_PRINTED_FAILURES = 20;
@@ -56,7 +57,7 @@ async function exportEntries(
 ): Promise<void> {
   const client = createClientFromFlags(flags);
   const { prefix } = flags;
-  const progress = new Progress("entries");
+  const progress = new Progress("entries", { printsData: !isPath(file) });
 
   async function* entriesWithProgress(): AsyncGenerator<ExportLine> {
     for await (const entry of client.export({ prefix, r: flags.consistency })) {
@@ -92,7 +93,7 @@ function ignoreRefusal(error: unknown): undefined {
 }
 
 async function importEntries(
-  file: string | undefined,
+  argument: string | undefined,
   flags: ClientFlags & { prefix?: string; dryRun?: true; consistency?: ConsistencyLevel },
 ): Promise<void> {
   const { prefix, dryRun } = flags;
@@ -102,13 +103,15 @@ async function importEntries(
   }
 
   // A pipe can be read only once, so its damage is found only during the import.
-  if (!dryRun && isPath(file) && statSync(file).isFile()) {
-    await verifyFile(file);
+  const file = argument ?? defaultToStandardInput("file");
+  const stats = isStandardInput(file) ? undefined : statSync(file);
+  const progressOptions = { total: stats?.size, printsData: flags.json };
+  if (!dryRun && stats?.isFile() === true) {
+    await verifyFile(file, new Progress("bytes verified", progressOptions));
   }
 
-  const progress = new Progress("bytes", isPath(file) ? statSync(file).size : undefined);
-  const input = isPath(file) ? createReadStream(file) : process.stdin;
-  const lines = readEntryLines(input, { prefix, progress });
+  const progress = new Progress("bytes", progressOptions);
+  const lines = readEntryLines(openInput(file), { prefix, progress });
   const pendingResult = dryRun
     ? checkEntries(lines)
     : createClientFromFlags(flags).import(lines, { w: flags.consistency });
@@ -120,12 +123,13 @@ async function importEntries(
   if (failedCount > 0) {
     process.exitCode = ExitCode.failure;
   }
-  if (prefix !== undefined && imported + skipped + failedCount === 0) {
-    printWarning({ warning: `No key of the input starts with ${JSON.stringify(prefix)}` });
-  }
   if (flags.json) {
     await printJson({ ...result, dryRun });
     return;
+  }
+
+  if (prefix !== undefined && imported + skipped + failedCount === 0) {
+    printWarning({ warning: `No key of the input starts with ${JSON.stringify(prefix)}` });
   }
 
   for (const { line, detail } of failed.slice(0, MAX_PRINTED_FAILURES)) {
@@ -138,13 +142,12 @@ async function importEntries(
 }
 
 /** Rejects a damaged file before any of it is imported. */
-async function verifyFile(file: string): Promise<void> {
-  const progress = new Progress("bytes verified", statSync(file).size);
-  const lines = Readable.from(readEntryLines(createReadStream(file), { progress }));
+async function verifyFile(file: string, progress: Progress): Promise<void> {
+  const lines = Readable.from(readEntryLines(openInput(file), { progress }));
   await finished(lines.resume()).finally(() => progress.clear());
 }
 
-/** An omitted file argument, or `-`, stands for standard input or output. */
+/** An omitted file argument, or `-`, stands for standard output. */
 function isPath(file: string | undefined): file is string {
   return file !== undefined && file !== "-";
 }

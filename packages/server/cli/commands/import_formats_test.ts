@@ -97,6 +97,13 @@ describe("dnd import of a list with values", () => {
     expect(await contentsOf(target)).to.have.length(2);
   });
 
+  it("names the typo of a later line, at its position in that line", async () => {
+    const typos = ['{"key":"k/c","value":"1",}', '{"value":"a long text","key" "k/d"}'];
+    const { stderr } = await importText([toLines(entries), ...typos].join("\n"));
+
+    expect(stderr).to.match(/^line 3: .*trailing comma.*\nline 4: .*position 29/);
+  });
+
   it("fails the entries of a list without values", async () => {
     const { exitCode, stderr } = await importText(toLines((await fetchPage("limit=1")).items));
 

@@ -15,13 +15,12 @@ import {
   createClientFromFlags,
   parseDurationFlag,
 } from "../client_options.ts";
-import { exitWhenOutputCloses } from "../closed_output.ts";
 import { ExitCode } from "../exit_code.ts";
-import { escapeControls, escapeJson, escapeLines, toEscapedJson } from "../escape.ts";
+import { escapeControls, escapeJson, toEscapedJson } from "../escape.ts";
 import { formatCount, print, printJson, printNotice } from "../output.ts";
 import { transaction } from "../transaction.ts";
 import { detectContentType, readValue } from "../value_input.ts";
-import { formatJsonWithValue, formatValue } from "../values.ts";
+import { formatForTerminal, formatJsonWithValue, formatValue } from "../values.ts";
 
 /** The largest page that a node returns. */
 const PAGE_SIZE = 1000;
@@ -192,13 +191,8 @@ async function get(key: string, flags: KeyFlags): Promise<void> {
     return;
   }
 
-  // A pipe receives the exact bytes. A terminal would obey the control characters among them.
-  if (!process.stdout.isTTY) {
-    await print(value);
-    return;
-  }
-  const text = Buffer.from(value).toString();
-  await print(`${escapeLines(text)}\n`);
+  // A pipe receives the exact bytes.
+  await print(process.stdout.isTTY ? formatForTerminal(key, { value, contentType }) : value);
 }
 
 async function put(key: string, value: string | undefined, flags: PutFlags): Promise<void> {
@@ -273,7 +267,7 @@ async function deletePrefix(prefix: string, flags: KeyFlags): Promise<void> {
   // Imported on demand, so that the other commands start sooner.
   const { Progress } = await import("../progress.ts");
   const client = createClientFromFlags(flags);
-  const progress = new Progress("keys");
+  const progress = new Progress("keys", { printsData: flags.json });
   const deleted = await client
     .deletePrefix(prefix, { w: flags.consistency, onProgress: (count) => progress.update(count) })
     .finally(() => progress.clear());
@@ -298,7 +292,7 @@ async function list(prefix: string | undefined, flags: ListFlags): Promise<void>
   let cursor: string | undefined;
   do {
     const page = await client.list<Uint8Array>({ ...options, cursor });
-    for (const item of page.items) {
+    for (const item of page.items.map((each) => ({ ...each, degraded: page.degraded }))) {
       await print(isTable ? formatTableItem(item) : `${formatItem(item, flags)}\n`);
     }
     cursor = page.cursor;
@@ -325,7 +319,6 @@ function formatListRow(row: { size: string; modified: string; key: string }): st
 
 async function watch(prefix: string | undefined, flags: WatchFlags): Promise<void> {
   const client = createClientFromFlags(flags);
-  exitWhenOutputCloses();
 
   const options = { prefix, initial: flags.initial, values: true, raw: true };
   for await (const change of client.watch<Uint8Array>(options)) {

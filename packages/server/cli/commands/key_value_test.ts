@@ -1,9 +1,12 @@
+import { spawnSync } from "node:child_process";
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect } from "chai";
+import { waitUntil } from "../../_test_utils.ts";
 import { useNode } from "../../http/_test_utils.ts";
-import { type CommandResult, runDnd, spawnDnd, spawnShell } from "../_test_utils.ts";
+import { type CommandResult, runDnd, spawnShell } from "../_test_utils.ts";
 
 const JSON_TEXT = { contentType: "application/json" };
 
@@ -122,31 +125,62 @@ describe("key-value commands", () => {
     results.forEach(({ stdout }) => expect(stdout).to.include('"value":[1.10]}'));
   });
 
-  it("watch prints values as they are stored, and ends with its reader", async function () {
-    if (process.platform !== "linux") {
-      this.skip();
-    }
-    const value = '{"id":1234567890123456789,"price":1.10,"hash":12e3456}';
-    const { child, result } = spawnShell("dnd watch w/ | head -1", { url: api.address });
-
-    // The writes end with the first line, so that a second one cannot reveal the closed pipe.
-    const firstLine = once(child.stdout, "data");
+  /** Changes a key until `outcome` settles, because a watch does not say when it has started. */
+  async function writeUntil<T>(outcome: Promise<T>, value = "1"): Promise<T> {
     do {
       await api.node.put("w/1", value, JSON_TEXT);
-    } while (!(await Promise.race([firstLine, sleep(300)])));
+    } while (!(await Promise.race([outcome, sleep(100)])));
+    return outcome;
+  }
 
-    expect(await result).to.deep.equal({
+  it("watch prints values as they are stored, and ends once it finds its reader gone", async () => {
+    const value = '{"id":1234567890123456789,"price":1.10,"hash":12e3456}';
+    const { result } = spawnShell("dnd watch w/ | head -1", { url: api.address });
+
+    expect(await writeUntil(result, value)).to.deep.equal({
       exitCode: 0,
       stdout: `put     w/1  ${value}\n`,
       stderr: "",
     });
   });
 
-  it("watch ends if its parent closes the output, without any change", async () => {
-    const { child, result } = spawnDnd("watch", "quiet/", "--url", api.address);
-    child.stdout.destroy();
+  it("watch closes its output when it is killed, before its parent has reaped it", async () => {
+    // The parent of dnd becomes `sleep`, which reaps nothing.
+    const parent = `"$0" "$program" watch w/ & echo $! $$ >&2; exec sleep 600 >&- 2>&-`;
+    const script = `sh -c 'program=$1; ${parent}' "$0" "$program" | { cat; echo closed; }`;
+    const { child, result } = spawnShell(script, { url: api.address });
+    const [ids] = (await once(child.stderr, "data")) as [string];
+    const [watchId, parentId] = ids.split(" ").map(Number) as [number, number];
+    let output = "";
+    child.stdout.on("data", (chunk: string) => (output += chunk));
 
-    expect(await result).to.include({ exitCode: 0, stderr: "" });
+    try {
+      await writeUntil(once(child.stdout, "data"));
+      process.kill(watchId, "SIGTERM");
+      await waitUntil("the output is closed", () => output.endsWith("closed\n"));
+    } finally {
+      process.kill(parentId);
+    }
+    await result;
+  });
+
+  it("watch ends on SIGTERM as the first process of a container", async function () {
+    const unshare = ["--map-root-user", "--pid", "--fork", "--kill-child"];
+    if (spawnSync("unshare", [...unshare, "true"]).status !== 0) {
+      this.skip();
+    }
+    const script = `exec unshare ${unshare.join(" ")} "$0" "$program" watch w/`;
+    const { child, result } = spawnShell(script, { url: api.address });
+
+    try {
+      await writeUntil(once(child.stdout, "data"));
+      const children = readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, "latin1");
+      process.kill(Number(children), "SIGTERM");
+      await waitUntil("the watch has ended", () => child.exitCode !== null);
+    } finally {
+      child.kill("SIGKILL");
+    }
+    expect(await result).to.include({ exitCode: 143 });
   });
 
   it("incr fails instead of crossing a bound", async () => {

@@ -10,7 +10,8 @@ import {
   parseDurationFlag,
 } from "../client_options.ts";
 import { CommandError, ExitCode } from "../exit_code.ts";
-import { exitCodeOfSignal, ProcessSession } from "../process_session.ts";
+import { ProcessSession } from "../process_session.ts";
+import { exitCodeOfSignal } from "../signals.ts";
 
 /**
  * The share of the TTL that the command gets to exit after SIGTERM. A lock that cannot be renewed

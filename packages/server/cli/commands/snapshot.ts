@@ -1,4 +1,4 @@
-import { createReadStream, mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
@@ -27,6 +27,7 @@ import {
 } from "../client_options.ts";
 import { formatCount, print, printJson, printLine, printTable, printWarning } from "../output.ts";
 import { Progress } from "../progress.ts";
+import { isStandardInput, openInput } from "../standard_input.ts";
 
 /** A node responds only once it has caught up, for which a large one may have to scan its index. */
 const SAVE_TIMEOUT_MS = 600_000;
@@ -83,10 +84,12 @@ async function save(
   flags: ClientFlags & { consistency?: ConsistencyLevel; partial?: true },
 ): Promise<void> {
   if (file === "-" && process.stdout.isTTY) {
-    throw invalidArgument("Cannot write a snapshot to a terminal. Name a file, or use a pipe");
+    throw invalidArgument(
+      "Cannot write a snapshot to a terminal. Name a file, use a pipe, or omit the -t of kubectl, docker or ssh",
+    );
   }
   const options = { ...toClientOptions(flags), timeoutMs: flags.timeout ?? SAVE_TIMEOUT_MS };
-  const progress = new Progress("bytes");
+  const progress = new Progress("bytes", { printsData: file === "-" || flags.json });
 
   const metadata = await writeBackup(file, async (write) => {
     async function* download(): AsyncGenerator<Uint8Array> {
@@ -118,7 +121,7 @@ async function save(
 }
 
 async function inspect(files: string[], flags: { json?: true }): Promise<void> {
-  const journals = await withArchives(files, {}, verifyAll);
+  const journals = await withArchives(files, flags, verifyAll);
   const archives = [...journals.keys()];
   const ranked = rankSnapshots(archives);
   const missingCount = missingPartitions(ranked).length;
@@ -126,7 +129,6 @@ async function inspect(files: string[], flags: { json?: true }): Promise<void> {
   const used = usedSnapshots(ranked);
   const gap = describeGap(new Map([...journals].filter(([archive]) => used.includes(archive))));
   const conflicts = [...describeConflicts(ranked), ...(gap === undefined ? [] : [gap])];
-  conflicts.forEach((warning) => printWarning({ warning }));
   const coveredPartitions = PARTITION_COUNT - missingCount;
 
   if (flags.json) {
@@ -135,6 +137,7 @@ async function inspect(files: string[], flags: { json?: true }): Promise<void> {
     await printJson({ snapshots, coveredPartitions, conflicts, complete });
     return;
   }
+  conflicts.forEach((warning) => printWarning({ warning }));
   await printTable(
     ["FILE", "CLUSTER ID", "NODE", "TIME", "CONSISTENCY", "REPLICAS", "PARTITIONS", "KEYS"],
     archives.map(({ source, metadata }) => {
@@ -186,9 +189,9 @@ async function restore(
 
   const warnings: string[] = [];
   const onUnusable = partial ? (error: Error) => warnings.push(describeUnusable(error)) : undefined;
-  const result = await withArchives(files, { onUnusable }, async (archives) => {
+  const result = await withArchives(files, { onUnusable, json }, async (archives) => {
     const directory = await DataDirectory.openEmpty(dataDir);
-    const progress = new Progress("keys copied");
+    const progress = new Progress("keys copied", { printsData: json });
     const onCopied = (keyCount: number) => progress.add(keyCount);
     try {
       return await undoUnlessCompleted(
@@ -257,14 +260,13 @@ function formatRanges(numbers: number[]): string {
 /** Opens snapshot files, and shows how much of them has been read while `use` runs. */
 async function withArchives<T>(
   files: string[],
-  { onUnusable }: { onUnusable?: (error: Error) => void },
+  { onUnusable, json }: { onUnusable?: (error: Error) => void; json?: true },
   use: (archives: Archive[]) => Promise<T>,
 ): Promise<T> {
-  const progress = new Progress("bytes");
+  const progress = new Progress("bytes", { printsData: json });
 
   async function* read(file: string): AsyncGenerator<Buffer> {
-    const input =
-      file === "-" ? process.stdin : createReadStream(file, { highWaterMark: READ_BYTES });
+    const input = openInput(file, { highWaterMark: READ_BYTES });
     for await (const chunk of input as AsyncIterable<Buffer>) {
       progress.add(chunk.length);
       yield chunk;
@@ -274,7 +276,7 @@ async function withArchives<T>(
   const archives: Archive[] = [];
   for (const file of new Set(files)) {
     try {
-      archives.push(await openArchive(read(file), file === "-" ? "standard input" : file));
+      archives.push(await openArchive(read(file), isStandardInput(file) ? "standard input" : file));
     } catch (error) {
       const isLastChance = archives.length === 0 && file === files.at(-1);
       if (onUnusable === undefined || isLastChance || !hasCode(error, "invalid-argument")) {
