@@ -76,7 +76,7 @@ export class Keyring {
   static parse(text: string): Keyring {
     const keys: Uint8Array[] = [];
     // `trim` also removes a byte order mark.
-    const lines = text.split("\n").map((line) => line.trim());
+    const lines = text.split(/\r\n?|\n/).map((line) => line.trim());
 
     for (const [index, line] of lines.entries()) {
       if (line === "" || line.startsWith("#")) {

@@ -8,7 +8,8 @@ import { addGrant, ALL_KEYS, type Grants, NO_GRANTS, type Role, ROLES } from "./
  */
 const MAX_PREFIXES = 32;
 
-const LINE_PATTERN = /^(\S+)[ \t]+([\w.~+/=-]{8,512})(?:[ \t]+(.+))?$/s;
+const LINE_PATTERN = /^(\S+)[ \t]+(\S+)(?:[ \t]+(.+))?$/s;
+const TOKEN_PATTERN = /^[\w.~+/=-]{8,512}$/;
 
 /**
  * A prefix without quotes must not look like a comment, or contain what an editor does not show.
@@ -28,9 +29,9 @@ export class Tokens {
    * @throws {SyntaxError} with the line number, but never its content, since errors are logged
    */
   constructor(text: string) {
-    for (const [index, rawLine] of text.split("\n").entries()) {
+    for (const [index, rawLine] of text.split(/\r\n?|\n/).entries()) {
       // `trimEnd()` would also remove Unicode spaces from a prefix, and so widen it.
-      const line = rawLine.trimStart().replace(/[ \t\r]+$/, "");
+      const line = rawLine.trimStart().replace(/[ \t]+$/, "");
       if (line === "" || line.startsWith("#")) {
         continue;
       }
@@ -58,12 +59,20 @@ export class Tokens {
 function parseLine(line: string, number: number): { role: Role; token: string; prefix: string } {
   const invalid = (reason: string) => invalidLine(number, reason);
 
-  const [, role = "", token = "", prefixField] = LINE_PATTERN.exec(line) ?? [];
+  const [, role, token = "", prefixField] = LINE_PATTERN.exec(line) ?? [];
+  if (role === undefined) {
+    throw invalid('expected "<role> <token> [prefix]", separated by spaces or tabs');
+  }
   if (!isRole(role)) {
+    throw invalid('expected "<role> <token> [prefix]", but the role is not read, write or admin');
+  }
+  if (!TOKEN_PATTERN.test(token)) {
     throw invalid(
-      'expected "<role> <token> [prefix]", with the role read, write or admin and a token of 8 ' +
-        "to 512 letters, digits or _.~+/=-",
+      'expected "<role> <token> [prefix]", but the token is not 8 to 512 letters, digits or _.~+/=-',
     );
+  }
+  if (prefixField?.startsWith("# ") === true) {
+    throw invalid("a comment must be on a line of its own");
   }
   if (prefixField === undefined) {
     return { role, token, prefix: ALL_KEYS };

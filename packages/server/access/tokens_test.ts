@@ -9,6 +9,17 @@ describe("Tokens", () => {
     expect(tokens.grantsOf("writetoken")).to.deep.equal({ read: ["a/"], write: ["a/"], admin: [] });
   });
 
+  it("reads lines that end with a carriage return alone", () => {
+    expect(new Tokens("# CI\rread readtoken\r").grantsOf("readtoken")?.read).to.deep.equal([""]);
+  });
+
+  it("names the part of a line that is wrong", () => {
+    expect(() => new Tokens("Read readtoken")).to.throw("the role is not");
+    expect(() => new Tokens("read short")).to.throw("the token is not");
+    expect(() => new Tokens("read,readtoken")).to.throw("separated by spaces");
+    expect(() => new Tokens("admin admintoken # CI")).to.throw("a comment must be");
+  });
+
   it("gives a repeated token its most privileged role", () => {
     const tokens = new Tokens("write sametoken\nadmin sametoken\nread sametoken\n");
 

@@ -1,6 +1,6 @@
 // The one rule for every command that takes input: `-` is standard input, and so is an omitted
 // argument, unless standard input is a terminal.
-import { createReadStream } from "node:fs";
+import { createReadStream, statSync } from "node:fs";
 import process from "node:process";
 import type { Readable } from "node:stream";
 import { invalidArgument } from "@dnd/api";
@@ -14,7 +14,14 @@ export function isStandardInput(file: string): boolean {
 
 /** Opens a file, or standard input. */
 export function openInput(file: string, options?: { highWaterMark: number }): Readable {
-  return isStandardInput(file) ? process.stdin : createReadStream(file, options);
+  if (isStandardInput(file)) {
+    return process.stdin;
+  }
+  // The system's error for reading a directory does not name it.
+  if (statSync(file).isDirectory()) {
+    throw invalidArgument(`Cannot use the file ${file}: it is a directory`);
+  }
+  return createReadStream(file, options);
 }
 
 /**

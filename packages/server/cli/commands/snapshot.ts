@@ -273,6 +273,9 @@ async function withArchives<T>(
     }
   }
 
+  // After an error, an unfinished read would keep the process waiting for the writer of the pipe.
+  using _input = { [Symbol.dispose]: () => files.some(isStandardInput) && process.stdin.destroy() };
+
   const archives: Archive[] = [];
   for (const file of new Set(files)) {
     try {
@@ -287,5 +290,5 @@ async function withArchives<T>(
     }
   }
   progress.total = archives.reduce((sum, { metadata }) => sum + metadata.bytes, 0);
-  return use(archives).finally(() => progress.clear());
+  return await use(archives).finally(() => progress.clear());
 }

@@ -320,6 +320,13 @@ describe("dnd snapshot", () => {
     await result;
   }
 
+  it("ends after an error, although the writer of its input has not finished", async () => {
+    const { child, result } = spawnDnd("snapshot", "inspect", "-");
+    child.stdin.write("x".repeat(2000));
+
+    expect(await result).to.include({ exitCode: 2 });
+  });
+
   it("leaves nothing behind after Ctrl-C", async () => {
     await interruptRestore("SIGINT");
 
