@@ -24,7 +24,7 @@ const isKeyCommand = KEY_COMMANDS.includes(args[0] ?? "");
 // Spare short commands the tuning. After a change to its flags, V8 rejects the compiled code that
 // Node.js has for its own modules.
 if (!isKeyCommand) {
-  const { tuneV8 } = await import("./cli/v8_tuning.ts");
+  const { tuneV8 } = await import("./cli/start/v8_tuning.ts");
   tuneV8();
 }
 const entryPoint = isKeyCommand ? "./bundle/run.js" : "./cli/run.js";

@@ -10,8 +10,8 @@ import {
 import { type Client, type ClientOptions, createClient } from "@dnd/client";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { bracketIpv6, loopbackAddress } from "../addresses.ts";
-import { printWarning } from "./output.ts";
-import { readTextFile } from "./text_input.ts";
+import { printWarning } from "./output/output.ts";
+import { readTextFile } from "./input/text_input.ts";
 
 const DEFAULT_URLS = [`http://${bracketIpv6(loopbackAddress())}:6080`];
 

@@ -1,7 +1,7 @@
 // How `dnd status` describes the keys and certificates of the members. Members in the same state
 // share a line, so a step of a key rotation is complete when one line is left.
 import type { CredentialStatus, RingMember } from "@dnd/api";
-import { formatCount } from "./output.ts";
+import { formatCount } from "./output/output.ts";
 
 const DAY_MS = 86_400_000;
 

@@ -1,6 +1,6 @@
 // How commands describe the health of a cluster and the issues of its members.
 import type { Issue, Ring } from "@dnd/api";
-import { formatCount } from "./output.ts";
+import { formatCount } from "./output/output.ts";
 
 /** With more reporters than this, only the first is named. */
 const MAX_NAMED_REPORTERS = 2;

@@ -6,7 +6,7 @@ import type { RingMember, TaskProgress } from "@dnd/api";
 import type { Client } from "@dnd/client";
 import { describeTask } from "@dnd/dashboard";
 import { describeIssues } from "./health.ts";
-import { escapeControls } from "./escape.ts";
+import { escapeControls } from "./output/escape.ts";
 
 const CLEAR_LINE = "\r\u001b[K";
 

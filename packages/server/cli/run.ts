@@ -3,12 +3,12 @@ import { getSystemErrorMap } from "node:util";
 import { Command, CommanderError } from "commander";
 import { VERSION } from "../version.ts";
 import type { ClientFlags } from "./client_options.ts";
-import { escapeControls, toEscapedJson } from "./escape.ts";
+import { escapeControls, toEscapedJson } from "./output/escape.ts";
 import { ExitCode, exitCodeOf } from "./exit_code.ts";
 import { KEY_COMMANDS } from "./key_commands.ts";
-import { print } from "./output.ts";
+import { print } from "./output/output.ts";
 import { markOwnArguments } from "./own_arguments.ts";
-import { checkEncoding } from "./text_input.ts";
+import { checkEncoding } from "./input/text_input.ts";
 
 interface CommandModule {
   /** The names and aliases of the commands that can run with only this module loaded. */

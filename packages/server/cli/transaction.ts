@@ -14,10 +14,10 @@ import {
 import { postTransaction } from "@dnd/client";
 import { findSourceTexts } from "../http/routes/source_texts.ts";
 import { type ClientFlags, toClientOptions } from "./client_options.ts";
-import { escapeControls, escapeJson } from "./escape.ts";
-import { print } from "./output.ts";
-import { readValue } from "./value_input.ts";
-import { formatValue } from "./values.ts";
+import { escapeControls, escapeJson } from "./output/escape.ts";
+import { print } from "./output/output.ts";
+import { readValue } from "./input/value_input.ts";
+import { formatValue } from "./output/values.ts";
 
 interface TransactionFlags extends ClientFlags {
   consistency?: ConsistencyLevel;

@@ -11,19 +11,19 @@ import {
 } from "@dnd/api";
 import { estimateKeyCount } from "@dnd/dashboard";
 import type { Command } from "commander";
-import { writeBackup } from "../backup_file.ts";
+import { writeBackup } from "../output/backup_file.ts";
 import {
   addClientCommand,
   type ClientFlags,
   consistencyOption,
   createClientFromFlags,
 } from "../client_options.ts";
-import { toEscapedJson } from "../escape.ts";
+import { toEscapedJson } from "../output/escape.ts";
 import { ExitCode } from "../exit_code.ts";
-import { checkEntries, readEntryLines } from "../import_input.ts";
-import { formatCount, print, printJson, printNotice, printWarning } from "../output.ts";
-import { Progress } from "../progress.ts";
-import { defaultToStandardInput, isStandardInput, openInput } from "../standard_input.ts";
+import { checkEntries, readEntryLines } from "../input/import_input.ts";
+import { formatCount, print, printJson, printNotice, printWarning } from "../output/output.ts";
+import { Progress } from "../output/progress.ts";
+import { defaultToStandardInput, isStandardInput, openInput } from "../input/standard_input.ts";
 
 /** `--json` reports up to 1,000 failed lines; the text output stops after this many. */
 const MAX_PRINTED_FAILURES = 20;

@@ -1,6 +1,6 @@
 // Shell completion scripts, generated from the command tree so that they never go out of date.
 import { Argument, type Command, type Option } from "commander";
-import { print } from "../output.ts";
+import { print } from "../output/output.ts";
 
 const SHELLS = ["bash", "zsh", "fish"] as const;
 

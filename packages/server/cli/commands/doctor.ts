@@ -2,8 +2,8 @@ import process from "node:process";
 import { type Command, Option } from "commander";
 import type { CheckResult } from "../doctor/check.ts";
 import { ExitCode } from "../exit_code.ts";
-import { printJson, printLabelled } from "../output.ts";
-import { readTextFile } from "../text_input.ts";
+import { printJson, printLabelled } from "../output/output.ts";
+import { readTextFile } from "../input/text_input.ts";
 
 const DEFAULT_GOSSIP_PORT = 5000;
 

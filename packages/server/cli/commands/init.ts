@@ -2,7 +2,7 @@ import { DndError, hasCode, type InitResult } from "@dnd/api";
 import { sleep } from "@dnd/async";
 import { type Command, InvalidArgumentError } from "commander";
 import { addClientCommand, type ClientFlags, createClientFromFlags } from "../client_options.ts";
-import { printJson, printLine, printNotice } from "../output.ts";
+import { printJson, printLine, printNotice } from "../output/output.ts";
 
 /** Allows for nodes that were started together with this command. */
 const INIT_TIMEOUT_MS = 30_000;

@@ -16,11 +16,11 @@ import {
   parseDurationFlag,
 } from "../client_options.ts";
 import { ExitCode } from "../exit_code.ts";
-import { escapeControls, escapeJson, toEscapedJson } from "../escape.ts";
-import { formatCount, print, printJson, printNotice } from "../output.ts";
+import { escapeControls, escapeJson, toEscapedJson } from "../output/escape.ts";
+import { formatCount, print, printJson, printNotice } from "../output/output.ts";
 import { transaction } from "../transaction.ts";
-import { detectContentType, readValue } from "../value_input.ts";
-import { formatForTerminal, formatJsonWithValue, formatValue } from "../values.ts";
+import { detectContentType, readValue } from "../input/value_input.ts";
+import { formatForTerminal, formatJsonWithValue, formatValue } from "../output/values.ts";
 
 /** The largest page that a node returns. */
 const PAGE_SIZE = 1000;
@@ -265,7 +265,7 @@ async function deleteKey(key: string, flags: WriteFlags): Promise<void> {
 
 async function deletePrefix(prefix: string, flags: KeyFlags): Promise<void> {
   // Imported on demand, so that the other commands start sooner.
-  const { Progress } = await import("../progress.ts");
+  const { Progress } = await import("../output/progress.ts");
   const client = createClientFromFlags(flags);
   const progress = new Progress("keys", { printsData: flags.json });
   const deleted = await client

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import type { Command } from "commander";
-import { print } from "../output.ts";
+import { print } from "../output/output.ts";
 
 const KEY_BYTES = 32;
 

@@ -2,7 +2,7 @@ import { describeMemberState, DndError, type Member } from "@dnd/api";
 import type { Command } from "commander";
 import { addClientCommand, type ClientFlags, createClientFromFlags } from "../client_options.ts";
 import { showLeaveProgress } from "../leave_progress.ts";
-import { type Cell, printJson, printTable, printWarning } from "../output.ts";
+import { type Cell, printJson, printTable, printWarning } from "../output/output.ts";
 
 /** Tables abbreviate ids, as Git does. `dnd forget` takes that form, and `--json` has full ids. */
 const SHORT_ID_LENGTH = 8;

@@ -2,7 +2,14 @@ import type { ReplicaVersion, Ring } from "@dnd/api";
 import { type Command, InvalidArgumentError } from "commander";
 import { addClientCommand, type ClientFlags, createClientFromFlags } from "../client_options.ts";
 import { describeHealth, describeIssues, describeTolerance } from "../health.ts";
-import { type Cell, print, printFields, printJson, printParagraph, printTable } from "../output.ts";
+import {
+  type Cell,
+  print,
+  printFields,
+  printJson,
+  printParagraph,
+  printTable,
+} from "../output/output.ts";
 
 type ReplicationFactor = Ring["replicas"];
 

@@ -18,16 +18,23 @@ import {
   rankSnapshots,
   usedSnapshots,
 } from "../../snapshot/selection.ts";
-import { undoUnlessCompleted, writeBackup } from "../backup_file.ts";
+import { undoUnlessCompleted, writeBackup } from "../output/backup_file.ts";
 import {
   addClientCommand,
   type ClientFlags,
   consistencyOption,
   toClientOptions,
 } from "../client_options.ts";
-import { formatCount, print, printJson, printLine, printTable, printWarning } from "../output.ts";
-import { Progress } from "../progress.ts";
-import { isStandardInput, openInput } from "../standard_input.ts";
+import {
+  formatCount,
+  print,
+  printJson,
+  printLine,
+  printTable,
+  printWarning,
+} from "../output/output.ts";
+import { Progress } from "../output/progress.ts";
+import { isStandardInput, openInput } from "../input/standard_input.ts";
 
 /** A node responds only once it has caught up, for which a large one may have to scan its index. */
 const SAVE_TIMEOUT_MS = 600_000;

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
-import { addNodeFlags, resolveNodeSettings } from "../node_flags.ts";
-import { runNode } from "../run_node.ts";
+import { addNodeFlags, resolveNodeSettings } from "../start/node_flags.ts";
+import { runNode } from "../start/run_node.ts";
 
 /** Registers `dnd start` and `dnd join`, the two commands that run a node. */
 export function register(program: Command): void {

@@ -18,7 +18,13 @@ import {
 import { describeCredentials } from "../credentials.ts";
 import { CommandError, ExitCode } from "../exit_code.ts";
 import { describeHealth, describeIssues, describeTolerance } from "../health.ts";
-import { formatCount, printFields, printJson, printParagraph, printWarning } from "../output.ts";
+import {
+  formatCount,
+  printFields,
+  printJson,
+  printParagraph,
+  printWarning,
+} from "../output/output.ts";
 
 interface StatusFlags extends ClientFlags {
   ready?: boolean;

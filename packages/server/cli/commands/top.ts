@@ -2,7 +2,7 @@ import type { BusyKey, SlowOperation, Top } from "@dnd/api";
 import { describeCache } from "@dnd/dashboard";
 import type { Command } from "commander";
 import { addClientCommand, type ClientFlags, createClientFromFlags } from "../client_options.ts";
-import { type Cell, print, printJson, printTable, printWarning } from "../output.ts";
+import { type Cell, print, printJson, printTable, printWarning } from "../output/output.ts";
 
 const SHOWN_KEYS = 10;
 const SHOWN_OPERATIONS = 20;

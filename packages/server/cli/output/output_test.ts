@@ -4,15 +4,15 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { DEGRADED_HEADER } from "@dnd/api";
 import { expect } from "chai";
-import { TEST_TIMEOUT_MS } from "../_test_utils.ts";
-import { useNode } from "../http/_test_utils.ts";
+import { TEST_TIMEOUT_MS } from "../../_test_utils.ts";
+import { useNode } from "../../http/_test_utils.ts";
 import {
   runDnd,
   runOnTerminal,
   startStubServer,
   type StubServer,
   useTemporaryDirectory,
-} from "./_test_utils.ts";
+} from "../_test_utils.ts";
 
 /** Escape, delete, the one-byte CSI, a line separator, and three bidirectional controls. */
 const CONTROLS = [..."\u001b\u007f\u009b\u2028\u202e\u2066\u061c"];

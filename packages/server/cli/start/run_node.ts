@@ -1,11 +1,11 @@
 // Runs a node as the whole process: logging, signal handling, the ready line and the exit code.
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
-import { reachableAddress } from "../addresses.ts";
-import type { DndNode } from "../node/dnd_node.ts";
-import type { Logger, NodeSettings } from "../options.ts";
-import { escapeLines } from "./escape.ts";
-import { ExitCode, exitCodeOfNode } from "./exit_code.ts";
+import { reachableAddress } from "../../addresses.ts";
+import type { DndNode } from "../../node/dnd_node.ts";
+import type { Logger, NodeSettings } from "../../options.ts";
+import { escapeLines } from "../output/escape.ts";
+import { ExitCode, exitCodeOfNode } from "../exit_code.ts";
 import { createLogFormat } from "./log_format.ts";
 import { LogOutput } from "./log_output.ts";
 
@@ -42,7 +42,7 @@ export async function runNode(settings: NodeSettings): Promise<void> {
   process.umask(PRIVATE_UMASK);
 
   const logger = await createLogger(settings.logLevel);
-  const { withRedactedKeys } = await import("../core/redaction.ts");
+  const { withRedactedKeys } = await import("../../core/redaction.ts");
 
   // The handlers are installed before the node is up, so that a signal during startup is honoured.
   const startup = startNode(settings, logger);
@@ -92,8 +92,8 @@ function announceUrl(url: string, logger: Logger): void {
 
 async function startNode(settings: NodeSettings, logger: Logger): Promise<DndNode> {
   // Imported on demand, so that `dnd --help` does not load the server.
-  const { createNode } = await import("../node/create_node.ts");
-  const { dedicatedCacheBytes } = await import("../core/startup/cache_size.ts");
+  const { createNode } = await import("../../node/create_node.ts");
+  const { dedicatedCacheBytes } = await import("../../core/startup/cache_size.ts");
   const cacheBytes = settings.cacheSize === undefined ? dedicatedCacheBytes() : undefined;
   return createNode({
     ...settings,

@@ -1,4 +1,4 @@
-import { escapeControls, escapeJson, escapeLines } from "./escape.ts";
+import { escapeControls, escapeJson, escapeLines } from "../output/escape.ts";
 
 /** Returns what turns a JSON line of pino into output: text for a terminal, and otherwise JSON. */
 export async function createLogFormat(isTerminal: boolean): Promise<(line: string) => string> {

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { gzipSync } from "node:zlib";
 import { expect } from "chai";
-import { useNode } from "../http/_test_utils.ts";
+import { useNode } from "../../http/_test_utils.ts";
 import {
   type CommandResult,
   runInProcess,
@@ -11,7 +11,7 @@ import {
   spawnDnd,
   spawnShell,
   useTemporaryDirectory,
-} from "./_test_utils.ts";
+} from "../_test_utils.ts";
 
 describe("The input of dnd put", () => {
   const api = useNode();

@@ -4,9 +4,9 @@ import process from "node:process";
 import { promisify } from "node:util";
 import { invalidArgument } from "@dnd/api";
 import { commitFile, PRIVATE_FILE_MODE } from "@dnd/store/directory";
-import { fullDiskError, isFullDisk } from "../snapshot/full_disk.ts";
+import { fullDiskError, isFullDisk } from "../../snapshot/full_disk.ts";
 import { print } from "./output.ts";
-import { exitCodeOfSignal, TERMINATION_SIGNALS } from "./signals.ts";
+import { exitCodeOfSignal, TERMINATION_SIGNALS } from "../signals.ts";
 
 /** One flush of a whole backup would hold up the commits of a node on the same disk. */
 const FLUSH_BYTES = 16 * 1024 * 1024;

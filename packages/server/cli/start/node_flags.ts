@@ -2,9 +2,9 @@
 // schema: the option `serverPort` is the flag `--server-port` and the variable `DND_SERVER_PORT`.
 import process from "node:process";
 import { type Command, Option } from "commander";
-import { type NodeSettings, resolveSettings } from "../options.ts";
-import { describeOptions, type OptionInfo, type OptionName } from "../options_schema.ts";
-import { ExitCode } from "./exit_code.ts";
+import { type NodeSettings, resolveSettings } from "../../options.ts";
+import { describeOptions, type OptionInfo, type OptionName } from "../../options_schema.ts";
+import { ExitCode } from "../exit_code.ts";
 
 type OptionValues = Partial<Record<OptionName, unknown>>;
 

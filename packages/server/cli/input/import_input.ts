@@ -9,7 +9,7 @@ import {
   invalidArgument,
   splitLines,
 } from "@dnd/api";
-import type { Progress } from "./progress.ts";
+import type { Progress } from "../output/progress.ts";
 
 /** Turns indented entries, arrays and the pages of a list into one entry per line. */
 const JQ_COMMAND = "jq -c '[.] | flatten[] | (.items // [.])[]'";
@@ -69,8 +69,8 @@ export async function* readEntryLines(
 export async function checkEntries(lines: AsyncIterable<string>): Promise<ImportResult> {
   // Only a dry run needs these modules, which are slow to load.
   const { checkContent, checkTtl } = await import("@dnd/store/replica");
-  const { toDndError } = await import("../services/errors.ts");
-  const { parseImportLine } = await import("../services/import_line.ts");
+  const { toDndError } = await import("../../services/errors.ts");
+  const { parseImportLine } = await import("../../services/import_line.ts");
   const result: ImportResult = { imported: 0, failed: [] };
   let lineNumber = 0;
 

@@ -3,7 +3,7 @@ import process from "node:process";
 import { styleText } from "node:util";
 import wrapAnsi from "wrap-ansi";
 import { escapeControls, toEscapedJson } from "./escape.ts";
-import { ExitCode } from "./exit_code.ts";
+import { ExitCode } from "../exit_code.ts";
 import { COLUMN_GAP, formatTable } from "./table.ts";
 
 const LINE_WIDTH = 80;
