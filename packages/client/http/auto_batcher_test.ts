@@ -16,6 +16,7 @@ const WRITTEN: WireResult = { status: 200, etag: '"1"' };
 
 interface ReceivedBatch {
   keys: string[];
+  headers: IncomingMessage["headers"];
   response: ServerResponse;
 
   /** Gives every operation the same result, and ends the response. */
@@ -32,6 +33,7 @@ async function nextBatch(node: ScriptedNode): Promise<ReceivedBatch> {
   response.setHeader("x-request-id", "r1");
   return {
     keys: ops.map(({ key }) => key),
+    headers: request.headers,
     response,
     answerAll: (result) => sendJson(response, { results: ops.map(() => result) }),
   };
@@ -246,6 +248,7 @@ describe("AutoBatcher", () => {
     sendJson(batch.response, { results: [{ status: 413, code: "body-too-large" }, WRITTEN] });
     await calls;
 
+    expect(batch.headers).to.include({ "dnd-max-value-bytes": "65536" });
     expect(requestsOf(node)).to.deep.equal(["POST /batch", "GET /kv/large?timeout=9s"]);
   });
 

@@ -36,6 +36,8 @@ export interface KeyRequest extends Pick<BatchOptions, "r" | "w"> {
   /** Requests of one group take about the same time. */
   group: string;
   routing?: Routing | undefined;
+  /** The headers of a batch. */
+  headers?: Record<string, string> | undefined;
   /** Whether the calls have separate callers, and the request serves only to save work. */
   isShared?: boolean;
   /** Receives the error of each batch that fails as a whole, and undefined for any other. */
@@ -103,7 +105,7 @@ async function sendAsBatch(
   const message = {
     method: "POST",
     path: withQuery("/batch", queryOf(send, request)),
-    headers: { "content-type": "application/json" },
+    headers: { "content-type": "application/json", ...request.headers },
     body: JSON.stringify({ ops }),
   };
 
