@@ -56,6 +56,13 @@ export function checkLevel(level: ConsistencyLevel = "one"): void {
   }
 }
 
+/** @throws {DndError} `invalid-argument` unless the `limit` of `entries()` is a number of keys */
+export function checkLimit(limit: number): void {
+  if (limit !== Infinity && !(Number.isInteger(limit) && limit >= 0)) {
+    throw invalidArgument(`Invalid limit ${limit}: expected an integer of 0 or more`);
+  }
+}
+
 /** Replaces `ifMatch: null` by `ifNoneMatch: "*"`, which implies any other `ifNoneMatch`. */
 export function normalizePreconditions<T extends object>(
   options: T & PreconditionOptions,

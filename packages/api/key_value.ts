@@ -26,6 +26,7 @@ import type {
   Synced,
   DeleteResult,
   Item,
+  ItemWithValue,
   Lock,
   Page,
   UpdateResult,
@@ -46,14 +47,19 @@ export type Updater<T> = (current: T | undefined) => T | Promise<T>;
  * effect only once. It does not repeat the deletes of `deletePrefix` if they may have been applied.
  */
 export interface KeyValue {
-  /** Stores a string as text, a `Uint8Array` as bytes, and any other value as JSON. */
+  /**
+   * Stores a string as text, a `Uint8Array` as bytes, and any other value as JSON. A `Date`
+   * therefore reads back as a string.
+   *
+   * @throws {DndError} `invalid-argument` for what JSON cannot represent, such as a `Map` or `NaN`
+   */
   put(key: string, value: unknown, options?: PutOptions): Promise<WriteResult>;
 
   /** Reads a value and decodes it by its content type. Returns undefined if the key is absent. */
   get<T = unknown>(key: string, options?: ReadOptions): Promise<T | undefined>;
 
   /** Reads a value with its version and other metadata. Returns undefined if the key is absent. */
-  entry<T = unknown>(key: string, options?: ReadOptions): Promise<Item<T> | undefined>;
+  entry<T = unknown>(key: string, options?: ReadOptions): Promise<ItemWithValue<T> | undefined>;
 
   /** Deletes a key. Deleting an absent key is not an error. */
   delete(key: string, options?: WriteOptions): Promise<DeleteResult>;
@@ -87,6 +93,7 @@ export interface KeyValue {
    * The key keeps its media type. JSON is read with `JSON.parse`, which rounds very large numbers;
    * to keep them, use `patch`, or work on the bytes with the `raw` option.
    *
+   * @throws {DndError} `invalid-argument` if the result has a number that the read has rounded
    * @throws {DndError} `precondition-failed` if it gives up, because every attempt within the
    * timeout has met a conflict, or `timeout` if other updates of the key have left it no attempt
    * @throws whatever `fn` throws, without writing
@@ -100,7 +107,7 @@ export interface KeyValue {
   /**
    * Acquires an exclusive lock, which is a lease that renews itself until it is released. It always
    * uses a quorum. The wait outlasts failures of nodes, and waiters are served in no particular
-   * order. Nothing else may write the key. The documentation of `@dnd/client` has an example.
+   * order. Nothing else may write the key.
    *
    * @throws {DndError} `lock-held` after `waitMs`, or the last failure if the lock was never seen
    * to be held; `wrong-type` if the key has an ordinary value; `unreachable` if no node can be
@@ -117,9 +124,13 @@ export interface KeyValue {
   deletePrefix(prefix: string, options?: DeletePrefixOptions): Promise<number>;
 
   /** Returns one page of keys, in key order. */
+  list<T = unknown>(options: ListOptions & { values: true }): Promise<Page<T, ItemWithValue<T>>>;
   list<T = unknown>(options?: ListOptions): Promise<Page<T>>;
 
   /** Iterates over all matching keys in key order, fetching one page at a time. */
+  entries<T = unknown>(
+    options: EntriesOptions & { values: true },
+  ): AsyncIterableIterator<ItemWithValue<T>>;
   entries<T = unknown>(options?: EntriesOptions): AsyncIterableIterator<Item<T>>;
 
   /**
@@ -169,9 +180,15 @@ export interface KeyValue {
   /**
    * Streams changes until the signal aborts or the caller stops iterating. It may skip the
    * intermediate versions of a key. A `reset` means that changes may have been missed.
+   * With `initial`, a watch first delivers the current keys, as a local copy needs.
    */
+  watch<T = unknown>(
+    options: WatchOptions & { values: true; initial?: false },
+  ): AsyncGenerator<Change<T, ItemWithValue<T>>, void>;
+  watch<T = unknown>(
+    options: InitialWatchOptions & { values: true },
+  ): AsyncGenerator<Change<T, ItemWithValue<T>> | Synced, void>;
   watch<T = unknown>(options?: WatchOptions & { initial?: false }): AsyncGenerator<Change<T>, void>;
-  /** With `initial`, a watch first delivers the current keys, as a local copy needs. */
   watch<T = unknown>(options?: InitialWatchOptions): AsyncGenerator<Change<T> | Synced, void>;
 
   /**
@@ -201,18 +218,23 @@ export interface Transaction {
   /** Reads a value. Returns undefined if the key is absent. */
   get<T = unknown>(key: string, options?: Pick<ReadOptions, "raw">): Promise<T | undefined>;
   /** Reads a value with its metadata. After a write of this transaction, `version` is empty. */
-  entry<T = unknown>(key: string, options?: Pick<ReadOptions, "raw">): Promise<Item<T> | undefined>;
+  entry<T = unknown>(
+    key: string,
+    options?: Pick<ReadOptions, "raw">,
+  ): Promise<ItemWithValue<T> | undefined>;
   /**
    * Replaces a value, its media type and its TTL.
    *
    * @throws {DndError} `invalid-argument` if the value has a number that a read has rounded
    */
   put(key: string, value: unknown, options?: Omit<BatchPut, "op" | "key" | "value">): void;
+  /** Deletes a key. */
   delete(key: string, options?: PreconditionOptions): void;
-  /** Unless the key is also read, other writes of it cause no conflict. */
+  /** Adds to an integer. Unless the key is also read, other writes of it cause no conflict. */
   increment(key: string, options?: Omit<BatchIncrement, "op" | "key">): void;
+  /** Applies a JSON Merge Patch. Like `put`, it refuses a number that a read has rounded. */
   patch(key: string, patch: unknown, options?: Omit<BatchPatch, "op" | "key" | "value">): void;
-  /** Makes the commit fail with `not-found` if the key is absent. */
+  /** Replaces or removes a TTL. The commit fails with `not-found` if the key is absent. */
   touch(key: string, options?: Omit<BatchTouch, "op" | "key">): void;
 }
 

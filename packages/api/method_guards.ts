@@ -64,7 +64,7 @@ const SIGNATURES: { [Name in keyof Methods]: Signature<OptionsOf<Name>> } = {
   },
   entries: {
     required: [],
-    options: { ...SCAN, ...RANGE, values: "a boolean", raw: "a boolean" },
+    options: { ...SCAN, ...RANGE, values: "a boolean", raw: "a boolean", limit: "a number" },
     isStream: true,
   },
   batch: { required: ["an array"], options: { ...LEVELS, ...CALL } },

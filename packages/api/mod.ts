@@ -47,6 +47,7 @@ export type {
   RingMember,
   TaskProgress,
 } from "./cluster.ts";
+export { CLUSTER_TIME, type ClusterTimeSource, type TimeBounds } from "./cluster_time.ts";
 export { describeMemberState, ISSUE_CODES } from "./cluster.ts";
 export { createDegradedReporter, type DegradedAnswer, type DegradedOptions } from "./degraded.ts";
 export type { ClusterEvent, History, TrafficSample } from "./history.ts";
@@ -89,6 +90,7 @@ export type {
   Degradable,
   DeleteResult,
   Item,
+  ItemWithValue,
   Lock,
   Page,
   UpdateResult,
@@ -133,6 +135,7 @@ export {
   checkIncrement,
   checkKeyText,
   checkLevel,
+  checkLimit,
   checkPreconditions,
   checkPrefix,
   LEVEL_NAMES,
@@ -165,6 +168,7 @@ export {
   inexactNumbersOf,
   MAX_JSON_DEPTH,
   scanJson,
+  stringifyJson,
 } from "./value/json.ts";
 export {
   BINARY_TYPE,

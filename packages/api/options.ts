@@ -165,6 +165,8 @@ export interface EntriesOptions extends CallOptions, Pick<ReadOptions, "raw"> {
   reverse?: boolean;
   /** Includes each key's value. Default: false. */
   values?: boolean;
+  /** Stops after this many keys. Default: no limit. */
+  limit?: number;
   /**
    * How many replicas of every partition must respond. With `quorum`, a page reflects every quorum
    * write and delete that was acknowledged before, or fails with `quorum-unavailable`.

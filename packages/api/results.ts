@@ -60,9 +60,11 @@ export interface Lock {
 
 /** A key with its metadata and, if requested, its value. */
 export interface Item<T = unknown> extends Degradable {
+  /** The whole key, including the prefix of a list or a watch. */
   key: string;
   /** A key's versions grow as strings, except where an update overrules a degraded write. */
   version: string;
+  /** The media type of the stored value. */
   contentType: string;
   /** The size of the stored value in bytes. */
   size: number;
@@ -74,9 +76,15 @@ export interface Item<T = unknown> extends Degradable {
   value?: T;
 }
 
+/** An item that has its value: from a read, or from a list or a watch with `values: true`. */
+export interface ItemWithValue<T = unknown> extends Item<T> {
+  value: T;
+}
+
 /** One page of a listing. */
-export interface Page<T = unknown> extends Degradable {
-  items: Item<T>[];
+export interface Page<T = unknown, I extends Item<T> = Item<T>> extends Degradable {
+  /** The keys on this page, in order. */
+  items: I[];
   /** With the option `delimiter`, the common prefixes on this page. Each ends in the delimiter. */
   prefixes: string[];
   /** Pass it as `cursor` to fetch the next page. Absent on the last page. */
@@ -92,7 +100,7 @@ export interface BatchResult<T = unknown> extends Degradable {
   /** For a successful write, the key's new version. */
   version?: string;
   /** For a successful `get`, the item that was read. */
-  item?: Item<T>;
+  item?: ItemWithValue<T>;
   /**
    * For a successful `increment` or `patch`, the new value. A patched document is left out if the
    * values of the batch would exceed 16 MiB.
@@ -110,8 +118,8 @@ export interface BatchResult<T = unknown> extends Degradable {
  * An event from `watch()`. Pass its `id` as `after` to resume from it. A `reset` means that changes
  * may have been missed, so the caller should list the keys again.
  */
-export type Change<T = unknown> =
-  | ({ type: "put"; id: string } & Item<T>)
+export type Change<T = unknown, I extends Item<T> = Item<T>> =
+  | ({ type: "put"; id: string } & I)
   | { type: "delete" | "expire"; id: string; key: string; version: string }
   | { type: "reset"; id: string; reason: string };
 

@@ -2,6 +2,8 @@ import {
   type AdminApi,
   checkArgument,
   checkOptions,
+  CLUSTER_TIME,
+  type ClusterTimeSource,
   type ConsistencyLevel,
   createDegradedReporter,
   DEFAULT_TIMEOUT_MS,
@@ -147,12 +149,13 @@ export function createClientOver(http: HttpClient, options: ClientOptions): Clie
     adminTransport.close();
   };
 
-  const client: Client = {
+  const client: Client & ClusterTimeSource = {
     ...createKeyValueApi(transport, { autoBatch: options.autoBatch ?? true }),
     ...createAdminApi(adminTransport, transport),
     ready: (callOptions) => waitUntilReady(transport, callOptions),
     close,
     [Symbol.asyncDispose]: close,
+    [CLUSTER_TIME]: () => transport.clock.now(),
   };
   guardMethods(client);
   return client;

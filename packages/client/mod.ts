@@ -55,6 +55,7 @@ export type {
   Issue,
   IssueCode,
   Item,
+  ItemWithValue,
   KeyDiagnostics,
   KeyValue,
   ListOptions,

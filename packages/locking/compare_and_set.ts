@@ -12,6 +12,7 @@ import {
   type UpdateResult,
 } from "@dnd/api";
 import { type Attempt, type AttemptResult, readLevelOf, retryOnConflict } from "./retry.ts";
+import { RoundingGuard } from "./rounding_guard.ts";
 
 /** The key that {@linkcode runUpdate} reads and writes. */
 export interface UpdateTarget {
@@ -41,8 +42,17 @@ async function attemptUpdate<T>(
 ): Promise<AttemptResult<UpdateResult<T>>> {
   const { w, raw, ttlMs, contentType } = options;
   const r = readLevelOf(options);
-  const current = await store.entry<T>(key, { r, raw, ...callOptions() }).catch(rethrowUnapplied);
-  const value = await awaitCaller(() => fn(current?.value));
+  const stored = await store
+    .entry<Uint8Array>(key, { r, raw: true, ...callOptions() })
+    .catch(rethrowUnapplied);
+  const rounding = new RoundingGuard();
+  const current =
+    stored === undefined || raw === true
+      ? stored
+      : { ...stored, value: rounding.decode(stored.value, stored.contentType) };
+
+  const value = await awaitCaller(() => fn(current?.value as T | undefined));
+  rounding.check(key, value);
   const typed = withContentType(value, { current, contentType });
   const condition = current === undefined ? { ifNoneMatch: "*" } : { ifMatch: current.version };
 

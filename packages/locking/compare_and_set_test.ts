@@ -1,7 +1,7 @@
 // The contract suite covers updates on real nodes. These tests need a load at a fixed rate, so they
 // run in virtual time against a model of a node.
 import assert from "node:assert/strict";
-import { DndError, type Item, type UpdateOptions, type Updater } from "@dnd/api";
+import { DndError, type ItemWithValue, type UpdateOptions, type Updater } from "@dnd/api";
 import { Semaphore, sleep } from "@dnd/async";
 import { expect } from "chai";
 import { inVirtualTime } from "./_test_utils.ts";
@@ -21,10 +21,11 @@ class ModelNode {
     return this.#cpu.run(() => sleep(durationMs));
   }
 
-  async entry<T>(): Promise<Item<T>> {
+  async entry<T>(): Promise<ItemWithValue<T>> {
     await this.work(REQUEST_MS);
-    const { count } = this;
-    return { value: count, version: String(count), contentType: "application/json" } as Item<T>;
+    const version = String(this.count);
+    const value = new TextEncoder().encode(version);
+    return { value, version, contentType: "application/json" } as ItemWithValue<T>;
   }
 
   update(fn: Updater<number>, options: UpdateOptions = {}) {

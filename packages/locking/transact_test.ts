@@ -1,6 +1,11 @@
 // The contract suite covers transactions on real nodes. This test needs a load at a fixed rate, so
 // it runs in virtual time against a model of a node.
-import { DndError, type Item, type Transaction, type TransactionOperation } from "@dnd/api";
+import {
+  DndError,
+  type ItemWithValue,
+  type Transaction,
+  type TransactionOperation,
+} from "@dnd/api";
 import { Semaphore, sleep } from "@dnd/async";
 import { expect } from "chai";
 import { inVirtualTime } from "./_test_utils.ts";
@@ -17,9 +22,9 @@ class ModelNode {
     return this.#cpu.run(() => sleep(durationMs));
   }
 
-  async entry<T>(key: string): Promise<Item<T>> {
+  async entry<T>(key: string): Promise<ItemWithValue<T>> {
     await this.work(REQUEST_MS);
-    return { key, version: this.#versionOf(key), contentType: "text/plain" } as Item<T>;
+    return { key, version: this.#versionOf(key), contentType: "text/plain" } as ItemWithValue<T>;
   }
 
   async transaction(operations: readonly TransactionOperation[]): Promise<never[]> {

@@ -4,19 +4,14 @@ import {
   checkArgument,
   checkOperationFields,
   checkOptions,
-  decodeUtf8,
-  decodeValue,
   encodePatch,
   encodeValue,
-  inexactNumbersOf,
   invalidArgument,
-  isBytes,
-  isJsonType,
-  type Item,
-  scanJson,
+  type ItemWithValue,
   type Transaction,
 } from "@dnd/api";
 import { afterWrite, type RawItem, type Write } from "./own_writes.ts";
+import { RoundingGuard } from "./rounding_guard.ts";
 
 /** The private workspace of one attempt. */
 export class Workspace {
@@ -31,8 +26,7 @@ export class Workspace {
     put: (key, value, options) => this.#put(key, value, options),
     delete: (key, options) => this.#add({ op: "delete", key }, options),
     increment: (key, options) => this.#add({ op: "increment", key }, options),
-    patch: (key, patch, options) =>
-      this.#add({ op: "patch", key, value: encodePatch(patch) }, options),
+    patch: (key, patch, options) => this.#patch(key, patch, options),
     touch: (key, options) => this.#add({ op: "touch", key }, options),
   };
   readonly #readStored: (key: string) => Promise<RawItem | undefined>;
@@ -40,8 +34,7 @@ export class Workspace {
   readonly #reads = new Map<string, Promise<RawItem | undefined>>();
   /** The writes of each key that its latest read does not include. */
   readonly #unread = new Map<string, Write[]>();
-  /** The numbers that reads have rounded: the stored ones, by the rounded ones, both as text. */
-  readonly #rounded = new Map<string, string>();
+  readonly #rounding = new RoundingGuard();
   #isClosed = false;
 
   /** @param readStored returns a key's stored bytes */
@@ -54,7 +47,7 @@ export class Workspace {
     this.#isClosed = true;
   }
 
-  async #entry<T>(key: string, options?: { raw?: boolean }): Promise<Item<T> | undefined> {
+  async #entry<T>(key: string, options?: { raw?: boolean }): Promise<ItemWithValue<T> | undefined> {
     this.#checkIsOpen(key);
     checkOptions("a read in transact()", options, { raw: "a boolean" });
 
@@ -63,19 +56,7 @@ export class Workspace {
       return undefined;
     }
     const bytes = new Uint8Array(item.value ?? []);
-    if (options?.raw === true) {
-      return { ...item, value: bytes as T };
-    }
-
-    const value = decodeValue(bytes, item.contentType);
-    if (isJsonType(item.contentType) && !isBytes(value)) {
-      for (const literal of inexactNumbersOf(decodeUtf8(bytes) ?? "")) {
-        // JSON.stringify writes -0 as 0, which is the same number.
-        if (Number(literal) !== 0) {
-          this.#rounded.set(String(Number(literal)), literal);
-        }
-      }
-    }
+    const value = options?.raw === true ? bytes : this.#rounding.decode(bytes, item.contentType);
     return { ...item, value: value as T };
   }
 
@@ -102,23 +83,13 @@ export class Workspace {
 
   #put(key: string, value: unknown, options?: { contentType?: string }): void {
     const content = encodeValue(value, options?.contentType);
-    if (this.#rounded.size > 0 && typeof value !== "string" && !isBytes(value)) {
-      this.#checkNotRounded(key, decodeUtf8(content.value) ?? "");
-    }
+    this.#rounding.check(key, value);
     this.#add({ op: "put", key, ...content }, options);
   }
 
-  #checkNotRounded(key: string, json: string): void {
-    scanJson(json, (start, end) => {
-      const number = json.slice(start, end);
-      const stored = this.#rounded.get(number);
-      if (stored !== undefined) {
-        throw invalidArgument(
-          `Cannot put ${JSON.stringify(key)}: a read has rounded ${stored} to ${number}. Use ` +
-            "patch(), or read with the option raw",
-        );
-      }
-    });
+  #patch(key: string, patch: unknown, options?: object): void {
+    this.#rounding.check(key, patch);
+    this.#add({ op: "patch", key, value: encodePatch(patch) }, options);
   }
 
   #add(fields: Write, options: object = {}): void {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { KeyValue } from "../key_value.ts";
+import type { EntriesOptions } from "../options.ts";
 import { MAX_KEY_BYTES } from "../limits.ts";
 import { assertRejectsWith } from "./assertions.ts";
 
@@ -78,6 +79,55 @@ export function describeListing(subject: () => KeyValue): void {
 
       keys.sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
       assert.deepEqual(listedKeys, keys);
+    });
+
+    it("stops `entries()` after `limit` keys, also beyond the first page", async () => {
+      const dnd = subject();
+      const prefix = "limit/";
+      const keys = Array.from({ length: 1_003 }, (_, index) => `${prefix}${1_000 + index}`);
+      await Promise.all(keys.map((key) => dnd.put(key, 1)));
+      const keysOf = async (options: EntriesOptions) => {
+        const listed: string[] = [];
+        for await (const { key } of dnd.entries({ prefix, ...options })) {
+          listed.push(key);
+        }
+        return listed;
+      };
+
+      for (const limit of [0, 2, 1_001, 5_000, Infinity]) {
+        assert.deepEqual(await keysOf({ limit }), keys.slice(0, limit));
+      }
+      assert.deepEqual(await keysOf({ limit: 1, reverse: true }), keys.slice(-1));
+      for (const limit of [-1, 1.5]) {
+        await assertRejectsWith(keysOf({ limit }), "invalid-argument");
+      }
+      await dnd.deletePrefix(prefix);
+    });
+
+    it("has types that say when a value is there", async () => {
+      const dnd = subject();
+      const key = "typed";
+      const { watchCursor: after } = await dnd.list({ watch: true });
+      await dnd.put(key, 1);
+      const options = { prefix: key, values: true } as const;
+
+      // This would not compile if a value could be undefined.
+      const values: number[] = (await dnd.list<number>(options)).items.map(({ value }) => value);
+      const entry = await dnd.entry<number>(key);
+      const [result] = await dnd.batch<number>([{ op: "get", key }]);
+      values.push(entry ? entry.value : 0, result?.item ? result.item.value : 0);
+      for await (const { value } of dnd.entries<number>(options)) {
+        values.push(value);
+      }
+      for await (const change of dnd.watch<number>({ ...options, after })) {
+        values.push(change.type === "put" ? change.value : 0);
+        break;
+      }
+      const { items } = await dnd.list<number>({ prefix: key });
+      // @ts-expect-error Without the option `values`, an item has none.
+      const absent: number[] = items.map(({ value }) => value);
+
+      assert.deepEqual([values, absent], [[1, 1, 1, 1, 1], [undefined]]);
     });
 
     it("paginates values and common prefixes", async () => {

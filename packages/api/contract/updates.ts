@@ -231,6 +231,41 @@ export function describeUpdate(subject: () => KeyValue): void {
       }
     });
 
+    for (const number of ["9007199254740993", "0.1234567890123456789", "1e-400"]) {
+      it(`refuses to store ${number} rounded, but lets the function drop it`, async () => {
+        const dnd = subject();
+        const key = `update/rounded/${number}`;
+        const json = { contentType: "application/json" };
+        const { version } = await dnd.put(key, `{"id":${number},"likes":1}`, json);
+        const refusal = { code: "invalid-argument", message: new RegExp(`rounded ${number}`) };
+
+        const roundingCalls = [
+          () => dnd.update<object>(key, (post) => ({ ...post, likes: 2 })),
+          () => dnd.update(key, (post) => JSON.stringify(post), json),
+          () => dnd.transact(async (tx) => tx.put(key, await tx.get(key))),
+          () => dnd.transact(async (tx) => tx.put(key, JSON.stringify(await tx.get(key)), json)),
+          () => dnd.transact(async (tx) => tx.patch(key, await tx.get(key))),
+        ];
+        for (const call of roundingCalls) {
+          await assert.rejects(call, refusal);
+        }
+        assert.equal((await dnd.entry(key))?.version, version);
+
+        await dnd.update(key, (bytes) => bytes, { raw: true });
+        await dnd.update(key, () => ({ likes: 2 }));
+        assert.deepEqual(await dnd.get(key), { likes: 2 });
+      });
+    }
+
+    it("accepts numbers that are only spelled differently afterwards", async () => {
+      const text = "[1.50, 2e3, -0.0, 9007199254740992]";
+      await subject().put("update/spelling", text, { contentType: "application/json" });
+
+      await subject().update("update/spelling", (numbers) => numbers);
+
+      assert.deepEqual(await subject().get("update/spelling"), [1.5, 2000, 0, 2 ** 53]);
+    });
+
     it("times out while the function is still running", async () => {
       const updated = subject().update("update/slow", () => new Promise(() => {}), {
         timeoutMs: 200,

@@ -94,6 +94,17 @@ export function describeConditionalWrites(subject: () => KeyValue): void {
       });
     }
 
+    it("does not take an empty `ifMatch` for none", async () => {
+      const dnd = subject();
+      const key = "conditional/empty";
+      const { version } = await dnd.put(key, 1);
+
+      for (const write of Object.values(CONDITIONAL_WRITES)) {
+        await assertRejectsWith(write(dnd, key, { ifMatch: "" }), "precondition-failed");
+      }
+      assert.equal((await dnd.entry(key))?.version, version);
+    });
+
     it("replaces the version that `ifMatch` names", async () => {
       const dnd = subject();
       const key = "conditional/put";
@@ -155,6 +166,24 @@ export function describeTtl(subject: () => KeyValue): void {
       assert.ok(expiresAt !== undefined);
       // A TTL counts from the client's estimate of the cluster's time, which can be slightly off.
       assert.ok(expiresAt >= startedAt + ttlMs - 1_000 && expiresAt <= Date.now() + ttlMs + 1_000);
+    });
+
+    it("accepts a TTL of a century that is not a whole number of seconds", async () => {
+      const dnd = subject();
+      const ttlMs = 3_153_600_000_500;
+      const writes = [
+        (key: string) => dnd.put(key, 1, { ttlMs }),
+        (key: string) => dnd.increment(key, { ttlMs }),
+        (key: string) => dnd.update(key, () => 1, { ttlMs }),
+        (key: string) => dnd.transaction([{ op: "patch", key, value: 1, ttlMs }]),
+      ];
+
+      for (const [index, write] of writes.entries()) {
+        const key = `ttl/century/${index}`;
+        await write(key);
+        const { expiresAt = 0, modifiedAt = 0 } = (await dnd.entry(key)) ?? {};
+        assert.ok(Math.abs(expiresAt - modifiedAt - ttlMs) < 60_000, `${key}: ${expiresAt}`);
+      }
     });
 
     it("notifies watchers and removes a key when it expires", async () => {

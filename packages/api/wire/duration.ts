@@ -1,4 +1,5 @@
 const DURATION_PATTERN = /^(\d{1,12})(ms|s|m|h|d)?$/;
+const MAX_AMOUNT = 999_999_999_999;
 
 const MS_PER_UNIT = {
   ms: 1,
@@ -24,7 +25,11 @@ export function parseDuration(text: string): number | undefined {
   return durationMs > 0 ? durationMs : undefined;
 }
 
-/** Formats milliseconds for {@linkcode parseDuration}, rounding up to a whole millisecond. */
+/**
+ * Formats milliseconds for {@linkcode parseDuration}. It rounds up to a whole millisecond, or to a
+ * whole second if the milliseconds would have too many digits, which is from about 31 years on.
+ */
 export function formatDuration(durationMs: number): string {
-  return durationMs % 1000 === 0 ? `${durationMs / 1000}s` : `${Math.ceil(durationMs)}ms`;
+  const needsSeconds = durationMs % 1000 === 0 || durationMs > MAX_AMOUNT;
+  return needsSeconds ? `${Math.ceil(durationMs / 1000)}s` : `${Math.ceil(durationMs)}ms`;
 }

@@ -5,7 +5,7 @@
 //
 // A node reads its clock at some moment of the round trip, so a response only bounds the time. The
 // client keeps the intersection of those bounds, and uses the lower one.
-import type { RepeatTag } from "@dnd/api";
+import type { RepeatTag, TimeBounds } from "@dnd/api";
 import { performance } from "@dnd/async";
 import { Lanes } from "./failover/lanes.ts";
 
@@ -22,15 +22,10 @@ const PRECISION_MS = 100;
 const MAX_LAG_MS = 1_000;
 const MAX_LAG_SHARE_OF_TTL = 0.1;
 
-interface Bounds {
-  minMs: number;
-  maxMs: number;
-}
-
 /** The cluster's time, as a client knows it. */
 export class ClusterClock {
   /** Bounds the cluster's time minus the monotonic clock. Undefined while no node sends a time. */
-  #offset: Bounds | undefined;
+  #offset: TimeBounds | undefined;
   /** Whether the bounds stem from a single round trip, so that another may well narrow them. */
   #isFirstGuess = false;
   #sampledAt = -Infinity;
@@ -82,6 +77,15 @@ export class ClusterClock {
     this.#markSampled();
   }
 
+  /** Returns the cluster's present time, or undefined if it is not known. */
+  now(): TimeBounds | undefined {
+    if (this.#offset === undefined || this.#hasStepped) {
+      return undefined;
+    }
+    const now = performance.now();
+    return { minMs: now + this.#offset.minMs, maxMs: now + this.#offset.maxMs };
+  }
+
   /** Records that no node has told the time, so that writes go on without asking for it. */
   recordNoTime(): void {
     this.#offset = undefined;
@@ -124,6 +128,6 @@ export class ClusterClock {
   }
 }
 
-function gapBetween(a: Bounds, b: Bounds): number {
+function gapBetween(a: TimeBounds, b: TimeBounds): number {
   return Math.max(a.minMs - b.maxMs, b.minMs - a.maxMs);
 }

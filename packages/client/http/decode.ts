@@ -7,6 +7,7 @@ import {
   DEGRADED_HEADER,
   DndError,
   type Item,
+  type ItemWithValue,
   type Page,
   readEtag,
   textToBytes,
@@ -73,10 +74,10 @@ export function decodeResults(response: ApiResponse): WireResult[] {
 export function decodeEntry<T>(
   { headers, body }: ApiResponse,
   { key, raw = false }: { key: string; raw?: boolean },
-): Item<T> {
+): ItemWithValue<T> {
   const version = readEtag(headers.get("etag"));
   const contentType = headers.get("content-type") ?? "application/octet-stream";
-  return markIf<Item<T>>(isDegraded({ headers }), {
+  return markIf<ItemWithValue<T>>(isDegraded({ headers }), {
     key,
     version,
     contentType,
@@ -91,12 +92,12 @@ export function decodeEntry<T>(
 export function decodeRawResult<T>(
   result: WireResult,
   { key, raw = false }: { key: string; raw?: boolean },
-): Item<T> {
+): ItemWithValue<T> {
   const { etag, contentType = "application/octet-stream", expires } = result;
   const version = readEtag(etag);
   const bytes = textToBytes({ encoding: "base64", value: String(result.value) });
 
-  return markIf<Item<T>>(result.degraded, {
+  return markIf<ItemWithValue<T>>(result.degraded, {
     key,
     version,
     contentType,
@@ -194,7 +195,8 @@ function decodeOperationResult<T>(result: WireResult, key: string): BatchResult<
 
   const isRead = result.contentType !== undefined;
   if (isRead) {
-    return { status, item: markIf(result.degraded, decodeItem<T>({ key, ...result } as WireItem)) };
+    const item = decodeItem<T>({ key, ...result } as WireItem) as ItemWithValue<T>;
+    return { status, item: markIf(result.degraded, item) };
   }
 
   const version = readEtag(result.etag);

@@ -13,7 +13,7 @@ import {
   formatDuration,
   type IncrementOptions,
   isFormType,
-  type Item,
+  type ItemWithValue,
   kindOf,
   type OperationKind,
   type OperationName,
@@ -73,7 +73,7 @@ interface Route<T> extends RequestMessage {
 type Options = ReadOptions & PutOptions & Preconditions & { timeoutMs: number };
 
 /** Reads a key. If that is absent, the call may also fail with `not-found`. */
-export function getCall<T>(key: string, options: Options): KeyCall<Item<T> | undefined> {
+export function getCall<T>(key: string, options: Options): KeyCall<ItemWithValue<T> | undefined> {
   const { raw, w, ttlMs } = options;
   const toOperation = (): WireOperation => ({ op: "get", key, raw: true });
   const decodeResult = (result: WireResult) =>

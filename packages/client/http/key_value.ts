@@ -3,6 +3,7 @@ import {
   type BatchOptions,
   type EntriesOptions,
   hasCode,
+  type Item,
   type KeyValue,
   type ListOptions,
   normalizePreconditions,
@@ -78,6 +79,14 @@ function createMethods(transport: Transport, batcher: AutoBatcher): Omit<KeyValu
     return page;
   }
 
+  async function* entries(options: EntriesOptions = {}): AsyncGenerator<Item, void> {
+    for await (const page of listAllPages(transport, options)) {
+      yield* reportPage(page).degraded
+        ? page.items.map((item) => ({ ...item, degraded: true as const }))
+        : page.items;
+    }
+  }
+
   const api: Omit<KeyValueApi, "lock"> = {
     async get<T>(key: string, options?: ReadOptions) {
       return (await api.entry<T>(key, options))?.value;
@@ -127,17 +136,11 @@ function createMethods(transport: Transport, batcher: AutoBatcher): Omit<KeyValu
 
     deletePrefix: (prefix, options) => deletePrefix(transport, prefix, options),
 
-    async list<T>(options: ListOptions = {}) {
-      return reportPage(await listPage<T>(transport, options));
-    },
+    // The overloads of `KeyValue` express which options give each item its value.
+    list: (async (options: ListOptions = {}) =>
+      reportPage(await listPage(transport, options))) as KeyValue["list"],
 
-    async *entries<T>(options: EntriesOptions = {}) {
-      for await (const page of listAllPages<T>(transport, options)) {
-        yield* reportPage(page).degraded
-          ? page.items.map((item) => ({ ...item, degraded: true as const }))
-          : page.items;
-      }
-    },
+    entries: entries as KeyValue["entries"],
 
     async batch<T>(operations: readonly BatchOperation[], options: BatchOptions = {}) {
       const encoded = operations.map(encodeOperation);

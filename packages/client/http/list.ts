@@ -1,5 +1,6 @@
 import {
   checkLevel,
+  checkLimit,
   checkPrefix,
   type EntriesOptions,
   type ListOptions,
@@ -56,16 +57,24 @@ function rangeQuery({ start, end, reverse }: ListOptions) {
   return { start, end, reverse };
 }
 
-/** Fetches every page of a listing, each one only when the consumer asks for it. */
+/** Fetches the pages of a listing up to its limit, each one only when the consumer asks for it. */
 export async function* listAllPages<T>(
   transport: Transport,
   options: EntriesOptions,
 ): AsyncGenerator<Page<T>, void> {
+  let { limit: remaining = Infinity } = options;
+  checkLimit(remaining);
   let cursor: string | undefined;
 
-  do {
-    const page: Page<T> = await listPage(transport, { ...options, limit: MAX_PAGE_SIZE, cursor });
+  while (remaining > 0) {
+    const limit = Math.min(remaining, MAX_PAGE_SIZE);
+    const page: Page<T> = await listPage(transport, { ...options, limit, cursor });
+    remaining -= page.items.length;
     yield page;
+
     cursor = page.cursor;
-  } while (cursor !== undefined);
+    if (cursor === undefined) {
+      return;
+    }
+  }
 }

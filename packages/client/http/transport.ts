@@ -55,11 +55,11 @@ export class Transport {
   /** Aborts when the transport closes. */
   readonly closing: AbortSignal;
   readonly nodes: NodeSelector;
+  readonly clock: ClusterClock = new ClusterClock();
   /** Tells the application of a degraded answer that it is about to get. */
   readonly reportDegraded: (answer: DegradedAnswer) => void;
   readonly #options: TransportOptions;
   readonly #closer = new AbortController();
-  readonly #clock = new ClusterClock();
   readonly #delays = new Map<string, HedgeDelay>();
   #clockSync: Promise<void> | undefined;
 
@@ -115,7 +115,7 @@ export class Transport {
     const { mayResend } = this.#options.http;
     new Delivery(
       plan,
-      { nodes: this.nodes, clock: this.#clock, delay, mayResend, syncClock },
+      { nodes: this.nodes, clock: this.clock, delay, mayResend, syncClock },
       onEnd,
     );
   }
@@ -187,7 +187,7 @@ export class Transport {
       throw await responseError(url, response);
     }
     send.nodeId = headers.get("dnd-node") ?? undefined;
-    this.#clock.addSample(headers.get("dnd-time"), send.sentAt);
+    this.clock.addSample(headers.get("dnd-time"), send.sentAt);
     const { key, keys } = (send.calls[0] as Call).description;
     if (key !== undefined && headers.get(CONTENDED_HEADER_NAME) === "true") {
       (keys ?? [key]).forEach((each) => this.nodes.recordContention(each));
@@ -211,11 +211,7 @@ export class Transport {
       return send.isDegraded;
     };
     const onError = (error: DndError) => {
-      if (
-        this.#clock.isStale &&
-        !hasCode(error, "invalid-response") &&
-        !hasCode(error, "timeout")
-      ) {
+      if (this.clock.isStale && !hasCode(error, "invalid-response") && !hasCode(error, "timeout")) {
         throw error;
       }
       // A proxy may answer this path itself. The response to the write will then bring the time.
@@ -223,7 +219,7 @@ export class Transport {
     };
     return (this.#clockSync ??= this.retry({ ...request, timeoutMs }, ask)
       .catch(onError)
-      .then((lacksTime) => (lacksTime ? this.#clock.recordNoTime() : undefined))
+      .then((lacksTime) => (lacksTime ? this.clock.recordNoTime() : undefined))
       .finally(() => (this.#clockSync = undefined)));
   }
 

@@ -1,6 +1,7 @@
 import type { RequestListener } from "node:http";
 import type * as client from "@dnd/api";
 import {
+  CLUSTER_TIME,
   DEFAULT_TIMEOUT_MS,
   type DndError,
   encodePatch,
@@ -76,7 +77,7 @@ interface NodeComponents {
  * A node that runs in this process, created by {@linkcode createNode}. It implements the same
  * interfaces as the HTTP client; see `KeyValue` and `AdminApi` for the details of their methods.
  */
-export class DndNode implements client.KeyValue, client.AdminApi {
+export class DndNode implements client.KeyValue, client.AdminApi, client.ClusterTimeSource {
   /** The node id: 32 hexadecimal digits. */
   readonly id: string;
   /** The `host:port` that other nodes use as a seed. */
@@ -182,7 +183,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   entry<T = unknown>(
     key: string,
     options: client.ReadOptions = {},
-  ): Promise<client.Item<T> | undefined> {
+  ): Promise<client.ItemWithValue<T> | undefined> {
     return this.#gate.run(() => this.#steps.entry<T>(key, options));
   }
 
@@ -265,7 +266,11 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     });
   }
 
-  async list<T = unknown>(options: client.ListOptions = {}): Promise<client.Page<T>> {
+  list<T = unknown>(
+    options: client.ListOptions & { values: true },
+  ): Promise<client.Page<T, client.ItemWithValue<T>>>;
+  list<T = unknown>(options?: client.ListOptions): Promise<client.Page<T>>;
+  async list<T>(options: client.ListOptions = {}): Promise<client.Page<T>> {
     const { timeoutMs, signal } = options;
     const trace = new Trace("list");
     const request = new ClientRequest({ timeoutMs, signal, trace });
@@ -279,11 +284,14 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     return { ...page, items };
   }
 
-  async *entries<T = unknown>(
-    options: client.EntriesOptions = {},
-  ): AsyncGenerator<client.Item<T>, void> {
+  entries<T = unknown>(
+    options: client.EntriesOptions & { values: true },
+  ): AsyncGenerator<client.ItemWithValue<T>, void>;
+  entries<T = unknown>(options?: client.EntriesOptions): AsyncGenerator<client.Item<T>, void>;
+  async *entries<T>(options: client.EntriesOptions = {}): AsyncGenerator<client.Item<T>, void> {
     this.#gate.closing.throwIfAborted();
-    const pages = scanEntries(this.#core, options.prefix ?? "", options);
+    const { prefix = "", limit: totalLimit, ...scan } = options;
+    const pages = scanEntries(this.#core, prefix, { ...scan, totalLimit });
     for await (const { entries, ...mark } of this.#calls.recordStream(pages, options)) {
       this.#reportIf(mark.degraded, "list");
       yield* entries.map((entry) => Object.assign(toListedItem<T>(entry, options), mark));
@@ -323,6 +331,12 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   }
 
   watch<T = unknown>(
+    options: client.WatchOptions & { values: true; initial?: false },
+  ): AsyncGenerator<client.Change<T, client.ItemWithValue<T>>, void>;
+  watch<T = unknown>(
+    options: client.InitialWatchOptions & { values: true },
+  ): AsyncGenerator<client.Change<T, client.ItemWithValue<T>> | client.Synced, void>;
+  watch<T = unknown>(
     options?: client.WatchOptions & { initial?: false },
   ): AsyncGenerator<client.Change<T>, void>;
   watch<T = unknown>(
@@ -355,6 +369,12 @@ export class DndNode implements client.KeyValue, client.AdminApi {
 
   cluster(options?: client.CallOptions): Promise<client.ClusterInfo> {
     return withDeadline(() => describeCluster(this.#core), options);
+  }
+
+  /** For the adapters. A node corrects the clock of its process by those of the other members. */
+  [CLUSTER_TIME](): client.TimeBounds {
+    const nowMs = this.#core.map.clock.now();
+    return { minMs: nowMs, maxMs: nowMs };
   }
 
   history(): Promise<client.History> {

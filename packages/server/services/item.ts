@@ -10,6 +10,7 @@ import {
   isJsonType,
   isTextType,
   type Item,
+  type ItemWithValue,
   textToBytes,
   type WireItem,
   writeEtag,
@@ -43,8 +44,8 @@ export function valueSize(entry: Entry | EntryHeader | ListedEntry): number {
 export function toDecodedItem<T>(
   entry: Entry | ListedEntry,
   { raw = false }: { raw?: boolean } = {},
-): Item<T> {
-  const item = toItem(entry) as Item<T>;
+): ItemWithValue<T> {
+  const item = toItem(entry) as ItemWithValue<T>;
   // The caller may modify the bytes, so it gets a copy.
   const bytes = new Uint8Array(entry.value ?? []);
   item.value = (raw ? bytes : decodeValue(bytes, item.contentType)) as T;

@@ -6,6 +6,7 @@
 import {
   type CallOptions,
   checkLevel,
+  checkLimit,
   type ConsistencyLevel,
   type Degradable,
   DndError,
@@ -187,6 +188,8 @@ interface ScanOptions extends CallOptions, Omit<RangeOptions, "prefix" | "delimi
   values?: boolean;
   /** The most entries in a chunk. */
   limit?: number;
+  /** The most entries in all chunks together. */
+  totalLimit?: number;
   r?: ConsistencyLevel;
   repairsDeletes?: boolean;
   priority?: Priority;
@@ -202,21 +205,24 @@ export async function* scanEntries(
   options: ScanOptions = {},
 ): AsyncGenerator<Pick<EntryPage, "entries" | "degraded">, void> {
   const { values = false, r, repairsDeletes, priority, client, timeoutMs, signal } = options;
-  const size = { limit: options.limit ?? MAX_PAGE_SIZE, maxBytes: MAX_RETURNED_BYTES };
   const query = {
     ...toListRange({ ...options, prefix }),
-    ...size,
+    maxBytes: MAX_RETURNED_BYTES,
     includeValues: values,
     r,
     repairsDeletes,
   };
   let { after } = query;
+  let { totalLimit: remaining = Infinity } = options;
+  checkLimit(remaining);
 
-  while (true) {
+  while (remaining > 0) {
     checkConnected(client);
     const request = new ClientRequest({ timeoutMs, signal, priority });
-    const page = replicator.coordinator.list({ ...query, after }, request);
+    const limit = Math.min(options.limit ?? MAX_PAGE_SIZE, remaining);
+    const page = replicator.coordinator.list({ ...query, after, limit }, request);
     const { entries, nextCursor } = await withClientErrors(request, page);
+    remaining -= entries.length;
 
     // Even an empty chunk has to show that it is degraded, because it may lack keys.
     if (entries.length > 0 || request.isDegraded) {

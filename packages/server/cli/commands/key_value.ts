@@ -22,9 +22,6 @@ import { transaction } from "../transaction.ts";
 import { detectContentType, readValue } from "../input/value_input.ts";
 import { formatForTerminal, formatJsonWithValue, formatValue } from "../output/values.ts";
 
-/** The largest page that a node returns. */
-const PAGE_SIZE = 1000;
-
 interface KeyFlags extends ClientFlags {
   consistency?: ConsistencyLevel;
 }
@@ -41,6 +38,7 @@ interface ListFlags extends KeyFlags {
   start?: string;
   end?: string;
   reverse?: boolean;
+  limit?: number;
 }
 
 interface WatchFlags extends ClientFlags {
@@ -137,6 +135,7 @@ export function register(program: Command): void {
     .option("--start <key>", "list only this key and greater ones")
     .option("--end <key>", "list only keys that are less than this one")
     .option("--reverse", "list the greatest key first")
+    .option("--limit <count>", "stop after this many keys", parseLimit)
     .addOption(consistencyOption())
     .addHelpText("after", "\nExample: dnd ls user/")
     .action(list);
@@ -168,6 +167,13 @@ function parseVersion(text: string): string {
     throw new InvalidArgumentError("Expected the version of a key, or *.");
   }
   return version;
+}
+
+function parseLimit(text: string): number {
+  if (!/^\d+$/.test(text)) {
+    throw new InvalidArgumentError("Expected a number of keys, such as 20.");
+  }
+  return Number(text);
 }
 
 function toWriteOptions({ ttl, consistency, ifMatch, ifAbsent }: WriteFlags): TouchOptions {
@@ -281,22 +287,17 @@ async function deletePrefix(prefix: string, flags: KeyFlags): Promise<void> {
 
 /** Prints a table on a terminal, and bare keys to a pipe. */
 async function list(prefix: string | undefined, flags: ListFlags): Promise<void> {
-  const { values, json, start, end, reverse, consistency: r } = flags;
+  const { values, json, start, end, reverse, limit, consistency: r } = flags;
   const isTable = process.stdout.isTTY && !json && !values;
   if (isTable) {
     await print(formatListRow({ size: "SIZE", modified: "MODIFIED", key: "KEY" }));
   }
 
   const client = createClientFromFlags(flags);
-  const options = { prefix, start, end, reverse, r, values, raw: values, limit: PAGE_SIZE };
-  let cursor: string | undefined;
-  do {
-    const page = await client.list<Uint8Array>({ ...options, cursor });
-    for (const item of page.items.map((each) => ({ ...each, degraded: page.degraded }))) {
-      await print(isTable ? formatTableItem(item) : `${formatItem(item, flags)}\n`);
-    }
-    cursor = page.cursor;
-  } while (cursor !== undefined);
+  const options = { prefix, start, end, reverse, limit, r, values, raw: values };
+  for await (const item of client.entries<Uint8Array>(options)) {
+    await print(isTable ? formatTableItem(item) : `${formatItem(item, flags)}\n`);
+  }
 }
 
 function formatItem(item: Item<Uint8Array>, { values, json }: ListFlags): string {

@@ -219,6 +219,18 @@ describe("key-value commands", () => {
     expect(await dnd("ls", "cart/")).to.include({ exitCode: 0, stdout: "cart/1\ncart/2\n" });
   });
 
+  it("ls stops after --limit keys", async () => {
+    await Promise.all([1, 2, 3].map((id) => api.node.put(`top/${id}`, id)));
+
+    const [newest, empty] = await Promise.all([
+      dnd("ls", "top/", "--reverse", "--limit", "2"),
+      dnd("ls", "top/", "--limit", ""),
+    ]);
+
+    expect(newest).to.include({ exitCode: 0, stdout: "top/3\ntop/2\n" });
+    expect(empty.stderr).to.include("Expected a number of keys");
+  });
+
   it("del deletes a key", async () => {
     await api.node.put("session/1", "token");
 
