@@ -3,12 +3,6 @@ import { type Callback, ExpressStore, type SessionData } from "./express_store.t
 import { type SessionOptions, SessionStorage } from "./session_storage.ts";
 
 /**
- * Limits the expiry times that are kept between `get` and `touch`. Dropping one is harmless:
- * `touch` then renews the session without checking whether that is necessary.
- */
-const MAX_REMEMBERED_EXPIRIES = 10_000;
-
-/**
  * A store for [express-session](https://github.com/expressjs/session). The constructor throws if
  * that package is not installed.
  *
@@ -20,8 +14,8 @@ const MAX_REMEMBERED_EXPIRIES = 10_000;
  */
 export class DndStore extends ExpressStore {
   readonly #storage: SessionStorage;
-  /** When each recently loaded session expires, the least recently loaded first. */
-  readonly #expiries = new Map<string, number>();
+  /** When each session object that was loaded, and not saved since, expires in the store. */
+  readonly #expiries = new WeakMap<object, number | undefined>();
   /** The id under which each session object was loaded. */
   readonly #loadedIds = new WeakMap<object, unknown>();
 
@@ -38,18 +32,19 @@ export class DndStore extends ExpressStore {
   override createSession<Session>(request: object, data: SessionData): Session {
     const session = super.createSession<Session & { id: unknown }>(request, data);
     this.#loadedIds.set(session, session.id);
+    this.#expiries.set(session, this.#expiries.get(data));
     return session;
   }
 
   set(id: string, session: SessionData, callback: Callback = noop): void {
-    this.#expiries.delete(id);
+    this.#expiries.delete(session);
     const options = { ttlMs: cookieTtlMs(session), wasLoaded: this.#loadedIds.get(session) === id };
     callbackify(() => this.#storage.set(id, session, options))(callback);
   }
 
   /**
-   * Renews the TTL of an active session, and the expiry date of its stored cookie, unless that
-   * would move them by less than 5% of the session's lifetime and less than 5 minutes.
+   * Renews the TTL of an active session, and its stored cookie, unless that would move its expiry
+   * time by less than 5% of the session's lifetime and less than 5 minutes.
    */
   touch(id: string, session: SessionData, callback: Callback = noop): void {
     callbackify(() => this.#renewIfNeeded(id, session))(callback);
@@ -76,30 +71,34 @@ export class DndStore extends ExpressStore {
 
   async #load(id: string): Promise<SessionData | undefined> {
     const item = await this.#storage.get<SessionData>(id);
-
-    this.#expiries.delete(id);
-    if (item?.expiresAt !== undefined) {
-      this.#expiries.set(id, item.expiresAt);
-    }
-    if (this.#expiries.size > MAX_REMEMBERED_EXPIRIES) {
-      const [oldestId = ""] = this.#expiries.keys();
-      this.#expiries.delete(oldestId);
+    if (item?.value) {
+      this.#expiries.set(item.value, item.expiresAt);
     }
     return item?.value;
   }
 
   async #renewIfNeeded(id: string, session: SessionData): Promise<void> {
     const ttlMs = cookieTtlMs(session);
-    if (this.#storage.needsRenewal(this.#expiries.get(id), ttlMs)) {
-      const changes = { cookie: { expires: session.cookie.expires || undefined } };
-      await this.#storage.renew(id, changes, ttlMs);
+    if (this.#storage.needsRenewal(this.#expiries.get(session), ttlMs)) {
+      // A change of the cookie alone, such as a longer `maxAge`, does not make the library save.
+      const changes = { cookie: session.cookie };
+      const wasLoaded = this.#loadedIds.get(session) === id;
+      await this.#storage.renew(id, session, { changes, ttlMs, wasLoaded });
     }
   }
 }
 
-/** Returns the time until the session's cookie expires, or undefined if it has no expiry date. */
-function cookieTtlMs({ cookie }: SessionData): number | undefined {
-  return cookie?.expires ? new Date(cookie.expires).getTime() - Date.now() : undefined;
+/** Returns how long the session's cookie will last, or undefined if it has no expiry date. */
+function cookieTtlMs(session: SessionData): number | undefined {
+  const { expires, originalMaxAge } = session.cookie ?? {};
+  if (!expires) {
+    return undefined;
+  }
+
+  // The library restarts the lifetime of a request's session when it responds. Until then, the date
+  // may have passed already, or stem from the clock of another server.
+  const belongsToRequest = "resetMaxAge" in session && typeof originalMaxAge === "number";
+  return belongsToRequest ? originalMaxAge : new Date(expires).getTime() - Date.now();
 }
 
 function noop(): void {}

@@ -13,9 +13,7 @@ import {
   type KeyValue,
 } from "@dnd/api";
 import { hashedKey, isHashedKey, storageKey } from "./storage_key.ts";
-
-/** A longer TTL, such as `Infinity`, is not passed on to dnd. */
-const MAX_TTL_MS = 10 * 365 * 86_400_000;
+import { MAX_TTL_MS, toTtl } from "./ttl.ts";
 
 /**
  * Matches the start of a key that can precede a hash: at most 256 characters, and none from the
@@ -45,10 +43,11 @@ export default class KeyvDnd extends EventEmitter {
   /** Keyv 5 iterates only over dialects that it knows. This adapter iterates like Redis. */
   readonly opts: { dialect: string; url: string } = { dialect: "redis", url: "" };
   /**
-   * Set by Keyv 5, which also prepends it to every key, unless `useKeyPrefix` is false. Until then,
-   * the property must not exist: Keyv 6 could stop prepending its own, and miss the stored keys.
+   * Set by Keyv. Keyv 5 also prepends it to every key, unless `useKeyPrefix` is false. Keyv 6 leaves
+   * that to a store that has this property, which therefore exists only once the version is known.
    */
-  declare namespace?: string;
+  declare namespace?: string | undefined;
+  #isKeyv6 = false;
   readonly #client: KeyValue;
   readonly #prefix: string;
   readonly #consistency: ConsistencyLevel | undefined;
@@ -64,11 +63,33 @@ export default class KeyvDnd extends EventEmitter {
     this.#prefix = prefix;
     this.#consistency = consistency;
 
-    // Keyv 5 must not see the bulk methods. It already makes its calls concurrently, expects other
+    // Keyv 5 must not see these methods. It already makes its calls concurrently, expects other
     // results, and in some releases passes keys to `setMany` without their prefix.
-    for (const [name, method] of Object.entries(createBulkMethods(this))) {
-      Object.defineProperty(this, name, { get: () => ("namespace" in this ? undefined : method) });
+    for (const [name, method] of Object.entries(createKeyv6Methods(this))) {
+      Object.defineProperty(this, name, { get: () => (this.#isKeyv5 ? undefined : method) });
     }
+  }
+
+  /**
+   * Only Keyv 6 reads this, before anything else, so the adapter takes over the namespace here.
+   * Otherwise Keyv 6 would never call `clear()`, but list the keys and delete one after the other.
+   */
+  get capabilities(): { expires: boolean } {
+    if (!("namespace" in this)) {
+      this.#isKeyv6 = true;
+      this.namespace = undefined;
+    }
+    // The adapter takes a TTL, and not an expiry time, which would depend on the server's clock.
+    return { expires: false };
+  }
+
+  get #isKeyv5(): boolean {
+    return !this.#isKeyv6 && "namespace" in this;
+  }
+
+  /** The part of a stored name that Keyv neither passes nor expects back. */
+  get #hiddenPrefix(): string {
+    return this.#isKeyv6 ? this.#keyPrefixOf(this.namespace) : "";
   }
 
   async get<Value>(key: string): Promise<Value | undefined> {
@@ -78,7 +99,7 @@ export default class KeyvDnd extends EventEmitter {
       return stored === undefined ? undefined : this.#toEntry<Value>(storedKey, stored)[1];
     } catch (error) {
       // Keyv 5 turns a rejected read into a miss silently, but forwards its store's error events.
-      if ("namespace" in this) {
+      if (this.#isKeyv5) {
         this.emit("error", error);
       }
       throw error;
@@ -87,7 +108,7 @@ export default class KeyvDnd extends EventEmitter {
 
   async set(key: string, value: unknown, ttlMs?: number): Promise<boolean> {
     const storedKey = this.#storageKey(key);
-    const stored = isHashedKey(storedKey) ? [key, value] : value;
+    const stored = isHashedKey(storedKey) ? [this.#hiddenPrefix + key, value] : value;
     await this.#client.put(storedKey, stored, { ttlMs: toValidTtl(ttlMs), w: this.#consistency });
     return true;
   }
@@ -100,32 +121,38 @@ export default class KeyvDnd extends EventEmitter {
 
   /** Deletes every key in the adapter's namespace. Without one, deletes those of all namespaces. */
   async clear(): Promise<void> {
-    const prefix = this.#prefix + keyPrefixOf(this.namespace);
+    const prefix = this.#prefix + this.#keyPrefixOf(this.namespace);
     await this.#client.deletePrefix(prefix, { w: this.#consistency });
   }
 
   /** Yields the keys and values of a namespace. */
   async *iterator<Value>(namespace?: string): AsyncGenerator<[string, Value], void> {
-    const prefix = this.#prefix + keyPrefixOf(namespace);
+    const prefix = this.#prefix + this.#keyPrefixOf(namespace);
     const items = this.#client.entries({ prefix, values: true, r: this.#consistency });
 
     for await (const { key, value } of items) {
-      if (value !== undefined) {
-        yield this.#toEntry<Value>(key, value);
-      }
+      const [name, data] = this.#toEntry<Value>(key, value);
+      yield [name.slice(this.#hiddenPrefix.length), data];
     }
   }
 
   /** Maps a key into the namespace. One that lacks Keyv's prefix, or is too long, is hashed. */
   #storageKey(key: string): string {
-    // Keyv 6 prepends the namespace to each key without setting `namespace`. A hashed key therefore
-    // keeps the start of the original, so that a listing by namespace still finds it.
-    const keyPrefix = keyPrefixOf(this.namespace) || (KEY_START_PATTERN.exec(key)?.[0] ?? "");
+    // Except in a namespace of Keyv 5, a hashed key keeps the start of the original, so that a
+    // listing by namespace still finds it.
+    const name = this.#hiddenPrefix + key;
+    const namespacePrefix = this.#isKeyv5 ? this.#keyPrefixOf(this.namespace) : "";
+    const keyPrefix = namespacePrefix || (KEY_START_PATTERN.exec(name)?.[0] ?? "");
     const prefix = this.#prefix + keyPrefix;
 
-    return key.startsWith(keyPrefix)
-      ? storageKey(prefix, key.slice(keyPrefix.length))
-      : hashedKey(`${prefix}unprefixed`, key);
+    return name.startsWith(keyPrefix)
+      ? storageKey(prefix, name.slice(keyPrefix.length))
+      : hashedKey(`${prefix}unprefixed`, name);
+  }
+
+  #keyPrefixOf(namespace: string | undefined): string {
+    const separator = this.#isKeyv6 ? "::" : ":";
+    return namespace ? namespace + separator : "";
   }
 
   /** A hashed key cannot be reversed, so its value is stored in a pair with the original key. */
@@ -136,25 +163,23 @@ export default class KeyvDnd extends EventEmitter {
   }
 }
 
-/** Without these, Keyv 6 waits for one key after the other. The client batches concurrent calls. */
-function createBulkMethods(store: KeyvDnd) {
+/**
+ * Without all of these, Keyv 6 keeps the namespace to itself, and waits for one key after the
+ * other. The client batches concurrent calls.
+ */
+function createKeyv6Methods(store: KeyvDnd) {
+  const has = async (key: string) => (await store.get(key)) !== undefined;
   return {
+    has,
+    hasMany: (keys: string[]) => Promise.all(keys.map(has)),
     getMany: (keys: string[]) => Promise.all(keys.map((key) => store.get(key))),
-    hasMany: (keys: string[]) =>
-      Promise.all(keys.map(async (key) => (await store.get(key)) !== undefined)),
     setMany: (entries: { key: string; value: unknown; ttl?: number }[]) =>
       Promise.all(entries.map(({ key, value, ttl }) => store.set(key, value, ttl))),
     deleteMany: (keys: string[]) => Promise.all(keys.map((key) => store.delete(key))),
   };
 }
 
-function keyPrefixOf(namespace: string | undefined): string {
-  return namespace ? `${namespace}:` : "";
-}
-
 /** Keyv accepts any number and checks expiry itself, so dnd's TTL only has to free the space. */
 function toValidTtl(ttlMs: number | undefined): number | undefined {
-  return typeof ttlMs === "number" && ttlMs <= MAX_TTL_MS
-    ? Math.max(Math.ceil(ttlMs), 1)
-    : undefined;
+  return typeof ttlMs === "number" && ttlMs <= MAX_TTL_MS ? toTtl(ttlMs) : undefined;
 }

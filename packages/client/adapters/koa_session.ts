@@ -1,4 +1,5 @@
 import { type SessionOptions, SessionStorage } from "./session_storage.ts";
+import { MAX_TTL_MS } from "./ttl.ts";
 
 /** The last argument of each store method. `ctx` is the Koa context of the request. */
 export interface KoaStoreCall {
@@ -47,27 +48,41 @@ export function koaStore(options: SessionOptions): KoaStore {
   return {
     async get(id, _maxAge, { ctx = {} } = {}) {
       const item = await storage.get<SessionLifetime>(id);
-      if (item?.value) {
-        const expiresAt = item.value._expire ?? item.expiresAt;
-        loadedByRequest.set(ctx, { id, content: contentOf(item.value), expiresAt });
+      if (!item?.value) {
+        return undefined;
       }
-      return item?.value;
+
+      // koa-session compares `_expire` with the clock of this server.
+      const session = item.value;
+      if (typeof session._expire === "number") {
+        session._expire = storage.toLocalTime(session._expire);
+      }
+      const expiresAt = session._expire ?? item.expiresAt;
+      loadedByRequest.set(ctx, { id, content: contentOf(session), expiresAt });
+      return session;
     },
 
-    async set(id, session, maxAge, { ctx = {} } = {}) {
+    async set(id, data, maxAge, { ctx = {} } = {}) {
+      const session: SessionLifetime = { ...(data as object) };
+      if (typeof session._expire === "number") {
+        session._expire = await storage.toClusterTime(id, session._expire);
+      }
+
       const ttlMs = typeof maxAge === "number" ? maxAge : undefined;
       const loaded = loadedByRequest.get(ctx);
       if (loaded?.id !== id) {
         return storage.set(id, session, { ttlMs, wasLoaded: false });
       }
-      if (loaded.content !== contentOf(session as object)) {
+      if (loaded.content !== contentOf(session)) {
         loaded.content = undefined;
         return storage.set(id, session, { ttlMs, wasLoaded: true });
       }
 
-      const { _expire, _maxAge } = session as SessionLifetime;
-      if (storage.needsRenewal(loaded.expiresAt, _maxAge)) {
-        await storage.renew(id, { _expire }, ttlMs);
+      const { _expire, _maxAge } = session;
+      // `_expire` can be further off than any TTL.
+      const lifetimeEnd = loaded.expiresAt && Math.min(loaded.expiresAt, Date.now() + MAX_TTL_MS);
+      if (storage.needsRenewal(lifetimeEnd, _maxAge)) {
+        await storage.renew(id, session, { changes: { _expire }, ttlMs, wasLoaded: true });
       }
     },
 

@@ -9,7 +9,8 @@ import { setTimeout } from "node:timers/promises";
 import { type BytesAsText, bytesToText, DndError, type KeyValue, textToBytes } from "@dnd/api";
 import { checkAdapterOptions } from "./adapter_options.ts";
 import { StoreCircuitBreaker } from "./circuit_breaker.ts";
-import { MAX_TTL_MS, TagRevalidations } from "./next_tags.ts";
+import { ClockOffset } from "./clock_offset.ts";
+import { MAX_ENTRY_TTL_MS, now, TagRevalidations } from "./next_tags.ts";
 import { hashedKey } from "./storage_key.ts";
 
 const DEFAULT_TIMEOUT_MS = 500;
@@ -76,7 +77,8 @@ export function nextCache(options: NextCacheOptions): NextCache {
   checkAdapterOptions("nextCache()", options, { timeoutMs: "a number", onError: "a function" });
   const { client, prefix = "next/", timeoutMs = DEFAULT_TIMEOUT_MS, onError = warn } = options;
   const entryKey = (key: string) => hashedKey(`${prefix}entry/`, key);
-  const revalidations = new TagRevalidations(client, prefix);
+  const clockOffset = new ClockOffset(client, now);
+  const revalidations = new TagRevalidations(client, prefix, clockOffset);
   const breaker = new StoreCircuitBreaker(() => client.get(entryKey(""), { timeoutMs }));
   const pendingSets = new Map<string, Promise<void>>();
   let activeWrites = 0;
@@ -116,6 +118,7 @@ export function nextCache(options: NextCacheOptions): NextCache {
 
     return {
       ...metadata,
+      timestamp: metadata.timestamp - clockOffset.ms,
       revalidate: freshness === "stale" ? REVALIDATE_NOW : metadata.revalidate,
       value: new Blob([textToBytes({ encoding, value })]).stream(),
     };
@@ -141,11 +144,12 @@ export function nextCache(options: NextCacheOptions): NextCache {
   }
 
   async function writeEntry(key: string, stored: StoredEntry): Promise<void> {
-    const ttlMs = Math.min(Math.ceil(stored.expire * 1000), MAX_TTL_MS);
+    const ttlMs = Math.min(Math.ceil(stored.expire * 1000), MAX_ENTRY_TTL_MS);
 
     activeWrites++;
     try {
-      await client.put(entryKey(key), stored, { ttlMs });
+      const timestamp = stored.timestamp + (await clockOffset.measure(entryKey("")));
+      await client.put(entryKey(key), { ...stored, timestamp }, { ttlMs });
     } catch (error) {
       report(error);
       // The previous entry would be served as stale until it expires, and never be replaced.

@@ -4,15 +4,21 @@
 // A tag has one key for each kind of revalidation, so that marking its entries as stale cannot
 // bring back entries that had already expired.
 //
+// Stored times are those of the cluster. An unstored revalidation has those of this server's clock.
+//
 // A route handler of Next.js responds without waiting for its revalidations, and only logs their
 // failure, so no caller repeats one. Until a revalidation is stored, it is therefore kept in
 // memory, where it applies to this server's reads, and is retried.
 import { setTimeout } from "node:timers/promises";
 import { type CallOptions, DndError, hasCode, type KeyValue } from "@dnd/api";
+import type { ClockOffset } from "./clock_offset.ts";
 import { hashedKey } from "./storage_key.ts";
 
 /** Next.js represents "never expires" as more than a century, so TTLs are capped at a year. */
-export const MAX_TTL_MS: number = 365 * 86_400_000;
+export const MAX_ENTRY_TTL_MS: number = 365 * 86_400_000;
+
+/** An entry can be stored after a revalidation that applies to it, and must not outlive that. */
+const REVALIDATION_TTL_MS = MAX_ENTRY_TTL_MS + 86_400_000;
 
 /**
  * Well below the limit of a batch, so that a healthy cluster answers each request within its
@@ -42,13 +48,15 @@ interface Revalidation {
 export class TagRevalidations {
   readonly #client: KeyValue;
   readonly #prefix: string;
+  readonly #clockOffset: ClockOffset;
   /** The revalidations of this server that the cluster has not acknowledged, by their keys. */
   readonly #unstored = new Map<string, Revalidation>();
   #isRetrying = false;
 
-  constructor(client: KeyValue, prefix: string) {
+  constructor(client: KeyValue, prefix: string, clockOffset: ClockOffset) {
     this.#client = client;
     this.#prefix = prefix;
+    this.#clockOffset = clockOffset;
   }
 
   /**
@@ -58,7 +66,7 @@ export class TagRevalidations {
   async revalidate(tags: readonly string[], graceMs: number): Promise<void> {
     const kind = graceMs > 0 ? "stale" : "expired";
     const revalidatedAt = now();
-    const expiresAt = revalidatedAt + Math.min(graceMs, MAX_TTL_MS);
+    const expiresAt = revalidatedAt + (kind === "stale" ? Math.min(graceMs, MAX_ENTRY_TTL_MS) : 0);
     const revalidation: Revalidation = { revalidatedAt, expiresAt };
 
     const writes = new Map(tags.map((tag) => [this.#key(kind, tag), revalidation]));
@@ -79,11 +87,19 @@ export class TagRevalidations {
 
   async #store(revalidations: ReadonlyMap<string, Revalidation>): Promise<void> {
     for (const chunk of inChunks([...revalidations])) {
+      // Get the time from a fresh response. An older one only bounds it, and could date the
+      // revalidation before an entry that another server has just stored.
+      await this.#client.entry(this.#key("expired", ""), { r: "one" });
+      const offsetMs = this.#clockOffset.ms;
+
       const writes = chunk.map(async ([key, revalidation]) => {
         // Store the present time. A retry may overwrite another server's later revalidation, and
         // its original time would then bring back the entries from between the two.
-        const value: Revalidation = { ...revalidation, revalidatedAt: now() };
-        await this.#client.put(key, value, { ttlMs: MAX_TTL_MS });
+        const value: Revalidation = {
+          revalidatedAt: now() + offsetMs,
+          expiresAt: revalidation.expiresAt + offsetMs,
+        };
+        await this.#client.put(key, value, { ttlMs: REVALIDATION_TTL_MS });
 
         if (this.#unstored.get(key) === revalidation) {
           this.#unstored.delete(key);
@@ -119,7 +135,10 @@ export class TagRevalidations {
     }
   }
 
-  /** Checks an entry against the revalidations of its tags. The options apply to each request. */
+  /**
+   * Checks a stored entry, which has the cluster's time, against the revalidations of its tags. The
+   * options apply to each request.
+   */
   async freshness(
     { tags, timestamp }: { tags: readonly string[]; timestamp: number },
     options: CallOptions,
@@ -129,8 +148,9 @@ export class TagRevalidations {
       if (revalidation.revalidatedAt <= timestamp) {
         continue;
       }
-      // An immediate expiry must hold even if this server's clock is behind the writer's.
-      if (revalidation.expiresAt <= Math.max(now(), revalidation.revalidatedAt)) {
+      // An immediate expiry must hold even if this server's estimate is behind the writer's.
+      const clusterNow = now() + this.#clockOffset.ms;
+      if (revalidation.expiresAt <= Math.max(clusterNow, revalidation.revalidatedAt)) {
         return "expired";
       }
       freshness = "stale";
@@ -142,7 +162,12 @@ export class TagRevalidations {
     for (const chunk of inChunks(tags)) {
       const keys = chunk.flatMap((tag) => KINDS.map((kind) => this.#key(kind, tag)));
       // Look in memory first. In the other order, one that is stored meanwhile would be in neither.
-      yield* keys.flatMap((key) => this.#unstored.get(key) ?? []);
+      const unstored = keys.flatMap((key) => this.#unstored.get(key) ?? []);
+      const offsetMs = this.#clockOffset.ms;
+      yield* unstored.map(({ revalidatedAt, expiresAt }) => ({
+        revalidatedAt: revalidatedAt + offsetMs,
+        expiresAt: expiresAt + offsetMs,
+      }));
 
       const reads = keys.map((key) => ({ op: "get", key }) as const);
       const results = await this.#client.batch<Revalidation>(reads, options);
@@ -151,8 +176,10 @@ export class TagRevalidations {
         if (error !== undefined && status !== 404) {
           throw new DndError(error.code, error.detail, { status });
         }
-        if (item?.value !== undefined) {
-          yield item.value;
+        if (item !== undefined) {
+          // Of two concurrent writes, the one with the earlier time in its value may have won.
+          const revalidatedAt = Math.max(item.value.revalidatedAt, item.modifiedAt);
+          yield { ...item.value, revalidatedAt };
         }
       }
     }
@@ -170,6 +197,6 @@ function* inChunks<Tag>(tags: readonly Tag[]): Generator<Tag[], void> {
 }
 
 /** The clock that Next.js uses for the timestamps of entries. */
-function now(): number {
+export function now(): number {
   return globalThis.performance.timeOrigin + globalThis.performance.now();
 }

@@ -5,7 +5,9 @@
  */
 import { type ConsistencyLevel, invalidArgument, type KeyValue } from "@dnd/api";
 import { checkAdapterOptions } from "./adapter_options.ts";
+import { ClockOffset } from "./clock_offset.ts";
 import { storageKey } from "./storage_key.ts";
+import { toTtl } from "./ttl.ts";
 
 const DEFAULT_PREFIX = "rate-limit/";
 /** The default of express-rate-limit, which passes the actual window to `init()`. */
@@ -28,7 +30,7 @@ export interface DndRateLimitStoreOptions {
 /** The hits of one client in its current window. */
 export interface RateLimitInfo {
   totalHits: number;
-  /** When the window ends. */
+  /** When the window ends, by this server's clock. */
   resetTime: Date | undefined;
 }
 
@@ -48,6 +50,7 @@ export class DndRateLimitStore {
   readonly prefix: string;
   readonly #client: KeyValue;
   readonly #consistency: ConsistencyLevel | undefined;
+  readonly #clockOffset: ClockOffset;
   #windowMs = DEFAULT_WINDOW_MS;
 
   /** @throws {DndError} `invalid-argument` if an option is invalid, or the prefix is empty */
@@ -61,17 +64,18 @@ export class DndRateLimitStore {
     this.prefix = prefix;
     this.#client = client;
     this.#consistency = consistency;
+    this.#clockOffset = new ClockOffset(client);
   }
 
   /** Called by the middleware with its options. */
   init({ windowMs }: { windowMs: number }): void {
-    this.#windowMs = windowMs;
+    this.#windowMs = toTtl(windowMs);
   }
 
   /** Returns a client's hits, or undefined if it has no current window. */
   async get(key: string): Promise<RateLimitInfo | undefined> {
     const item = await this.#client.entry<number>(this.#key(key), { r: this.#consistency });
-    return item && toInfo(item);
+    return item && this.#toInfo(item);
   }
 
   /** Counts a hit, and starts a window if the client has none. */
@@ -79,7 +83,7 @@ export class DndRateLimitStore {
     const { value, expiresAt } = await this.#add(key, 1);
     // The middleware requires a positive count. The counter can be briefly negative, while
     // `decrement` undoes a subtraction that has reached a new window.
-    return toInfo({ value: Math.max(1, value), expiresAt });
+    return this.#toInfo({ value: Math.max(1, value), expiresAt });
   }
 
   /**
@@ -123,6 +127,13 @@ export class DndRateLimitStore {
     await this.#client.deletePrefix(this.prefix, { w: this.#consistency });
   }
 
+  /** The middleware compares `resetTime` with its own clock, for example for `Retry-After`. */
+  #toInfo({ value, expiresAt }: { value: number; expiresAt?: number }): RateLimitInfo {
+    const resetTime =
+      expiresAt === undefined ? undefined : new Date(expiresAt - this.#clockOffset.ms);
+    return { totalHits: Math.max(0, value), resetTime };
+  }
+
   #key(key: string): string {
     return storageKey(this.prefix, key);
   }
@@ -135,9 +146,4 @@ export class DndRateLimitStore {
 
 function warn(action: string, error: unknown): void {
   console.warn(`The dnd rate limit store could not ${action}: ${String(error)}`);
-}
-
-function toInfo({ value = 0, expiresAt }: { value?: number; expiresAt?: number }): RateLimitInfo {
-  const resetTime = expiresAt === undefined ? undefined : new Date(expiresAt);
-  return { totalHits: Math.max(0, value), resetTime };
 }

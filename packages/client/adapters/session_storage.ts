@@ -1,6 +1,20 @@
-import { type ConsistencyLevel, hasCode, type Item, type KeyValue } from "@dnd/api";
+// A request saves a session that it has loaded only if that still exists, or a slow request would
+// undo a logout. But the session may also be gone because it has expired meanwhile, and the user
+// already has a new cookie. The key's tombstone tells the two apart: only an expired value leaves
+// one with an expiry time.
+import {
+  type AdminApi,
+  type ConsistencyLevel,
+  DndError,
+  hasCode,
+  invalidArgument,
+  type KeyValue,
+  type PutOptions,
+} from "@dnd/api";
 import { checkAdapterOptions } from "./adapter_options.ts";
+import { ClockOffset } from "./clock_offset.ts";
 import { storageKey } from "./storage_key.ts";
+import { toTtl } from "./ttl.ts";
 
 const DEFAULT_PREFIX = "session/";
 const DEFAULT_TTL_MS = 86_400_000;
@@ -14,6 +28,9 @@ const RENEWAL_TIMEOUT_MS = 2_000;
  */
 const RENEWAL_THRESHOLD_SHARE = 0.05;
 const MAX_RENEWAL_THRESHOLD_MS = 300_000;
+
+/** In an outage, the renewal of every request fails. */
+const WARNING_INTERVAL_MS = 60_000;
 
 /** Options for the express-session and koa-session stores. */
 export interface SessionOptions {
@@ -32,77 +49,150 @@ export interface SessionOptions {
   consistency?: ConsistencyLevel;
 }
 
+/** A session, and when it expires by this server's clock. */
+export interface StoredSession<Session> {
+  value: Session;
+  expiresAt: number | undefined;
+}
+
 interface SaveOptions {
   ttlMs: number | undefined;
   /** Whether the request has found the session under this id, and not created it. */
   wasLoaded: boolean;
 }
 
+interface RenewalOptions extends SaveOptions {
+  /** The fields that have the session's lifetime. */
+  changes: object;
+}
+
 /** Stores each session as JSON under its own key. Both session adapters are built on this class. */
 export class SessionStorage {
-  readonly #client: KeyValue;
+  readonly #client: KeyValue & Partial<Pick<AdminApi, "explain">>;
   readonly #prefix: string;
   readonly #defaultTtlMs: number;
   readonly #consistency: ConsistencyLevel;
+  readonly #clockOffset: ClockOffset;
+  #warnedAt = -Infinity;
 
   constructor(options: SessionOptions) {
     checkAdapterOptions("a session store", options, { ttlMs: "a number", consistency: "anything" });
+    if (options.ttlMs !== undefined && options.ttlMs <= 0) {
+      const remedy = "expected a positive number of milliseconds";
+      throw invalidArgument(`Invalid ttlMs ${options.ttlMs} of a session store: ${remedy}`);
+    }
+
+    this.#clockOffset = new ClockOffset(options.client);
     this.#client = options.client;
     this.#prefix = options.prefix ?? DEFAULT_PREFIX;
     this.#defaultTtlMs = options.ttlMs ?? DEFAULT_TTL_MS;
     this.#consistency = options.consistency ?? "quorum";
   }
 
-  get<Session>(id: string): Promise<Item<Session> | undefined> {
-    return this.#client.entry<Session>(this.#key(id), { r: this.#consistency });
+  async get<Session>(id: string): Promise<StoredSession<Session> | undefined> {
+    const item = await this.#client.entry<Session>(this.#key(id), { r: this.#consistency });
+    const expiresAt = item?.expiresAt === undefined ? undefined : this.toLocalTime(item.expiresAt);
+    return item && { value: item.value, expiresAt };
+  }
+
+  /** Converts a stored time to this server's clock. */
+  toLocalTime(time: number): number {
+    return time - this.#clockOffset.ms;
+  }
+
+  /** Converts a time of this server's clock, for storing it in a session. */
+  async toClusterTime(id: string, time: number): Promise<number> {
+    return time + (await this.#clockOffset.measure(this.#key(id)));
   }
 
   /**
-   * Saves a session. One that was loaded earlier is saved only if it still exists, or a slow
-   * request would undo a logout. That condition needs a majority, so the level `one` goes without
-   * it.
+   * Saves a session, unless it was loaded earlier and has been destroyed since. That condition needs
+   * a majority, so the level `one` goes without it.
    */
   async set(id: string, session: unknown, { ttlMs, wasLoaded }: SaveOptions): Promise<void> {
-    const isConditional = wasLoaded && this.#consistency !== "one" && this.#consistency !== 1;
-    try {
-      // Both libraries specify `JSON.stringify()`, which accepts values that `put()` would reject.
-      await this.#client.put(this.#key(id), JSON.stringify(session), {
-        ...this.#writeOptions(ttlMs),
-        contentType: "application/json",
-        ...(isConditional && { ifMatch: "*" }),
-      });
-    } catch (error) {
-      // The session has ended, as it would have if the logout had come just after this save.
-      if (!hasCode(error, "precondition-failed")) {
-        throw error;
-      }
+    if (isOver(ttlMs)) {
+      return this.destroy(id);
+    }
+
+    const options = this.#writeOptions(ttlMs);
+    if (!wasLoaded || this.#consistency === "one" || this.#consistency === 1) {
+      return this.#put(id, session, options);
+    }
+    const isSaved = await succeeds(this.#put(id, session, { ...options, ifMatch: "*" }));
+    if (!isSaved && !(await this.#wasDestroyed(id))) {
+      await this.#put(id, session, options);
     }
   }
 
   /**
    * Whether a renewal would move an expiry time, in either direction, far enough to be worthwhile.
    *
-   * @param expiresAt in milliseconds since the Unix epoch, or undefined if it is not known
+   * @param expiresAt by this server's clock, or undefined if it is not known
    */
-  needsRenewal(expiresAt: number | undefined, lifetimeMs: number = this.#defaultTtlMs): boolean {
-    const thresholdMs = Math.min(lifetimeMs * RENEWAL_THRESHOLD_SHARE, MAX_RENEWAL_THRESHOLD_MS);
-    return expiresAt === undefined || Math.abs(Date.now() + lifetimeMs - expiresAt) > thresholdMs;
+  needsRenewal(expiresAt: number | undefined, lifetimeMs: number | undefined): boolean {
+    const { ttlMs } = this.#writeOptions(lifetimeMs);
+    const thresholdMs = Math.min(ttlMs * RENEWAL_THRESHOLD_SHARE, MAX_RENEWAL_THRESHOLD_MS);
+    return expiresAt === undefined || Math.abs(Date.now() + ttlMs - expiresAt) > thresholdMs;
   }
 
   /**
    * Renews a session's TTL and merges `changes` into it. Its other fields are not rewritten, so
-   * this cannot undo a concurrent request's changes or logout. It never rejects.
+   * this cannot undo a concurrent request's changes or logout. A failure is logged, and does not
+   * fail the request, because the next one renews the session again.
    */
-  async renew(id: string, changes: object, ttlMs?: number): Promise<void> {
+  async renew(id: string, session: unknown, renewal: RenewalOptions): Promise<void> {
+    const { changes, ttlMs, wasLoaded } = renewal;
+    const options = { ...this.#writeOptions(ttlMs), timeoutMs: RENEWAL_TIMEOUT_MS };
     try {
-      await this.#client.patch(this.#key(id), changes, {
-        ...this.#writeOptions(ttlMs),
-        ifMatch: "*",
-        timeoutMs: RENEWAL_TIMEOUT_MS,
-      });
-    } catch {
-      // Either the session has ended, or the next request renews it. Neither should fail this one.
+      if (isOver(ttlMs)) {
+        return await this.destroy(id);
+      }
+
+      const patch = new TextEncoder().encode(JSON.stringify(changes));
+      const patching = this.#client.patch(this.#key(id), patch, { ...options, ifMatch: "*" });
+      if (!(await succeeds(patching)) && wasLoaded && !(await this.#wasDestroyed(id))) {
+        await succeeds(this.#put(id, session, { ...options, ifMatch: null }));
+      }
+    } catch (error) {
+      if (performance.now() - this.#warnedAt > WARNING_INTERVAL_MS) {
+        this.#warnedAt = performance.now();
+        console.warn(`The dnd session store could not renew a session: ${String(error)}`);
+      }
     }
+  }
+
+  async #put(id: string, session: unknown, options: PutOptions): Promise<void> {
+    // Both libraries specify `JSON.stringify()`, which accepts values that `put()` would reject.
+    const json = JSON.stringify(session);
+    await this.#client.put(this.#key(id), json, { ...options, contentType: "application/json" });
+  }
+
+  /**
+   * Whether a session that a write has found absent was deleted, and has not just expired.
+   *
+   * @throws {DndError} `unavailable` or `not-found` if the replicas cannot tell
+   */
+  async #wasDestroyed(id: string): Promise<boolean> {
+    const {
+      etag,
+      versions = [],
+      replicas = [],
+    } = (await this.#client.explain?.(this.#key(id))) ?? {};
+    const answers = versions.filter(({ node, error }) => replicas.includes(node) && !error);
+    const newest = versions.filter((version) => etag !== undefined && version.etag === etag);
+
+    if (newest.some(({ deleted, expires }) => deleted === true && expires === undefined)) {
+      return true;
+    }
+    const problem = "Cannot save a session that has ended since its request loaded it";
+    if (newest.length === 0) {
+      throw new DndError("not-found", `${problem}: no replica remembers whether by a logout`);
+    }
+    // A minority may have missed the logout.
+    if (answers.length <= replicas.length / 2) {
+      throw new DndError("unavailable", `${problem}: no majority can tell whether by a logout`);
+    }
+    return false;
   }
 
   async destroy(id: string): Promise<void> {
@@ -119,9 +209,7 @@ export class SessionStorage {
 
     const sessions = [];
     for await (const { key, value } of items) {
-      if (value !== undefined) {
-        sessions.push({ ...value, id: key.slice(this.#prefix.length) });
-      }
+      sessions.push({ ...value, id: key.slice(this.#prefix.length) });
     }
     return sessions;
   }
@@ -144,8 +232,27 @@ export class SessionStorage {
     return storageKey(this.#prefix, id);
   }
 
-  #writeOptions(ttlMs: number = this.#defaultTtlMs): { ttlMs: number; w: ConsistencyLevel } {
-    // A TTL must be positive, even if the cookie has already expired.
-    return { ttlMs: Math.max(Math.ceil(ttlMs), 1), w: this.#consistency };
+  #writeOptions(ttlMs: number | undefined): { ttlMs: number; w: ConsistencyLevel } {
+    // A cookie with an invalid date, as from a `maxAge` of `Infinity`, has no lifetime of its own.
+    const isUsable = ttlMs !== undefined && !Number.isNaN(ttlMs);
+    return { ttlMs: toTtl(isUsable ? ttlMs : this.#defaultTtlMs), w: this.#consistency };
+  }
+}
+
+/** An application can log a user out by giving the cookie a date in the past. */
+function isOver(ttlMs: number | undefined): boolean {
+  return ttlMs !== undefined && ttlMs <= 0;
+}
+
+/** Whether the precondition of a write holds. */
+async function succeeds(write: Promise<unknown>): Promise<boolean> {
+  try {
+    await write;
+    return true;
+  } catch (error) {
+    if (hasCode(error, "precondition-failed")) {
+      return false;
+    }
+    throw error;
   }
 }

@@ -6,6 +6,7 @@ import type { AddressInfo } from "node:net";
 import { join, resolve } from "node:path";
 import process from "node:process";
 import { type Client, createClient } from "@dnd/client";
+import { waitUntil } from "@dnd/harness";
 import { createNode, type DndNode } from "@dnd/server";
 
 /** Has the major versions of the host libraries that the workspace does not have. */
@@ -65,6 +66,14 @@ export function useNode(): NodeFixture {
   });
 
   return fixture;
+}
+
+/** Ends the lifetime of all stored sessions, as the passing of time would. */
+export async function expireSessions(client: Client): Promise<void> {
+  for await (const { key } of client.entries({ prefix: "session/" })) {
+    await client.touch(key, { ttlMs: 1 });
+    await waitUntil("the session has expired", async () => (await client.get(key)) === undefined);
+  }
 }
 
 /** A web application that is listening on a loopback port. */

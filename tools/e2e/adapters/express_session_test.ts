@@ -1,8 +1,9 @@
+import { mock } from "node:test";
 import { promisify } from "node:util";
 import { DndStore } from "@dnd/client/session";
 import { expect } from "chai";
 import session from "express-session";
-import { serveApp, type TestApp, useNode } from "./_test_utils.ts";
+import { expireSessions, serveApp, type TestApp, useNode } from "./_test_utils.ts";
 
 const USER = "Jack";
 const COOKIE_MAX_AGE_MS = 60_000;
@@ -45,6 +46,8 @@ function route(request: Request, response: Response): void {
 
 describe("DndStore", () => {
   const fixture = useNode();
+  /** Runs within each request for `/custom`. */
+  let custom: (request: Request) => unknown;
 
   function startApp(options: Partial<session.SessionOptions> = {}): Promise<TestApp> {
     const middleware = session({
@@ -60,6 +63,8 @@ describe("DndStore", () => {
       middleware(request as Request, response as Response, (error?: unknown) => {
         if (error) {
           response.writeHead(500).end("The session could not be loaded");
+        } else if (request.url === "/custom") {
+          void Promise.resolve(custom(request as Request)).then(() => response.end());
         } else {
           route(request as Request, response as Response);
         }
@@ -97,6 +102,90 @@ describe("DndStore", () => {
     await app.get("/change-after-logout", cookie);
 
     expect((await app.get("/", cookie)).body).to.equal("");
+  });
+
+  describe("with a session that expires while its request runs", () => {
+    const expire = () => expireSessions(fixture.client);
+    const logOut = (request: Request) =>
+      new Promise((resolve) => request.sessionStore.destroy(request.sessionID, resolve));
+    const rename = (request: Request) => (request.session.user = "Jill");
+    const save = (request: Request) => new Promise((resolve) => request.session.save(resolve));
+    const passCookieDate = ({ session: { cookie } }: Request) =>
+      Object.assign(cookie, { expires: new Date(0), originalMaxAge: COOKIE_MAX_AGE_MS });
+    const endByCookie = ({ sessionStore, sessionID }: Request) => {
+      const ended = { cookie: { expires: new Date(0), originalMaxAge: 0 } };
+      return new Promise((resolve) => sessionStore.set(sessionID, ended, resolve));
+    };
+    const clear = () => fixture.client.deletePrefix("session/");
+
+    const cases: [name: string, steps: ((request: Request) => unknown)[], user: string][] = [
+      ["saves a change", [expire, rename], "Jill"],
+      ["renews it without a change", [expire], USER],
+      ["saves it explicitly", [expire, passCookieDate, rename, save], "Jill"],
+      ["does not undo a logout before the expiry", [logOut, expire, rename], ""],
+      ["does not undo a logout after the expiry", [expire, logOut, rename], ""],
+      ["does not undo a logout by renewing it", [expire, logOut], ""],
+      ["does not undo a logout by an expired cookie", [endByCookie, expire, rename], ""],
+      ["does not undo the deletion of all sessions", [clear, rename], ""],
+    ];
+    for (const [name, steps, user] of cases) {
+      it(name, async () => {
+        // The cookie's date is due for a renewal, as it is just before the session expires.
+        using app = await startApp({ rolling: true });
+        const { cookie } = await app.get("/login");
+        await fixture.client.touch(String((await storedSession())?.key), { ttlMs: 40_000 });
+        custom = async (request) => {
+          for (const step of steps) {
+            await step(request);
+          }
+        };
+
+        await app.get("/custom", cookie);
+
+        expect((await app.get("/", cookie)).body).to.equal(user);
+      });
+    }
+
+    it("keeps a new session that is saved explicitly", async () => {
+      using app = await startApp();
+      custom = (request) => {
+        passCookieDate(request);
+        rename(request);
+        return save(request);
+      };
+
+      const { cookie } = await app.get("/custom");
+
+      expect((await storedSession())?.expiresAt).to.be.above(Date.now() + 1_000);
+      expect((await app.get("/", cookie)).body).to.equal("Jill");
+    });
+  });
+
+  it("keeps a lifetime that a request has changed without changing anything else", async () => {
+    using app = await startApp({ rolling: true });
+    const { cookie } = await app.get("/login");
+    custom = (request) => (request.session.cookie.maxAge = 24 * HOUR_MS);
+
+    await app.get("/custom", cookie);
+    await app.get("/", cookie);
+
+    expect((await storedSession())?.expiresAt).to.be.above(Date.now() + 23 * HOUR_MS);
+  });
+
+  for (const year of [2126, 9999]) {
+    it(`stores a session whose cookie lasts until ${year}, and does not keep renewing it`, async () => {
+      using app = await startApp({ cookie: { maxAge: Date.UTC(year, 0) - Date.now() + 0.5 } });
+      const { cookie } = await app.get("/login");
+
+      expect((await app.get("/", cookie)).body).to.equal(USER);
+
+      expect((await storedSession())?.expiresAt).to.be.above(Date.UTC(2125, 11));
+      expect(fixture.requests.join()).not.to.include("PATCH");
+    });
+  }
+
+  it("refuses a default TTL that would end each session at once", () => {
+    expect(() => new DndStore({ client: fixture.client, ttlMs: 0 })).to.throw("Invalid ttlMs 0");
   });
 
   it("expires a session together with its cookie", async () => {
@@ -203,14 +292,18 @@ describe("DndStore", () => {
     expect(await fixture.client.get("unrelated")).to.equal(1);
   });
 
-  it("does not fail a request when renewing the TTL fails", async () => {
+  it("warns, and does not fail the request, if a renewal fails", async () => {
     const store = new DndStore({ client: fixture.client });
     fixture.interceptor = (_, response) => response.writeHead(500).end();
+
+    const warn = mock.method(console, "warn", () => {});
 
     const error = await new Promise((resolve) => {
       store.touch("id", { cookie: { originalMaxAge: null } }, resolve);
     });
+    warn.mock.restore();
 
+    expect(warn.mock.calls[0]?.arguments[0]).to.include("could not renew a session");
     expect(fixture.requests[0]).to.match(/^PATCH /);
     expect(error).to.equal(null);
   });

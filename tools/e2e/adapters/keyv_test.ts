@@ -133,6 +133,17 @@ function testKeyv(version: KeyvVersion): void {
     expect(peaks).to.deep.equal({ set: 200, get: 200, delete: 200 });
   });
 
+  it("clears a namespace with one request, which needs a majority", async () => {
+    await pages.setMany(["a", "b", "c"].map((key) => ({ key, value: key })));
+    fixture.requests = [];
+
+    await pages.clear();
+
+    expect(fixture.requests).to.have.lengthOf(1);
+    expect(fixture.requests[0]).to.match(/^DELETE \/kv\?prefix=keyv.*pages.*&w=quorum/);
+    expect((await fixture.client.list()).items).to.deep.equal([]);
+  });
+
   it("reports a failed read as an error event", async () => {
     const keyv = createKeyv("pages", { throwOnErrors: false });
     const codes: unknown[] = [];

@@ -2,7 +2,13 @@ import { type KoaStore, koaStore } from "@dnd/client/session";
 import { expect } from "chai";
 import Koa from "koa";
 import { createSession, type CreateSessionOptions } from "koa-session";
-import { requireOtherHost, serveApp, type TestApp, useNode } from "./_test_utils.ts";
+import {
+  expireSessions,
+  requireOtherHost,
+  serveApp,
+  type TestApp,
+  useNode,
+} from "./_test_utils.ts";
 
 const USER = "Jack";
 const HOUR_MS = 3_600_000;
@@ -36,6 +42,9 @@ function testKoaStore(loadHost: () => { Koa: typeof Koa; createSession: typeof c
     app.keys = ["secret"];
     app.use(host.createSession({ store: koaStore({ client: fixture.client }), ...options }, app));
     app.use(async (context) => {
+      if ("expire" in context.query) {
+        await expireSessions(fixture.client);
+      }
       if (context.path === "/login") {
         context.session = { user: USER };
       } else if (context.path === "/logout") {
@@ -131,6 +140,35 @@ function testKoaStore(loadHost: () => { Koa: typeof Koa; createSession: typeof c
     expect((await app.get("/change-after-logout", cookie)).body).to.equal("Jill");
 
     expect(await storedSessions()).to.deep.equal([]);
+  });
+
+  for (const maxAge of [HOUR_MS, "session"] as const) {
+    it(`saves a session that expires during its request, with maxAge ${maxAge}`, async () => {
+      using app = await startApp({ maxAge });
+      const { cookie } = await app.get("/login");
+
+      await app.get("/rename?expire", cookie);
+
+      expect((await app.get("/", cookie)).body).to.equal("Jill");
+    });
+  }
+
+  it("renews a rolling session that expires during its request", async () => {
+    using app = await startApp({ rolling: true, maxAge: HOUR_MS });
+    const { cookie } = await app.get("/login");
+    await setRemainingLifetime(HOUR_MS / 2);
+
+    await app.get("/?expire", cookie);
+
+    expect((await app.get("/", cookie)).body).to.equal(USER);
+  });
+
+  it("stores a session whose cookie lasts until 9999", async () => {
+    using app = await startApp({ maxAge: Date.UTC(9999, 0) - Date.now() });
+
+    const { cookie } = await app.get("/login");
+
+    expect((await app.get("/", cookie)).body).to.equal(USER);
   });
 
   it("stores a change that the application saves explicitly", async () => {

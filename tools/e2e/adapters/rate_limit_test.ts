@@ -131,6 +131,15 @@ describe("express-rate-limit 8 on Express 5, sharing a limit with version 7 on E
     expect(warn.mock.callCount()).to.equal(2);
   });
 
+  it("accepts a window that never ends", async () => {
+    const store = new DndRateLimitStore({ client: cluster.nodes[0] ?? expect.fail() });
+    store.init({ windowMs: Infinity });
+
+    await store.increment("forever");
+
+    expect(await store.increment("forever")).to.include({ totalHits: 2 });
+  });
+
   it("starts a new window when the last one has ended", async () => {
     const [client] = cluster.nodes;
     const store = new DndRateLimitStore({ client: client ?? expect.fail(), prefix: "short/" });

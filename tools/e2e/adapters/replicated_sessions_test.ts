@@ -3,7 +3,7 @@
 import { promisify } from "node:util";
 import type { KeyValue } from "@dnd/client";
 import { DndStore, koaStore } from "@dnd/client/session";
-import { startCluster, TEST_TIMEOUT_MS } from "@dnd/harness";
+import { startCluster, TEST_TIMEOUT_MS, waitUntil } from "@dnd/harness";
 import { createTestCluster, type TestCluster } from "@dnd/server/testing";
 import { expect } from "chai";
 import { useNodeProcesses } from "../support/fixtures.ts";
@@ -75,6 +75,25 @@ describe("Sessions whose coordinator has crashed", function () {
     ]);
     await Promise.all(logins);
     await crashed.kill();
+  });
+
+  it("are saved after they have expired during a request, but not after a logout", async () => {
+    const store = koaStore({ client: first.client, prefix: "slow/" });
+    const requests = { expired: { ctx: {} }, destroyed: { ctx: {} } };
+    for (const [id, request] of Object.entries(requests)) {
+      await store.set(id, SESSION);
+      await store.get(id, undefined, request);
+    }
+    await second.client.touch("slow/expired", { ttlMs: 1 });
+    await second.client.delete("slow/destroyed");
+    await waitUntil("the session has expired", async () => !(await store.get("expired")));
+
+    for (const [id, request] of Object.entries(requests)) {
+      await store.set(id, { user: "Jill" }, undefined, request);
+    }
+
+    expect(await store.get("expired")).to.deep.equal({ user: "Jill" });
+    expect(await store.get("destroyed")).to.equal(undefined);
   });
 
   for (const [framework, storeOn] of Object.entries(ADAPTERS)) {

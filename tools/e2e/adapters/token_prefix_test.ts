@@ -62,8 +62,12 @@ describe("A client whose token has a prefix", function () {
 
     for (const name of NAMES) {
       await store.set(name, { user: 1 });
-      expect(await store.get(name)).to.deep.equal({ user: 1 });
+      const request = { ctx: {} };
+      expect(await store.get(name, undefined, request)).to.deep.equal({ user: 1 });
       await store.destroy(name);
+
+      await store.set(name, { user: 2 }, undefined, request);
+      expect(await store.get(name)).to.equal(undefined);
     }
   });
 
