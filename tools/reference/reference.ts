@@ -4,6 +4,7 @@ import { STATUS_CODES } from "node:http";
 import { HTTP_STATUS_BY_CODE } from "@dnd/api";
 import { createNode } from "@dnd/server";
 import { renderCommands, renderOptions } from "./cli_reference.ts";
+import { renderClientMethods } from "./client_reference.ts";
 import { type OpenApiDocument, renderHttpApi } from "./http_reference.ts";
 import { inlineCode, joinBlocks, table } from "./markdown.ts";
 import { renderRedisCommands } from "./redis_reference.ts";
@@ -23,10 +24,11 @@ export async function renderReference(): Promise<string> {
 
   const page = joinBlocks([
     "# Reference",
-    "This page is generated from the running server by `npx nx run reference:generate`.",
+    "This page is generated from the running server and the comments of its types by `npx nx run reference:generate`.",
     renderOptions(),
     renderCommands(),
     renderHttpApi(openApi),
+    renderClientMethods(),
     renderErrorCodes(),
     renderMetrics(metricsText),
     renderRedisCommands(),
