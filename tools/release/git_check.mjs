@@ -1,14 +1,21 @@
-// Checks that a project can depend on the git URL of the repository. It installs the latest commit
-// into an empty project, and runs a node there, both embedded and through the command.
+// Checks that a project can depend on the git URL of the repository. Each check installs the latest
+// commit into an empty project, which takes minutes, and runs a node there, both embedded and
+// through the command. Without arguments, it checks npm. npm 12 needs Node.js 22.
 //
-//     npm run git-check
-import { mkdtempSync, rmSync } from "node:fs";
+//     npm run git-check [-- npm npm10 npm12 global pnpm yarn bun]
+import assert from "node:assert/strict";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import process from "node:process";
 import { pathToFileURL } from "node:url";
 import { ROOT } from "../workspace.mjs";
 import { createProject, runPrograms } from "./examples.mjs";
-import { report } from "./run.mjs";
+import { checkApplication, createShell } from "./projects.mjs";
+import { report, run } from "./run.mjs";
+
+const COMMIT = run("git", ["rev-parse", "HEAD"], { cwd: ROOT }).trim();
+const GIT_URL = `git+${pathToFileURL(ROOT).href}#${COMMIT}`;
 
 const EMBEDDED_NODE = `
 import assert from "node:assert/strict";
@@ -30,7 +37,7 @@ import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 
-const dnd = "node_modules/.bin/dnd";
+const dnd = "../node_modules/.bin/dnd";
 const flags = ["--data-dir=command", "--port=0", "--server-port=0"];
 const node = spawn(dnd, ["start", ...flags], { stdio: ["ignore", "pipe", "inherit"] });
 try {
@@ -46,13 +53,94 @@ try {
 }
 `;
 
-const tempDir = mkdtempSync(join(tmpdir(), "dnd-git-"));
-try {
-  report("npm install <git URL>", () => {
-    const projectDir = join(tempDir, "project");
-    createProject(projectDir, [`git+${pathToFileURL(ROOT).href}`]);
-    runPrograms([EMBEDDED_NODE, COMMAND], { projectDir });
-  });
-} finally {
-  rmSync(tempDir, { recursive: true, force: true });
+function checkNode({ cwd }) {
+  // The programs are ES modules, whereas the project is CommonJS, as Jest needs it.
+  const projectDir = join(cwd, "programs");
+  mkdirSync(projectDir);
+  writeFileSync(join(projectDir, "package.json"), '{ "type": "module" }');
+  runPrograms([EMBEDDED_NODE, COMMAND], { projectDir });
+}
+
+/** Expects the remedy from the command and from a module of a package that was not built. */
+function checkUnbuilt({ shell }) {
+  const importClient = `node --input-type=module -e 'import { createClient } from "dnd/client"'`;
+  for (const command of ["dnd --version", importClient]) {
+    assert.throws(() => shell(command), /installed without its build script/);
+  }
+}
+
+const CHECKS = {
+  npm: {
+    tools: [],
+    check(project) {
+      project.shell(`npm install --ignore-scripts '${GIT_URL}'`);
+      checkUnbuilt(project);
+      project.shell(`npm remove dnd && npm install --omit=dev '${GIT_URL}'`);
+      checkNode(project);
+      checkApplication("npm", { ...project, scope: "dnd/" });
+    },
+  },
+  npm10: {
+    tools: ["npm@10"],
+    check(project) {
+      project.shell(`NODE_ENV=production npm install '${GIT_URL}'`);
+      checkNode(project);
+    },
+  },
+  npm12: {
+    tools: ["npm@12"],
+    check(project) {
+      project.shell(`npm install --allow-git=root '${GIT_URL}'`);
+      checkNode(project);
+    },
+  },
+  global: {
+    tools: [],
+    check({ shell }) {
+      const install = "npm install --global --prefix global";
+      assert.throws(() => shell(`${install} '${GIT_URL}'`), /npm pack <the same URL>/);
+      shell(`npm pack '${GIT_URL}' && ${install} ./dnd-*.tgz && global/bin/dnd keygen`);
+    },
+  },
+  pnpm: {
+    tools: ["pnpm@10"],
+    check(project) {
+      const allowList = `onlyBuiltDependencies: ["dnd@${GIT_URL}"]`;
+      writeFileSync(join(project.cwd, "pnpm-workspace.yaml"), allowList);
+      project.shell(`pnpm add '${GIT_URL}'`);
+      checkNode(project);
+      checkApplication("pnpm", { ...project, scope: "dnd/" });
+    },
+  },
+  yarn: {
+    tools: ["yarn@1"],
+    check(project) {
+      project.shell(`YARN_REGISTRY=$(npm config get registry) yarn add '${GIT_URL}'`);
+      checkNode(project);
+    },
+  },
+  bun: {
+    tools: ["bun"],
+    check(project) {
+      project.shell(`bun add '${GIT_URL}'`);
+      checkUnbuilt(project);
+      project.shell(`bun remove dnd && bun add --trust '${GIT_URL}'`);
+      checkNode(project);
+    },
+  },
+};
+
+for (const name of process.argv.length > 2 ? process.argv.slice(2) : ["npm"]) {
+  const { tools, check } = CHECKS[name] ?? assert.fail(`Unknown check "${name}"`);
+  const tempDir = mkdtempSync(join(tmpdir(), "dnd-git-"));
+  const [cwd, toolsDir] = [join(tempDir, "project"), join(tempDir, "tools")];
+
+  try {
+    createProject(toolsDir, tools);
+    mkdirSync(cwd);
+    writeFileSync(join(cwd, "package.json"), '{ "private": true }');
+    report(`${name}, the git URL`, () => check({ cwd, shell: createShell(cwd, toolsDir) }));
+  } finally {
+    rmSync(tempDir, { recursive: true, force: true });
+  }
 }

@@ -1,58 +1,48 @@
-// The `prepare` script of the repository, which makes `npm install <git URL>` work.
+// The `prepare` and `prepack` script of the repository, which makes its git URL installable.
 //
-// For that command, npm installs a temporary clone, and packs its root as one package. A package
-// cannot contain workspaces, so this script installs the tarballs of the server and the client into
-// tools/git_package, which is all that the root packs. It also writes a module for each of their
-// entry points, so that `dnd/client/keyv` is `@dnd/client/keyv`.
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { dirname, join, posix } from "node:path";
+// A package manager runs one of the two in its own copy of the repository, and then installs the
+// root as one package: npm, Yarn 1 and Bun run `prepare`, and pnpm and later Yarns `prepack`.
+import { existsSync, realpathSync } from "node:fs";
+import { join } from "node:path";
 import process from "node:process";
 import { ROOT } from "../workspace.mjs";
 
-const PACKAGES = ["@dnd/server", "@dnd/client"];
-const TARGET = join(ROOT, "tools/git_package");
+const { env } = process;
 
-// npm also runs this script for every `npm ci`. It sets this variable only in a temporary clone.
-if (process.env._PACOTE_NO_PREPARE_ === undefined) {
+// Before version 12, npm passes --global on to the installation of the clone's build tools. That
+// links the temporary clone into the global directory, where it displaces the real installation.
+if (env._PACOTE_NO_PREPARE_ !== undefined && isGlobal()) {
+  console.error(
+    "This npm cannot install dnd globally from a git URL. Pack it first:\n\n" +
+      "  npm pack <the same URL>\n" +
+      "  npm install --global ./dnd-*.tgz\n",
+  );
+  process.exit(1);
+}
+
+// `prepare` also runs when the repository installs its own dependencies, as with `npm ci`.
+const project = env.npm_config_local_prefix ?? env.INIT_CWD ?? ROOT;
+if (env.npm_lifecycle_event === "prepare" && realpathSync(project) === ROOT) {
   process.exit(0);
 }
 
-const { buildOrExit } = await import("./build.mjs");
-const { run } = await import("./run.mjs");
-const { pack, publicPackages, withDependencies } = await import("./tarballs.mjs");
+// The options of the user's command are inherited, and must not apply to the build's own tools.
+Object.assign(env, {
+  npm_config_global: "false",
+  npm_config_location: "project",
+  npm_config_include: "dev\n\noptional",
+});
 
-function installTarballs(names) {
-  const directory = mkdtempSync(join(tmpdir(), "dnd-git-"));
-  try {
-    const paths = [...pack(names, directory).values()].map(({ path }) => path);
-    // The options of the user's command, such as --global, are inherited through the environment.
-    const flags = ["--no-global", "--no-save", "--no-audit", "--no-fund", "--prefer-offline"];
-    run("npm", ["install", "--prefix", TARGET, ...flags, ...paths], { cwd: TARGET });
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
-  }
+// Bun installs no build tools, and Yarn 1 ignores the versions in package-lock.json.
+if (!existsSync(join(ROOT, "node_modules/.package-lock.json"))) {
+  const { run } = await import("./run.mjs");
+  const flags = ["--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline"];
+  run("npm", ["ci", ...flags], { cwd: ROOT });
 }
 
-async function writeEntryPoint(specifier) {
-  const hasDefault = "default" in (await import(specifier));
-  const source =
-    `export * from "${specifier}";\n` +
-    (hasDefault ? `export { default } from "${specifier}";\n` : "");
+const { buildGitPackage } = await import("./git_package.mjs");
+buildGitPackage();
 
-  const stem = join(TARGET, "dist", specifier.replace("@dnd/", ""));
-  mkdirSync(dirname(stem), { recursive: true });
-  writeFileSync(`${stem}.js`, source);
-  writeFileSync(`${stem}.d.ts`, source);
-}
-
-const names = [...new Set(PACKAGES.flatMap(withDependencies))];
-buildOrExit(names);
-installTarballs(names);
-
-for (const name of PACKAGES) {
-  const subpaths = Object.keys(publicPackages.get(name).manifest.exports);
-  for (const subpath of subpaths.filter((each) => each !== "./package.json")) {
-    await writeEntryPoint(posix.join(name, subpath));
-  }
+function isGlobal() {
+  return env.npm_config_global === "true" || env.npm_config_location === "global";
 }

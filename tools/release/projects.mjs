@@ -1,6 +1,6 @@
 // Installs a copy of the packages as the documentation says, and runs the application in testdata/
 // with each common compiler setting, test runner and bundle format.
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import process from "node:process";
 import { ROOT } from "../workspace.mjs";
@@ -22,6 +22,7 @@ const COMPILER_SETTINGS = [
   ["commonjs", "--module commonjs"],
 ];
 
+const TESTDATA = join(import.meta.dirname, "testdata");
 const RUNNER_FLAGS = "--testTimeout 60000";
 
 function toJestTest(vitestTest) {
@@ -31,26 +32,47 @@ function toJestTest(vitestTest) {
     .replace(/\bvi\b/g, "jest");
 }
 
-/** @param toolsDir a project in which the package manager is installed, unless that is npm */
-export function checkProjects(manager, { projectDir: toolsDir }) {
-  const cwd = join(toolsDir, "..", manager);
+/**
+ * Returns a function that runs a shell command in a project.
+ *
+ * @param toolsDir a project in which the package manager is installed, unless that is npm
+ */
+export function createShell(cwd, toolsDir) {
   const bins = [cwd, toolsDir].map((directory) => join(directory, "node_modules/.bin"));
   const env = { PATH: [...bins, process.env.PATH].join(delimiter) };
-  const shell = (command) => void run("sh", ["-ec", command], { cwd, env });
-  const write = (name, contents) => writeFileSync(join(cwd, name), contents);
-  const check = (title, command) => report(`${manager}, ${title}`, () => shell(command));
+  return (command) => run("sh", ["-ec", command], { cwd, env });
+}
 
+export function checkProjects(manager, { projectDir: toolsDir }) {
+  const cwd = join(toolsDir, "..", manager);
+  const shell = createShell(cwd, toolsDir);
   mkdirSync(cwd);
-  write("package.json", '{ "private": true }');
-  cpSync(join(import.meta.dirname, "testdata"), join(cwd, "src"), { recursive: true });
-  write("src/ttl.test.js", readDocumentedBlock("embedding.md", "useFakeTimers"));
+  writeFileSync(join(cwd, "package.json"), '{ "private": true }');
 
   const installation = readDocumentedBlock("getting_started.md", "run pack")
     .replace("~/dnd", `'${ROOT}'`)
     .replace("client", "server");
   shell(manager === "npm" ? installation : installation.replace(/^npm .*# or: /m, ""));
+  checkApplication(manager, { cwd, shell });
+}
+
+/**
+ * Runs the application in a project that has installed dnd.
+ *
+ * @param options.scope what the names of dnd's modules begin with
+ */
+export function checkApplication(manager, { cwd, shell, scope = "@dnd/" }) {
+  const write = (name, text) => writeFileSync(join(cwd, name), text.replaceAll("@dnd/", scope));
+  const check = (title, command) => report(`${manager}, ${title}`, () => void shell(command));
+
+  mkdirSync(join(cwd, "src"));
+  for (const name of readdirSync(TESTDATA)) {
+    write(`src/${name}`, readFileSync(join(TESTDATA, name), "utf8"));
+  }
+  write("src/ttl.test.js", readDocumentedBlock("embedding.md", "useFakeTimers"));
+
   shell(`${manager} add ${[...TOOLS[manager], ...LIBRARIES].join(" ")}`);
-  check("package.json", `node -e 'require("@dnd/client/package.json")'`);
+  check("package.json", `node -e 'require("${scope}client/package.json")'`);
 
   for (const [type, flags] of COMPILER_SETTINGS) {
     write("src/package.json", JSON.stringify({ type }));

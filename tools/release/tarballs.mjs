@@ -21,27 +21,40 @@ export function withDependencies(name) {
 }
 
 /**
- * Packs built packages and returns each tarball's path and file list, by package name. The files
- * are copied first, so that manifests and pages can differ from those in the repository.
+ * Copies the published files of built packages, and returns their paths, by package name. Manifests
+ * and pages differ from those in the repository.
  *
+ * @param targetOf returns the directory for the package of a name
  * @param options.source where the pages tell readers to get the package: `npm`, or `tarballs`
  */
-export function pack(
+export function copyPackages(
   names,
-  destination,
+  targetOf,
   { source = "tarballs", editManifest = (manifest) => manifest } = {},
 ) {
+  const workspaceArgs = names.flatMap((name) => ["--workspace", name]);
+  const filesByName = new Map(
+    npmPack(["--dry-run", ...workspaceArgs], ROOT).map(({ name, files }) => [
+      name,
+      files.map(({ path }) => path),
+    ]),
+  );
+
+  for (const [name, files] of filesByName) {
+    copyPackage(name, { files, target: targetOf(name), source, editManifest });
+  }
+  return filesByName;
+}
+
+/**
+ * Packs built packages and returns each tarball's path and file list, by package name.
+ *
+ * @param options those of `copyPackages`
+ */
+export function pack(names, destination, options) {
   const stage = mkdtempSync(join(tmpdir(), "dnd-stage-"));
   try {
-    const workspaceArgs = names.flatMap((name) => ["--workspace", name]);
-    for (const { name, files } of npmPack(["--dry-run", ...workspaceArgs], ROOT)) {
-      copyPackage(name, {
-        files: files.map(({ path }) => path),
-        target: join(stage, name),
-        source,
-        editManifest,
-      });
-    }
+    copyPackages(names, (name) => join(stage, name), options);
 
     const directories = names.map((name) => join(stage, name));
     return new Map(

@@ -160,6 +160,23 @@ describe("A clone", () => {
   }
 });
 
+describe("The root package, which a git URL installs", () => {
+  function dependenciesOf(directory: string): [name: string, range: string][] {
+    const text = readFileSync(join(ROOT, directory, "package.json"), "utf8");
+    const { dependencies = {} } = JSON.parse(text) as { dependencies?: Record<string, string> };
+    return Object.entries(dependencies).filter(([name]) => !name.startsWith("@dnd/"));
+  }
+
+  it("depends on exactly the libraries of the packages", () => {
+    const libraries = readdirSync(join(ROOT, "packages"))
+      .flatMap((name) => dependenciesOf(join("packages", name)))
+      .map((library) => library.join("@"));
+
+    const own = dependenciesOf(".").map((library) => library.join("@"));
+    expect(own).to.have.members([...new Set(libraries)]);
+  });
+});
+
 describe("npm run pack", () => {
   it("refuses a second package, instead of taking it for the directory", () => {
     const cwd = temporaryPath();
