@@ -9,7 +9,10 @@ export interface Top {
   reads: BusyKey[];
   /** Likewise for writes, which include deletes and atomic updates. */
   writes: BusyKey[];
-  /** The last 128 operations that exceeded a member's `--slow-threshold`, newest first. */
+  /**
+   * Up to 128 operations that exceeded a member's `--slow-threshold`, newest first: the latest, and
+   * the 10 slowest of the last hour.
+   */
   slowOperations: SlowOperation[];
   /** The cache of each member, with its name. */
   caches: (CacheStatus & { node: string })[];

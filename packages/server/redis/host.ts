@@ -11,7 +11,8 @@ import type {
 } from "@dnd/resp";
 import { ALL_GRANTS, type Grants } from "../access/grants.ts";
 import type { Tokens } from "../access/tokens.ts";
-import { BACKLOG_WAIT_MS, MAX_SLOW_OPERATIONS, type Origin } from "../core/activity/activity.ts";
+import { BACKLOG_WAIT_MS, type Origin } from "../core/activity/activity.ts";
+import { MAX_SLOW_OPERATIONS } from "../core/activity/slowest.ts";
 import { isServerFailure } from "../metrics/traffic_history.ts";
 import { startBulkDelete } from "../services/audit.ts";
 import { VERSION } from "../version.ts";

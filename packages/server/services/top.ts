@@ -1,7 +1,7 @@
 import type { BusyKey, SlowOperation, Top } from "@dnd/api";
 import type { Messages } from "@dnd/protocol";
-import { MAX_SLOW_OPERATIONS } from "../core/activity/activity.ts";
 import { sumByKey } from "../core/activity/busy_keys.ts";
+import { selectSlowOperations } from "../core/activity/slowest.ts";
 import type { Core } from "../core/core.ts";
 import { roundToTenths } from "./ring.ts";
 
@@ -22,10 +22,11 @@ export async function describeTop({ activity, gossip, map, replicator }: Core): 
 
   const busiest = (kind: "reads" | "writes") =>
     selectBusiest(members.flatMap(({ report }) => report?.[kind] ?? []));
-  const slowOperations = members
-    .flatMap(({ name, report }) => report?.slowOperations.map((each) => describe(each, name)) ?? [])
-    .sort((a, b) => Date.parse(b.time) - Date.parse(a.time))
-    .slice(0, MAX_SLOW_OPERATIONS);
+  const slowOperations = selectSlowOperations(
+    members.flatMap(({ name, report }) =>
+      (report?.slowOperations ?? []).map((operation) => ({ ...operation, node: name })),
+    ),
+  ).map((operation) => describe(operation, operation.node));
 
   return {
     reads: busiest("reads"),

@@ -6,9 +6,8 @@ import type { Messages } from "@dnd/protocol";
 import type { Logger } from "../../options.ts";
 import { BusyKeys } from "./busy_keys.ts";
 import { OverloadDetector } from "./overload.ts";
+import { MAX_SLOW_OPERATIONS, selectSlowest, selectSlowOperations } from "./slowest.ts";
 import type { Trace } from "./trace.ts";
-
-export const MAX_SLOW_OPERATIONS = 128;
 
 /** A request that waits for this long, in a queue or in a socket, shows a backlog. */
 export const BACKLOG_WAIT_MS = 1_000;
@@ -54,6 +53,7 @@ export class Activity {
   readonly #reads = new BusyKeys();
   readonly #writes = new BusyKeys();
   #slowOperations: SlowEntry[] = [];
+  #slowest: SlowEntry[] = [];
   #nextId = 0;
   /** The slow operations that the log has yet to mention. */
   #unlogged: { count: number; slowest: SlowEntry; timer: NodeJS.Timeout } | undefined;
@@ -75,7 +75,8 @@ export class Activity {
     const [reads = [], writes = []] = [this.#reads, this.#writes].map((keys) =>
       keys.list().map(({ key, count }) => ({ key: toValidKey(key), count })),
     );
-    const slowOperations = this.#slowOperations.map((each) => ({ ...each, command: nameOf(each) }));
+    const kept = selectSlowOperations([...new Set([...this.#slowOperations, ...this.#slowest])]);
+    const slowOperations = kept.map((each) => ({ ...each, command: nameOf(each) }));
     return { reads, writes, slowOperations };
   }
 
@@ -122,11 +123,13 @@ export class Activity {
     };
     this.#slowOperations.unshift(entry);
     this.#slowOperations.splice(MAX_SLOW_OPERATIONS);
+    this.#slowest = selectSlowest([entry, ...this.#slowest]);
     this.#addToSummary(entry);
   }
 
   clearSlowOperations(): void {
     this.#slowOperations = [];
+    this.#slowest = [];
   }
 
   close(): void {

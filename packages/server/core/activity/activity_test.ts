@@ -11,7 +11,7 @@ describe("Activity", () => {
 
   beforeEach(() => {
     clock = install({
-      toFake: ["setTimeout", "clearTimeout", "performance"],
+      toFake: ["setTimeout", "clearTimeout", "performance", "Date"],
       shouldClearNativeTimers: true,
     });
     setTimerSource(globalThis);
@@ -73,6 +73,18 @@ describe("Activity", () => {
 
     const keys = activity.slowOperations.map(({ key }) => key);
     expect([keys.length, keys[0], keys.at(-1)]).to.deep.equal([128, "slow199", "slow72"]);
+  });
+
+  it("reports the slowest operation of a busy spell for an hour", () => {
+    const reportedKeys = () => activity.report().slowOperations.map(({ key }) => key);
+    record("slowest", 900);
+    for (let index = 0; index < 200; index++) {
+      record(`slow${index}`, 100);
+    }
+
+    expect(reportedKeys()).to.have.length(128).and.to.include.members(["slowest", "slow199"]);
+    clock.tick(3_600_001);
+    expect(reportedKeys()).to.have.length(128).and.not.to.include("slowest");
   });
 
   it("logs one summary a minute, without a whole key", () => {

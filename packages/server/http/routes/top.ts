@@ -26,7 +26,9 @@ const topSchema = z.toZod<Top>()(
   z.strictObject({
     reads: z.array(busyKeySchema).describe("The 20 most read keys, busiest first"),
     writes: z.array(busyKeySchema).describe("The 20 most written keys, busiest first"),
-    slowOperations: z.array(slowOperationSchema).describe("The last 128, newest first"),
+    slowOperations: z
+      .array(slowOperationSchema)
+      .describe("Up to 128, newest first: the latest, and the 10 slowest of the last hour"),
     caches: z.array(cacheStatusSchema.extend({ node: z.string() })),
     unreachable: z.array(z.string()).describe("Names of the members that are left out"),
   }),
